@@ -48,7 +48,7 @@ from provd.system import certificate, local_socket, systemd
 from provd.system.http_client import open_client
 from provd.system.runtime import REAL, Runtime
 from provd.web import extension
-from provd.web.admin.running import what_runs
+from provd.web.admin.running import reload_blocker
 from provd.web.admin.status import watch_health
 from provd.web.app import create_app
 from provd.web.daemon_parts import Parts
@@ -95,7 +95,7 @@ async def run(
     _, most_files = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (most_files, most_files))
     with (
-        sole_daemon(config.paths.state_dir),
+        lock_state_dir(config.paths.state_dir),
         closing(server.listen(config.server.listen)) as web_socket,
         closing(server.listen(config.server.image_listen)) as image_socket,
         closing(server.listen(config.https.listen)) if config.https.listen else nullcontext() as https_socket,
@@ -155,7 +155,9 @@ async def run_parts(
             parts.baremetal.tool_starter.tool_access,
             parts.baremetal.image_samples,
         )
-        images = on_copies(partial(image_server.serve, files, parts.baremetal.downloads), [listeners.images])
+        images = with_duplicate_sockets(
+            partial(image_server.serve, files, parts.baremetal.downloads), [listeners.images]
+        )
         await services.start(serving, "the image server", images)
         if config.pxe.enabled:
             services.start_soon(running, "the search for shim", parts.baremetal.shim_finder.serve)
@@ -188,9 +190,9 @@ async def run_parts(
         services.start_soon(running, "the notification of pending updates", announce)
         app = create_app(parts)
         extension.install(app, environ)
-        web = on_copies(partial(server.serve, app, tls=tls), listeners.web)
+        web = with_duplicate_sockets(partial(server.serve, app, tls=tls), listeners.web)
         await services.start(serving, "the web server", web)
-        commands = on_copies(partial(server.serve, app), [listeners.commands])
+        commands = with_duplicate_sockets(partial(server.serve, app), [listeners.commands])
         await services.start(serving, "the server for commands", commands)
         log.info("listening on %s, web interface at %s", config.server.listen, config.dashboard_url)
 
@@ -203,7 +205,7 @@ async def run_parts(
         services.start_soon(running, "the health check", partial(watch_health, parts))
         systemd.notify("READY=1")
         on_ready(parts)
-        due = partial(parts.admin.settings.wait_until_due, partial(what_runs, parts))
+        due = partial(parts.admin.settings.wait_until_due, partial(reload_blocker, parts))
         changed = await keep_running(parts.fleet, "the watch of the settings", due)
         await trio.lowlevel.checkpoint_if_cancelled()  # A signal to stop wins.
         log.info("applying the changed settings: %s", ", ".join(parts.admin.settings.pending) or "all")
@@ -229,7 +231,7 @@ def add_background_jobs(parts: Parts, https_end: datetime | None) -> None:
         fleet.background_jobs.add(job)
 
 
-def on_copies(
+def with_duplicate_sockets(
     serve: Callable[..., Awaitable[None]], sockets: Sequence[socket]
 ) -> Callable[..., Awaitable[None]]:
     """Wrap `serve` so that each start gets new duplicates of the sockets, because a server closes them."""
@@ -247,7 +249,7 @@ def https_expiry(config: Config) -> datetime | None:
 
 
 @contextmanager
-def sole_daemon(state_dir: Path) -> Iterator[None]:
+def lock_state_dir(state_dir: Path) -> Iterator[None]:
     """Lock the state directory for the block. Raises `InUse` if another provd is running with it.
 
     The kernel releases the lock when the process ends.

@@ -14,7 +14,7 @@ from provd.provisioning.rebuild import only_node
 from provd.provisioning.rebuild import operation as rebuild
 from provd.provisioning.rebuild.steps.temporary_key import can_retry
 from provd.provisioning.remove import operation as removal
-from provd.provisioning.resume.catch_up import note_departure, note_moved_guests
+from provd.provisioning.resume.catch_up import record_departure, record_moved_guests
 from provd.provisioning.resume.comparison import require_current
 from provd.provisioning.resume.unrecorded import derive_rows
 from provd.provisioning.selftest import operation as selftest
@@ -53,13 +53,13 @@ async def _before_resume(context: Context) -> None:
     Raises `Conflict` if it would harm its host as that is today, or if provd cannot tell.
     """
     await require_current(context)
-    await note_moved_guests(context)
+    await record_moved_guests(context)
 
 
 async def _before_cancel(context: Context) -> None:
     """Before a paused operation is cancelled, record whether its guests have moved and its node has left."""
-    await note_moved_guests(context)
-    await note_departure(context)
+    await record_moved_guests(context)
+    await record_departure(context)
 
 
 REGISTRY = Registry(

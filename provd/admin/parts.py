@@ -10,7 +10,7 @@ from provd.admin.doctor.sealed_values import SealedValues
 from provd.admin.doctor.storage import KnownImage
 from provd.admin.self_backup.authority import CheckedAuthority
 from provd.admin.self_backup.contents import Contents
-from provd.admin.self_backup.parts import Recovery
+from provd.admin.self_backup.parts import SelfBackup
 from provd.admin.settings.settings import Settings
 from provd.baremetal.images.installer_files import INITRD, ISO, KERNEL
 from provd.baremetal.images.library import ImageLibrary
@@ -33,7 +33,7 @@ async def open_settings(core: CoreParts, notifier: Notifier) -> Settings:
 @frozen(kw_only=True, eq=False)
 class AdminParts:
     settings: Settings
-    self_backup: Recovery
+    self_backup: SelfBackup
     doctor: Doctor
     background_checks: BackgroundChecks
     sealed_values: SealedValues
@@ -63,7 +63,7 @@ class AdminParts:
             core.store,
             core.seal,
         )
-        self_backup = Recovery.build(contents, cluster.connector, proxmox.admin, monitoring.cluster_monitor)
+        self_backup = SelfBackup.build(contents, cluster.connector, proxmox.admin, monitoring.cluster_monitor)
         core.fleet.authority = CheckedAuthority(self_backup.copies)
         return cls(
             settings=settings,

@@ -29,7 +29,7 @@ from provd.baremetal.images.import_progress import Progress
 from provd.baremetal.images.library import ImageLibrary
 from provd.cli.admin.credential_files import check_credential_files
 from provd.config.provisioning import Config, describe
-from provd.daemon import sole_daemon
+from provd.daemon import lock_state_dir
 from provd.domain.activity import Event, NewActivity
 from provd.domain.checks import Check, Result, checks_view, healthy
 from provd.domain.errors import ConfigError, NotFound, Refused, StoreError
@@ -43,7 +43,7 @@ from provd.store.change_signal import ChangeSignal
 from provd.store.database import Store, open_store
 from provd.store.host_changes import Change, Fleet
 from provd.store.restore import KEPT, restore
-from provd.web.admin.running import read_files
+from provd.web.admin.running import read_configured_files
 from provd.web.baremetal.images import image_view
 from provd.web.fault_report.offline import write_offline
 from provd.web.http import auth
@@ -93,7 +93,7 @@ def open_state(config: Config) -> Iterator[Store]:
     Raises `ConfigError` if a daemon uses this state.
     """
     state_dir = config.paths.state_dir
-    with as_owner(state_dir), sole_daemon(state_dir), open_store(config.paths.database) as store:
+    with as_owner(state_dir), lock_state_dir(state_dir), open_store(config.paths.database) as store:
         yield store
 
 
@@ -108,7 +108,7 @@ def check_config(file: Path | None) -> tuple[str, list[Check]]:
         if has_file and not os.access(config.source, os.R_OK, effective_ids=True):
             raise ConfigError(f"provd's user cannot read {config.source}")
         check_credential_files(config, os.environ)
-        types = read_files(config, os.environ)
+        types = read_configured_files(config, os.environ)
     origin = f"{types.path}: " if types.from_file == types.current and types.current else ""
     names = f"{origin}{len(types.current)} server types: {', '.join(sorted(types.current))}"
     # The sealing key can be a credential of the service, so the stored hash is not opened.
@@ -262,7 +262,7 @@ def restore_backup(file: Path | None, backup: Path) -> tuple[Path | None, list[s
         for suffix, source in sources.items():
             check_backup_file(source, b"" if suffix else SQLITE_HEADER)
         stack.enter_context(as_owner(state_dir))
-        stack.enter_context(sole_daemon(state_dir))
+        stack.enter_context(lock_state_dir(state_dir))
         directory = Path(stack.enter_context(TemporaryDirectory(dir=state_dir)))
         for suffix, source in sources.items():
             with (directory / f"{backup.name}{suffix}").open("wb") as target:

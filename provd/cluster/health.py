@@ -37,7 +37,7 @@ class Access:
     """The error of the SSH login on each node, or None for a success. None if SSH was not tried."""
 
 
-def judge(
+def health_checks(
     section: ProxmoxSection,
     access: Access,
     survey: Survey | None,
@@ -52,10 +52,10 @@ def judge(
     """
     if section.existing_node is None:
         return [ok("cluster", "Not used: no cluster is connected.")]
-    return [*judge_access(access), *judge_cluster(section, access, survey, failure, now, lost or {})]
+    return [*check_credentials(access), *check_cluster(section, access, survey, failure, now, lost or {})]
 
 
-def judge_cluster(
+def check_cluster(
     section: ProxmoxSection,
     access: Access,
     survey: Survey | None,
@@ -87,22 +87,22 @@ def judge_cluster(
             "remove proxmox.existing_node and join_fingerprint to install hosts without a cluster.",
         )
         return
-    yield from judge_quorum(cluster)
-    yield from judge_members(cluster)
-    yield from judge_configured(section, survey, cluster)
-    yield from judge_certificates(survey, now)
-    yield from judge_releases(survey)
-    yield from judge_support(survey, now)
-    yield from judge_ha(survey)
-    yield from [missing_vote(lost)] if lost else judge_qdevice(cluster)
-    yield from judge_unseen(survey, access)
-    yield from judge_ssh(cluster, access)
+    yield from check_quorum(cluster)
+    yield from check_nodes_online(cluster)
+    yield from check_configured_node(section, survey, cluster)
+    yield from check_certificate_expiry(survey, now)
+    yield from check_releases(survey)
+    yield from check_support(survey, now)
+    yield from check_ha(survey)
+    yield from [missing_vote(lost)] if lost else check_qdevice(cluster)
+    yield from check_unread_data(survey, access)
+    yield from check_ssh_logins(cluster, access)
 
 
 # --- credentials ----------------------------------------------------------------------------------
 
 
-def judge_access(access: Access) -> Iterator[Check]:
+def check_credentials(access: Access) -> Iterator[Check]:
     """Yield a check that provd has an API token or the root password, and a warning if it has no SSH key."""
     token = f"the API token {access.token}" if access.token else ""
     reads = "the root password" if access.password else token
@@ -124,7 +124,7 @@ def judge_access(access: Access) -> Iterator[Check]:
         )
 
 
-def judge_unseen(survey: Survey, access: Access) -> Iterator[Check]:
+def check_unread_data(survey: Survey, access: Access) -> Iterator[Check]:
     """Yield checks for the data that the survey could not read: for lack of permission, or for an error."""
     if denied := sorted(survey.denied):
         yield warning(
@@ -138,7 +138,7 @@ def judge_unseen(survey: Survey, access: Access) -> Iterator[Check]:
         yield unknown("cluster data", f"provd could not read: {FIELDS[field]}.", survey.unseen[field])
 
 
-def judge_ssh(cluster: Cluster, access: Access) -> Iterator[Check]:
+def check_ssh_logins(cluster: Cluster, access: Access) -> Iterator[Check]:
     """Yield the results of the SSH logins: a warning per failed node, and a blocker if none works.
 
     Yields nothing if there is no key, or SSH was not tried.
@@ -168,7 +168,7 @@ def ssh_advice(access: Access, name: str, error: SshFailed) -> str:
 # --- the cluster ----------------------------------------------------------------------------------
 
 
-def judge_quorum(cluster: Cluster) -> Iterator[Check]:
+def check_quorum(cluster: Cluster) -> Iterator[Check]:
     """Yield one check of the quorum: blocked if it is lost or forced, a warning if no vote is to spare."""
     spare = cluster.spare_votes()
     votes = f"{cluster.votes_without()} of {cluster.expected_votes} votes present, {cluster.quorum} needed"
@@ -207,7 +207,7 @@ def judge_quorum(cluster: Cluster) -> Iterator[Check]:
         yield ok("quorum", f"Quorum holds with {spare} {'vote' if spare == 1 else 'votes'} to spare.", votes)
 
 
-def judge_members(cluster: Cluster) -> Iterator[Check]:
+def check_nodes_online(cluster: Cluster) -> Iterator[Check]:
     """Yield a warning for each offline node, or one passing check if all are online.
 
     The result is unknown if the node that answered has probably lost corosync.
@@ -226,7 +226,7 @@ def judge_members(cluster: Cluster) -> Iterator[Check]:
         )
 
 
-def judge_configured(section: ProxmoxSection, survey: Survey, cluster: Cluster) -> Iterator[Check]:
+def check_configured_node(section: ProxmoxSection, survey: Survey, cluster: Cluster) -> Iterator[Check]:
     """Yield a warning if `proxmox.existing_node` and its fingerprint match no node of the cluster.
 
     If that node only has a new certificate, yield a passing check that says so.
@@ -256,7 +256,7 @@ def addresses(node: Node) -> set[str]:
     return {*node.links.values(), *([str(node.address)] if node.address is not None else [])}
 
 
-def judge_certificates(survey: Survey, now: datetime) -> Iterator[Check]:
+def check_certificate_expiry(survey: Survey, now: datetime) -> Iterator[Check]:
     """Yield a warning for each node whose certificate has expired, or expires within `EXPIRES_SOON`."""
     for cert in survey.certificates:
         if cert.not_after is None or cert.not_after - now > EXPIRES_SOON:
@@ -270,7 +270,7 @@ def judge_certificates(survey: Survey, now: datetime) -> Iterator[Check]:
         )
 
 
-def judge_releases(survey: Survey) -> Iterator[Check]:
+def check_releases(survey: Survey) -> Iterator[Check]:
     """Yield a warning if the nodes run different Proxmox VE releases."""
     if len(set(survey.releases.values())) > 1:
         releases = ", ".join(f"{name} {release}" for name, release in sorted(survey.releases.items()))
@@ -282,7 +282,7 @@ def judge_releases(survey: Survey) -> Iterator[Check]:
         )
 
 
-def judge_support(survey: Survey, now: datetime) -> Iterator[Check]:
+def check_support(survey: Survey, now: datetime) -> Iterator[Check]:
     """Yield a warning for each Proxmox VE release in the cluster whose support has ended."""
     ended = {name: ended_support(release, now) for name, release in sorted(survey.releases.items())}
     for support in dict.fromkeys(filter(None, ended.values())):
@@ -290,7 +290,7 @@ def judge_support(survey: Survey, now: datetime) -> Iterator[Check]:
         yield warning("support", support.message(names), advice=support.advice)
 
 
-def judge_ha(survey: Survey) -> Iterator[Check]:
+def check_ha(survey: Survey) -> Iterator[Check]:
     """Yield a warning for each node in HA maintenance, and each HA service in error, fence or recovery."""
     for name in sorted(survey.ha_maintenance or ()):
         yield warning(
@@ -323,7 +323,7 @@ def missing_vote(lost: Mapping[str, QDevice]) -> Check:
     return warning("QDevice", message, advice=" ".join(steps))
 
 
-def judge_qdevice(cluster: Cluster) -> Iterator[Check]:
+def check_qdevice(cluster: Cluster) -> Iterator[Check]:
     """Yield a check that the QDevice, if there is one, is connected and makes the number of votes odd."""
     if not cluster.qdevice_votes:
         return
@@ -346,7 +346,7 @@ def judge_qdevice(cluster: Cluster) -> Iterator[Check]:
 # --- changes ----------------------------------------------------------------------------------------
 
 
-def troubles(survey: Survey) -> Mapping[str, tuple[str, str]]:
+def problems_to_log(survey: Survey) -> Mapping[str, tuple[str, str]]:
     """Return the offline nodes and a lost quorum as problems for the activity log.
 
     Each key has two messages: one for when the problem begins, and one for when it ends.

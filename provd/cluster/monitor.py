@@ -10,7 +10,7 @@ import trio
 from attrs import frozen
 
 from provd.cluster.connect.address import read_fingerprint
-from provd.cluster.health import Access, judge, troubles
+from provd.cluster.health import Access, health_checks, problems_to_log
 from provd.config.provisioning import SshSection
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.background_jobs import BackgroundJob
@@ -172,7 +172,7 @@ class ClusterMonitor:
                 self._each_node_at = -math.inf
                 again_at = trio.current_time() + AGAIN
 
-    def hurry(self) -> None:
+    def check_soon(self) -> None:
         """Start the next periodic check at once, and have it query each node again."""
         self._each_node_at = -math.inf
         self._pause.cancel(reason="a node went offline or came back")
@@ -234,7 +234,7 @@ class ClusterMonitor:
                 ssh_results=self._ssh_results,
             )
             at = now()
-            checks = judge(self._access.section, access, settled, failure, at, lost)
+            checks = health_checks(self._access.section, access, settled, failure, at, lost)
             if self._access.exists and self._access.created is None and not self.can_check:
                 checks.append(await self._check_fingerprint())
             self.last = ClusterReport(at=at, survey=survey, failure=failure, checks=checks, settled=settled)
@@ -284,7 +284,7 @@ class ClusterMonitor:
     async def _log_changes(self, report: ClusterReport) -> None:
         """Add an activity row for each problem that appeared or ended since the last check."""
         if report.settled is not None:
-            problems = dict(troubles(report.settled))
+            problems = dict(problems_to_log(report.settled))
         else:  # the other problems are unknown
             problems = dict(self._reported)
             if report.failure:
@@ -373,7 +373,7 @@ class SnapshotView(TypedDict):
     checks: Sequence[CheckView]
 
 
-def snapshot_view(report: ClusterReport | None, remembered: Sequence[KnownNode]) -> SnapshotView:
+def cluster_report_view(report: ClusterReport | None, remembered: Sequence[KnownNode]) -> SnapshotView:
     """Return the report as JSON data for the API and `provd cluster check -o json`.
 
     Unknown values are None.
@@ -394,7 +394,7 @@ def snapshot_view(report: ClusterReport | None, remembered: Sequence[KnownNode])
         "spare_votes": cluster.spare_votes() if cluster is not None else None,
         "qdevice_votes": cluster.qdevice_votes if cluster is not None else None,
         "ha_services": _count(survey.ha_services if survey is not None else None),
-        "members": members_view(survey) if survey is not None else [],
+        "members": node_views(survey) if survey is not None else [],
         "remembered": [
             {"name": node.name, "address": node.address, "seen_at": timestamp(node.seen_at)}
             for node in remembered
@@ -403,7 +403,7 @@ def snapshot_view(report: ClusterReport | None, remembered: Sequence[KnownNode])
     }
 
 
-def members_view(survey: Survey) -> list[MemberView]:
+def node_views(survey: Survey) -> list[MemberView]:
     """Return the surveyed nodes as JSON data, sorted by name, with votes, release and certificate."""
     certificates = {certificate.node: certificate for certificate in survey.certificates}
     return [

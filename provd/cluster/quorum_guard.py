@@ -48,13 +48,15 @@ echo $! >"$pid_file"
 
 
 def guard_command(
-    hostname: str, *, member_votes: int, votes: int, stable_seconds: int = STABLE_SECONDS
+    hostname: str, *, remaining_votes: int, votes: int, stable_seconds: int = STABLE_SECONDS
 ) -> str:
     """Return the shell command that starts the quorum guard on the node that stays.
 
-    `member_votes` are the votes without the host `hostname`, and `votes` are those of that host.
+    `remaining_votes` are the votes without the host `hostname`, and `votes` are those of that host.
     """
-    return shell(_START, _GUARD, hostname, str(member_votes), str(member_votes + votes), str(stable_seconds))
+    return shell(
+        _START, _GUARD, hostname, str(remaining_votes), str(remaining_votes + votes), str(stable_seconds)
+    )
 
 
 def release_command() -> str:
@@ -78,13 +80,13 @@ async def guard_quorum(
     hostname = context.operation.hostname
     if (other := _dependent_node(cluster, hostname, votes)) is None:
         return
-    member_votes = cluster.without_node(hostname).expected_votes
-    if votes > member_votes and not is_joining and not cluster.quorate:
+    remaining_votes = cluster.without_node(hostname).expected_votes
+    if votes > remaining_votes and not is_joining and not cluster.quorate:
         raise ClusterFailed(
             f"{hostname} runs but is cut off from {other}, and has quorum alone. Repair its corosync link"
         )
     seconds = JOIN_SECONDS if is_joining else STABLE_SECONDS
-    command = guard_command(hostname, member_votes=member_votes, votes=votes, stable_seconds=seconds)
+    command = guard_command(hostname, remaining_votes=remaining_votes, votes=votes, stable_seconds=seconds)
     try:
         await admin.run_in_any_shell(command, avoid=hostname, password=context.password)
     except ClusterFailed as exc:
@@ -99,7 +101,7 @@ async def guard_quorum(
         ) from error
     message = (
         f"{other} has no quorum while {hostname} does not vote. If that lasts, switch {hostname} off, and "
-        f"run `pvecm expected {member_votes}` on {other}. provd could not prepare that: {error}"
+        f"run `pvecm expected {remaining_votes}` on {other}. provd could not prepare that: {error}"
     )
     await context.report(Event.CLUSTER_EXPECTED_VOTES, message, Level.WARNING)
 

@@ -112,7 +112,7 @@ class _Running:
     over: trio.Event = field(factory=trio.Event)
     verdict: tuple[Outcome, Reason] = (Outcome.CANCELLED, Reason("cancelled"))
     """The outcome and reason that apply if `scope` is cancelled."""
-    is_doubted: bool = False
+    needs_comparison: bool = False
     """Whether it must be compared with the cluster first: it goes on by itself, but the database may be old.
     """
     ends: bool = False
@@ -172,7 +172,7 @@ class Operations:
             # An operation whose host is joining checks the host and the cluster by itself, and must not be
             # late for its lock.
             if paused and not operation.paused and state not in (*paused, State.JOINING):
-                self._live[operation.id].is_doubted = True
+                self._live[operation.id].needs_comparison = True
 
     async def pause(self, reason: str) -> None:
         """Pause all operations. Returns when that is on disk."""
@@ -339,7 +339,7 @@ class Operations:
                 return outcome, live.operation.reason
             try:
                 with trio.CancelScope() as live.workflow_scope:
-                    if live.is_doubted:
+                    if live.needs_comparison:
                         await until_available(name, partial(self._compare, live))
                     problem = await until_available(name, partial(self._workflow.run, live.operation))
                     return Outcome.DONE, problem or UNEXPLAINED
@@ -355,7 +355,7 @@ class Operations:
             await self._workflow.before_resume(live.operation)
         except Conflict as exc:
             raise Superseded(exc.reason.cause.rstrip(".")) from exc
-        live.is_doubted = False
+        live.needs_comparison = False
 
     async def _decide(self, operation: Operation, outcome: Outcome, reason: Reason) -> tuple[Outcome, Reason]:
         """Save a failure or cancellation before the clean-up, so that a restart of provd cannot undo it.

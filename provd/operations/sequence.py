@@ -20,7 +20,7 @@ from provd.operations.copy_first import copy_first
 from provd.operations.registry import Registry
 from provd.operations.runner import explain
 from provd.operations.step import Situation, Step, Undo
-from provd.operations.unfinished import list_not_done, unpin_if_restored
+from provd.operations.unfinished import mark_steps_unfinished, unpin_if_restored
 from provd.store import hosts, operations, steps, unfinished_steps
 from provd.store.cluster import baselines, departures
 from provd.store.database import Db
@@ -151,7 +151,7 @@ class Sequencer:
         assert operation.host_id is not None, "a host with an operation is not removed"
         host = hosts.get(change.db, operation.host_id)
         self.services.passwords.forget(operation.id)
-        list_not_done(change.db, host.id, steps.not_done(change.db, operation.id))
+        mark_steps_unfinished(change.db, host.id, steps.not_done(change.db, operation.id))
         self.registry.kinds[operation.kind].on_success(self.services, change, host, operation)
         unpin_if_restored(self.registry, change.db, host.id)
 

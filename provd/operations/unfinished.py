@@ -24,7 +24,7 @@ def unpin_if_restored(registry: Registry, db: Db, host_id: HostId) -> None:
         config_backup.unpin(db, host_id)
 
 
-def list_not_done(db: Db, host_id: HostId, rows: Iterable[StepRow]) -> None:
+def mark_steps_unfinished(db: Db, host_id: HostId, rows: Iterable[StepRow]) -> None:
     """List these steps as unfinished, unless they are listed already."""
     for row in rows:
         if row.name not in unfinished_steps.steps(db, host_id):

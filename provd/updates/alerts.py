@@ -14,7 +14,7 @@ from provd.host_os.apt.checks import check_obstacle
 from provd.monitoring.health.alerts import CHECK_CLUSTER, Action, Alert, Finding, Unseen
 from provd.monitoring.health.nodes import NodeReport
 
-PATIENCE: Mapping[Obstacle, timedelta] = {
+ALERT_AFTER: Mapping[Obstacle, timedelta] = {
     Obstacle.SUBSCRIPTION: timedelta(),
     Obstacle.NO_REPOSITORY: timedelta(),
     Obstacle.REPOSITORY: timedelta(hours=36),
@@ -24,13 +24,13 @@ PATIENCE: Mapping[Obstacle, timedelta] = {
 
 A mirror can be down for a day, and apt reports errors while the owner installs something.
 """
-PATIENCE_IF_WORSE = timedelta(hours=13)
+GRACE_IF_WORSE = timedelta(hours=13)
 """The grace period for an alert that has become worse. provd asks the node three times meanwhile."""
 
 _REPOSITORY = re.compile(r"https?://[^\s']+?(?=/dists/|[\s']|$)")
 
 
-def of_updates(reports: Collection[NodeReport]) -> Iterator[Finding]:
+def update_alerts(reports: Collection[NodeReport]) -> Iterator[Finding]:
     """Yield an alert for each obstacle that has kept a node from its updates for too long.
 
     It also yields `Unseen` if a node's obstacle is unknown or still too recent, so that no alert ends.
@@ -44,7 +44,7 @@ def of_updates(reports: Collection[NodeReport]) -> Iterator[Finding]:
             is_hidden = True
             continue
         nodes[obstacle][report.name] = last.updates
-        if last.hindered_for >= PATIENCE[obstacle]:
+        if last.hindered_for >= ALERT_AFTER[obstacle]:
             lasting.add(obstacle)
     yield from (_obstacle_alert(obstacle, nodes[obstacle]) for obstacle in sorted(lasting))
     # A node that does not answer, or an outage of its network, hides an earlier obstacle but does not solve
@@ -77,7 +77,7 @@ def _obstacle_alert(obstacle: Obstacle, nodes: Mapping[str, Updates]) -> Alert:
         facts=frozenset(nodes) | sources,
         can_accept=True,
         grace=timedelta(hours=1),
-        grace_if_worse=PATIENCE_IF_WORSE,
+        grace_if_worse=GRACE_IF_WORSE,
     )
 
 
@@ -90,7 +90,7 @@ def _failing_sources(updates: Updates) -> set[str]:
     return repositories | ({"apt"} if updates.apt_errors else set())
 
 
-def of_support(reports: Collection[NodeReport], at: datetime) -> Iterator[Finding]:
+def support_alerts(reports: Collection[NodeReport], at: datetime) -> Iterator[Finding]:
     """Yield an alert for each Proxmox VE release on the nodes whose support has ended by `at`.
 
     A release whose announced end is still ahead yields `Unseen`.

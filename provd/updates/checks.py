@@ -123,7 +123,7 @@ class NodeChecks:
             )
         return checked if checked.report.blockers else await self._add_reboot_checks(checked)
 
-    async def restart_now(
+    async def check_restart_now(
         self, host_id: HostId, updates: Updates, choice: GuestChoice, *, unpin: bool = False
     ) -> PreflightReport:
         """Check for a running operation whether its node can reboot now, and return the report.
@@ -268,7 +268,7 @@ def _with_basic_checks(facts: Facts, participle: str, updates: Updates, choice: 
     report = PreflightReport(
         host_id=facts.host.id, hostname=facts.name, at=facts.at, checks=(), participle=participle
     )
-    checks = [running_member(facts), *filter(None, [unread_maintenance(facts)])]
+    checks = [check_running_node(facts), *filter(None, [unread_maintenance(facts)])]
     return _with_checks(CheckedNode(report=report, facts=facts, updates=updates, choice=choice), checks)
 
 
@@ -280,7 +280,7 @@ def _without_pin(checked: CheckedNode) -> CheckedNode:
     )
 
 
-def running_member(facts: Facts) -> Check:
+def check_running_node(facts: Facts) -> Check:
     """Check that the host is not busy, and is an online node of a cluster with quorum and an SSH key."""
     name = facts.name
     if facts.busy is not None:

@@ -17,18 +17,18 @@ from provd.store.monitoring import node_readings
 from provd.store.updates import pending
 
 PINNED, OLD = "pinned_kernel", "old_kernels"
-MANY = 5
+MANY_KERNELS = 5
 """The number of old kernels that raises an alert even if the space is not tight yet."""
-ROOM = {PACKAGES: RESERVE + (2 << 30), BOOT: 2 * KERNEL_BYTES}
+NEEDED_SPACE = {PACKAGES: RESERVE + (2 << 30), BOOT: 2 * KERNEL_BYTES}
 """The free bytes per path for two more kernels, so that the advice comes before an update is refused."""
-AMPLE = {path: 5 * room for path, room in ROOM.items()}
+AMPLE_SPACE = {path: 5 * room for path, room in NEEDED_SPACE.items()}
 """The free bytes per path with which even many old kernels do no harm.
 
 Most nodes that have run for a year have many.
 """
 
 
-def of_kernels(db: Db) -> tuple[Finding, ...]:
+def kernel_findings(db: Db) -> tuple[Finding, ...]:
     """Return the alerts about pinned and old kernels of all nodes, from their stored update reports."""
     return tuple(_findings(db))
 
@@ -47,11 +47,11 @@ def _findings(db: Db) -> Iterator[Finding]:
             yield from (Unseen(name=name, subject=host.hostname) for name in (PINNED, OLD))
             continue
         if (pin := last.updates.pin) is not None:
-            yield of_pin(host, pin, pending.failed_kernels(db))
-        yield from of_old_kernels(host, last.updates)
+            yield pin_alert(host, pin, pending.failed_kernels(db))
+        yield from old_kernel_alerts(host, last.updates)
 
 
-def of_pin(host: Host, pin: Pin, failed: Mapping[str, str]) -> Alert:
+def pin_alert(host: Host, pin: Pin, failed: Mapping[str, str]) -> Alert:
     """Build the alert that a pin keeps the host from a newer kernel, with the action that resolves it.
 
     Only the first kernel after a failed one notifies again: an accepted pin is meant to hold the others back.
@@ -76,11 +76,13 @@ def of_pin(host: Host, pin: Pin, failed: Mapping[str, str]) -> Alert:
     )
 
 
-def of_old_kernels(host: Host, found: Updates) -> Iterator[Alert]:
+def old_kernel_alerts(host: Host, found: Updates) -> Iterator[Alert]:
     """Yield an alert if the host has old kernels and little free space, or many and no ample space."""
     count = len(found.old_kernels)
-    tight = [space for space in found.space if space.free < ROOM.get(space.path, 0)]
-    if count < (1 if tight else MANY) or all(space.free >= AMPLE.get(space.path, 0) for space in found.space):
+    tight = [space for space in found.space if space.free < NEEDED_SPACE.get(space.path, 0)]
+    if count < (1 if tight else MANY_KERNELS) or all(
+        space.free >= AMPLE_SPACE.get(space.path, 0) for space in found.space
+    ):
         return
     room = f", and only {size(tight[0].free)} free in {tight[0].path}" if tight else ""
     advice = "Each update by provd removes old kernels, also without a restart."

@@ -78,7 +78,7 @@ def _was_drained(situation: Situation) -> bool:
     It has to, unless it only calls off a move to new hardware that has left no such unfinished step: the move
     of the only node involves no HA maintenance.
     """
-    return guests.END_MAINTENANCE.name in situation.owed or not end_move.GO_BACK.when(situation)
+    return guests.END_MAINTENANCE.name in situation.owed or not end_move.KEEP_OLD_DISK.when(situation)
 
 
 _DRAINING = _if_restarted(shutdown.LEAVE_HA, restart.START_MAINTENANCE, prepare.MOVE_RUNNING_GUESTS)
@@ -91,7 +91,7 @@ _RESTARTING = (
     Phase(
         "turn",
         "Prepare to restart",
-        _if_restarted(replication.SUSPEND_REPLICATION, prepare.HOLD_CEPH, fencing.DISARM_HA),
+        _if_restarted(replication.SUSPEND_REPLICATION, prepare.SET_NOOUT, fencing.DISARM_HA),
     ),
     Phase("restart", "Restart", _if_restarted(reboot.RESTART_NODE, reboot.WAIT_FOR_BOOT)),
     Phase(
@@ -162,7 +162,7 @@ MAINTENANCE = Definition(
                 guests.START_MAINTENANCE,
                 guests.MOVE_GUESTS,
                 replication.SUSPEND_REPLICATION,
-                prepare.HOLD_CEPH,
+                prepare.SET_NOOUT,
                 prepare.CONFIRM_EMPTY,
             ],
         )
@@ -182,7 +182,7 @@ RETURN = Definition(
                 _if_unfinished(ceph.END_NOOUT),
                 _if_unfinished(replication.RESUME_REPLICATION),
                 evolve(guests.END_MAINTENANCE_AND_WAIT, when=_was_drained),
-                end_move.GO_BACK,
+                end_move.KEEP_OLD_DISK,
                 *restore.STEPS,
                 _if_unfinished(guests.RETURN_GUESTS),
                 evolve(ceph.WAIT_FOR_CEPH, when=lambda situation: situation.options.safeguards.ceph),

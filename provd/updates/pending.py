@@ -28,7 +28,7 @@ from provd.store.updates import pending
 from provd.updates.failed_kernels import check_kernel
 from provd.updates.result.complete_later import complete_results
 
-LOOK_SECONDS = 120.0
+POLL_SECONDS = 120.0
 """The pause between two searches for nodes that are due for a check."""
 AGAIN_AFTER_FAILURE = timedelta(minutes=30)
 """How soon a node that did not answer is asked again."""
@@ -71,7 +71,7 @@ class PendingUpdates:
                 self._subjects,
                 deferral,
                 self._is_wanted,
-                pause=LOOK_SECONDS,
+                pause=POLL_SECONDS,
                 at_once=AT_ONCE,
             )
         )

@@ -361,7 +361,7 @@ class Rollouts:
             if rollout is None or next_step(rollout, now().astimezone()) != Rebuild(node):
                 return []
             unfinished = self.fleet.store.read(lambda db: unfinished_steps.steps(db, node.host_id))
-            if worse := rollout_checks.worsened(survey, rollout.accepted_troubles, node, unfinished):
+            if worse := rollout_checks.new_troubles(survey, rollout.accepted_troubles, node, unfinished):
                 return worse
             try:
                 await self._start_node(node, rollout)

@@ -57,7 +57,7 @@ def troubles(survey: Survey) -> Iterator[Trouble]:
             )
 
 
-def worsened(
+def new_troubles(
     survey: Survey, accepted: Collection[str], node: RolloutNode, unfinished: Collection[str]
 ) -> list[Trouble]:
     """Return the cluster's problems that are not `accepted`, and so hold back the next node of a rollout.

@@ -44,13 +44,13 @@ from provd.updates.pending import PendingUpdates
 from provd.updates.rollout import Rollouts, Scheduled
 from provd.updates.start import ClusterUpdateRequest
 
-LOOK_SECONDS = 60.0
+POLL_SECONDS = 60.0
 """The longest sleep of the scheduler, because the clock can be set meanwhile."""
 
 SCHEDULE = BackgroundJob(
     name="schedule",
     done="kept the schedule of updates",
-    every=timedelta(seconds=LOOK_SECONDS),
+    every=timedelta(seconds=POLL_SECONDS),
     overdue_after=timedelta(days=1),
     covered_by=("clock", "recovery:outdated"),
     advice="Remove the cause. Then wait for the next window, or run `provd cluster update`.",
@@ -143,7 +143,7 @@ class UpdateScheduler:
             if (upcoming := self.fleet.store.read(self.upcoming)) is not None:
                 schedule, opening = upcoming
                 await self._report_missed_window(schedule)
-                seconds = min(LOOK_SECONDS, (opening.opens_at - self.clock()).total_seconds())
+                seconds = min(POLL_SECONDS, (opening.opens_at - self.clock()).total_seconds())
                 if seconds <= 0:
                     await self._on_window_open(schedule, opening)
                     continue
@@ -197,7 +197,7 @@ class UpdateScheduler:
             doubted = evolve(opening, name=f"{opening.name} in doubt")
             if doubted.name not in self.fleet.store.read(stored.used):
                 await self._record(schedule, doubted, RunResult.NOT_STARTED, f"{NOT_STARTED}: {doubt}")
-            await trio.sleep(LOOK_SECONDS)
+            await trio.sleep(POLL_SECONDS)
         elif opening.opens_at <= self.clock() < opening.closes_at:  # The clock may just have been set.
             await self._use_window(schedule, opening)
 

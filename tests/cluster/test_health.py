@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 from attrs import evolve
 
-from provd.cluster.health import Access, judge, troubles
+from provd.cluster.health import Access, health_checks, problems_to_log
 from provd.config.provisioning import ProxmoxSection
 from provd.domain.checks import Check, Result
 from provd.domain.cluster.cluster import Certificate, Cluster, HaService, Node, Survey
@@ -62,7 +62,7 @@ def survey(lab: Cluster | None, **changes: Any) -> Survey:
 
 
 def said(found: Survey | None, access: Access = EQUIPPED, failure: str = "") -> list[Check]:
-    return judge(SECTION, access, found, failure, NOW)
+    return health_checks(SECTION, access, found, failure, NOW)
 
 
 def only(checks: list[Check], check: str) -> Check:
@@ -198,7 +198,7 @@ def test_a_qdevice_is_fine_only_if_it_breaks_a_tie():
 
 def test_no_cluster_and_an_unreachable_cluster() -> None:
     """Only the second one is a problem."""
-    [alone] = judge(ProxmoxSection(), EQUIPPED, None, "", NOW)
+    [alone] = health_checks(ProxmoxSection(), EQUIPPED, None, "", NOW)
     assert alone.result is Result.OK
     assert "pvecm create" in only(said(survey(None)), "cluster").advice
     failed = only(said(None, failure="pve1: Connection refused"), "cluster")
@@ -207,5 +207,5 @@ def test_no_cluster_and_an_unreachable_cluster() -> None:
 
 def test_events_for_the_activity_log() -> None:
     """Offline members and lost quorum. None for a healthy cluster."""
-    assert troubles(survey(cluster())) == {}
-    assert troubles(survey(cluster(3, away=2))).keys() == {"offline/pve2", "offline/pve3", "quorum"}
+    assert problems_to_log(survey(cluster())) == {}
+    assert problems_to_log(survey(cluster(3, away=2))).keys() == {"offline/pve2", "offline/pve3", "quorum"}

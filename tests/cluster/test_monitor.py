@@ -17,7 +17,7 @@ from deploy.lab.cluster import Cluster
 from deploy.lab.homelab import free_port
 from example_config import cluster_access
 from provd.cli.output import check_lines
-from provd.cluster.monitor import ClusterMonitor, ClusterReport, snapshot_view
+from provd.cluster.monitor import ClusterMonitor, ClusterReport, cluster_report_view
 from provd.config.provisioning import SshSection
 from provd.domain.checks import Check, Result, checks_view
 from provd.proxmox.api.logins import Logins
@@ -83,7 +83,7 @@ async def test_a_healthy_cluster(tmp_path: Path) -> None:
     """All members with release and certificate, and no problem."""
     async with open_lab(tmp_path) as lab:
         look = await lab.look()
-        view = snapshot_view(look, ())
+        view = cluster_report_view(look, ())
     assert Result.BLOCKED not in {each.result for each in look.checks}
     assert (view["name"], view["votes"], view["spare_votes"], view["quorate"]) == ("lab", 3, 1, True)
     rows = view["members"]

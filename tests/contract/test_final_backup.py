@@ -85,7 +85,7 @@ async def test_a_machine_gets_an_excluded_disk_back_and_no_backup_is_pruned(pve,
         f"printf '# contract\\nprune-backups: keep-last=1\\nexclude-path: /srv\\n' >>{defaults}"
     )
     assert await commands.has_exclusions(node.run)
-    assert await commands.read_room(node.run, node.name, pve.shared) > 0
+    assert await commands.read_free_bytes(node.run, node.name, pve.shared) > 0
     last_start = await commands.read_last_start(node.run, guest)
 
     volume = await through_a_backup(pve, scratch, {"scsi0"})

@@ -36,7 +36,7 @@ async def test_the_guard_lowers_the_votes_after_each_reload_until_it_is_released
     scratch.afterwards(first.output, f"{release_command()}; rm -f {TWO_NODES}")
 
     await first.output(f"grep -A 1 ' name: {second.name}$' {ROOT}/etc/corosync/corosync.conf >{TWO_NODES}")
-    command = guard_command(second.name, member_votes=1, votes=1).replace(
+    command = guard_command(second.name, remaining_votes=1, votes=1).replace(
         "/etc/corosync/corosync.conf", "/run/provd-contract.conf"
     )
     for node in (third, second):

@@ -5,7 +5,7 @@ from importlib.resources import files
 import pytest
 
 from contract.backends import ROOT
-from provd.cluster.infrastructure_guests.wait import why_silent
+from provd.cluster.infrastructure_guests.wait import why_unreachable
 from provd.domain.cluster.cluster import Storage
 from provd.domain.errors import ClusterFailed
 from provd.domain.guests.infrastructure_guests import Role, Server
@@ -23,9 +23,9 @@ async def test_a_node_locates_a_server_and_asks_it(pve):
     assert [(it.addresses, it.via, it.needs_dns) for it in found if it.storage == "it"] == [
         ({two.address}, "", False)
     ]
-    assert await why_silent(one.run, Server(role=Role.GATEWAY, vmid=100, address=two.address)) == ""
-    assert await why_silent(one.run, Server(role=Role.STORAGE, vmid=100, storage=pve.shared)) == ""
-    assert await why_silent(one.run, Server(role=Role.STORAGE, vmid=100, storage="contract-none"))
+    assert await why_unreachable(one.run, Server(role=Role.GATEWAY, vmid=100, address=two.address)) == ""
+    assert await why_unreachable(one.run, Server(role=Role.STORAGE, vmid=100, storage=pve.shared)) == ""
+    assert await why_unreachable(one.run, Server(role=Role.STORAGE, vmid=100, storage="contract-none"))
 
 
 @pytest.mark.parametrize(("kind", "reason"), [("lxc", "list"), ("qemu", "not running")])
@@ -41,9 +41,9 @@ async def test_a_server_that_is_off_is_silent_and_a_second_name_server_stands_in
         pytest.skip("the file of the cluster lacks `name_server` or `unused_address`")
     await node.output("command -v dig")
     await scratch.container(f"--rootfs {pve.pool}:1 --net0 name=eth0,bridge=vmbr0,ip={off}/24")
-    assert await why_silent(node.run, Server(role=Role.NAME_SERVER, vmid=100, address=on)) == ""
+    assert await why_unreachable(node.run, Server(role=Role.NAME_SERVER, vmid=100, address=on)) == ""
     for role in (Role.NAME_SERVER, Role.GATEWAY, Role.QDEVICE):
-        assert off in await why_silent(node.run, Server(role=role, vmid=scratch.vmid, address=off))
+        assert off in await why_unreachable(node.run, Server(role=role, vmid=scratch.vmid, address=off))
 
     root = await node.output(f"mktemp -d -p {ROOT}/run")
     scratch.afterwards(node.output, f"rm -r {root}")
@@ -72,13 +72,15 @@ async def test_a_share_is_found_and_mounted_and_a_dead_mount_is_replaced(pve, sc
 
     server = Server(role=Role.STORAGE, vmid=100, address=two.address, path=SHARE)
     for _ in ("not mounted", "dead"):
-        assert await why_silent(one.run, server) == ""
+        assert await why_unreachable(one.run, server) == ""
         await one.output(f"mountpoint -q {place}")
         await one.refusal(f"cd {place} && umount --force {place}")
         await one.refusal(f"stat -f {place}")
 
     # provd only detaches the mount of a storage, because Proxmox VE mounts that itself.
-    await why_silent(one.run, Server(role=Role.STORAGE, vmid=100, address=two.address, storage="contract"))
+    await why_unreachable(
+        one.run, Server(role=Role.STORAGE, vmid=100, address=two.address, storage="contract")
+    )
     await one.output(f"stat -f {place} && ! mountpoint -q {place}")
 
 
@@ -87,7 +89,7 @@ async def test_a_node_finds_nobody_at_a_free_address(pve):
         pytest.skip("the file of the cluster lacks `unused_address`")
     assert (
         address_conflicts.parse_answer(
-            await pve.nodes[0].output(address_conflicts.ask_command(pve.unused_address))
+            await pve.nodes[0].output(address_conflicts.probe_command(pve.unused_address))
         )
         == []
     )

@@ -22,7 +22,7 @@ from provd.domain.updates.rollout import (
     expected_end,
     next_step,
 )
-from provd.updates.rollout_checks import troubles, worsened
+from provd.updates.rollout_checks import new_troubles, troubles
 
 EVENING = datetime(2026, 5, 4, 20, tzinfo=UTC)
 
@@ -117,7 +117,7 @@ def survey(**changes: object) -> Survey:
 def test_a_rollout_stops_only_for_what_has_become_worse() -> None:
     healthy = survey()
     third = RolloutNode(host_id=HostId(3), hostname="pve3")
-    assert worsened(healthy, (), third, ()) == []
+    assert new_troubles(healthy, (), third, ()) == []
     assert healthy.cluster is not None
     one_off = (evolve(healthy.cluster.nodes[0], online=False), *healthy.cluster.nodes[1:])
     for changes in (
@@ -130,8 +130,8 @@ def test_a_rollout_stops_only_for_what_has_become_worse() -> None:
         {"ha_services": (HaService(sid="vm:100", node="pve1", state="migrate"),)},
     ):
         worse = survey(**changes)
-        assert len(worsened(worse, (), evolve(third, is_retry=True), ())) == 1
-        assert worsened(worse, {one.key for one in troubles(worse)}, third, ()) == []
+        assert len(new_troubles(worse, (), evolve(third, is_retry=True), ())) == 1
+        assert new_troubles(worse, {one.key for one in troubles(worse)}, third, ()) == []
 
 
 def test_a_retry_does_not_wait_for_what_its_first_attempt_has_left() -> None:
@@ -140,5 +140,5 @@ def test_a_retry_does_not_wait_for_what_its_first_attempt_has_left() -> None:
         survey(ha_maintenance={"PVE3"}, ha_services=frozen),
         RolloutNode(host_id=HostId(3), hostname="pve3"),
     )
-    assert len(worsened(left, (), turn, ())) == 2
-    assert worsened(left, (), evolve(turn, is_retry=True), {"arm_ha"}) == []
+    assert len(new_troubles(left, (), turn, ())) == 2
+    assert new_troubles(left, (), evolve(turn, is_retry=True), {"arm_ha"}) == []

@@ -15,7 +15,7 @@ from provd.host_os.apt import commands
 from provd.host_os.apt.checks import check_updates
 from provd.host_os.apt.replies import parse_log, parse_updates
 from provd.host_os.kernels.pins import advise
-from provd.updates.result.observe import look
+from provd.updates.result.observe import observe_node
 from timeouts import TIMEOUT
 
 pytestmark = needs_nodes
@@ -51,7 +51,7 @@ async def install(node, found):
 
 
 async def changes(node, first, **how):
-    return with_packages(UpdateResult(), first, await look(node.run, "1", **how))
+    return with_packages(UpdateResult(), first, await observe_node(node.run, "1", **how))
 
 
 async def test_an_update_respects_holds_pins_and_settings_and_builds_drivers(node):
@@ -64,7 +64,7 @@ async def test_an_update_respects_holds_pins_and_settings_and_builds_drivers(nod
     assert (found.held_back, found.restart_due, blockers(found)) == (1, "", {})
 
     node.sh("touch /etc/earlier.conf.dpkg-dist")
-    first = await look(node.run, "1")
+    first = await observe_node(node.run, "1")
     assert await install(node, found) == ("0", "Configuration file '/etc/ncdu.conf'\n")
     result = await changes(node, first)
     assert (set(result.packages), result.kept_files, result.unfinished) == (
@@ -91,7 +91,7 @@ async def test_an_update_respects_holds_pins_and_settings_and_builds_drivers(nod
 
 async def test_a_failing_postinst_fails_the_update_and_blocks_the_next(node):
     customize(node, "get flaky=1.0")
-    first = await look(node.run, "1")
+    first = await observe_node(node.run, "1")
     status, summary = await install(node, await read(node))
     assert status == "100"
     result = await changes(node, first)

@@ -35,7 +35,7 @@ def start(store, job=DAILY, **more):
 
 
 async def verdict(fleet):
-    [one] = fleet.background_jobs.standings()
+    [one] = fleet.background_jobs.statuses()
     await fleet.background_jobs.save()
     return one.verdict
 
@@ -81,7 +81,7 @@ async def test_a_success_in_the_future_is_due_and_hides_no_gap(store, clock):
 async def test_a_clock_that_is_set_back_during_an_attempt_makes_no_gap(store, clock, nursery):
     async def work(_):
         clock.start -= 300 * DAY
-        fleet.background_jobs.standings()
+        fleet.background_jobs.statuses()
         return "no route"
 
     fleet = start(store, work=work, at_start=True)
@@ -118,7 +118,7 @@ async def test_a_subject_that_hangs_delays_only_itself_and_one_that_is_gone_is_f
     try:
         await clock.run(60 * HOUR, 120)
         assert sorted(tried) == ["nas", "pve1", "pve1", "pve1"]
-        assert [one.verdict for one in fleet.background_jobs.standings()] == [
+        assert [one.verdict for one in fleet.background_jobs.statuses()] == [
             Verdict.OVERDUE,
             Verdict.ON_TIME,
         ]

@@ -17,7 +17,7 @@ from provd.monitoring.health.alerts import Unseen
 from provd.store.database import now
 from provd.store.monitoring import node_readings
 from provd.store.updates import pending as updates
-from provd.updates.kernel_alerts import of_kernels, of_old_kernels, of_pin
+from provd.updates.kernel_alerts import kernel_findings, old_kernel_alerts, pin_alert
 from provisioning.preflight.test_checks import GOOD
 from web.conftest import parts as parts
 from web.page_lab import get, host_in, html
@@ -34,7 +34,7 @@ async def test_a_pin_counts_as_soon_as_it_holds_a_kernel_back(node):
     found = await read(node)
     assert evolve(found, packages=()).pin is None
     assert found.pin == Pin(kernel=OLD, newer=NEW, is_installed=False, can_unpin=True)
-    assert of_pin(GOOD.host, found.pin, {}).action.command == "provd host update pve3"
+    assert pin_alert(GOOD.host, found.pin, {}).action.command == "provd host update pve3"
 
     kernels.install_kernel(node.root, NEW)
     assert (await read(node)).pin == evolve(found.pin, is_installed=True, missing_drivers=("r8125",))
@@ -54,7 +54,7 @@ def test_no_pin_ends_without_a_way_back():
 @pytest.mark.parametrize(("failed", "is_worse"), [({}, False), ({NEW: "pve3"}, True)])
 def test_only_the_successor_of_a_failed_kernel_is_news(failed, is_worse):
     later = evolve(PINNED, packages=(Package("proxmox-kernel-6.17.13-1-pve-signed", new="1"),))
-    before, after = (of_pin(GOOD.host, one.pin, failed).facts for one in (PINNED, later))
+    before, after = (pin_alert(GOOD.host, one.pin, failed).facts for one in (PINNED, later))
     assert bool(after - before) is is_worse
 
 
@@ -76,7 +76,7 @@ async def test_a_pinned_node_is_not_up_to_date(parts):
     assert "pinned_kernel" in [one["name"] for one in health["attention"]]
     assert "No updates, kernel pinned" in await html(parts, "/")
     await report("no response")
-    assert Unseen(name="pinned_kernel", subject="pve1") in parts.store.read(of_kernels)
+    assert Unseen(name="pinned_kernel", subject="pve1") in parts.store.read(kernel_findings)
 
 
 @pytest.mark.parametrize(
@@ -97,4 +97,4 @@ def test_a_node_that_never_restarts_gets_early_advice(changes, count, is_concern
     installed = tuple(Kernel(f"6.8.12-{number}-pve", ("package",)) for number in range(1, 9))
     found = Updates(kernel="6.8.12-1-pve", next_kernel="6.8.12-8-pve", kernels=installed)
     found = evolve(found, **{"space": (Space("/usr", "1", 8 << 30),), **changes})
-    assert (len(found.old_kernels), any(of_old_kernels(GOOD.host, found))) == (count, is_concern)
+    assert (len(found.old_kernels), any(old_kernel_alerts(GOOD.host, found))) == (count, is_concern)

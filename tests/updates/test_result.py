@@ -10,7 +10,7 @@ from fake_root import FakeRoot
 from provd.domain.cluster.cluster import Guest
 from provd.domain.updates.observations import Observations, interrupted, with_packages
 from provd.domain.updates.results import UpdateResult
-from provd.updates.result.observe import look
+from provd.updates.result.observe import observe_node
 
 INDEX = "var/log/pve/tasks/index"
 GUEST = Guest(vmid=100, kind="qemu", node="pve1", name="files", status="running")
@@ -36,12 +36,14 @@ def node(tmp_path):
 
 
 async def happened(node, tasks, /, guest=GUEST, *, kept_running=False, meanwhile=lambda: None, **later):
-    first = await look(node.run, "1")
+    first = await observe_node(node.run, "1")
     meanwhile()
     (node.root / INDEX).rename(node.root / f"{INDEX}.1")
     node.put(INDEX, "".join(task(*one) for one in tasks))
     ran = (guest,) if guest.status == "running" else ()
-    looks = Observations(node="pve1", run_name="1", first=first, last=await look(node.run, "1"), guests=ran)
+    looks = Observations(
+        node="pve1", run_name="1", first=first, last=await observe_node(node.run, "1"), guests=ran
+    )
     found = interrupted(looks, [evolve(guest, **later)], kept_running=kept_running)
     return "".join(map(str, found)).removeprefix("100 files ")
 
@@ -107,18 +109,18 @@ async def test_a_guest_can_start_again_without_a_task(node, file, text):
 
 @pytest.mark.parametrize("query", ["echo package installed dpkg amd64 1.22; exit 2", "exit 0"])
 async def test_a_list_that_is_broken_or_empty_is_not_recorded(node, query):
-    first = await look(node.run, "1")
+    first = await observe_node(node.run, "1")
     node.program("dpkg-query", query)
-    result = with_packages(UpdateResult(), first, await look(node.run, "1"))
+    result = with_packages(UpdateResult(), first, await observe_node(node.run, "1"))
     assert result.package_words == "packages not recorded"
 
 
 async def test_foreign_packages_and_files_of_ucf_and_outside_etc_count(node):
-    first = await look(node.run, "1")
+    first = await observe_node(node.run, "1")
     listed = "printf 'package installed %s\\n' 'dpkg amd64 1.22' 'libc6 amd64 2' 'libc6 i386 2'"
     node.program("dpkg-query", f'case "$*" in *Conffiles*) echo " /opt/app.ini 0f";; *) {listed};; esac')
     for name in ("etc/ssh/sshd_config.ucf-dist", "opt/app.ini.dpkg-dist"):
         node.put(name, "")
-    result = with_packages(UpdateResult(), first, await look(node.run, "1"))
+    result = with_packages(UpdateResult(), first, await observe_node(node.run, "1"))
     assert [one.name for one in result.packages] == ["libc6", "libc6:i386"]
     assert result.kept_files == ("/etc/ssh/sshd_config", "/opt/app.ini")

@@ -152,7 +152,7 @@ async def lab(store, monkeypatch):
     lab = Lab(store)
     monkeypatch.setattr(trio.to_thread, "run_sync", inline)
     monkeypatch.setattr(rollout, "now", lab.now)
-    monkeypatch.setattr(schedule, "LOOK_SECONDS", HOUR)
+    monkeypatch.setattr(schedule, "POLL_SECONDS", HOUR)
     for n in (1, 2):
         mac = Mac(f"02:00:00:00:00:0{n}")
         lab.hosts.append(

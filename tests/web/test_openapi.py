@@ -23,7 +23,7 @@ from schemathesis.specs.openapi.checks import (
 from provd.domain.hosts import Mac
 from provd.domain.lifecycle import State
 from provd.store import operations
-from provd.web.admin.api_docs import write
+from provd.web.admin.api_docs import generate_documentation
 from provd.web.app import create_app
 from provd.web.daemon_parts import Parts
 from provd.web.http import server
@@ -102,7 +102,7 @@ async def test_page_escapes_texts() -> None:
     handler.__doc__ = f"{EVIL}\n\n{EVIL} `{EVIL}`"
     app = Quart("test")
     app.post("/api/test")(endpoint(handler))
-    shown = Page(write(app, f"http://{EVIL}").html)
+    shown = Page(generate_documentation(app, f"http://{EVIL}").html)
     assert "evil" not in {tag for tag, _ in shown.elements}
     assert shown.text.count("<evil") == 5
 

@@ -250,7 +250,7 @@ async def test_pages_of_another_version_have_another_worker(
         folder.mkdir(parents=True)
         (folder / name).write_text(content)
         with monkeypatch.context() as patch:
-            patch.setattr(assets, "ours", lambda folder=folder: assets.read_assets(folder))
+            patch.setattr(assets, "dashboard_assets", lambda folder=folder: assets.read_assets(folder))
             seen.add(assets.version.__wrapped__())
     assert len(seen) == 4
 

@@ -5,7 +5,7 @@ from datetime import timedelta
 
 from attrs import evolve
 
-from provd.admin.self_backup.parts import Recovery
+from provd.admin.self_backup.parts import SelfBackup
 from provd.admin.self_backup.survival import check_copies, is_recent, overdue
 from provd.domain.activity import Event
 from provd.domain.checks import Check
@@ -26,7 +26,7 @@ sleep.
 """
 
 
-def backup_alerts(recovery: Recovery) -> Iterator[Finding]:
+def backup_alerts(recovery: SelfBackup) -> Iterator[Finding]:
     """Yield the alerts about provd's own backups: it is locked out or outdated, or backups are off, failing
     or overdue.
 
@@ -51,7 +51,7 @@ def backup_alerts(recovery: Recovery) -> Iterator[Finding]:
         yield from gaps
 
 
-def _gaps(recovery: Recovery) -> Iterator[Finding]:
+def _gaps(recovery: SelfBackup) -> Iterator[Finding]:
     """Yield an alert if the backups of provd are overdue, or else if saving them fails in some places."""
     state, places, at = recovery.copies.state, recovery.copies.places, now()
     if (check := check_copies(state, places, at)) is None:

@@ -11,7 +11,7 @@ from attrs import define, field
 
 from provd.admin.self_backup import lockout
 from provd.admin.self_backup.survival import OUTDATED_ADVICE
-from provd.admin.self_backup.write import Copies
+from provd.admin.self_backup.write import BackupWriter
 from provd.domain.errors import StoreError
 from provd.store.admin.authority import Authority
 
@@ -33,7 +33,7 @@ OUTDATED = f"provd has found copies of a newer state, so it changes no machine. 
 class CheckedAuthority(Authority):
     """Decides whether provd may change machines, by checking for a lockout and for newer backups."""
 
-    copies: Copies
+    copies: BackupWriter
     _looked_at: float = field(init=False, default=-inf)
     _looked_with: object = field(init=False, default=None)
     """The credentials of the last check. New ones can show more."""
@@ -59,7 +59,7 @@ class CheckedAuthority(Authority):
                 return
             async with trio.open_nursery() as nursery:
                 nursery.start_soon(self.copies.lockout.look)
-                # The first request can come before `Copies` has searched by itself.
+                # The first request can come before `BackupWriter` has searched by itself.
                 if is_first and self.copies.key is not None:
                     await self._search_copies()
             self._looked_at, self._looked_with = trio.current_time(), credentials

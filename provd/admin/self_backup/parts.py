@@ -9,7 +9,7 @@ from provd.admin.self_backup.lockout import Lockout
 from provd.admin.self_backup.restore import Restorer
 from provd.admin.self_backup.search import Search
 from provd.admin.self_backup.survival import NAME, OUTDATED_ADVICE, WOULD_NOT, check_copies, outdated_message
-from provd.admin.self_backup.write import Copies
+from provd.admin.self_backup.write import BackupWriter
 from provd.cluster.connect.connect import ClusterConnector
 from provd.cluster.monitor import ClusterMonitor
 from provd.domain.checks import Check, blocked, warning
@@ -25,10 +25,10 @@ OTHER_PROVD = warning(
 
 
 @frozen(kw_only=True, eq=False)
-class Recovery:
+class SelfBackup:
     """The parts that back up provd, restore it, and take over from a former provd."""
 
-    copies: Copies
+    copies: BackupWriter
     search: Search
     restorer: Restorer
     handover: Handover
@@ -36,12 +36,12 @@ class Recovery:
     @classmethod
     def build(
         cls, contents: Contents, connector: ClusterConnector, admin: ClusterAdmin, monitor: ClusterMonitor
-    ) -> "Recovery":
+    ) -> "SelfBackup":
         """Create and connect the parts for backups, the search for other provds, the restore and the
         handover.
         """
         access, connection, fleet = contents.access, connector.connection, connector.fleet
-        copies = Copies(
+        copies = BackupWriter(
             contents=contents,
             connection=connection,
             admin=admin,

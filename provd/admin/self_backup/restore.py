@@ -17,7 +17,7 @@ from provd.admin.self_backup.key import FIELD, CopyKey, KeyText, parse_recovery_
 from provd.admin.self_backup.prepare_restore import UnpackedBackup
 from provd.admin.self_backup.search import sources_without_quorum
 from provd.admin.self_backup.sources import Fetched, Sources
-from provd.admin.self_backup.write import Copies
+from provd.admin.self_backup.write import BackupWriter
 from provd.cluster.connect.connect import ClusterConnector, ConnectRequest
 from provd.domain.errors import ClusterFailed, Conflict, Invalid, Refused, StoreDamaged, StoreError
 from provd.proxmox.credentials.files import credentials_dir
@@ -62,7 +62,7 @@ class Restorer:
     """Receives or fetches a backup of provd, and replaces the present state with it."""
 
     contents: Contents
-    copies: Copies
+    copies: BackupWriter
     connector: ClusterConnector
     _is_decided: bool = field(init=False, default=False)
 

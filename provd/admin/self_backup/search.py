@@ -10,7 +10,7 @@ from provd.admin.self_backup import nodes
 from provd.admin.self_backup.file_format import BadCopy, OtherKey, owner_of, read_summary
 from provd.admin.self_backup.key import FIELD, CopyKey
 from provd.admin.self_backup.sources import OTHER_KEY, Sources
-from provd.admin.self_backup.write import Copies
+from provd.admin.self_backup.write import BackupWriter
 from provd.cluster.connect.connect import RootLogin
 from provd.cluster.connect.ssh_ports import other_ports
 from provd.config.provisioning import SshSection
@@ -34,7 +34,7 @@ PORT_SECONDS = 5.0
 @frozen(eq=False)
 class Search:
     access: ClusterAccess
-    copies: Copies
+    copies: BackupWriter
 
     async def offer_without_quorum(self, login: RootLogin) -> None:
         """Offer a recovery by raising `NeedsAnswer` if the node has no quorum, so provd cannot connect, but

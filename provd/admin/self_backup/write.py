@@ -64,7 +64,7 @@ _CONTEXT = "recovery/key"
 
 
 @define(kw_only=True, eq=False)
-class Copies:
+class BackupWriter:
     """Makes the backups of provd, distributes them, and notices backups of a later state."""
 
     contents: Contents

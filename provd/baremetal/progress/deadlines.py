@@ -24,7 +24,7 @@ from provd.store.host_changes import Fleet
 
 
 @define(eq=False, kw_only=True)
-class Running:
+class RunningWait:
     """A wait of an operation that is in progress, with its deadline."""
 
     host_id: HostId
@@ -42,7 +42,7 @@ class HostDeadlines:
         self._server_types = server_types
         self._fleet = fleet
         self._started_at = now()
-        self._running: set[Running] = set()
+        self._running: set[RunningWait] = set()
 
     async def wait_while(self, host_id: HostId, state: State) -> None:
         """Wait until the host leaves `state`. Raises `DeadlinePassed` if that takes too long."""
@@ -56,7 +56,7 @@ class HostDeadlines:
         After a restart of provd the time starts again: provd may have missed what it waited for. But the
         installer is never offered longer than `installer_end`.
         """
-        running = Running(host_id=host_id, state=state)
+        running = RunningWait(host_id=host_id, state=state)
         self._set_deadline(running)
         self._running.add(running)
         try:
@@ -83,7 +83,7 @@ class HostDeadlines:
         for running in self._running:
             self._set_deadline(running)
 
-    def _set_deadline(self, running: Running) -> None:
+    def _set_deadline(self, running: RunningWait) -> None:
         """Set the deadline of a running wait: the time allowed in its state, or the installer offer's end.
 
         The earlier of the two counts.

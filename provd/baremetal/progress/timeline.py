@@ -95,7 +95,7 @@ MILESTONES: Mapping[State, Milestone] = {
 
 
 @frozen(kw_only=True)
-class Setting:
+class BootFacts:
     """What the usual causes of a stalled PXE boot depend on: the configuration and the options of a host."""
 
     public_url: str
@@ -119,7 +119,7 @@ class ExpectedContact:
     """Whether the time counts since the step came first in this boot, because the firmware repeats it by
     itself. Otherwise it counts since the step came last.
     """
-    missing: Callable[[Setting], str]
+    missing: Callable[[BootFacts], str]
     """What to say if nothing follows: what is missing, then the usual causes, the most frequent first.
 
     Completes “The machine …”. The codes that firmware shows are those of EDK2 (PxeBcBoot.c) and Intel's boot
@@ -127,7 +127,7 @@ class ExpectedContact:
     """
 
 
-def _no_loader(setting: Setting) -> str:
+def _no_loader(setting: BootFacts) -> str:
     """Return the diagnosis for a machine that was offered iPXE, but did not download it."""
     other = Discovery.BOOT_SERVER if setting.discovery is Discovery.OFFER else Discovery.OFFER
     return (
@@ -138,7 +138,7 @@ def _no_loader(setting: Setting) -> str:
     )
 
 
-def _no_loader_from_boot_server(_: Setting) -> str:
+def _no_loader_from_boot_server(_: BootFacts) -> str:
     """Return the diagnosis for a machine that was told its boot file on port 4011, but did not fetch it."""
     return (
         "was told on port 4011 which file to load, but did not download it. Something blocks TFTP (PXE-E18, "
@@ -147,7 +147,7 @@ def _no_loader_from_boot_server(_: Setting) -> str:
     )
 
 
-def _no_grub(_: Setting) -> str:
+def _no_grub(_: BootFacts) -> str:
     """Return the diagnosis for a machine that downloaded shim, but did not continue in GRUB."""
     return (
         "downloaded shim, but GRUB did not continue. Some firmware stops in shim: disable Secure Boot, and "
@@ -155,7 +155,7 @@ def _no_grub(_: Setting) -> str:
     )
 
 
-def _no_ipxe(setting: Setting) -> str:
+def _no_ipxe(setting: BootFacts) -> str:
     """Return the diagnosis for a machine that downloaded iPXE, but did not start it."""
     other = "snponly.efi" if setting.loader == "ipxe.efi" else "ipxe.efi"
     return (
@@ -166,7 +166,7 @@ def _no_ipxe(setting: Setting) -> str:
     )
 
 
-def _no_script(setting: Setting) -> str:
+def _no_script(setting: BootFacts) -> str:
     """Return the diagnosis for a machine that runs iPXE, but did not fetch its boot script."""
     return (
         f"runs iPXE, but did not fetch its boot script from {setting.public_url}. Check that the machine can "
@@ -176,7 +176,7 @@ def _no_script(setting: Setting) -> str:
     )
 
 
-def _no_kernel(setting: Setting) -> str:
+def _no_kernel(setting: BootFacts) -> str:
     """Return the diagnosis for a machine that has its boot script, but did not fetch the kernel."""
     return (
         f"has its boot script, but did not fetch the kernel from {setting.installer_url}. Check that the "
@@ -186,7 +186,7 @@ def _no_kernel(setting: Setting) -> str:
     )
 
 
-def _no_initrd(_: Setting) -> str:
+def _no_initrd(_: BootFacts) -> str:
     """Return the diagnosis for a machine that has the kernel, but did not download all of initrd and ISO."""
     return (
         "has the kernel, but did not download initrd and ISO completely. “No space left on device” on its "
@@ -196,7 +196,7 @@ def _no_initrd(_: Setting) -> str:
     )
 
 
-def _no_download(_: Setting) -> str:
+def _no_download(_: BootFacts) -> str:
     """Return the diagnosis for a machine that loaded the live system, but did not continue."""
     return (
         "loaded the live system, but it did not continue. Usual causes: no driver for the network card, "
@@ -205,7 +205,7 @@ def _no_download(_: Setting) -> str:
     )
 
 
-def _no_answer(setting: Setting) -> str:
+def _no_answer(setting: BootFacts) -> str:
     """Return the diagnosis for a machine whose installer did not request its answer file."""
     known = f" (it has {setting.memory_mib} MiB)" if setting.memory_mib else ""
     return (
@@ -238,17 +238,17 @@ CONTACTS: Mapping[Hop, ExpectedContact] = {
 }
 """What must follow each step of a PXE boot. From the answer file on, the host's states have deadlines."""
 
-SCRIPT_WITH_FOREIGN_IMAGES = ExpectedContact(next=(Hop.ANSWER,), seconds=600, missing=_no_answer)
+SCRIPT_WITH_EXTERNAL_IMAGES = ExpectedContact(next=(Hop.ANSWER,), seconds=600, missing=_no_answer)
 """What must follow the boot script if another web server has the installer, whose downloads provd does not
 see.
 """
 
 
-def expected_after(hop: Hop, setting: Setting) -> ExpectedContact | None:
+def expected_after(hop: Hop, setting: BootFacts) -> ExpectedContact | None:
     """Return which step of the PXE boot must follow `hop` while the installer is offered, and how soon.
 
     None if a deadline of the host's state applies instead.
     """
     if hop is Hop.SCRIPT and not setting.own_images:
-        return SCRIPT_WITH_FOREIGN_IMAGES
+        return SCRIPT_WITH_EXTERNAL_IMAGES
     return CONTACTS.get(hop)

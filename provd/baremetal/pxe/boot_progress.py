@@ -17,7 +17,7 @@ from datetime import datetime, timedelta
 import trio
 from attrs import Factory, define, evolve, frozen
 
-from provd.baremetal.progress.timeline import ExpectedContact, Setting, expected_after
+from provd.baremetal.progress.timeline import BootFacts, ExpectedContact, expected_after
 from provd.baremetal.pxe.discovered_machines import DiscoveredMachines
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.baremetal.machine_contacts import Contact, Hop
@@ -339,9 +339,9 @@ class BootTrail:
             and self._fleet.store.read(lambda db: operations.active_on(db, host.id)) is not None
         )
 
-    def _setting(self, host: Host) -> Setting:
+    def _setting(self, host: Host) -> BootFacts:
         """Return the URLs and host options that determine the next boot step and its warning."""
-        return Setting(
+        return BootFacts(
             public_url=self._public_url,
             installer_url=self._installer_url,
             own_images=self._own_images,

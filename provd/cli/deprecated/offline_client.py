@@ -11,7 +11,7 @@ from provd.admin.settings.layers import load_settings
 from provd.baremetal.images.library import ImageLibrary
 from provd.cli.client import Client, Json
 from provd.cli.offline import as_owner, open_state
-from provd.daemon import sole_daemon
+from provd.daemon import lock_state_dir
 from provd.domain.errors import NotFound
 from provd.domain.hosts import HostId
 from provd.domain.roles import Role
@@ -25,7 +25,7 @@ from provd.web.baremetal.images import all_tools, image_view
 from provd.web.cluster.cluster import cluster_view
 from provd.web.daemon_parts import Parts
 from provd.web.deprecated import fields
-from provd.web.hosts.host_views import one_host
+from provd.web.hosts.host_views import single_host_view
 from provd.web.http import auth
 from provd.web.http.request_bodies import parse_body
 from provd.wiring import open_parts
@@ -57,7 +57,7 @@ class OfflineClient(Client):
                 if subject == "tokens":
                     return await _tokens(fleet, request, body)
                 return await _images(ImageLibrary(config, fleet), request)
-        with as_owner(config.paths.state_dir), sole_daemon(config.paths.state_dir):
+        with as_owner(config.paths.state_dir), lock_state_dir(config.paths.state_dir):
             async with open_parts(config, os.environ) as parts:
                 return await (
                     _cluster(parts, request) if subject == "cluster" else _hosts(parts, request, body)
@@ -118,7 +118,7 @@ async def _hosts(parts: Parts, request: list[str], body: Json) -> object:
     match request:
         case ["GET"]:
             return {
-                "hosts": [one_host(parts, host) for host in parts.store.read(hosts.everyone)],
+                "hosts": [single_host_view(parts, host) for host in parts.store.read(hosts.everyone)],
                 "next": None,
             }
         case ["POST", number, "rebuild"]:  # This is always a dry run.

@@ -5,7 +5,7 @@ from functools import partial
 
 from provd.cluster.leave.leave import ClusterLeave
 from provd.cluster.ok_to_stop.gate import Gate
-from provd.cluster.ok_to_stop.unavailable import earlier_ceph_turn
+from provd.cluster.ok_to_stop.unavailable import earlier_ceph_operation
 from provd.domain.activity import Event
 from provd.domain.cluster.config_backup import CephServices
 from provd.domain.errors import ClusterFailed, Incomplete, ProfileFailed
@@ -39,7 +39,7 @@ async def _stop(context: Context) -> str:
     The OSDs stay on their disks. Both changes are recorded as unfinished steps first.
     """
     node, services = context.node, await _services(context)
-    osds = await until_ceph_agrees(context)
+    osds = await wait_until_ceph_ok_to_stop(context)
     async with context.services.admin.open_node(node) as session:
         if osds and not services.release:
             raise ProfileFailed(f"{node} has OSDs, but did not report its Ceph services")
@@ -50,9 +50,9 @@ async def _stop(context: Context) -> str:
     return "its OSDs stay on their disks"
 
 
-async def until_ceph_agrees(context: Context) -> Sequence[str]:
+async def wait_until_ceph_ok_to_stop(context: Context) -> Sequence[str]:
     """Wait for earlier operations on Ceph nodes, and until this node is ok to stop. Return its OSDs."""
-    await context.services[Gate].wait_for_turn(context, earlier_ceph_turn)
+    await context.services[Gate].wait_for_turn(context, earlier_ceph_operation)
     return await context.services[Gate].wait_for_ceph(await context.with_password())
 
 

@@ -145,7 +145,7 @@ def _readers(guest_query: GuestQuery, guest: StoredGuest, storage: StorageDefini
     return nodes if storage.is_shared and not guest_query.is_served_by_dead(storage.storage) else []
 
 
-def holders(guest_query: GuestQuery, guest: StoredGuest, listed: backups.ListedBackup) -> list[str]:
+def nodes_with_backup(guest_query: GuestQuery, guest: StoredGuest, listed: backups.ListedBackup) -> list[str]:
     """Return the nodes that can open this backup."""
     storage = guest_query.storages[listed.volume.partition(":")[0]]
     return [listed.node] if listed.node else _readers(guest_query, guest, storage)

@@ -8,7 +8,7 @@ from functools import partial
 
 from attrs import Factory, define, evolve
 
-from provd.cluster.dead_node.backup_listing import holders, is_local, list_backups
+from provd.cluster.dead_node.backup_listing import is_local, list_backups, nodes_with_backup
 from provd.cluster.dead_node.query import GuestQuery
 from provd.cluster.guests.restore_volumes.slots import backup_of
 from provd.cluster.storage.location import backups_in
@@ -42,7 +42,7 @@ async def read_ahead(guest_query: GuestQuery, guests: Sequence[StoredGuest]) -> 
     for guest, (listed, _) in zip(local, await each(partial(list_backups, guest_query), local), strict=True):
         newest = next((backup for backup in listed if not backup.defect), None)
         if newest is not None and newest not in guest_query.opened:
-            wanted.setdefault(holders(guest_query, guest, newest)[0], []).append(newest)
+            wanted.setdefault(nodes_with_backup(guest_query, guest, newest)[0], []).append(newest)
     batches = [
         (node, tuple(listed[start : start + OPENED_TOGETHER]))
         for node, listed in wanted.items()
@@ -93,7 +93,7 @@ class _Search:
 
         Otherwise record why not, and return None.
         """
-        guest_query, nodes = self.guest_query, holders(self.guest_query, self.guest, listed)
+        guest_query, nodes = self.guest_query, nodes_with_backup(self.guest_query, self.guest, listed)
         if listed not in guest_query.opened and self._misses[(*listed.place, UNFIT_READ)] and not self.unread:
             batch = (
                 listed,

@@ -10,7 +10,7 @@ from provd.proxmox.read.guest_config import is_true
 from provd.proxmox.read.guests import StoredGuest
 
 
-def with_way_to_detach(recovery: GuestRecovery, stored: StoredGuest) -> GuestRecovery:
+def with_advice_to_detach(recovery: GuestRecovery, stored: StoredGuest) -> GuestRecovery:
     """Add advice on detaching the guest's lost volumes, if it has its boot disk and no backup or replica.
 
     provd does not detach them itself, because only the owner knows whether that data is gone for good.

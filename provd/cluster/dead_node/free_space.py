@@ -35,7 +35,7 @@ async def with_free_space(
     return evolve(candidate, free=free)
 
 
-async def missing_at_home(
+async def missing_room_on_own_node(
     guest_query: GuestQuery, guest: StoredGuest, condition: GuestCondition
 ) -> MissingRoom | None:
     """Return the storage space that a restore on the guest's own node lacks, or None. A rescue gets None."""

@@ -12,9 +12,9 @@ from types import MappingProxyType
 from attrs import evolve, frozen
 
 from provd.cluster.dead_node.backup_search import with_backup
-from provd.cluster.dead_node.detaching import with_way_to_detach
+from provd.cluster.dead_node.detaching import with_advice_to_detach
 from provd.cluster.dead_node.disks import DeadNode
-from provd.cluster.dead_node.free_space import missing_at_home
+from provd.cluster.dead_node.free_space import missing_room_on_own_node
 from provd.cluster.dead_node.lost_storages import known_servers, stopped_servers
 from provd.cluster.dead_node.misplaced_guests import with_advice_to_return
 from provd.cluster.dead_node.missing_paths import missing_paths
@@ -141,8 +141,8 @@ class RecoveryReader(GuestQuery):
             condition = evolve(condition, start_obstacles=[*await self._start_obstacles(guest), *missing])
         if not condition.is_whole and not condition.runs:
             condition = await with_backup(self, guest, await self._with_replica(guest, condition), backup)
-            condition = evolve(condition, missing_room=await missing_at_home(self, guest, condition))
-        recovery = with_way_to_detach(recovery_of(self.outage.explain(condition), self.view.at), guest)
+            condition = evolve(condition, missing_room=await missing_room_on_own_node(self, guest, condition))
+        recovery = with_advice_to_detach(recovery_of(self.outage.explain(condition), self.view.at), guest)
         return with_advice_to_return(recovery, guest, self.node, self.view)
 
     async def disks(self, guest: StoredGuest) -> list[VolumeCondition]:
@@ -223,7 +223,7 @@ class RecoveryReader(GuestQuery):
         if home in self.view.online:
             return await self._find_on_node(home, storage, volume)
         if storage.is_shared:
-            return await self._look_on_shared(storage, volume)
+            return await self._find_on_shared(storage, volume)
         return self.saved_place(volume.name, home), ""
 
     async def _find_on_node(self, home: str, storage: StorageDefinition, volume: Volume) -> Located:
@@ -238,7 +238,7 @@ class RecoveryReader(GuestQuery):
             return Place.UNKNOWN, problem
         return Place.ABSENT, ""
 
-    async def _look_on_shared(self, storage: StorageDefinition, volume: Volume) -> Located:
+    async def _find_on_shared(self, storage: StorageDefinition, volume: Volume) -> Located:
         """Ask the online nodes whether a shared storage has the volume, and return its place with a note.
 
         `shared` is only a claim. A client can also still show the files of a server that has died.

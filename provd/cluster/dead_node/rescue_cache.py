@@ -14,7 +14,7 @@ REMEMBERED_SECONDS = 900.0
 
 
 @define
-class Remembered:
+class CachedAnswers:
     """The cached answers about one dead host that take long to query again.
 
     Before each move, the operation still lists the backup, and probes for signs of life.
@@ -29,11 +29,11 @@ class Remembered:
 
 @frozen(eq=False)
 class RescueCache:
-    _by_host: dict[str, Remembered] = field(init=False, factory=dict)
+    _by_host: dict[str, CachedAnswers] = field(init=False, factory=dict)
 
-    def of(self, host: Host) -> Remembered:
+    def of(self, host: Host) -> CachedAnswers:
         """Return the cached answers about a dead host. After `REMEMBERED_SECONDS`, they start empty again."""
         memory = self._by_host.get(host.hostname)
         if memory is None or memory.until < trio.current_time():
-            memory = self._by_host[host.hostname] = Remembered(trio.current_time() + REMEMBERED_SECONDS)
+            memory = self._by_host[host.hostname] = CachedAnswers(trio.current_time() + REMEMBERED_SECONDS)
         return memory

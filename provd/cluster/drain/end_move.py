@@ -11,6 +11,6 @@ async def _end(context: Context) -> None:
     await context.report(Event.MOVE_ENDED, f"{context.node} stays on its old disk")
 
 
-GO_BACK = Step(
+KEEP_OLD_DISK = Step(
     name=move.WAITS, title="Keep its old disk", do=_end, when=lambda situation: move.WAITS in situation.owed
 )

@@ -153,7 +153,7 @@ class GuestMigration:
             return
         [placement] = plan_return(found, context.node)
         _require_places([await _apply_objection(objection, placement)], may_restart=may_restart)
-        if guest.vmid in found.services and not await self.maintenance_ends(context):
+        if guest.vmid in found.services and not await self.wait_for_maintenance_end(context):
             raise _not_migrated(guest, f"{context.node} is still in HA maintenance")
         if failure := await self._migrate(context, placement):
             raise _not_migrated(guest, f"{context.node}: {failure}")
@@ -172,7 +172,7 @@ class GuestMigration:
         if failure := await self._migrate(context, placement, storages.items(), shares):
             raise ClusterFailed(f"its migration to {placement.target} failed: {failure}")
 
-    async def maintenance_ends(self, context: OperationContext) -> bool:
+    async def wait_for_maintenance_end(self, context: OperationContext) -> bool:
         """Wait until HA has taken the node out of maintenance, and return False after a timeout.
 
         HA needs two rounds for that. Until then, it drops requests to migrate to the node.

@@ -68,7 +68,7 @@ def plan_guests(
     """
     places = Places(stop_request, facts)
     chosen = [guest for guest in facts.guests if _is_chosen(places, guest)]
-    here = [guest for guest in facts.guests if not stop_request.gives_up(guest.vmid) and guest not in chosen]
+    here = [guest for guest in facts.guests if not stop_request.discards(guest.vmid) and guest not in chosen]
     guest_plan = _plan(places, here, refusals, after_ha=after_ha)
     if stop_request.sit_out is None:
         return guest_plan

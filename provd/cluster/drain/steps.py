@@ -6,10 +6,10 @@ from functools import partial
 from attrs import evolve
 
 from provd.cluster.drain.migrate import GuestMigration
-from provd.cluster.drain.version_lag import too_old_for
+from provd.cluster.drain.version_lag import why_too_old_for
 from provd.cluster.leave.leave import ClusterLeave
 from provd.cluster.ok_to_stop.gate import Gate
-from provd.cluster.rescued_guests.rename_volumes import make_way_back
+from provd.cluster.rescued_guests.rename_volumes import rename_before_migrating_back
 from provd.domain.activity import Event, Level
 from provd.domain.cluster.cluster import Guest
 from provd.domain.errors import ClusterFailed
@@ -86,7 +86,7 @@ async def _objection(context: Context, guest: Guest) -> str:
 
     The node's QEMU can be too old, or old volumes can be in the way.
     """
-    return await too_old_for(context, guest) or await make_way_back(context, guest)
+    return await why_too_old_for(context, guest) or await rename_before_migrating_back(context, guest)
 
 
 async def _end_maintenance_if_fit(context: Context) -> None:
@@ -107,7 +107,9 @@ async def has_left_maintenance(context: Context) -> bool:
 
     The only node of a cluster is never put there. Raises `ClusterFailed`.
     """
-    return not context.avoided_node or await GuestMigration(context.services.admin).maintenance_ends(context)
+    return not context.avoided_node or await GuestMigration(context.services.admin).wait_for_maintenance_end(
+        context
+    )
 
 
 async def _end_maintenance_and_wait(context: Context) -> str:

@@ -14,7 +14,7 @@ from provd.store import steps, unfinished_steps
 from provd.store.updates import version_lags as stored_lags
 
 
-async def too_old_for(context: Context, guest: Guest) -> str:
+async def why_too_old_for(context: Context, guest: Guest) -> str:
     """Return why the host's packages are too old to run this VM of another node, or "" if they are not.
 
     A lag is recorded as an unfinished step, which the owner can repair, or accept by dismissing it. Raises

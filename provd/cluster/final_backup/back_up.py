@@ -195,7 +195,7 @@ async def _read_unchanged(context: Context, backed_up_guest: BackedUpGuest) -> S
     return found[0]
 
 
-async def look_again(context: Context, *, opens_backups: bool = True) -> None:
+async def verify_final_backups(context: Context, *, opens_backups: bool = True) -> None:
     """Verify that no guest has changed or started since its final backup. Raises `CannotInstall`.
 
     With `opens_backups`, also verify that each backup is complete. This runs at the gate, when all
@@ -255,7 +255,7 @@ def _on_cancel(context: Context) -> Iterator[str]:
             yield f"provd ends a running backup, and starts these guests again if they ran: {names}."
 
 
-SET_ASIDE = evolve(shutdown.LEAVE_HA, do=_take_from_ha, when=is_planned)
+TAKE_FROM_HA = evolve(shutdown.LEAVE_HA, do=_take_from_ha, when=is_planned)
 BACK_UP_GUESTS = Step(
     name="back_up_guests",
     title="Shut down and back up the guests that stay",

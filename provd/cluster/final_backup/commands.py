@@ -40,7 +40,7 @@ async def has_exclusions(run: Run) -> bool:
     return "yes" in await output_of(run, shell(_SCRIPT, "exclusions"))
 
 
-async def read_room(run: Run, node: str, storage: str) -> int:
+async def read_free_bytes(run: Run, node: str, storage: str) -> int:
     """Return the free bytes of a storage on a node. Raises `ClusterFailed` if it is not active there."""
     path = f"/nodes/{node}/storage"
     for row in rows(await _get(run, path, "--storage", storage), path):

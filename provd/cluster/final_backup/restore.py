@@ -34,7 +34,7 @@ async def _bring_back(context: Context) -> str:
         here = guests.keys() & {
             recovery.guest.vmid for recovery in recoveries if not recovery.guest.has_moved
         }
-        orders = [order for order in restore_steps.chosen(context) if order.vmid in here]
+        orders = [order for order in restore_steps.chosen_orders(context) if order.vmid in here]
         problems = await restore_steps.carry_out_in_order(context, orders, recoveries)
     except ClusterFailed as exc:
         raise context.incomplete(Event.GUEST_WITHOUT_DISKS, f"its guests are not back: {exc}") from exc

@@ -19,7 +19,7 @@ from provd.cluster.guests.recheck import GuestObservation, GuestObserver, run_on
 from provd.cluster.guests.restore import restore, settle
 from provd.cluster.ok_to_stop.unavailable import why_takes_no_guest
 from provd.cluster.old_volumes.guard import ReplicationGuard
-from provd.cluster.rescued_guests.record import remember_home, restore_record
+from provd.cluster.rescued_guests.record import record_rescue, restore_record
 from provd.domain.activity import Event, Level
 from provd.domain.cluster.cluster import HaService
 from provd.domain.errors import ClusterFailed, SshFailed
@@ -103,11 +103,11 @@ class GuestActions:
                 if not await self.looks.is_running(observed):
                     refusal = one_line(done.stderr.strip()) if done.exit_status != 0 else ""
                     raise ClusterFailed(refusal or "it does not run after its start. See its task log")
-        await self.take_off_the_list()
+        await self.remove_from_task_list()
         await context.report(Event.GUEST_STARTED, f"guest {guest.vmid} runs")
         return node
 
-    async def take_off_the_list(self) -> None:
+    async def remove_from_task_list(self) -> None:
         """Remove the guest from the host's list of guests that need action."""
         host_id, vmid = self.context.host_id, self.order.vmid
         await self.context.fleet.change(lambda change: guest_orders.remove(change.db, host_id, vmid))
@@ -350,12 +350,12 @@ class GuestActions:
         ]
 
         def remember(change: Change) -> None:
-            remember_home(
+            record_rescue(
                 change, context.host_id, stored, guest, dropped=leaves, data_at=copy.at if copy else None
             )
 
         if restored:
-            await unfinished.announce(context)
+            await unfinished.mark_cleanup_unfinished(context)
         await self._require_movable(observed)
         before = context.store.read(lambda db: failback.of(db, context.host_id)).get(guest.vmid)
         await context.fleet.change(remember)

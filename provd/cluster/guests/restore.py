@@ -7,7 +7,7 @@ from contextlib import suppress
 import trio
 from attrs import evolve
 
-from provd.cluster.guests.restore_retry import RestoreFailed, run_fitted
+from provd.cluster.guests.restore_retry import RestoreFailed, restore_with_retries
 from provd.cluster.guests.restore_volumes import commands, recipe
 from provd.cluster.guests.restore_volumes.capacity import RestoreCandidate
 from provd.cluster.guests.restore_volumes.sizes import is_subvolume
@@ -27,7 +27,7 @@ Listings = Mapping[str, frozenset[str]]
 
 async def settle(run: Run, vmid: int) -> list[str]:
     """Wait for a running restore, and undo an interrupted one. Returns and raises like `restore`."""
-    return left_volumes(await guests.output_of(run, commands.settle_command(vmid)))
+    return orphan_warnings(await guests.output_of(run, commands.settle_command(vmid)))
 
 
 async def restore(
@@ -68,9 +68,9 @@ async def restore(
         command = commands.restore_command(guest, chosen, dropped=dropped, ejected=ejected, unused=unused)
         return await _run_with_progress(run, guest.vmid, command, progress)
 
-    output = await run_fitted(run, _candidate(guest, backup, storages, dropped, listings), attempt)
+    output = await restore_with_retries(run, _candidate(guest, backup, storages, dropped, listings), attempt)
     after = await _verify(run, guest, storages, dropped)
-    return [*left_volumes(output), *unlisted, *_notes(guest, after, backup, ejected, unused)]
+    return [*orphan_warnings(output), *unlisted, *_notes(guest, after, backup, ejected, unused)]
 
 
 def _worth_listing(
@@ -154,7 +154,9 @@ async def _run_with_progress(run: Run, vmid: int, command: str, progress: Progre
         raise failure
     if done.exit_status != 0:
         why = one_line(done.stderr.strip()[-600:], 600) or "it was interrupted"
-        raise RestoreFailed(" ".join([f"its restore failed: {why}", *left_volumes(done.stdout)]), done.stdout)
+        raise RestoreFailed(
+            " ".join([f"its restore failed: {why}", *orphan_warnings(done.stdout)]), done.stdout
+        )
     return done.stdout
 
 
@@ -188,7 +190,7 @@ async def _verify(
     return found[0]
 
 
-def left_volumes(output: str) -> list[str]:
+def orphan_warnings(output: str) -> list[str]:
     """Return a warning for each volume that the output of restore.sh reports as left over from a restore."""
     return [
         f"{name} on {node} seems to be left from a restore. If you have not made it, run "

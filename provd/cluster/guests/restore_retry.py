@@ -39,7 +39,7 @@ class RestoreFailed(ClusterFailed):
         return ClusterFailed(f"{str(self).rstrip('.')}. {advice.rstrip('.')}")
 
 
-async def run_fitted(run: Run, candidate: RestoreCandidate, attempt: Attempt) -> str:
+async def restore_with_retries(run: Run, candidate: RestoreCandidate, attempt: Attempt) -> str:
     """Run a restore with a recipe that fits the storages, and repeat it with another one if it lacks space.
 
     Returns the output of the attempt that has succeeded. Raises `ClusterFailed` and `SshFailed`.

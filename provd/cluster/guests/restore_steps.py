@@ -36,7 +36,7 @@ Volumes = Mapping[str, frozenset[str]]
 """The volume IDs by storage. A storage that cannot be listed is left out."""
 
 
-def chosen(context: Context) -> list[GuestOrder]:
+def chosen_orders(context: Context) -> list[GuestOrder]:
     """Return the orders for guests that have a final backup, or that the replacement restores.
 
     A guest gets its final backup, unless the replacement names another one.
@@ -88,12 +88,12 @@ async def settled_recoveries(context: Context) -> Sequence[GuestRecovery]:
 
     Raises `ClusterFailed`.
     """
-    for order in chosen(context):
+    for order in chosen_orders(context):
         await context.run(settle_command(order.vmid))
     return await _list(context, adds=True)
 
 
-def needs_of(recovery: GuestRecovery) -> tuple[int, ...]:
+def needed_guests(recovery: GuestRecovery) -> tuple[int, ...]:
     """Return the IDs of the infrastructure guests that must run before this guest can be recovered.
 
     A guest that has a backup within reach does not fail with a server that may have a newer one.
@@ -126,7 +126,7 @@ async def carry_out_in_order(
     """Carry out the orders, each after the infrastructure guests that it needs, and return the failures."""
     starting = {order.vmid for order in orders if order.start or order.action is GuestAction.START}
     needs = {
-        recovery.guest.vmid: tuple(vmid for vmid in needs_of(recovery) if vmid in starting)
+        recovery.guest.vmid: tuple(vmid for vmid in needed_guests(recovery) if vmid in starting)
         for recovery in recoveries
     }
     return await carry_out(context, [evolve(order, after=needs.get(order.vmid, ())) for order in orders])
@@ -135,7 +135,7 @@ async def carry_out_in_order(
 async def _restore(context: Context) -> str:
     """Restore the chosen guests of the node, warn of those that still lack disks, and return a summary."""
     tried = context.store.read(lambda db: final_backup.of(db, context.host_id))
-    orders = [order for order in chosen(context) if order.vmid not in tried]
+    orders = [order for order in chosen_orders(context) if order.vmid not in tried]
     try:
         recoveries = await settled_recoveries(context)
         problems = await carry_out_in_order(context, worth_trying(context, orders, recoveries), recoveries)

@@ -161,7 +161,7 @@ class Schedule:
             observed = await actions.bring()
         if not order.starts or observed.found.guest.is_template:
             if order.target:
-                await actions.take_off_the_list()
+                await actions.remove_from_task_list()
             await actions.show(GuestStage.DONE, observed.stored.node, NOT_STARTED)
             return
         for server in self._earlier(job, (server for server in self._servers.all if server.role in NETWORK)):

@@ -9,7 +9,7 @@ import trio
 from provd.cluster.guests import move_config
 from provd.cluster.guests.move_config import UnfinishedMove
 from provd.cluster.guests.recheck import run_on_node
-from provd.cluster.guests.restore import left_volumes
+from provd.cluster.guests.restore import orphan_warnings
 from provd.cluster.guests.transfer_progress import read_progress, restore_probe
 from provd.cluster.rescued_guests.record import forget_move
 from provd.domain.activity import Event, Level
@@ -26,7 +26,7 @@ UNDO_SECONDS = 10.0
 """How long a cancellation waits for a restore. The command that waits goes on without provd."""
 
 
-async def announce(context: Context) -> None:
+async def mark_cleanup_unfinished(context: Context) -> None:
     """Record the cleanup after a rescue as an unfinished step. Call it before a guest moves for a restore."""
     name = context.host.hostname
     await context.mark_unfinished(
@@ -57,7 +57,7 @@ async def settle(context: Context, move: UnfinishedMove) -> None:
         output = await output_of(partial(run_on_node, context, move.target), move_config.settle_command(move))
     else:
         output = await output_of(admin.run, move_config.take_back_command(move))
-    await report_notes(context, vmid, left_volumes(output))
+    await report_notes(context, vmid, orphan_warnings(output))
     if output.endswith("returned\n"):
         await context.fleet.change(
             lambda change: guest_orders.set_came_without(change.db, context.host_id, vmid, ())

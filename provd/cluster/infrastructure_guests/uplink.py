@@ -5,7 +5,7 @@ from importlib.resources import files
 
 import trio
 
-from provd.cluster.infrastructure_guests.wait import POLL_SECONDS, TRY_SECONDS, why_silent
+from provd.cluster.infrastructure_guests.wait import POLL_SECONDS, TRY_SECONDS, why_unreachable
 from provd.domain.guests.infrastructure_guests import NETWORK, Role, Server
 from provd.domain.hosts import HostId
 from provd.operations.context import Context
@@ -55,7 +55,7 @@ def awaited_mounts(context: Context) -> frozenset[str]:
     return frozenset(server.path for server in servers if server.path)
 
 
-async def why_cut_off(context: Context) -> str:
+async def why_no_uplink(context: Context) -> str:
     """Return why the node cannot download packages until its router or DNS guest runs, or "" if apt can try.
 
     A second DNS server or a spare router may do the job of the guest.
@@ -69,7 +69,7 @@ async def why_cut_off(context: Context) -> str:
         silent = [
             server
             for server in servers
-            if server.role is Role.GATEWAY and await why_silent(context.run, server)
+            if server.role is Role.GATEWAY and await why_unreachable(context.run, server)
         ]
         if not silent and await resolves(context):
             return ""
@@ -90,9 +90,11 @@ async def reaches_repository(run: Callable[[str], Awaitable[Completed]]) -> bool
     return False
 
 
-async def downloads_wait(context: Context) -> bool:
+async def are_downloads_postponed(context: Context) -> bool:
     """Whether package downloads are postponed: a later step does them, or the node has no uplink yet."""
-    return (context.has_unfinished(CATCH_UP) and context.plans(CATCH_UP)) or bool(await why_cut_off(context))
+    return (context.has_unfinished(CATCH_UP) and context.plans(CATCH_UP)) or bool(
+        await why_no_uplink(context)
+    )
 
 
 async def wait_for_uplink(context: Context) -> None:
@@ -102,5 +104,5 @@ async def wait_for_uplink(context: Context) -> None:
     """
     pauses = Pauses(POLL_SECONDS)
     with trio.move_on_after(UPLINK_SECONDS):
-        while await why_cut_off(context):
+        while await why_no_uplink(context):
             await pauses.wait()

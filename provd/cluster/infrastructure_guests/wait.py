@@ -26,13 +26,13 @@ async def wait_until_answers(run: Run, server: Server, seconds: float = WAIT_SEC
     """
     pauses, reason = Pauses(POLL_SECONDS), "no response"
     with trio.move_on_after(seconds):
-        while reason := await why_silent(run, server):
+        while reason := await why_unreachable(run, server):
             await pauses.wait()
         return ""
     return f"{server} has not answered within {duration(seconds)}: {reason}"
 
 
-async def why_silent(run: Run, server: Server) -> str:
+async def why_unreachable(run: Run, server: Server) -> str:
     """Probe the server once from a node. Return why it did not answer, or "" if it did or cannot be probed.
 
     A storage is probed by listing it, for which Proxmox VE mounts it or logs in to its server.

@@ -15,7 +15,13 @@ from functools import partial
 import trio
 
 from provd.cluster.join.addresses import add_names, read_addresses, resolve_names
-from provd.cluster.join.rules import fit_links, joining_votes, leftovers, membership_problem, obstacle
+from provd.cluster.join.rules import (
+    failed_join_advice,
+    fit_links,
+    joining_votes,
+    membership_problem,
+    obstacle,
+)
 from provd.cluster.leave.remove_node import ManualStepNeeded, remove_node
 from provd.cluster.membership_lock import MembershipLock
 from provd.cluster.quorum_guard import guard_quorum, release_guard
@@ -217,7 +223,7 @@ class ClusterJoin:
         left = f"the cluster could not be checked for an entry of {hostname}"
         with trio.move_on_after(REMOVAL_SECONDS), suppress(ClusterFailed):
             cluster = await self._admin.cluster(context.password, avoid=hostname)
-            left = leftovers(cluster, hostname, context.host.ip, added=was_added(context))
+            left = failed_join_advice(cluster, hostname, context.host.ip, added=was_added(context))
             # The record can be older than a join that has succeeded.
             if left and (may_have_joined or not was_added(context)):
                 return (

@@ -347,7 +347,7 @@ def _stays_behind(node: str, behind: Sequence[Lag], obstacles: Sequence[str]) ->
 def _on_cancel(context: Context) -> Iterator[str]:
     """Yield the sentence that apt keeps running after a cancellation, if it may have started."""
     if context.has_unfinished(MATCH_VERSIONS.name):
-        yield apt.RUNS_ON.format(node=context.node)
+        yield apt.NEVER_INTERRUPTED.format(node=context.node)
 
 
 MATCH_VERSIONS = Step(

@@ -108,7 +108,9 @@ def fit_links(
     return links
 
 
-def leftovers(cluster: Cluster, hostname: str, address: IPAddress | None, *, added: bool = False) -> str:
+def failed_join_advice(
+    cluster: Cluster, hostname: str, address: IPAddress | None, *, added: bool = False
+) -> str:
     """Return what a failed join has left in the cluster and how to remove it, or "" if nothing is left.
 
     `added` says that provd has written the entry, whose links need not have the host's management `address`.

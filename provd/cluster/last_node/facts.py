@@ -171,15 +171,15 @@ def still_running(names: Collection[str]) -> Check:
     )
 
 
-def others_are_off(last: LastNode, name: str, *, has_word: bool) -> Check:
+def check_others_off(last: LastNode, name: str, *, is_confirmed: bool) -> Check:
     """Return the check that all other nodes are off, so that `name` may restore the cluster alone.
 
-    `has_word` says that the owner has confirmed that.
+    `is_confirmed` says that the owner has confirmed that.
     """
     if last.running:
         return still_running(last.running)
     others = [node for node in last.files.nodes if node.lower() != name]
-    if not has_word:
+    if not is_confirmed:
         danger = (
             f" If {listed(others)} still ran, two clusters would write to the same disks." if others else ""
         )
@@ -200,7 +200,7 @@ def others_are_off(last: LastNode, name: str, *, has_word: bool) -> Check:
     return ok(NAME, f"You have confirmed that the only node of {last.files.name} is off.")
 
 
-def configuration(last: LastNode, at: datetime) -> Check:
+def check_saved_configuration(last: LastNode, at: datetime) -> Check:
     """Return the check that says how old the restored cluster configuration is.
 
     It blocks if a newer one was passed over or has more, and warns if HA, jobs or storages stay disabled.

@@ -3,11 +3,11 @@
 from collections.abc import Awaitable, Callable, Iterator
 from functools import partial
 
-from provd.cluster.final_backup.back_up import look_again
+from provd.cluster.final_backup.back_up import verify_final_backups
 from provd.cluster.guests.restore_steps import list_discarded_guests
 from provd.cluster.leave.leave import ENABLE_SERVICES, ClusterLeave
 from provd.cluster.ok_to_stop.gate import Gate, stop_request_of
-from provd.cluster.ok_to_stop.late_guests import require_no_arrivals
+from provd.cluster.ok_to_stop.late_guests import require_no_new_guests
 from provd.domain.activity import Event, Level
 from provd.domain.errors import CannotInstall, ClusterFailed
 from provd.domain.lifecycle import State
@@ -76,7 +76,7 @@ async def _leave(context: Context) -> str:
     Raises `CannotInstall` if a guest has run since its final backup, or could still be started.
     """
     if await _can_outdate_backups(context):
-        await look_again(context, opens_backups=False)
+        await verify_final_backups(context, opens_backups=False)
     if context.must_leave and context.host.state is State.PXE_READY:
         await context.services[ClusterLeave].leave_and_restart(await context.with_password())
     if await _can_outdate_backups(context):
@@ -105,7 +105,7 @@ async def _leave_for_good(context: Context) -> None:
     if advice := await _cleanup_advice(context):
         await context.report(Event.CLUSTER_UNDO, "; ".join(advice), Level.WARNING)
     if context.departure is not None and stop_request_of(context).erases:
-        await require_no_arrivals(context.services.admin, context)
+        await require_no_new_guests(context.services.admin, context)
 
 
 async def _cleanup_advice(context: Context) -> list[str]:

@@ -61,7 +61,7 @@ def ceph(stop_request: StopRequest, facts: StopFacts) -> Check | None:
     None if the node does not run Ceph, or it does not matter.
     """
     survey, node, name = facts.node_survey, facts.member, facts.name
-    if survey is None or node is None or facts.is_only_struck_out(stop_request):
+    if survey is None or node is None or facts.only_removes_entry(stop_request):
         return None
     # A rebuild has its own check `ceph`, for the OSDs on its disks.
     title = "ceph redundancy" if stop_request.purpose is Purpose.REBUILD else "ceph"

@@ -111,7 +111,7 @@ class Places:
         paths |= {mount.path for config in configs for mount in config.paths() if not mount.is_common}
         return sorted(paths - {""})
 
-    def server_questions(self) -> list[str]:
+    def server_names_to_resolve(self) -> list[str]:
         """Return the file servers' names and exports, and the backup paths, for the node to resolve."""
         served = [storage for storage in self.storages.values() if storage.server]
         names = {f"host:{storage.server}" for storage in served if not canonical_ip(storage.server)}

@@ -79,7 +79,7 @@ class StopRequest:
         guests = self.sit_out.guests if self.sit_out is not None else ()
         return None if guests is None else frozenset(guest.vmid for guest in guests)
 
-    def gives_up(self, vmid: int) -> bool:
+    def discards(self, vmid: int) -> bool:
         """Whether the operator has discarded this guest."""
         return self.given_up is None or vmid in self.given_up
 
@@ -216,7 +216,7 @@ class StopFacts:
     @property
     def in_maintenance(self) -> bool:
         """Whether an operator has put the host into maintenance, with provd or with HA."""
-        return any(map(self.is_this_host, self.away.emptied_by_operator(self._ha_maintenance)))
+        return any(map(self.is_this_host, self.away.drained_by_operator(self._ha_maintenance)))
 
     @property
     def targets(self) -> Sequence[str]:
@@ -249,7 +249,7 @@ class StopFacts:
         is_wanted = stop_request.guests is not Guests.STAY and not stop_request.is_due
         return is_wanted and self.is_online and self.credentials.ssh_key and not self.is_only_node
 
-    def is_only_struck_out(self, stop_request: StopRequest) -> bool:
+    def only_removes_entry(self, stop_request: StopRequest) -> bool:
         """Whether an offline node is removed and keeps its disks. That changes nothing but the votes."""
         return stop_request.purpose is Purpose.REMOVAL and not stop_request.erases and not self.is_online
 

@@ -272,7 +272,7 @@ class Gate:
             if before.set_aside:
                 raise
             return ()
-        return protected_volumes.behind_jobs(jobs, before | context.store.read(Away.read))
+        return protected_volumes.replicas_of_disabled_jobs(jobs, before | context.store.read(Away.read))
 
     async def wait_for_ceph(self, context: OperationContext) -> Sequence[str]:
         """Wait until Ceph can do without the node, and return the node's OSDs. Raises `DeadlinePassed`.
@@ -312,7 +312,7 @@ class Gate:
             check = None if facts.knows_guests else guests(stop_request, facts)
             if check is not None and not conditions.is_overridden(check, context.safeguards):
                 raise ClusterFailed(check.message, evidence=[check.evidence], advice=[check.advice])
-            if all(stop_request.gives_up(guest.vmid) for guest in facts.guests):
+            if all(stop_request.discards(guest.vmid) for guest in facts.guests):
                 return ()
             facts = await self._patient_reader.add_to(facts, stop_request)
             plan = plan_guests(stop_request, facts, refusals, after_ha=True)

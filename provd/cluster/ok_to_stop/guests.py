@@ -248,7 +248,7 @@ def ha(stop_request: StopRequest, facts: StopFacts) -> Check | None:
     here = [
         service
         for service in survey.ha_services
-        if facts.is_this_host(service.node) and not stop_request.gives_up(service.vmid)
+        if facts.is_this_host(service.node) and not stop_request.discards(service.vmid)
     ]
     shuts_guests_down = stop_request.shuts_down or stop_request.sit_out
     if shuts_guests_down and not stop_request.is_due:  # provd takes these from HA first.

@@ -14,7 +14,7 @@ ASK_SECONDS = 10.0
 """The time limit for listing the guests. The installer waits for its answer file meanwhile."""
 
 
-async def require_no_arrivals(admin: ClusterAdmin, context: OperationContext) -> None:
+async def require_no_new_guests(admin: ClusterAdmin, context: OperationContext) -> None:
     """Raises `CannotInstall` if the node has a guest that the gate has not seen.
 
     Raises `ClusterFailed` if that is unknown and the node is still listed. provd does not strand one that it

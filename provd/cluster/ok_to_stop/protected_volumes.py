@@ -30,13 +30,13 @@ class Copy:
 
     vmid: int
     node: str
-    given_up_by: str
+    discard_command: str
     """The command with which the owner discards it."""
     volume: OldVolume | None = None
     """The old volume, if a rescued guest has left the copy."""
 
 
-def behind_jobs(jobs: Collection[ReplicationJob], away: Away) -> list[Copy]:
+def replicas_of_disabled_jobs(jobs: Collection[ReplicationJob], away: Away) -> list[Copy]:
     """Return the replicas on the targets of disabled replication jobs.
 
     Jobs that are being removed, or that provd has only suspended while their target is away, do not count.
@@ -52,7 +52,7 @@ def copies_on(name: str, survey: Survey | str | None, away: Away) -> list[Copy]:
     """
     known = survey if isinstance(survey, Survey) else None
     jobs, guests = (known.replication or (), known.guests or ()) if known else ((), ())
-    copies = [copy for copy in behind_jobs(jobs, away) if copy.node.lower() == name.lower()]
+    copies = [copy for copy in replicas_of_disabled_jobs(jobs, away) if copy.node.lower() == name.lower()]
     explained = {job.guest for job in jobs if job.involves(name)}
     explained |= {guest.vmid for guest in guests if guest.node.lower() == name.lower()}
     is_unread = survey is not None and (known is None or known.replication is None)
@@ -75,7 +75,7 @@ def copies_on(name: str, survey: Survey | str | None, away: Away) -> list[Copy]:
 
 def set_aside(stop_request: StopRequest, facts: StopFacts) -> Check | None:
     """Check that stopping the node erases, removes or overwrites no protected copy. None without any."""
-    if facts.node_survey is None or facts.is_only_struck_out(stop_request):
+    if facts.node_survey is None or facts.only_removes_entry(stop_request):
         return None
     if (moved := moved_by_ha(stop_request, facts)) is not None:
         return moved
@@ -110,7 +110,7 @@ def moved_by_ha(stop_request: StopRequest, facts: StopFacts) -> Check | None:
     places = Places(stop_request, facts)
     copies = [copy for copy in copies if copy.volume is None or is_endangered(places, copy.vmid, copy.volume)]
     if survey.replication is not None:  # Without a job, a migration overwrites nothing on ZFS.
-        with_job = behind_jobs(survey.replication, facts.away)
+        with_job = replicas_of_disabled_jobs(survey.replication, facts.away)
         copies = [copy for copy in copies if copy.volume is not None or copy in with_job]
     return overwritten_by_ha(copies) if copies else None
 
@@ -150,7 +150,7 @@ def erased(copies: Sequence[Copy]) -> Check | None:
 
 def refusal(copies: Sequence[Copy], outcome: str) -> Check:
     """Return an unforceable check that says what would happen to these copies, and how to discard them."""
-    commands = " and ".join(dict.fromkeys(f"`{copy.given_up_by}`" for copy in copies))
+    commands = " and ".join(dict.fromkeys(f"`{copy.discard_command}`" for copy in copies))
     return impossible(
         NAME,
         f"This data is set aside, and {outcome}: {_named(copies)}.",

@@ -4,7 +4,7 @@ from collections.abc import Collection
 
 from provd.cluster.ok_to_stop.facts import Purpose, StopFacts, StopRequest
 from provd.cluster.ok_to_stop.replies import Votes
-from provd.cluster.ok_to_stop.voters import Dependent, dependent
+from provd.cluster.ok_to_stop.voters import DependentVotes, dependent_votes
 from provd.domain.checks import Check, blocked, impossible, ok, unknown, waiting, warning
 from provd.domain.cluster.cluster import Cluster, Survey
 from provd.domain.cluster.quorum import Quorum, quorum_without
@@ -51,7 +51,7 @@ def quorum(stop_request: StopRequest, facts: StopFacts) -> Check | None:
     if survey is None or survey.cluster is None or cluster is None or rest is None:
         return None
     name, absent = facts.name, {facts.name, *facts.others_away, *facts.others_off}
-    lost = dependent(stop_request, facts)
+    lost = dependent_votes(stop_request, facts)
     cluster = lost.taken_from(cluster)
     votes = (
         f"{cluster.votes_without(absent)} of {cluster.expected_votes} votes remain, {cluster.quorum} needed"
@@ -143,7 +143,7 @@ def reinstall_only_node(name: str) -> str:
     )
 
 
-def _takes_votes_along(name: str, lost: Dependent, votes: str) -> Check:
+def _takes_votes_along(name: str, lost: DependentVotes, votes: str) -> Check:
     """Return the refusal for a node that costs quorum because the QDevice or another node depends on it."""
     advice = "Migrate that guest to another node first, or add a node."
     if lost.qdevice:
@@ -282,7 +282,7 @@ def qdevice(stop_request: StopRequest, facts: StopFacts) -> Check | None:
     if (
         not isinstance(survey, Survey)
         or (cluster := survey.cluster) is None
-        or facts.is_only_struck_out(stop_request)
+        or facts.only_removes_entry(stop_request)
     ):
         return None
     if "qdevice_votes" in survey.unseen:

@@ -95,7 +95,7 @@ class StopFactsReader:
 
         async def read_room(storage: str) -> int:
             nodes = {node, plan.reader(storage)}
-            return min([await final_backup.read_room(on(name), name, storage) for name in nodes])
+            return min([await final_backup.read_free_bytes(on(name), name, storage) for name in nodes])
 
         async def note_room(storage: str) -> None:
             room[storage] = await self._answer(partial(read_room, storage))
@@ -152,7 +152,7 @@ class StopFactsReader:
                 own = [guest for guest in survey.guests or () if guest.node == node]
                 if facts.is_this_host(node):
                     nursery.start_soon(
-                        note, node, places.questions(survey.guests or ()) + places.server_questions()
+                        note, node, places.questions(survey.guests or ()) + places.server_names_to_resolve()
                     )
                 elif asked := places.questions(own):
                     nursery.start_soon(note, node, asked)

@@ -30,7 +30,7 @@ def replication(stop_request: StopRequest, facts: StopFacts) -> Check | None:
     It blocks if a node that leaves may have the only copy of a guest, or has jobs that must be removed first.
     """
     survey, cluster, name = facts.node_survey, facts.cluster, facts.name
-    if survey is None or cluster is None or facts.is_only_struck_out(stop_request):
+    if survey is None or cluster is None or facts.only_removes_entry(stop_request):
         return None
     if survey.replication is None:
         return facts.unreadable(NAME, "provd could not read the replication jobs.", "replication")
@@ -52,7 +52,7 @@ def replication(stop_request: StopRequest, facts: StopFacts) -> Check | None:
         for guest in survey.guests or ()
         if guest.node not in reachable and (name.lower(), guest.vmid) in facts.away.paused_replicas
     }
-    if last := {vmid for vmid in last if not stop_request.gives_up(vmid)}:
+    if last := {vmid for vmid in last if not stop_request.discards(vmid)}:
         names = listed([str(vmid) for vmid in sorted(last)])
         message = f"{name} may have the only copy of these guests, whose node is offline: {names}."
         advice = "Bring their node back, or recover them from their replicas first."

@@ -16,7 +16,7 @@ NAME = "storage"
 
 
 @frozen
-class Provided:
+class ProvidedStorage:
     """A storage or directory that the node or one of its guests provides to others."""
 
     title: str
@@ -25,17 +25,17 @@ class Provided:
     has_backups: bool = False
 
 
-def provided(places: Places) -> Sequence[Provided]:
+def provided(places: Places) -> Sequence[ProvidedStorage]:
     """Return the storages and directories that the node or its guests provide, each with its uses.
 
     It includes those whose server provd cannot tell from the node and its guests.
     """
-    facts, found = places.facts, dict[tuple[str, Place], Provided]()
+    facts, found = places.facts, dict[tuple[str, Place], ProvidedStorage]()
     for storage in places.storages.values():
         place = places.of_server(storage, facts.name)
         if place != Place() and not storage.disabled:
             title = f"the storage {storage.id}"
-            found[title, place] = Provided(title, place, has_backups="backup" in storage.content)
+            found[title, place] = ProvidedStorage(title, place, has_backups="backup" in storage.content)
     survey = facts.node_survey
     for guest in survey.guests or () if survey is not None else ():
         for use in places.uses(guest):
@@ -43,7 +43,7 @@ def provided(places: Places) -> Sequence[Provided]:
             is_own = use.place.on_node and facts.is_this_host(guest.node)
             if use.place != Place() and not (is_own and not (use.stays_behind and use.storage)):
                 title = f"the storage {use.storage}" if use.storage else f"{use.name} of {guest.node}"
-                found.setdefault((title, use.place), Provided(title, use.place)).uses.append(use)
+                found.setdefault((title, use.place), ProvidedStorage(title, use.place)).uses.append(use)
     return list(found.values())
 
 
@@ -56,7 +56,7 @@ def storage(stop_request: StopRequest, facts: StopFacts) -> Check | None:
     places, plan = Places(stop_request, facts), plan_guests(stop_request, facts)
     every = provided(places)
     stopping = {guest.vmid for guest in plan.stopping} | {
-        guest.vmid for guest in facts.guests if stop_request.gives_up(guest.vmid)
+        guest.vmid for guest in facts.guests if stop_request.discards(guest.vmid)
     }
     gone = [
         share
@@ -99,7 +99,7 @@ def shares(stop_request: StopRequest, facts: StopFacts) -> Check | None:
     return blocked("shares", message, advice="Copy them, and disable the storage.") if lost else None
 
 
-def _problem(places: Places, plan: GuestPlan, share: Provided) -> Check | None:
+def _problem(places: Places, plan: GuestPlan, share: ProvidedStorage) -> Check | None:
     """Return a failing check if guests use a storage that goes away, or if that is unknown.
 
     Otherwise None.
@@ -110,7 +110,7 @@ def _problem(places: Places, plan: GuestPlan, share: Provided) -> Check | None:
     safe = [*plan.shut_down, *(plan.sitting_out if share.place.on_node or not is_lost else ())]
     at_risk = [guest for guest in at_risk if guest not in safe]
     if users := tuple(
-        dict.fromkeys(guest for guest in at_risk if not places.stop_request.gives_up(guest.vmid))
+        dict.fromkeys(guest for guest in at_risk if not places.stop_request.discards(guest.vmid))
     ):
         advice = "Move their data to another storage" + ("." if is_lost else ", or shut them down.")
         return evolve(
@@ -138,7 +138,7 @@ def _is_lost(places: Places, plan: GuestPlan, place: Place) -> bool:
     return places.stop_request.leaves and not moves and (is_removed or not loses_nothing(places, place.guest))
 
 
-def _outcome(places: Places, plan: GuestPlan, share: Provided) -> str:
+def _outcome(places: Places, plan: GuestPlan, share: ProvidedStorage) -> str:
     """Return a sentence that says where a storage is, and what becomes of it when the node stops."""
     name, server = places.facts.name, share.place.guest
     where = f"is served by guest {server.label}, which stops with {name}" if server else f"is on {name}"
@@ -151,16 +151,16 @@ def _outcome(places: Places, plan: GuestPlan, share: Provided) -> str:
     return f"{capitalized(share.title)} {where}, {effect}."
 
 
-def _note(places: Places, plan: GuestPlan, share: Provided) -> str:
+def _note(places: Places, plan: GuestPlan, share: ProvidedStorage) -> str:
     """Return a warning that says what becomes of a storage, and which guests cannot start without it."""
     users = [
-        use.guest for use in share.uses if use.is_data and not places.stop_request.gives_up(use.guest.vmid)
+        use.guest for use in share.uses if use.is_data and not places.stop_request.discards(use.guest.vmid)
     ]
     waiting = f" These guests cannot start without it: {_placed(users)}." if users else ""
     return _outcome(places, plan, share) + waiting
 
 
-def _doubt(facts: StopFacts, share: Provided) -> str:
+def _doubt(facts: StopFacts, share: ProvidedStorage) -> str:
     """Return the sentence that provd cannot tell whether a storage's server is the node or its guest."""
     suspect = f"a guest of {facts.name}" if facts.view is not None else facts.name
     return (

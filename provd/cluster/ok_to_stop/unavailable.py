@@ -109,13 +109,13 @@ class Away:
             return f"{node} is in maintenance"
         return "" if without([node], self.changing) else f"an operation restarts or removes {node}"
 
-    def emptied_by_operator(self, ha_maintenance: Collection[str]) -> frozenset[str]:
+    def drained_by_operator(self, ha_maintenance: Collection[str]) -> frozenset[str]:
         """The nodes that an operator has put into maintenance, with provd or with HA."""
         return self.in_maintenance | without(ha_maintenance, self.closed | self.reopened)
 
     def may_be_off(self, ha_maintenance: Collection[str]) -> frozenset[str]:
         """The nodes that can go offline at any time, and for which no operation can wait."""
-        return self.in_maintenance | without(self.emptied_by_operator(ha_maintenance), self.changing)
+        return self.in_maintenance | without(self.drained_by_operator(ha_maintenance), self.changing)
 
 
 def without(names: Collection[str], others: Collection[str]) -> frozenset[str]:
@@ -138,7 +138,7 @@ def why_takes_no_guest(db: Db, node: str, rescue: Operation) -> str:
     return Away.read(db, except_for=rescue.id).takes_no_guests(node)
 
 
-def earlier_turn(db: Db, operation: Operation) -> str:
+def earlier_operation(db: Db, operation: Operation) -> str:
     """Return a message that names the operation which has to end before this one, or an empty string.
 
     Only the kinds in `ONE_AT_A_TIME` wait for each other.
@@ -151,7 +151,7 @@ def earlier_turn(db: Db, operation: Operation) -> str:
     return "" if first.id == operation.id else f"waiting for {first.noun} {first.id} of {first.hostname}"
 
 
-def earlier_ceph_turn(db: Db, operation: Operation) -> str:
+def earlier_ceph_operation(db: Db, operation: Operation) -> str:
     """Return a message that names the nodes of earlier operations that Ceph must have back first, or ""."""
     nodes = safeguards.earlier_ceph_nodes(db, operation.id)
     return f"waiting until Ceph has {', '.join(nodes)} back" if nodes else ""

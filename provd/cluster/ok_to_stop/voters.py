@@ -15,7 +15,7 @@ from provd.domain.guests.infrastructure_guests import Role
 
 
 @frozen(kw_only=True)
-class Dependent:
+class DependentVotes:
     """The votes that go away with the node."""
 
     qdevice: bool = False
@@ -29,13 +29,13 @@ class Dependent:
         return evolve(cluster, qdevice_online=has_qdevice).with_off(self.nodes)
 
 
-def dependent(stop_request: StopRequest, facts: StopFacts) -> Dependent:
+def dependent_votes(stop_request: StopRequest, facts: StopFacts) -> DependentVotes:
     """Return the votes that go away with the node: a QDevice on or behind it, and nodes that are its guests.
 
     A guest that migrates does not count. It runs again before the node goes, even if it restarts for that.
     """
     if facts.rest is None or not facts.is_online:
-        return Dependent()
+        return DependentVotes()
     places, plan = Places(stop_request, facts), plan_guests(stop_request, facts)
     moving = {move.guest.vmid for move in plan.moves if move.way is not Way.STAYS}
     moving |= {guest.vmid for guest in plan.busy}
@@ -63,7 +63,7 @@ def dependent(stop_request: StopRequest, facts: StopFacts) -> Dependent:
     reasons = [f"{name} is {guest}" for name, guest in nested.items()]
     if server:
         reasons.append(f"the QDevice runs on or behind {server}")
-    return Dependent(qdevice=bool(server), nodes=frozenset(nested), reasons=tuple(reasons))
+    return DependentVotes(qdevice=bool(server), nodes=frozenset(nested), reasons=tuple(reasons))
 
 
 def required(stop_request: StopRequest, facts: StopFacts) -> RequiredVotes:
@@ -72,7 +72,7 @@ def required(stop_request: StopRequest, facts: StopFacts) -> RequiredVotes:
     In a cluster of two, that is less than the quorum.
     """
     assert facts.cluster is not None, "the gate has read it"
-    lost = dependent(stop_request, facts)
+    lost = dependent_votes(stop_request, facts)
     cluster = lost.taken_from(facts.cluster)
     absent = {facts.name, *facts.others_away, *facts.others_off, *lost.nodes}
     return RequiredVotes(

@@ -8,7 +8,13 @@ import trio
 from attrs import Factory, evolve, frozen
 
 from provd.cluster.old_volumes import records
-from provd.cluster.old_volumes.risky_jobs import FENCED, find_suspects, ha_state, removal_waits, will_turn
+from provd.cluster.old_volumes.risky_jobs import (
+    FENCED,
+    find_risky_jobs,
+    ha_state,
+    removal_can_reverse,
+    will_reverse,
+)
 from provd.cluster.old_volumes.volumes import (
     AnyNode,
     GuestVolumes,
@@ -73,9 +79,9 @@ class ReplicationGuard:
 
         No guest waits for another. Unless it `waits`, a guest that provd is busy with is an error.
         """
-        jobs = [job for job in view.jobs or () if not job.removing or removal_waits(view, job)]
+        jobs = [job for job in view.jobs or () if not job.removing or removal_can_reverse(view, job)]
         self._resumed.difference_update([ends for ends in self._resumed if ends[2] not in view.online])
-        suspects, errors = await find_suspects(
+        suspects, errors = await find_risky_jobs(
             self.admin, view, jobs, self._resumed, to_online_nodes=to_online_nodes
         )
         limiter = trio.CapacityLimiter(AT_ONCE)
@@ -95,7 +101,7 @@ class ReplicationGuard:
             if self._is_unrecorded(vmid):
                 await attempt(vmid, partial(self._adopt, vmid))
             own = [job for job in view.jobs_of(vmid) if job.id in suspects]
-            is_urgent = any(job.target not in view.online or will_turn(view, job) for job in own)
+            is_urgent = any(job.target not in view.online or will_reverse(view, job) for job in own)
             if (active := self._not_yet_paused(vmid, own)) and (to_online_nodes or is_urgent):
                 await attempt(vmid, partial(self._pause_suspects, view, active))
             if self._to_remove(view, vmid):
@@ -257,7 +263,7 @@ class ReplicationGuard:
         """
         if (guest := await self._guest(view, jobs[0].guest)) is None:
             return
-        ends = [job.source for job in jobs if will_turn(view, job)]
+        ends = [job.source for job in jobs if will_reverse(view, job)]
         ends += [node for job in jobs for node in (job.target, job.source)]
         others = [node.name for node in view.cluster.nodes] if view.cluster else []
         for node in (*sorted(ends, key=lambda node: node in view.online), *others):
@@ -304,7 +310,7 @@ class ReplicationGuard:
         """
         paused = self._paused(vmid)
         jobs = (job for job in view.jobs_of(vmid) if paused and paused.job(job.id))
-        return [job for job in jobs if is_leaving or job.source in view.online or will_turn(view, job)]
+        return [job for job in jobs if is_leaving or job.source in view.online or will_reverse(view, job)]
 
     def _paused(self, vmid: int) -> PausedReplication | None:
         """Return the record of the guest's paused replication jobs, or None without one."""

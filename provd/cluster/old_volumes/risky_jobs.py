@@ -11,7 +11,7 @@ FENCED = ("fence", "recovery")
 """The states in which HA takes a service from its node, even if that node is back."""
 
 
-async def find_suspects(
+async def find_risky_jobs(
     admin: ClusterAdmin,
     view: ClusterView,
     jobs: Sequence[ReplicationJob],
@@ -24,7 +24,7 @@ async def find_suspects(
     Those are the jobs that HA will turn around, and those without a run from their present source. A first
     run to an online node does not count if it has begun, or if its ID, source and target are in `resumed`.
     """
-    suspects, errors = {job.id for job in jobs if will_turn(view, job)}, []
+    suspects, errors = {job.id for job in jobs if will_reverse(view, job)}, []
     asked = {job.guest for job in jobs if to_online_nodes or job.target not in view.online}
     for source in sorted({job.source for job in jobs if job.guest in asked}.intersection(view.online)):
         try:
@@ -39,7 +39,7 @@ async def find_suspects(
     return suspects, errors
 
 
-def will_turn(view: ClusterView, job: ReplicationJob) -> bool:
+def will_reverse(view: ClusterView, job: ReplicationJob) -> bool:
     """Whether HA is about to start the job's guest from a replica, which reverses the job's direction.
 
     If the HA master has died, HA shows no `fence` before that.
@@ -48,12 +48,12 @@ def will_turn(view: ClusterView, job: ReplicationJob) -> bool:
     return state in FENCED or (state == "started" and job.source not in view.online)
 
 
-def removal_waits(view: ClusterView, job: ReplicationJob) -> bool:
+def removal_can_reverse(view: ClusterView, job: ReplicationJob) -> bool:
     """Whether a job's pending removal can still reverse, because a node is offline or HA moves its guest.
 
     It then deletes the volumes on its new target.
     """
-    return will_turn(view, job) or not {job.source, job.target}.issubset(view.online)
+    return will_reverse(view, job) or not {job.source, job.target}.issubset(view.online)
 
 
 def ha_state(view: ClusterView, vmid: int) -> str:

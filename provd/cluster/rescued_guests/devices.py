@@ -153,7 +153,7 @@ def _escaped(sentences: list[str]) -> list[str]:
     return [one_line(sentence, 2000) for sentence in sentences]
 
 
-def swapped(spares: Collection[Spare], stored: StoredGuest) -> list[Line]:
+def lines_to_swap_in(spares: Collection[Spare], stored: StoredGuest) -> list[Line]:
     """Return the configuration lines that put these old volumes back into their slots.
 
     A volume that is in such a slot becomes an unused disk.

@@ -17,7 +17,7 @@ from provd.store.host_changes import Change
 from provd.store.recovery import failback
 
 
-def remember_home(
+def record_rescue(
     change: Change,
     host_id: HostId,
     stored: StoredGuest,
@@ -92,7 +92,7 @@ def forget_move(db: Db, host_id: HostId, stored: StoredGuest) -> None:
 
 
 def restore_record(db: Db, host_id: HostId, vmid: int, before: RescuedGuest | None) -> None:
-    """Undo `remember_home` for a guest that has not moved, by putting its record from `before` back."""
+    """Undo `record_rescue` for a guest that has not moved, by putting its record from `before` back."""
     failback.forget(db, host_id, vmid)
     if before is not None:
         failback.put(db, host_id, before)

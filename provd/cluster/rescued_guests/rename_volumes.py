@@ -32,7 +32,9 @@ async def observe_and_save(context: Context, guest: RescuedGuest) -> HomeObserva
     return observed
 
 
-async def make_way(context: Context, guest: RescuedGuest, home: HomeNode, volumes: Sequence[str]) -> None:
+async def rename_old_volumes(
+    context: Context, guest: RescuedGuest, home: HomeNode, volumes: Sequence[str]
+) -> None:
     """Give these old volumes on the node their dated names, so that a migration cannot destroy them.
 
     Raises `ClusterFailed`, `SshFailed` and `Conflict`.
@@ -55,7 +57,7 @@ async def make_way(context: Context, guest: RescuedGuest, home: HomeNode, volume
             raise ClusterFailed(f"{home.node} does not list its old volume {old} as {new}")
 
 
-async def make_way_back(context: Context, guest: Guest) -> str:
+async def rename_before_migrating_back(context: Context, guest: Guest) -> str:
     """Rename the old volumes that a guest's migration back to the host could destroy.
 
     Returns why it must not migrate back, or an empty string. Its volumes can have got other names while it
@@ -70,9 +72,11 @@ async def make_way_back(context: Context, guest: Guest) -> str:
         if (stored := observed.configs.get(guest.vmid)) is None or stored.node == observed.home.node:
             return ""
         kept = {spare.volume.name for spare in _kept(context)}
-        volumes, obstacle = storage_route.in_the_way(stored, observed.home, storage_route.Route(), kept)
+        volumes, obstacle = storage_route.conflicting_volumes(
+            stored, observed.home, storage_route.Route(), kept
+        )
         if not obstacle:
-            await make_way(context, record, observed.home, volumes)
+            await rename_old_volumes(context, record, observed.home, volumes)
     except (ClusterFailed, SshFailed, Conflict) as exc:
         return str(exc)
     return obstacle

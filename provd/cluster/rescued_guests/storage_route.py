@@ -51,7 +51,7 @@ def moves(guest: RescuedGuest, stored: StoredGuest, home: HomeNode, route: Route
     return {key: name for key, name in origins(guest, stored, home).items() if reached[key] != name}
 
 
-def routed(
+def route_migration(
     migration: Migration,
     guest: RescuedGuest,
     stored: StoredGuest,
@@ -141,7 +141,7 @@ def _how_to_share(migration: Migration, stored: StoredGuest, home: HomeNode) -> 
     )
 
 
-def in_the_way(
+def conflicting_volumes(
     stored: StoredGuest, home: HomeNode, route: Route, kept: Collection[str]
 ) -> tuple[list[str], str]:
     """Return the `kept` old volumes that need another name before the migration, and why that is impossible.

@@ -21,7 +21,7 @@ from provd.system.polling import Pauses
 ANSWER_SECONDS = 600.0
 """How long the node may not answer, while apt restarts its network or its SSH server."""
 POLL_SECONDS = 5.0
-RUNS_ON = "If apt has started on {node}, it runs to its end. provd never interrupts it."
+NEVER_INTERRUPTED = "If apt has started on {node}, it runs to its end. provd never interrupts it."
 """The sentence for the cancel dialog of a step that runs apt."""
 REPAIR = f"On {{node}}, read /var/log/apt/term.log. {FINISH_PACKAGES} Then update it again."
 """The advice after apt has failed."""

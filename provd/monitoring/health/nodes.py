@@ -65,7 +65,7 @@ def states(db: Db, readings: Mapping[str, Reading]) -> dict[str, tuple[NodeState
     by_name = {host.hostname: host for host in hosts.everyone(db) if host.hostname in readings}
     active, away = {operation.host_id: operation for operation in operations.active(db)}, Away.read(db)
     changing = {name.lower() for name in away.changing}
-    emptied = away.emptied_by_operator([name for name, reading in readings.items() if reading.ha_maintenance])
+    emptied = away.drained_by_operator([name for name, reading in readings.items() if reading.ha_maintenance])
     by_node = {}
     for name, reading in readings.items():
         host = by_name.get(name)

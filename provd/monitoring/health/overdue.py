@@ -23,7 +23,7 @@ LONG_COVERED = timedelta(days=1)
 
 
 def of_background_jobs(
-    standings: Collection[JobStatus], hosts: Collection[Host], others: Collection[Finding]
+    statuses: Collection[JobStatus], hosts: Collection[Host], others: Collection[Finding]
 ) -> Iterator[Finding]:
     """Yield an alert for each overdue background job, unless one of the `others` or another job already names
     the cause.
@@ -31,10 +31,10 @@ def of_background_jobs(
     Other jobs that are not on time yield `Unseen`, because only a success ends such an alert.
     """
     known = {key for finding in others if isinstance(finding, Alert) for key in _explained_by(finding)}
-    known |= {(status.job.name, status.subject) for status in standings if status.verdict is Verdict.OVERDUE}
+    known |= {(status.job.name, status.subject) for status in statuses if status.verdict is Verdict.OVERDUE}
     by_name = {host.hostname: host for host in hosts}
     errors: set[tuple[str, str]] = set()
-    behind = [status for status in standings if status.verdict is not Verdict.ON_TIME]
+    behind = [status for status in statuses if status.verdict is not Verdict.ON_TIME]
     for status in sorted(behind, key=lambda status: status.record.late_since or status.record.gap_since):
         job, error = status.job, (status.subject, status.record.error)
         causes = job.covered_by if job.is_vital else (*job.covered_by, *COMMON_CAUSES)

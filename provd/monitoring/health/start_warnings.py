@@ -9,7 +9,7 @@ from contextlib import suppress
 import trio
 from attrs import define, evolve, field
 
-from provd.cluster.old_volumes.risky_jobs import FENCED, find_suspects
+from provd.cluster.old_volumes.risky_jobs import FENCED, find_risky_jobs
 from provd.domain.cluster.cluster import ReplicationJob, Survey
 from provd.domain.errors import ClusterFailed
 from provd.domain.health import Contact, Reading
@@ -74,7 +74,7 @@ async def _read(admin: ClusterAdmin, offline: Collection[str]) -> dict[str, str]
     if not cluster.quorate:  # HA then begins no recovery, and the node may bring the quorum back.
         view = evolve(view, services=[service for service in view.services if service.state in FENCED])
     jobs = view.jobs or ()
-    suspects, errors = await find_suspects(admin, view, jobs)
+    suspects, errors = await find_risky_jobs(admin, view, jobs)
     warnings = {}
     for node in cluster.offline:
         own = [job for job in jobs if job.id in suspects and job.involves(node)]

@@ -82,7 +82,7 @@ class NodeWatch:
     _recording: trio.Lock = field(init=False, factory=trio.Lock)
 
     def __attrs_post_init__(self) -> None:
-        self.visits = SshChecks(self.fleet, self.admin, self._current, self._update, self.monitor.hurry)
+        self.visits = SshChecks(self.fleet, self.admin, self._current, self._update, self.monitor.check_soon)
         self.servers = InfrastructureRecorder(self.fleet, self.connection, self.admin, self.monitor)
         self.guests = GuestList(self.fleet, self.connection, self.monitor)
         self.history = NodeHistory(self.fleet.store)
@@ -169,7 +169,7 @@ class NodeWatch:
         while True:
             active = self._active()
             if await self.look(is_routine=True):
-                self.monitor.hurry()
+                self.monitor.check_soon()
             await self._keep_surveyed()
             await self.fleet.background_jobs.report(WATCH)
             if self.unsaved is None:

@@ -39,7 +39,7 @@ def layouts_to_follow(db: Db, config: Config, server_type: ServerType | None, ho
     return [other.layout for other in hosts.everyone(db) if other.layout and other.hostname in node_names]
 
 
-def with_system(
+def options_with_root_system(
     config: Config, server_type: ServerType | None, host: Host, filesystem: str | None, raid: str | None
 ) -> HostOptions:
     """Return the options of `host` with the chosen file system and RAID level.
@@ -61,7 +61,7 @@ def with_system(
     return host.options if before is not None and before == after else options
 
 
-def subnet(address: StaticAddress | None, lease: StaticAddress | None) -> Check | None:
+def check_subnet(address: StaticAddress | None, lease: StaticAddress | None) -> Check | None:
     """Return a warning if the static address or its gateway is outside the network of the DHCP lease.
 
     `lease` is what the machine got during its inspection. A missing lease is a warning too. Returns None if

@@ -24,7 +24,12 @@ from provd.domain.provisioning.install_plan import parse_filesystem, parse_raid
 from provd.domain.provisioning.root_system import Proposal, RootSystem, propose
 from provd.operations.runner import Operations
 from provd.provisioning.add.create_cluster import ClusterCreator, ClusterRequest
-from provd.provisioning.add.install_choices import layouts_to_follow, planned_system, subnet, with_system
+from provd.provisioning.add.install_choices import (
+    check_subnet,
+    layouts_to_follow,
+    options_with_root_system,
+    planned_system,
+)
 from provd.provisioning.hosts.register import HostDefinition, HostRegistry
 from provd.provisioning.hosts.server_type import choose_server_type
 from provd.provisioning.preflight.checks.membership import other_node
@@ -38,7 +43,7 @@ from provd.store.database import Db
 from provd.store.host_changes import Change, Fleet
 
 WRITE_SECONDS = 20.0
-ANSWERED = ("address", "identity", "name")
+ANSWERED_CHECKS = ("address", "identity", "name")
 """The names of the rebuild checks that an `InstallRequest` already answers, so they are not shown."""
 
 
@@ -144,15 +149,17 @@ class MachineAdder:
         facts = await self.rebuilds.preflight.collect(host_id, future=future)
         self.fleet.store.read(lambda db: _check_free(db, host, request))
         facts = evolve(facts, accept_untested=request.accept_untested, chooses_system=True)
-        checks = [check for check in run_checks(facts).checks if check.name not in ANSWERED]
-        results = [*checks, subnet(request.address, inspection.lease)]
+        checks = [check for check in run_checks(facts).checks if check.name not in ANSWERED_CHECKS]
+        results = [*checks, check_subnet(request.address, inspection.lease)]
         system = planned_system(self.config, facts.server_type, facts.host)
         return system, [check for check in results if check is not None and check.result is not Result.OK]
 
     def _options(self, host: Host, request: InstallRequest) -> HostOptions:
         """Return the host's options with the address, disks, file system and RAID level of the request."""
         chosen = evolve(host, options=evolve(host.options, address=request.address, disks=request.disks))
-        return with_system(self.config, self.server_types.of(host), chosen, request.filesystem, request.raid)
+        return options_with_root_system(
+            self.config, self.server_types.of(host), chosen, request.filesystem, request.raid
+        )
 
     async def install(self, host_id: HostId, request: InstallRequest, by: str) -> Operation:
         """Confirm the inspected machine, apply the request to the host, and start its installation.

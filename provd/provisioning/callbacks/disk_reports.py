@@ -120,7 +120,7 @@ class DiskReports:
                 ),
             )
 
-    async def for_answer(self, active: ActiveHost) -> DiskSelection:
+    async def selection_for_answer(self, active: ActiveHost) -> DiskSelection:
         """Return the disk selection for the answer file, after a short wait for the disk list and the
         operator. Both waits together are shorter than the installer waits for its answer file.
         """

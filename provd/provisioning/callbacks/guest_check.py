@@ -5,7 +5,7 @@ from contextlib import suppress
 import trio
 from attrs import frozen
 
-from provd.cluster.ok_to_stop.late_guests import ASK_SECONDS, require_no_arrivals
+from provd.cluster.ok_to_stop.late_guests import ASK_SECONDS, require_no_new_guests
 from provd.domain.errors import CannotInstall, ClusterFailed
 from provd.domain.operations import Operation
 from provd.operations.runner import Operations
@@ -37,7 +37,7 @@ class GuestCheck:
             await self.runner.pause(reason)
             return reason
         try:
-            await require_no_arrivals(self.admin, context)
+            await require_no_new_guests(self.admin, context)
         except CannotInstall as exc:
             error = exc
         except ClusterFailed as exc:

@@ -47,7 +47,7 @@ class MachineIdentity:
         owners = self._fleet.store.read(lambda db: hosts.find_by_mac(db, [sender]))
         return sender if sender not in links or any(owner.id != host.id for owner in owners) else None
 
-    async def check_no_member(self, host: Host, machine: Identity, address: str) -> None:
+    async def check_not_another_node(self, host: Host, machine: Identity, address: str) -> None:
         """Raise `MachineRefused`, and log a warning, if the machine is a node that the checks did not expect.
 
         Only with this request does provd see all of its NICs and serial numbers.
@@ -83,7 +83,7 @@ class MachineIdentity:
         A known host is not erased if its MAC address belongs to another machine, unless an operator accepts
         that machine. It is recorded for that decision.
         """
-        await self.check_no_member(host, machine, address)
+        await self.check_not_another_node(host, machine, address)
         identity = self._fleet.store.read(lambda db: identities.get(db, host.id))
         known = identity.known
         if known is None or compare(known, machine) is not Match.OTHER:

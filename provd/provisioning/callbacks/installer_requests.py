@@ -177,7 +177,7 @@ class InstallerRequests:
         host, operation = active.host, active.operation
         server = answer_server(self._config)
         api = f"{server.url}/api/hosts/{host.id}"
-        selection = await self.disks.for_answer(active)
+        selection = await self.disks.selection_for_answer(active)
         try:
             options = evolve(host.options, disks=selection.names)
             name = OperationContext(fleet=self._fleet, operation=operation).node

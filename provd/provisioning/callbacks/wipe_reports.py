@@ -81,8 +81,8 @@ class WipeReports:
             same = wipe == wipe.met(info.identity, info.boot, info.wiped_disks)
             if not same or any(disk.started_at for disk in wipe.disks):
                 raise MachineRefused("it was told to erase its disks, or had other disks then")
-            return order(wipe)
-        await self.identity.check_no_member(host, info.identity, address)
+            return erase_command(wipe)
+        await self.identity.check_not_another_node(host, info.identity, address)
         try:
             await self.check_state()
         except MachineRefused:  # all operations are paused now
@@ -108,7 +108,7 @@ class WipeReports:
             named = after.described(DiskState.WAITING)
             hosts.set_layout(change.db, host.id, None)
             change.fact(host.id, Fact.ERASED, f"the machine was told to erase {named}")
-            return order(after)
+            return erase_command(after)
 
         answer = await self.fleet.change(write)
         if host.id in self.fleet.disarmed:  # cancelled or paused meanwhile
@@ -185,7 +185,7 @@ class WipeReports:
         await self.fleet.change(write)
 
 
-def order(wipe: Wipe) -> str:
+def erase_command(wipe: Wipe) -> str:
     """Return the `erase` command for the live system, with the waiting disks' kernel names in that boot."""
     chosen = wipe.in_state(DiskState.WAITING)
     return " ".join(["erase", *(disk.kernel_name for disk in chosen)]) + "\n"

@@ -127,7 +127,7 @@ class DeclaredHosts:
         A refusal is returned as the `problem`, and not raised.
         """
         host = next(iter(hosts.find_by_mac(change.db, [wanted.mac])), None)
-        before = flat(define(change.db, host)) if host is not None else {}
+        before = flatten(definition_of(change.db, host)) if host is not None else {}
         try:
             if host is None:
                 after = self.registry.add(change, wanted, by, allocator)
@@ -136,11 +136,11 @@ class DeclaredHosts:
         except Refused as exc:
             name = host.hostname if host is not None else wanted.hostname or str(wanted.mac)
             return HostChange(hostname=name, is_new=host is None, problem=str(exc))
-        fields = list(differences(before, flat(define(change.db, after))))
+        fields = list(differences(before, flatten(definition_of(change.db, after))))
         return HostChange(hostname=after.hostname, is_new=host is None, fields=fields)
 
 
-def define(db: Db, host: Host) -> Values:
+def definition_of(db: Db, host: Host) -> Values:
     """Return the definition of a registered host as plain values, without the empty ones."""
     identity = identities.get(db, host.id)
     serial = None
@@ -157,11 +157,13 @@ def define(db: Db, host: Host) -> Values:
     return {name: value for name, value in values.items() if value}
 
 
-def flat(values: Values, prefix: str = "") -> dict[str, object]:
+def flatten(values: Values, prefix: str = "") -> dict[str, object]:
     """Flatten nested mappings: `{"options": {"raid": "raid1"}}` becomes `{"options.raid": "raid1"}`."""
     flattened: dict[str, object] = {}
     for name, value in values.items():
-        flattened |= flat(value, f"{prefix}{name}.") if isinstance(value, Mapping) else {prefix + name: value}
+        flattened |= (
+            flatten(value, f"{prefix}{name}.") if isinstance(value, Mapping) else {prefix + name: value}
+        )
     return flattened
 
 

@@ -222,7 +222,7 @@ def _check_address_conflicts(db: Db, host: Host, public_url: str) -> None:
     """
     if (address := host.options.address) is None or address.cidr.ip == host.ip:
         return
-    for conflict in address_conflicts.recorded(
+    for conflict in address_conflicts.recorded_conflicts(
         address.cidr.ip, [host.mac], infrastructure_guests.get(db), public_url
     ):
         if conflict.is_certain:

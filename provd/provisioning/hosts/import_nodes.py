@@ -45,7 +45,7 @@ AT_ONCE = 4
 
 
 @frozen(kw_only=True)
-class Found:
+class ImportedNode:
     """What provd has read from a running node in order to import it."""
 
     node: Node
@@ -113,7 +113,7 @@ class NodeImporter:
         `unread` says why the NICs of a node are unknown. The nodes in `leave_out` are ignored. A given
         `server_type` also goes to the hosts that still have the placeholder type.
         """
-        readings: dict[str, Found] = {}
+        readings: dict[str, ImportedNode] = {}
         skipped: dict[str, str] = {}
         limit = trio.CapacityLimiter(AT_ONCE)
 
@@ -181,7 +181,7 @@ class NodeImporter:
         if cluster.quorate and self.fleet.store.read(lambda db: hosted(db) != imported_nodes.names(db)):
             await self.fleet.store.write(lambda db: imported_nodes.replace_all(db, hosted(db)))
 
-    async def _read(self, node: Node, unread: Mapping[str, str]) -> Found:
+    async def _read(self, node: Node, unread: Mapping[str, str]) -> ImportedNode:
         """Read a node's management NIC, hardware and release, and over SSH its layout and repositories.
 
         Raises `OutsideFailed` if it is offline or cannot be read.
@@ -225,7 +225,7 @@ class NodeImporter:
                     profile = (await read_current_settings(session.run, HostOptions())).options.profile
                     repositories = profile.repositories if profile is not None else None
         memory = {row.node: row.maxmem >> 20 for row in await read_online_nodes(client)}
-        return Found(
+        return ImportedNode(
             node=node,
             mac=management.mac,
             hardware=Hardware(
@@ -241,7 +241,7 @@ class NodeImporter:
             repositories=repositories,
         )
 
-    def _save(self, change: Change, *, found: Found, server_type: str | None, by: str) -> None:
+    def _save(self, change: Change, *, found: ImportedNode, server_type: str | None, by: str) -> None:
         """Register the node's host if needed, store what was read, and mark the host as ready.
 
         It does nothing if the node no longer needs importing. Raises `Refused`, for example if a host of that
@@ -264,7 +264,7 @@ class NodeImporter:
         replace_hardware(change, host.id, found.hardware)
         change.fact(host.id, Fact.IMPORTED, f"{name} is a running node of the cluster, imported by {by}")
 
-    def _register(self, change: Change, found: Found, name: str, server_type: str, by: str) -> Host:
+    def _register(self, change: Change, found: ImportedNode, name: str, server_type: str, by: str) -> Host:
         """Register a host for an imported node, with options that keep its system disk and its address.
 
         A rebuild then uses those, whatever the server type has for new machines.

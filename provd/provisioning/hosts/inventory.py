@@ -70,7 +70,7 @@ async def register(
     body = json.dumps(document).encode("ascii")
     response = await send(client, "PUT", base_url, token, registration.hardware_id, body)
     if response.status_code not in (200, 201, 204):
-        raise refused(response, base_url, token)
+        raise response_error(response, base_url, token)
 
 
 async def unregister(client: AsyncClient, base_url: str, token: Secret | None, hardware_id: str) -> None:
@@ -80,7 +80,7 @@ async def unregister(client: AsyncClient, base_url: str, token: Secret | None, h
     """
     response = await send(client, "DELETE", base_url, token, hardware_id)
     if response.status_code not in (200, 202, 204, 404, 410):
-        raise refused(response, base_url, token)
+        raise response_error(response, base_url, token)
 
 
 async def send(
@@ -109,7 +109,7 @@ async def send(
         ) from exc
 
 
-def refused(response: Response, base_url: str, token: Secret | None) -> RegistrationFailed:
+def response_error(response: Response, base_url: str, token: Secret | None) -> RegistrationFailed:
     """Build the error for a response that is no success. Client errors are permanent, except `RETRIED`."""
     return RegistrationFailed(
         f"the inventory at {base_url} answered {summary(response, token)}",

@@ -16,7 +16,7 @@ from provd.domain.operations import Operation, OperationOptions
 from provd.operations.context import Context, Services
 from provd.operations.definition import Definition, Phase
 from provd.operations.step import Step
-from provd.provisioning.wipe.disks import DiskWipe, check_can_go
+from provd.provisioning.wipe.disks import DiskWipe, check_idle_and_unprotected
 from provd.store import operations
 from provd.store.baremetal import inspections
 from provd.store.database import now
@@ -30,7 +30,7 @@ def _start(
 
     Raises `Conflict` if the host is busy or protected, or if there is no image.
     """
-    check_can_go(host, services[Protection])
+    check_idle_and_unprotected(host, services[Protection])
     installer_access = services[DiskWipe].installer_access
     image = installer_access.find_live_image(change.db)
     if image is None:

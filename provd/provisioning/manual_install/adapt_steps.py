@@ -122,7 +122,7 @@ async def _set_address(context: Context) -> str:
 
 async def _name_nics(context: Context) -> str:
     """Give the new system's NICs the names that the node had, and return what changed."""
-    return await nics.name_cards(context.run, await _restore_plan(context))
+    return await nics.name_nics(context.run, await _restore_plan(context))
 
 
 async def _set_name(context: Context) -> str:

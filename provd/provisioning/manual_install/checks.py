@@ -14,7 +14,7 @@ from provd.provisioning.preflight.facts import Facts, listed
 FRESH = "fresh system"
 
 
-def fresh(facts: Facts, target: Target) -> Check:
+def check_unused(facts: Facts, target: Target) -> Check:
     """Check that the target is an unused new installation, or the system of the last, failed attempt.
 
     A used system, or one with the SSH host key of a known node, blocks without an override.
@@ -87,7 +87,7 @@ def old_disk(facts: Facts, target: Target) -> Check | None:
 
 
 CHECKS: tuple[Callable[[Facts, Target], Check | None], ...] = (
-    fresh,
+    check_unused,
     release,
     old_disk,
     installer_choices.local_storage,

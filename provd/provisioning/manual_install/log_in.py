@@ -20,7 +20,7 @@ SECONDS = 30.0
 
 
 @asynccontextmanager
-async def with_key(
+async def with_temporary_key(
     reader: ManualInstallReader, onto: ManualLogin | None, options: RebuildOptions
 ) -> AsyncIterator[RebuildOptions]:
     """Install a new temporary SSH key on the system `onto`, and yield the options with that key.

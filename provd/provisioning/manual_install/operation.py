@@ -67,7 +67,7 @@ def _phases(kind: Definition, is_manual_install: When, adapt: list[Step]) -> lis
                 step, when=lambda situation: step.when(situation) and not is_manual_install(situation)
             )
         elif step.name == set_up.LOG_IN.name:
-            yield from (*adapt, step, evolve(offline_install.LOOK, when=is_manual_install))
+            yield from (*adapt, step, evolve(offline_install.CHECK_INTERNET, when=is_manual_install))
         elif step.name == start_servers.CHECK_RESTART.name:
             yield from (offline_install.CATCH_UP, step, wait)
         else:

@@ -16,7 +16,7 @@ from provd.operations.runner import Operations
 from provd.provisioning.hosts.allocator import Allocator
 from provd.provisioning.hosts.register import HostDefinition, HostRegistry
 from provd.provisioning.hosts.server_type import choose_server_type
-from provd.provisioning.manual_install.log_in import with_key
+from provd.provisioning.manual_install.log_in import with_temporary_key
 from provd.provisioning.manual_install.target import ManualInstallReader, ManualLogin, Target
 from provd.provisioning.preflight.checks.qdevice import has_qdevice
 from provd.provisioning.preflight.collect import Preflight
@@ -95,7 +95,7 @@ class SystemAdder:
         report.raise_unless_named(request.force)
         if facts.cluster is None:  # It could list a node with this name.
             raise Conflict("The cluster does not respond.", advice=["Run `provd cluster check`."])
-        async with with_key(self.reader, request.onto, options_of(report, facts)) as options:
+        async with with_temporary_key(self.reader, request.onto, options_of(report, facts)) as options:
             register = partial(self._register, facts.host, by)
             operation = await self.operations.start_on(register, Kind.ADD, by, options)
             if request.cluster_password is not None:

@@ -37,25 +37,25 @@ class AddressConflict:
     """Whether provd itself has the address, or a guest has it in its configuration."""
 
     @classmethod
-    def of_card(cls, address: IPAddress, mac: Mac) -> "AddressConflict":
+    def of_nic(cls, address: IPAddress, mac: Mac) -> "AddressConflict":
         """Return the conflict with the machine whose NIC `mac` answers at `address`."""
         return cls(address, f"the machine {mac}")
 
 
-def ask_command(address: IPAddress) -> str:
+def probe_command(address: IPAddress) -> str:
     """Return the shell command with which a node finds the MAC address that answers ARP for `address`."""
     return shell(_SCRIPT, str(address))
 
 
 def parse_answer(output: str) -> list[Mac]:
-    """Return the MAC address in the output of `ask_command` as a list, which is empty if nobody answered.
+    """Return the MAC address in the output of `probe_command` as a list, which is empty if nobody answered.
 
     Raises `Invalid` if the node is in another network.
     """
     return [] if output.strip() == "nobody" else [Mac.parse(output.strip())]
 
 
-def recorded(
+def recorded_conflicts(
     address: IPAddress, own: Collection[Mac], servers: Servers, public_url: str
 ) -> Iterator[AddressConflict]:
     """Yield the known users of `address`: provd itself, guests, and services such as a DNS server.
@@ -90,11 +90,11 @@ class AddressConflicts:
         `own` are the MAC addresses of the machine that is to get it, which may have it as a lease. With
         `ask_node`, a node sends the probe. If no probe is possible, the conflict has an empty `who`.
         """
-        for conflict in recorded(address, own, self.admin.servers, self.config.server.public_url):
+        for conflict in recorded_conflicts(address, own, self.admin.servers, self.config.server.public_url):
             return conflict
         if (macs := await self._probe(address, ask_node=ask_node)) is None:
             return AddressConflict(address, "")
-        return next((AddressConflict.of_card(address, mac) for mac in macs if mac not in own), None)
+        return next((AddressConflict.of_nic(address, mac) for mac in macs if mac not in own), None)
 
     async def _probe(self, address: IPAddress, *, ask_node: bool) -> list[Mac] | None:
         """Return the MAC addresses that answer ARP for `address`, probed from a node or else from provd.
@@ -103,7 +103,7 @@ class AddressConflicts:
         """
         if ask_node:
             with trio.move_on_after(NODE_SECONDS), suppress(ClusterFailed, Invalid):
-                return parse_answer((await self.admin.run(ask_command(address))).stdout)
+                return parse_answer((await self.admin.run(probe_command(address))).stdout)
         pxe = self.config.pxe
         if address.is_loopback:
             return []

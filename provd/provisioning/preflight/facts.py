@@ -44,7 +44,7 @@ from provd.host_os.restore.services import of_settings
 from provd.host_os.restore.uplinks import Uplink
 from provd.provisioning.manual_install.target import Target
 from provd.provisioning.preflight.address_conflicts import AddressConflict
-from provd.provisioning.preflight.first_network import first_network, simplest
+from provd.provisioning.preflight.first_network import first_network, simplest_uplinks
 from provd.provisioning.preflight.install_facts import InstallFacts
 from provd.proxmox.read.risks import Risks
 
@@ -84,7 +84,7 @@ class Peer:
             if wanted
             else network.management_uplinks(self.system, None)
         )
-        return next((uplink.tag for uplink in simplest(uplinks)), "")
+        return next((uplink.tag for uplink in simplest_uplinks(uplinks)), "")
 
 
 @frozen(kw_only=True)
@@ -129,7 +129,7 @@ class Restoration:
         return frozenset(self.forecast.unarchived) if self.archive_room and self.forecast else None
 
     @property
-    def needs_snapshot(self) -> bool:
+    def needs_config_backup(self) -> bool:
         """Whether the rebuild needs a configuration backup, to bring the running node's files back.
 
         The operator was told that they come back.
@@ -239,7 +239,7 @@ class Facts(StopFacts):
         system = target.system
         itself = [
             AddressConflict(system.ip, ""),
-            *(AddressConflict.of_card(system.ip, link.mac) for link in system.machine.links),
+            *(AddressConflict.of_nic(system.ip, link.mac) for link in system.machine.links),
         ]
         is_own = runs_provd(evolve(self.host, mac=target.mac, ip=system.ip))
         return evolve(
@@ -344,13 +344,13 @@ class Facts(StopFacts):
         return old
 
     @property
-    def boot_card(self) -> str | None:
+    def boot_nic(self) -> str | None:
         """Return the name that the old system has for the NIC that PXE boots, or None if it is unknown."""
         old = self.restoration.newest
         return network.cards(old).get(str(self.host.mac)) if old is not None else None
 
     @property
-    def way_to_switch(self) -> list[Uplink]:
+    def switch_uplinks(self) -> list[Uplink]:
         """Return the wired uplinks (NIC, VLAN tag, bond) through which the new system reaches its switch.
 
         They come from the host's own network. Without one, only the VLAN tag of another node is taken,
@@ -359,15 +359,15 @@ class Facts(StopFacts):
         if self.own_network is not None:
             uplinks = self.uplinks
             named = None if isinstance(self.plan, str) else self.plan.management_nic
-            preferred = named if named in {uplink.card for uplink in uplinks} else self.boot_card
-            return simplest(uplinks, preferred)
+            preferred = named if named in {uplink.card for uplink in uplinks} else self.boot_nic
+            return simplest_uplinks(uplinks, preferred)
         tag = self.peer.tag(self.host.options.address) if self.peer is not None else ""
         return [Uplink(str(self.host.mac), tag)] if tag else []
 
     @property
     def first_network(self) -> FirstNetwork | None:
         """Return the VLAN tag and bond that the new system sets up at its first boot. None without either."""
-        way = self.way_to_switch
+        way = self.switch_uplinks
         if (old := self.restoration.newest) is not None:
             return first_network(old, way, {name: mac for mac, name in network.cards(old).items()})
         if (own := self.own_network) is not None:

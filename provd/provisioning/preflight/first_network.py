@@ -19,7 +19,7 @@ It must differ from that of an Open vSwitch bond, which takes its place later.
 """
 
 
-def simplest(uplinks: Iterable[Uplink], preferred: str | None = None) -> list[Uplink]:
+def simplest_uplinks(uplinks: Iterable[Uplink], preferred: str | None = None) -> list[Uplink]:
     """Return the uplinks of one wired connection to the switch: those with the same VLAN tag and bond.
 
     The connection with the NIC `preferred` wins, and that NIC comes first. Otherwise one without a tag wins,

@@ -40,7 +40,7 @@ from provd.provisioning.preflight.checks import (
 from provd.provisioning.preflight.facts import Facts
 
 CHECKS: tuple[Callable[[Facts], Check | None], ...] = (
-    installation.free,
+    installation.not_busy,
     installation.protection,
     # Is it the right machine, and what is lost?
     disks.disks,
@@ -49,17 +49,17 @@ CHECKS: tuple[Callable[[Facts], Check | None], ...] = (
     identity.name,
     membership.machine,
     workload.own_guest,
-    own_machine.unknown_place,
+    own_machine.unknown_provd_location,
     only_node.cluster,
     only_node.dhcp,
-    only_node.way_to_provd,
+    only_node.route_to_provd,
     workload.maintenance,
     replication.replication,
-    replication.copies,
+    replication.protected_volumes_erased,
     ceph.osds,
     ceph.packages,
     old_system.system,
-    old_system.stranger,
+    old_system.unknown_system,
     old_system.keys,
     workload.backups,
     restore.settings,
@@ -103,7 +103,7 @@ CHECKS: tuple[Callable[[Facts], Check | None], ...] = (
 
 INSTALLING = frozenset(
     {
-        *(disks.disks, layout.layout, boot.boot, old_system.stranger, only_node.dhcp),
+        *(disks.disks, layout.layout, boot.boot, old_system.unknown_system, only_node.dhcp),
         *(image.image, image.first_use, image.download, processor.processor, cluster.release),
         *(installation.network_boot, installation.boot_evidence, installation.memory_size),
         *(installation.answer, installation.power, network.nic),

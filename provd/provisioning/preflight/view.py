@@ -17,7 +17,7 @@ from provd.domain.disks.recognition import stable_name
 from provd.domain.hosts import HostId
 from provd.domain.provisioning.restore import Restore
 from provd.host_os.restore.preview import Forecast, Item
-from provd.provisioning.preflight.checks.restore import lists
+from provd.provisioning.preflight.checks.restore import rebuild_forecast
 from provd.provisioning.preflight.facts import Facts
 from provd.provisioning.preflight.run import PreflightReport
 from provd.store.database import timestamp
@@ -130,7 +130,7 @@ def report_view(report: PreflightReport, facts: Facts, steps: Sequence[str] = ()
         "member": facts.member is not None,
         "only_node": facts.is_only_node,
         "guests": [guest.label for guest in facts.guests],
-        "given_up": given_up_view(report),
+        "given_up": discarded_guests_view(report),
         "restarting": [move.guest.label for move in guests.moves if move.way is Way.RESTARTS],
         "interrupted": [guest.label for guest in guests.restarted],
         "sitting_out": [guest.label for guest in guests.sitting_out or immovable(facts.stop_request, facts)],
@@ -145,7 +145,7 @@ def report_view(report: PreflightReport, facts: Facts, steps: Sequence[str] = ()
         "restore": facts.restoration.restore,
         "untested": untested_parts(report.checks),
         "accept_untested": facts.accept_untested,
-        "forecast": forecast_view(forecast, report) if (forecast := lists(facts)) else None,
+        "forecast": forecast_view(forecast, report) if (forecast := rebuild_forecast(facts)) else None,
         "checks": [preflight_check_view(check) for check in report.checks],
     }
 
@@ -155,7 +155,7 @@ def untested_parts(checks: Sequence[Check]) -> Sequence[Untested]:
     return [Untested(check.name) for check in checks if check.needs_consent]
 
 
-def given_up_view(report: PreflightReport) -> Sequence[GivenUpView]:
+def discarded_guests_view(report: PreflightReport) -> Sequence[GivenUpView]:
     """Build the API's list of the guests that are discarded if the blocking checks are overridden."""
 
     def text(guest: Guest) -> str:
@@ -196,7 +196,7 @@ def forecast_view(forecast: Forecast, report: PreflightReport) -> ForecastView:
             for item in items
         ]
 
-    names = tuple(guest["text"] for guest in given_up_view(report))
+    names = tuple(guest["text"] for guest in discarded_guests_view(report))
     guests = [Item("guests that you give up", names, breaks=True)] if names else []
     return {
         "comes_back": views(forecast.comes_back),

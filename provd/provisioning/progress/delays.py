@@ -94,7 +94,7 @@ class Delay:
 ON_TIME = Delay(late=False)
 
 
-def judge(evidence: Evidence) -> Delay:
+def assess_delay(evidence: Evidence) -> Delay:
     """Return whether the host is late in its current state, and if so, the two most likely causes."""
     if not _is_late(evidence):
         return ON_TIME
@@ -125,7 +125,7 @@ def _reasons(evidence: Evidence) -> Iterator[LikelyCause]:
     if evidence.boot is not None and evidence.boot.missing is not None:
         missing = evidence.boot.missing
         yield LikelyCause(f"The machine {missing.message}.", evidence.boot.stations[missing.after].last)
-    yield from SEEN[evidence.state](evidence)
+    yield from CAUSES_BY_STATE[evidence.state](evidence)
     yield LikelyCause(MILESTONES[evidence.state].check)
 
 
@@ -257,7 +257,7 @@ def _cluster(evidence: Evidence) -> Iterator[LikelyCause]:
         yield LikelyCause(f"Cluster: {evidence.cluster_trouble}.")
 
 
-SEEN: Mapping[State, Callable[[Evidence], Iterator[LikelyCause]]] = {
+CAUSES_BY_STATE: Mapping[State, Callable[[Evidence], Iterator[LikelyCause]]] = {
     State.PXE_READY: _not_booted,
     State.PXE_BOOTED: _no_installer,
     State.INSTALLING: _not_installed,

@@ -32,9 +32,9 @@ class Goal(StrEnum):
 
 Stop = Hop | Goal
 
-WAY: tuple[Stop, ...] = (*Hop, *Goal)
+STEP_ORDER: tuple[Stop, ...] = (*Hop, *Goal)
 """All steps of an installation, in order."""
-PLACE: Mapping[Stop, int] = {stop: place for place, stop in enumerate(WAY)}
+STEP_INDEX: Mapping[Stop, int] = {stop: place for place, stop in enumerate(STEP_ORDER)}
 """The index of each step in that order."""
 
 EVENTS: Mapping[str, Stop] = {
@@ -48,7 +48,7 @@ EVENTS: Mapping[str, Stop] = {
 }
 """The events that mark a step."""
 
-TO_THE_INSTALLER = frozenset(WAY[: PLACE[Hop.ANSWER]])
+BEFORE_ANSWER = frozenset(STEP_ORDER[: STEP_INDEX[Hop.ANSWER]])
 """The steps before the answer file. After it the machine boots its local disk, so they do not count then."""
 
 
@@ -63,7 +63,7 @@ class Attempt:
     @property
     def reached(self) -> int:
         """The index of the furthest step that was passed, or -1 if there is none yet."""
-        return max((PLACE[stop] for stop in self.passed), default=-1)
+        return max((STEP_INDEX[stop] for stop in self.passed), default=-1)
 
 
 def passed(lines: Iterable[Activity]) -> dict[Stop, BootStep]:
@@ -75,9 +75,9 @@ def passed(lines: Iterable[Activity]) -> dict[Stop, BootStep]:
     steps: dict[Stop, BootStep] = {}
     for line in lines:
         stop = EVENTS.get(line.event)
-        if stop is None or (stop in TO_THE_INSTALLER and Hop.ANSWER in steps):
+        if stop is None or (stop in BEFORE_ANSWER and Hop.ANSWER in steps):
             continue
-        if stop in TO_THE_INSTALLER and any(PLACE[seen] > PLACE[stop] for seen in steps):
+        if stop in BEFORE_ANSWER and any(STEP_INDEX[seen] > STEP_INDEX[stop] for seen in steps):
             steps = {}
         before = steps.get(stop, BootStep(message="", first=line.at, last=line.at, times=0))
         steps[stop] = evolve(before, message=line.message, last=line.at, times=before.times + 1)

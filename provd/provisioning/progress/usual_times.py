@@ -32,11 +32,11 @@ class Usual:
     total_seconds: float
 
 
-Stays = Mapping[State, Sequence[float]]
+StateDurations = Mapping[State, Sequence[float]]
 """How many seconds hosts stayed in each state, newest last."""
 
 
-def stays(changes: Iterable[StateChange]) -> Stays:
+def stays(changes: Iterable[StateChange]) -> StateDurations:
     """Return how many seconds hosts stayed in each state, from the state changes of past operations.
 
     `changes` are sorted by operation and time. The last state of an operation has no end, and is left out.
@@ -49,7 +49,7 @@ def stays(changes: Iterable[StateChange]) -> Stays:
     return durations
 
 
-def usual(stays: Stays, states: Sequence[State], state: State) -> Usual | None:
+def usual(stays: StateDurations, states: Sequence[State], state: State) -> Usual | None:
     """Return the median durations of `state`, of the states before it, and of all `states` together.
 
     None if no host has passed `state` yet, or if it is not among `states`.
@@ -72,8 +72,8 @@ class UsualTimes:
         self._store = store
         self._read_at: tuple[int, int] | None = None
         """The newest operation and the number of completed ones when the history was last read."""
-        self._by_type: dict[str, Stays] = {}
-        self._of_all: Stays = {}
+        self._by_type: dict[str, StateDurations] = {}
+        self._of_all: StateDurations = {}
         self._known: dict[tuple[str, Kind, State], Usual | None] = {}
 
     def usual(self, host: Host, operation: Operation | None) -> Usual | None:

@@ -37,7 +37,7 @@ def with_only_node(rebuild: Definition) -> Definition:
 
     def explain(context: Context, reason: Reason) -> Reason:
         """Explain a failure as the rebuild does, with added advice on how to continue with the only node."""
-        advice = only_node.way_on(context) if context.plans(only_node.RELEASE.name) else ()
+        advice = only_node.advice_after_failure(context) if context.plans(only_node.RELEASE.name) else ()
         return rebuild.explain(context, evolve(reason, advice=[*reason.advice, *advice]))
 
     phases = [

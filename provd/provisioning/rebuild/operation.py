@@ -44,17 +44,17 @@ from provd.store.baremetal import boot_consents, disk_selections, first_networks
 from provd.store.cluster import created_cluster, departures, node_machines, rejoins, safeguards
 from provd.store.host_changes import Change
 
-SAVE_AND_EMPTY = (
+SAVE_AND_DRAIN = (
     save_config.SNAPSHOT,
     archive_files.ARCHIVE,
-    back_up.SET_ASIDE,
+    back_up.TAKE_FROM_HA,
     guests.START_MAINTENANCE,
     guests.MOVE_GUESTS,
     back_up.BACK_UP_GUESTS,
     replication.SUSPEND_REPLICATION,
 )
 """The steps that save a node's configuration and files, and move or back up its guests."""
-PREPARE = (*SAVE_AND_EMPTY, steps.STOP_CEPH, RELEASE_FOR_REBUILD)
+PREPARE = (*SAVE_AND_DRAIN, steps.STOP_CEPH, RELEASE_FOR_REBUILD)
 """The steps before a node leaves its cluster. It works as before until the last of them has ended."""
 
 BEFORE_JOIN = (

@@ -246,7 +246,7 @@ def _safeguards(facts: Facts, report: PreflightReport) -> Safeguards:
         ceph=ceph,
         overridden=tuple(check.name for check in report.blockers),
         unread=tuple(check.name for check in report.blockers if check.result is Result.UNKNOWN),
-        saved_settings=ceph or facts.restoration.needs_snapshot,
+        saved_settings=ceph or facts.restoration.needs_config_backup,
         archive_room=facts.restoration.archive_room,
         unarchived=facts.restoration.unarchived,
         no_guests=True,

@@ -9,7 +9,7 @@ from provd.domain.operations import Departure, Operation, OperationOptions
 from provd.operations.context import Services
 from provd.operations.definition import Definition, Phase
 from provd.provisioning.remove.steps import LEAVE_INVENTORY
-from provd.provisioning.wipe.disks import DiskWipe, check_can_go
+from provd.provisioning.wipe.disks import DiskWipe, check_idle_and_unprotected
 from provd.provisioning.wipe.operation import WIPE
 from provd.provisioning.wipe.options import WipeOptions
 from provd.store import hosts
@@ -24,7 +24,7 @@ def _start_removal(
 
     Raises `Conflict` if the host is busy or protected.
     """
-    check_can_go(host, services[Protection])
+    check_idle_and_unprotected(host, services[Protection])
     if options.member is not None:
         departures.put(change.db, operation.id, Departure.of(options.member, options))
         safeguards.put(change.db, operation.id, options.safeguards)

@@ -20,7 +20,7 @@ from provd.store.host_changes import Change
 from provd.store.host_os import config_backup
 
 
-async def note_moved_guests(context: Context) -> None:
+async def record_moved_guests(context: Context) -> None:
     """Record the guests that the operation has moved off its node without its record showing it.
 
     Then they are returned, or the host lists them as unfinished steps. Guests that HA manages are left out,
@@ -51,7 +51,7 @@ async def note_moved_guests(context: Context) -> None:
         await context.fleet.change(write)
 
 
-async def note_departure(context: Context) -> None:
+async def record_departure(context: Context) -> None:
     """Record that the node of a rebuild has left the cluster, if it has and the record does not show it.
 
     This runs before the rebuild is cancelled, so that the next one restores the node's configuration.

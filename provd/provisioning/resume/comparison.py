@@ -7,7 +7,7 @@ import trio
 
 from provd.baremetal.boot_steps import manual_install_of
 from provd.cluster.dead_node.power_check import OldMachines
-from provd.cluster.ok_to_stop.late_guests import require_no_arrivals
+from provd.cluster.ok_to_stop.late_guests import require_no_new_guests
 from provd.domain.cluster.baseline import Drift, drift
 from provd.domain.cluster.cluster import Cluster
 from provd.domain.errors import CannotInstall, ClusterFailed, Conflict, DeadlinePassed, SshFailed
@@ -106,7 +106,7 @@ async def _compare(context: Context, cluster: Cluster) -> None:
             f"The machine of {node} is now {other.member}.", advice=[f"Run {_cancel_command(context)}."]
         )
     try:
-        await require_no_arrivals(admin, context)
+        await require_no_new_guests(admin, context)
     except CannotInstall as exc:
         raise _start_again(context, exc.reason.cause.rstrip(".")) from exc
 

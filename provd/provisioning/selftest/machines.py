@@ -29,7 +29,7 @@ WATCH_SECONDS = 20.0
 ASK_SECONDS = 20.0
 
 DESTROYED = "destroyed"
-LOOK_AT_NODE = "Check the tasks and the system log of that node."
+CHECK_NODE = "Check the tasks and the system log of that node."
 ENDED = {
     "stopped": "was stopped: by somebody, or because its node ran out of memory",
     DESTROYED: "was destroyed",
@@ -69,7 +69,7 @@ class SelftestMachines:
             await trio.sleep(WATCH_SECONDS)
             if how := ENDED.get(await self.state(record)):
                 await self.fleet.change(lambda change: selftests.set_ended(change.db, record.operation_id))
-                raise CannotInstall(f"The {record.machine} {how}.", advice=[LOOK_AT_NODE])
+                raise CannotInstall(f"The {record.machine} {how}.", advice=[CHECK_NODE])
 
     async def state(self, record: SelftestRecord) -> str:
         """Return the state of the test's virtual machine as in `qm status`, or `DESTROYED`.

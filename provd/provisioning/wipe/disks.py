@@ -149,7 +149,7 @@ class DiskWipe:
         return self.fleet.store.read(lambda db: wipes.get(db, context.operation.id))
 
 
-def check_can_go(host: Host, protection: Protection) -> None:
+def check_idle_and_unprotected(host: Host, protection: Protection) -> None:
     """Raise `Conflict` if the host is busy or protected, so it must not be inspected, wiped or removed."""
     if host.state not in SETTLED:
         raise Conflict(

@@ -7,7 +7,7 @@ from provd.domain.operations import Operation
 from provd.operations.context import Services
 from provd.operations.definition import Definition, Phase
 from provd.provisioning.wipe import steps
-from provd.provisioning.wipe.disks import DiskWipe, check_can_go
+from provd.provisioning.wipe.disks import DiskWipe, check_idle_and_unprotected
 from provd.provisioning.wipe.options import WipeOptions
 from provd.store.host_changes import Change
 
@@ -19,7 +19,7 @@ def _start(
 
     Raises `Conflict` if the host is busy or protected.
     """
-    check_can_go(host, services[Protection])
+    check_idle_and_unprotected(host, services[Protection])
     services[DiskWipe].prepare(change, host, operation, options)
     services[DiskWipe].offer(change, host, operation)
     message = f"disk erasure started by {operation.started_by}"

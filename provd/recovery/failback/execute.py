@@ -8,11 +8,11 @@ from attrs import evolve, frozen
 
 from provd.baremetal.protection import Protection
 from provd.cluster.drain.migrate import SHUTDOWN_SECONDS, STOP_IT, GuestMigration, errors_in
-from provd.cluster.drain.version_lag import too_old_for
+from provd.cluster.drain.version_lag import why_too_old_for
 from provd.cluster.guests import temporary_options, unfinished
 from provd.cluster.rescued_guests import commands
-from provd.cluster.rescued_guests.devices import ReturnedDevices, swapped
-from provd.cluster.rescued_guests.rename_volumes import make_way, observe_and_save
+from provd.cluster.rescued_guests.devices import ReturnedDevices, lines_to_swap_in
+from provd.cluster.rescued_guests.rename_volumes import observe_and_save, rename_old_volumes
 from provd.domain.activity import Event
 from provd.domain.cluster.temporary_options import TemporaryOption
 from provd.domain.errors import ClusterFailed, DeadlinePassed, SshFailed
@@ -23,7 +23,7 @@ from provd.proxmox.commands.leave import STILL_RUNS
 from provd.proxmox.read import guests
 from provd.recovery.failback.choices import planner_for
 from provd.recovery.failback.plan import PlannedFailback, Planner
-from provd.recovery.failback.suspend import Surroundings
+from provd.recovery.failback.suspend import GuestSuspension
 from provd.store import unfinished_steps
 from provd.store.host_changes import Change
 from provd.store.recovery import failback
@@ -40,9 +40,9 @@ class GuestFailback:
     vmid: int
 
     @property
-    def _surroundings(self) -> Surroundings:
+    def _surroundings(self) -> GuestSuspension:
         """Return the helper that suspends and resumes HA, replication and storage clients for this guest."""
-        return Surroundings(self.context, self.vmid)
+        return GuestSuspension(self.context, self.vmid)
 
     async def fail_back(self) -> Sequence[str]:
         """Migrate the guest back to its node and give it its devices back. Return notes on what it lacks."""
@@ -56,7 +56,7 @@ class GuestFailback:
                 name = self.context.host.hostname
                 raise ClusterFailed(f"no restore of provd has locked it: see `provd host guests {name}`")
         if plan.stored is not None:
-            await make_way(self.context, plan.guest, planner.look.home, plan.renamed)
+            await rename_old_volumes(self.context, plan.guest, planner.look.home, plan.renamed)
             plan = await self._guarded(planner, plan, partial(self._migrate_back, planner, plan))
         await self.context.fleet.change(partial(self._finish, plan))
         message = " ".join(["It is back.", *plan.belongings.notes]) if plan.stored else plan.message
@@ -78,7 +78,7 @@ class GuestFailback:
             raise ClusterFailed(f"it is locked ({lock})")
         if missing := [spare.volume.name for spare in spares if not home.has(spare.volume.name)]:
             raise ClusterFailed(f"provd has not found {' and '.join(missing)} on {home.node}")
-        lines = swapped([spare for spare in spares if spare.volume.name not in home.in_use], stored)
+        lines = lines_to_swap_in([spare for spare in spares if spare.volume.name not in home.in_use], stored)
         plan = _require_possible(
             planner.with_restart(
                 PlannedFailback(guest=guest, stored=stored, belongings=ReturnedDevices(lines))
@@ -122,7 +122,7 @@ class GuestFailback:
         planner = await self._observe(self._surroundings.record)
         [plan] = await planner.planned_failbacks([self._surroundings.record])
         if plan.placement and not plan.obstacle:
-            plan = evolve(plan, obstacle=await too_old_for(self.context, plan.placement.guest))
+            plan = evolve(plan, obstacle=await why_too_old_for(self.context, plan.placement.guest))
         return planner, _require_possible(plan)
 
     async def _guarded(

@@ -21,14 +21,14 @@ from provd.proxmox.read.probe import ClusterView
 from provd.recovery.failback.choices import chosen
 from provd.recovery.failback.execute import GuestFailback
 from provd.recovery.failback.options import FailbackOptions
-from provd.recovery.failback.suspend import Surroundings
+from provd.recovery.failback.suspend import GuestSuspension
 from provd.store.database import Db
 from provd.store.guests import guest_progress, infrastructure_guests
 from provd.store.host_changes import Change
 from provd.store.recovery import failback
 
 
-def resolved(db: Db, host: Host, orders: ReturnOrders) -> ReturnOrders:
+def resolve_orders(db: Db, host: Host, orders: ReturnOrders) -> ReturnOrders:
     """Validate the return orders, and return them with every guest and old volume named explicitly.
 
     Empty orders mean all rescued guests of the host. Raises `Invalid`, `NotFound` and `Conflict`.
@@ -52,7 +52,7 @@ def _start(
 
     Raises `Conflict` if there is nothing to return.
     """
-    orders = resolved(change.db, host, options.orders)
+    orders = resolve_orders(change.db, host, options.orders)
     if orders == ReturnOrders():
         raise Conflict(f"no rescued guest has to return to {host.hostname}")
     failback.put_orders(change.db, operation.id, orders)
@@ -84,7 +84,7 @@ async def _return_guest(context: Context, vmid: int, orders: ReturnOrders) -> Se
     }
     lacks: Sequence[str] = ()
     if (record := _records(context).get(vmid)) is not None:
-        await Surroundings(context, vmid).put_back()
+        await GuestSuspension(context, vmid).put_back()
     await _protect_old_volumes(context, vmid)
     if record is not None and vmid in orders.guests and not record.is_swap:
         lacks = await GuestFailback(context, vmid).fail_back()
@@ -98,7 +98,7 @@ async def _return_guest(context: Context, vmid: int, orders: ReturnOrders) -> Se
 async def _protect_old_volumes(context: Context, vmid: int) -> None:
     """Protect the guest's old volumes from replication, or raise `ClusterFailed` if a job endangers them.
 
-    Once the guest is back, each of its jobs can replicate onto them. Without a job, `make_way` is enough.
+    Once the guest is back, each of its jobs can replicate onto them. Without a job, renaming them is enough.
     """
     services = context.services
     for node, error in (await services[ReplicationGuard].resume(vmid)).items():
@@ -166,7 +166,7 @@ async def _undo(context: Context) -> None:
     for record in _records(context).values():
         if record.owed != PendingUndo() or record.is_swap:
             with suppress(ClusterFailed, SshFailed):  # `_explain` names what is left.
-                await Surroundings(context, record.vmid).put_back()
+                await GuestSuspension(context, record.vmid).put_back()
 
 
 def _explain(context: Context, reason: Reason) -> Reason:

@@ -187,7 +187,7 @@ class Planner:
         observation, each, ways, placed = self.look, [], {}, {}
         for direct in migrations.each:
             vmid = direct.guest.vmid
-            migration, ways[vmid] = storage_route.routed(
+            migration, ways[vmid] = storage_route.route_migration(
                 direct,
                 plans[vmid].guest,
                 observation.configs[vmid],
@@ -211,7 +211,7 @@ class Planner:
                     f"storage, or free space on it: `provd host volumes {name}` lists old volumes"
                 )
             kept = self.kept - plans[vmid].guest.taken_along
-            renamed, why = storage_route.in_the_way(
+            renamed, why = storage_route.conflicting_volumes(
                 observation.configs[vmid], observation.home, ways[vmid], kept
             )
             placed[vmid] = evolve(

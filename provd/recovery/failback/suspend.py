@@ -31,7 +31,7 @@ _AT_REST = ("started", "stopped", "disabled")
 
 
 @frozen
-class Surroundings:
+class GuestSuspension:
     """Suspends and resumes what would disturb a guest's failback: HA, replication and storage clients.
 
     Its methods raise `ClusterFailed` and `SshFailed`.

@@ -20,7 +20,7 @@ from provd.proxmox.read.backups import ListedBackup
 from provd.proxmox.read.guest_config import Volume
 from provd.proxmox.read.guests import StorageDefinition, StoredGuest, read_replicas
 from provd.proxmox.read.probe import ClusterView, NoAnswer
-from provd.recovery.forecast.assume_dead import AssumedOutage, Death
+from provd.recovery.forecast.assume_dead import AssumedDeath, AssumedOutage
 from provd.recovery.forecast.devices import volumes_at
 
 CEPH_NODES = 3
@@ -30,7 +30,7 @@ _ON_THE_NODE = {Survival.NO: Origin.NOTHING, Survival.YES: Origin.DATA_DISK}
 
 
 @frozen
-class Left:
+class RemainingData:
     """What remains of the data in a storage, volume or path after a failure, and how old it is."""
 
     origin: Origin
@@ -43,20 +43,20 @@ class Left:
 
 
 @frozen(kw_only=True, eq=False)
-class Aftermath(RecoveryReader):
+class SimulatedRecoveryReader(RecoveryReader):
     """A reader of disks and backups that simulates one stage of the recovery from a node's death.
 
     Once the node counts as replaced, it answers for the replacement.
     """
 
-    death: Death
+    death: AssumedDeath
     failure: Failure
     way: Way
     known: Mapping[int, GuestForecast]
     """What has become of the guests so far."""
 
     @classmethod
-    def at(cls, death: Death, failure: Failure, way: Way, known: Mapping[int, GuestForecast]) -> Self:
+    def at(cls, death: AssumedDeath, failure: Failure, way: Way, known: Mapping[int, GuestForecast]) -> Self:
         """Create the simulated reader for a recovery stage (`way`), given what has become of the guests.
 
         Guests that have not come back count as down. In a manual recovery none does, because the owner can
@@ -67,7 +67,7 @@ class Aftermath(RecoveryReader):
         assumed = evolve(
             death.today,
             view=view if way is Way.RESCUE else evolve(view, cluster=death.survey.cluster),
-            down=() if way is Way.BY_HAND else death.stricken.keys() - back,
+            down=() if way is Way.BY_HAND else death.affected_guests.keys() - back,
             is_rescue=way is Way.RESCUE,
         )
         inherited = {field.name: getattr(assumed, field.name) for field in fields(RecoveryReader)}
@@ -87,7 +87,9 @@ class Aftermath(RecoveryReader):
     def loss(self) -> Loss:
         """Return what the failure takes: the system disk or the whole machine, and the guests that stop."""
         return Loss(
-            node=self.node, is_whole_machine=self.failure is Failure.MACHINE, guests=self.death.stricken
+            node=self.node,
+            is_whole_machine=self.failure is Failure.MACHINE,
+            guests=self.death.affected_guests,
         )
 
     async def backups_on(
@@ -100,7 +102,7 @@ class Aftermath(RecoveryReader):
         listed = await super().backups_on(storage, nodes, guest)
         if not nodes or not listed:
             return listed
-        if (left := await self.left_of(backups_in(storage), nodes[0])).origin is Origin.NOTHING:
+        if (left := await self.remaining_data(backups_in(storage), nodes[0])).origin is Origin.NOTHING:
             return []
         if isinstance(listed, NoAnswer):
             return listed
@@ -112,7 +114,7 @@ class Aftermath(RecoveryReader):
         """Return where a volume would be after the failure, with a reason if it would be unreachable."""
         if reason := self.outage.why_dead(volume.name, home):
             return Place.UNREACHABLE, reason
-        left = await self.left_of(volume.name, home)
+        left = await self.remaining_data(volume.name, home)
         if left.origin is Origin.NOTHING:
             return Place.SYSTEM_DISK, ""
         if left.origin is Origin.UNKNOWN:
@@ -123,37 +125,37 @@ class Aftermath(RecoveryReader):
         """Return no missing paths, because today's system cannot tell what its replacement would lack."""
         return []
 
-    async def left_of(self, place: str, node: str) -> Left:
+    async def remaining_data(self, place: str, node: str) -> RemainingData:
         """Return what the failure would leave of the data in a storage, a volume, or a path of `node`."""
         storage, location = self.storages.get(place.partition(":")[0]), self.locate(place, node)
         survival = survives(location, self.loss)
         if survival is Survival.WITH_GUEST:
-            server = self.death.stricken[location.guests[0]]
+            server = self.death.affected_guests[location.guests[0]]
             remainders = [self._on_server(server, volume) for volume in self.holders(server, place)]
             worst = max(
                 (remainder.origin for remainder in remainders), key=list(Origin).index, default=Origin.NOTHING
             )
-            return Left(
+            return RemainingData(
                 worst, min((remainder.data_at for remainder in remainders if remainder.data_at), default=None)
             )
         if not location.is_exported_by(self.node):
             if self._may_stop(storage, location):
-                return Left(Origin.UNKNOWN)
+                return RemainingData(Origin.UNKNOWN)
             # The running node can know better than its configuration backup.
             if node != self.node or await self._is_elsewhere(place, storage, location):
-                return Left(Origin.SHARED)
+                return RemainingData(Origin.SHARED)
             if location.share:  # It is not mounted.
-                return Left(Origin.UNKNOWN)
+                return RemainingData(Origin.UNKNOWN)
         is_on_node = location.node == self.node.lower()
-        return Left(_ON_THE_NODE.get(survival, Origin.UNKNOWN) if is_on_node else Origin.SHARED)
+        return RemainingData(_ON_THE_NODE.get(survival, Origin.UNKNOWN) if is_on_node else Origin.SHARED)
 
-    async def in_replica(self, volume: Volume, node: str) -> Left:
-        """Return whether and from when `node` has a replica of the volume, as a `Left`."""
+    async def in_replica(self, volume: Volume, node: str) -> RemainingData:
+        """Return whether and from when `node` has a replica of the volume, as a `RemainingData`."""
         datasets = await self.probe.ask([node], read_replicas)
         if isinstance(datasets, NoAnswer):
-            return Left(Origin.UNKNOWN)
+            return RemainingData(Origin.UNKNOWN)
         at = datasets.get(self._dataset(node, volume))
-        return Left(Origin.REPLICA, at) if at else Left(Origin.NOTHING)
+        return RemainingData(Origin.REPLICA, at) if at else RemainingData(Origin.NOTHING)
 
     async def absent_share(self, place: str, node: str) -> str:
         """Return the mount point of the share that should hold `place`, if it is silent or not mounted.
@@ -163,7 +165,7 @@ class Aftermath(RecoveryReader):
         share = self.locate(place, node).share
         return share if share and not await self.is_remote([node], self._directory_of(place, share)) else ""
 
-    async def may_stay_silent(self, storage: str, node: str) -> bool:
+    async def may_not_answer(self, storage: str, node: str) -> bool:
         """Whether the storage might not answer after the failure, even once its server is back.
 
         A server that lacks its data may not serve. No plan restores a disk that it cannot search for.
@@ -171,14 +173,14 @@ class Aftermath(RecoveryReader):
         if storage not in self.storages:
             return False
         if self.server_of(storage, node) is not None:
-            return (await self.left_of(storage, node)).origin in (Origin.UNKNOWN, Origin.NOTHING)
+            return (await self.remaining_data(storage, node)).origin in (Origin.UNKNOWN, Origin.NOTHING)
         return self._may_stop(self.storages[storage], self.locate(storage, node))
 
     def server_of(self, place: str, node: str) -> StoredGuest | None:
         """Return the guest that serves this storage, volume or path, if the failure stops it. Else None."""
         location = self.locate(place, node)
         is_served = survives(location, self.loss) is Survival.WITH_GUEST
-        return self.death.stricken[location.guests[0]] if is_served else None
+        return self.death.affected_guests[location.guests[0]] if is_served else None
 
     def holders(self, server: StoredGuest, place: str) -> list[VolumeForecast]:
         """Return the volumes in which a server guest is assumed to keep the storage or path that it serves.
@@ -205,13 +207,13 @@ class Aftermath(RecoveryReader):
         excluded = (volume for volume in volumes if volume.key == EXCLUDE_PATH)
         return [*data, *(volume for volume in excluded if restored & volumes_at(server, volume.name))]
 
-    def _on_server(self, server: StoredGuest, volume: VolumeForecast) -> Left:
+    def _on_server(self, server: StoredGuest, volume: VolumeForecast) -> RemainingData:
         """Return what is left of one volume of a server guest, for the guests that store data in it."""
         if self.is_rescue and any(loss.key == volume.key for loss in self.known[server.vmid].without):
-            return Left(Origin.NOTHING)
+            return RemainingData(Origin.NOTHING)
         if self.way is Way.BY_HAND and volume.survives and volume.data_at:
-            return Left(Origin.DATA_DISK)
-        return Left(volume.origin, volume.data_at)
+            return RemainingData(Origin.DATA_DISK)
+        return RemainingData(volume.origin, volume.data_at)
 
     def _may_stop(self, storage: StorageDefinition | None, location: Location) -> bool:
         """Whether a shared storage that does not name its server may need the node."""
@@ -243,5 +245,5 @@ class Aftermath(RecoveryReader):
         if not storage.is_shared or not storage.needs_shared_flag or storage.base:
             return storage.is_shared
         survivors = evolve(self, view=ClusterView.of(self.death.afterwards))
-        found, _ = await survivors._look_on_shared(storage, Volume("", place, 0, shared=True))
+        found, _ = await survivors._find_on_shared(storage, Volume("", place, 0, shared=True))
         return found is Place.SHARED

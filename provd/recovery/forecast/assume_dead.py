@@ -43,7 +43,7 @@ class AssumedOutage(Outage):
 
 
 @frozen(kw_only=True, slots=False, eq=False)
-class Death:
+class AssumedDeath:
     """The assumed death of a running node, and its direct effects on guests, quorum and the QDevice."""
 
     survey: Survey
@@ -64,7 +64,7 @@ class Death:
         return [guest for guest in self.guests if guest.node == self.node]
 
     @cached_property
-    def stricken(self) -> dict[int, StoredGuest]:
+    def affected_guests(self) -> dict[int, StoredGuest]:
         """Return the guests that would stop, by ID: the node's own, and those elsewhere that lose a disk.
 
         Those can be servers in turn, so their clients are included too.
@@ -99,7 +99,7 @@ class Death:
         if self.takes_qdevice:
             cluster = evolve(cluster, qdevice_online=False)
         guests = tuple(
-            evolve(guest, status="unknown") if guest.vmid in self.stricken else guest
+            evolve(guest, status="unknown") if guest.vmid in self.affected_guests else guest
             for guest in self.survey.guests or ()
         )
         cluster, asked = cluster.with_off([self.node]), self.survey.asked
@@ -120,7 +120,7 @@ class Death:
             routers = servers.guests_at(Service(role=Role.GATEWAY, host=qdevice.via)) if qdevice.via else {}
             needed = (servers.guests_at(qdevice), routers)
             if qdevice in self._services or any(
-                guests and guests.keys() <= self.stricken.keys() for guests in needed
+                guests and guests.keys() <= self.affected_guests.keys() for guests in needed
             ):
                 return True
         return False

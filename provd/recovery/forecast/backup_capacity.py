@@ -8,7 +8,7 @@ from provd.proxmox.read.guest_config import Volume
 from provd.proxmox.read.guests import StoredGuest
 from provd.proxmox.read.probe import NoAnswer
 from provd.proxmox.read.resources import read_offers
-from provd.recovery.forecast.assume_dead import Death
+from provd.recovery.forecast.assume_dead import AssumedDeath
 from provd.recovery.rescue.sources import backed_up
 
 
@@ -20,7 +20,7 @@ def excluded(guest: StoredGuest) -> list[Volume]:
     ]
 
 
-async def too_small_to_include(death: Death, guest: StoredGuest, disk: Volume, advised: str) -> str:
+async def too_small_to_include(death: AssumedDeath, guest: StoredGuest, disk: Volume, advised: str) -> str:
     """Return a storage that may lack the room for an excluded disk, or an empty string.
 
     Each job of the guest would save it too. The advice for smaller excluded disks takes its room first.
@@ -41,13 +41,13 @@ async def too_small_to_include(death: Death, guest: StoredGuest, disk: Volume, a
     return ""
 
 
-async def has_oversized_disk(death: Death, guest: StoredGuest, storage: str) -> bool:
+async def has_oversized_disk(death: AssumedDeath, guest: StoredGuest, storage: str) -> bool:
     """Whether one disk of the guest's backup is known to be larger than the free space of the storage."""
     free, included = await _free(death, guest.node, storage), backed_up(guest)
     return free is not None and any(disk.size > free for disk in guest.disks if disk.key in included)
 
 
-async def _job_storages(death: Death, guest: StoredGuest) -> set[str]:
+async def _job_storages(death: AssumedDeath, guest: StoredGuest) -> set[str]:
     """Return the storages to which enabled backup jobs save the guest. Empty if the jobs are unreadable."""
     jobs = await death.today.probe.ask(death.today.view.online, read_jobs)
     if isinstance(jobs, NoAnswer):
@@ -58,7 +58,7 @@ async def _job_storages(death: Death, guest: StoredGuest) -> set[str]:
     }
 
 
-async def _free(death: Death, node: str, storage: str) -> int | None:
+async def _free(death: AssumedDeath, node: str, storage: str) -> int | None:
     """Return the free bytes of a storage on a node, or None if the cluster does not know them."""
     offers = await death.today.probe.ask(death.today.view.online, read_offers, frozenset())
     if isinstance(offers, NoAnswer) or (node, storage) in offers.members.inactive:

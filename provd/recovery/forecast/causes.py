@@ -23,8 +23,8 @@ from provd.proxmox.read.guest_config import is_true
 from provd.proxmox.read.guests import StorageDefinition, StoredGuest
 from provd.proxmox.read.probe import NoAnswer
 from provd.recovery.forecast import backup_capacity
-from provd.recovery.forecast.after_failure import Aftermath
-from provd.recovery.forecast.assume_dead import Death
+from provd.recovery.forecast.after_failure import SimulatedRecoveryReader
+from provd.recovery.forecast.assume_dead import AssumedDeath
 from provd.recovery.rescue.sources import backed_up
 
 OUTDATED = timedelta(days=8)
@@ -43,8 +43,8 @@ A copy can be made during a forecast run, and the name of a backup has the local
 class Causes:
     """Finds the reasons why volumes would be lost or outdated if a node died."""
 
-    death: Death
-    ends: Mapping[Failure, Aftermath]
+    death: AssumedDeath
+    ends: Mapping[Failure, SimulatedRecoveryReader]
     """The state after each kind of failure, when provd has brought back all that it can."""
 
     async def explain(self, guest: GuestForecast) -> GuestForecast:
@@ -77,7 +77,7 @@ class Causes:
 
     async def _cause(self, guest: GuestForecast, volume: VolumeForecast) -> Cause | None:
         """Return why this volume has no recent, usable copy. None if it has one or its server is at fault."""
-        today, stored = self.death.today, self.death.stricken[guest.vmid]
+        today, stored = self.death.today, self.death.affected_guests[guest.vmid]
         if volume.data_at is not None and volume.data_at - today.view.at > AHEAD:
             return Cause(Reason.CLOCK)
         can_change = not is_true(stored.config.settings.get("template"))
@@ -208,7 +208,7 @@ class Causes:
 
     def _needs_node(self, place: str, guest: StoredGuest) -> bool:
         """Whether the guest reaches this storage or volume only through a server that stops with the node."""
-        return bool(self.death.outage(self.death.stricken).why_dead(place, guest.node))
+        return bool(self.death.outage(self.death.affected_guests).why_dead(place, guest.node))
 
     async def _is_safe(self, storage: str, guest: StoredGuest) -> bool:
         """Whether a backup of the guest on this storage would survive the loss of the whole machine.
@@ -221,11 +221,11 @@ class Causes:
         if guest.node != self.death.node and not self.death.today.storages[storage].is_shared:
             return False  # It would die with the guest's own node.
         return (
-            await self.ends[Failure.MACHINE].left_of(backups_in(storage), guest.node)
+            await self.ends[Failure.MACHINE].remaining_data(backups_in(storage), guest.node)
         ).origin is Origin.SHARED
 
     async def _survives(self, storage: str, node: str, failure: Failure) -> bool:
         """Whether the backups on this storage would exist and be reachable after the recovery."""
         end = self.ends[failure]
-        left = await end.left_of(backups_in(storage), node)
+        left = await end.remaining_data(backups_in(storage), node)
         return left.origin not in (Origin.UNKNOWN, Origin.NOTHING) and not end.outage.why_dead(storage, node)

@@ -7,7 +7,7 @@ from functools import partial
 import trio
 from attrs import Factory, define, evolve, frozen
 
-from provd.admin.self_backup.write import Copies
+from provd.admin.self_backup.write import BackupWriter
 from provd.cluster.dead_node.backup_search import BACKUPS_READ, UNFIT_READ
 from provd.cluster.dead_node.guests import RecoveryReader
 from provd.cluster.dead_node.lost_storages import known_servers
@@ -23,9 +23,9 @@ from provd.proxmox.read.cache import one_dry_run
 from provd.proxmox.read.guests import StorageDefinition, StoredGuest
 from provd.proxmox.read.probe import ClusterView, each, run_on
 from provd.recovery.forecast import obstacles
-from provd.recovery.forecast.assume_dead import Death
+from provd.recovery.forecast.assume_dead import AssumedDeath
 from provd.recovery.forecast.causes import Causes
-from provd.recovery.forecast.guests import Ways, after_ha
+from provd.recovery.forecast.guests import RecoverySimulation, after_ha
 from provd.recovery.forecast.side_effects.effects import what_else_stops
 from provd.recovery.forecast.side_effects.own_facts import OwnFacts, read_own_facts
 from provd.recovery.forecast.timeouts import StorageTimeouts
@@ -62,7 +62,7 @@ class Forecaster:
 
     replacements: ReplacementReader
     rescues: RescueReader
-    copies: Copies
+    copies: BackupWriter
     _opened: dict[ListedBackup, BackupContent] = Factory(dict)
     _storages: dict[str, StorageDefinition] = Factory(dict)
     """The storage definitions as they were when those backups were opened."""
@@ -127,11 +127,11 @@ class Forecaster:
                     reader.servers, (), reader.storages.values(), node.name, dead.settings
                 )
                 reader = evolve(reader, servers=servers)
-            return await self._of_node(host, Death(survey=survey, today=reader, guests=guests), own)
+            return await self._of_node(host, AssumedDeath(survey=survey, today=reader, guests=guests), own)
         except (ClusterFailed, SshFailed, ProfileFailed, NotFound) as exc:
             return NodeForecast(node=node.name, at=survey.at, problem=str(exc))
 
-    async def _of_node(self, host: Host, death: Death, own: OwnFacts) -> NodeForecast:
+    async def _of_node(self, host: Host, death: AssumedDeath, own: OwnFacts) -> NodeForecast:
         """Simulate each kind of failure of the node, and return its forecast: guests, effects, obstacles."""
         cluster = death.afterwards.cluster
         facts = await self.replacements.foresee(
@@ -168,13 +168,13 @@ class Forecaster:
         )
 
     async def _follow(
-        self, host: Host, death: Death, failure: Failure, plans: _Plans
-    ) -> tuple[Ways, Scenario]:
+        self, host: Host, death: AssumedDeath, failure: Failure, plans: _Plans
+    ) -> tuple[RecoverySimulation, Scenario]:
         """Simulate the rescue and then the replacement for one kind of failure.
 
         Return each guest's best recovery, and a scenario that only has what the rescue plan says.
         """
-        ways = Ways(death, failure)
+        ways = RecoverySimulation(death, failure)
         if not death.survivors:
             await ways.follow_replacement()
             return ways, Scenario(failure=failure)
@@ -190,7 +190,7 @@ class Forecaster:
             failure=failure,
             stops=tuple(obstacles.of_quorum(death, plan)),
             obstacles=tuple(obstacles.of_rescue(facts, plan, ways.known)),
-            fits=not obstacles.homeless(facts, plan),
+            fits=not obstacles.unplaced_guests(facts, plan),
         )
 
 

@@ -35,9 +35,9 @@ from provd.domain.text.wording import guest_label, listed
 from provd.proxmox.read.guest_config import is_runtime_path, is_true
 from provd.proxmox.read.guests import StoredGuest, needed_paths
 from provd.proxmox.read.probe import NoAnswer, each
-from provd.recovery.forecast.after_failure import Aftermath, Left
-from provd.recovery.forecast.assume_dead import Death
-from provd.recovery.forecast.not_backed_up import has_no_data, left_out, unsaved, unused
+from provd.recovery.forecast.after_failure import RemainingData, SimulatedRecoveryReader
+from provd.recovery.forecast.assume_dead import AssumedDeath
+from provd.recovery.forecast.not_backed_up import excluded_paths, has_no_data, unsaved, unused_disks
 from provd.recovery.forecast.uncompressed import UncompressedRoom
 from provd.recovery.rescue.candidates import missing_room
 from provd.recovery.rescue.facts import RescueFacts
@@ -47,19 +47,19 @@ Copy = Backup | Replica | None
 
 
 @frozen(eq=False)
-class Ways:
+class RecoverySimulation:
     """Simulates the recovery from one failure, and keeps the best result found for each affected guest."""
 
-    death: Death
+    death: AssumedDeath
     failure: Failure
     known: dict[int, GuestForecast] = Factory(dict)
     _missing_in_rescue: dict[int, MissingRoom | None] = Factory(dict)
     _taken_by_ha: set[int] = Factory(set)
     """HA moves these guests to their replicas, so a replacement does not find them on their node."""
 
-    def moment(self, way: Way) -> Aftermath:
+    def moment(self, way: Way) -> SimulatedRecoveryReader:
         """Return a reader that simulates the recovery stage `way`, given the guests' results so far."""
-        return Aftermath.at(self.death, self.failure, way, dict(self.known))
+        return SimulatedRecoveryReader.at(self.death, self.failure, way, dict(self.known))
 
     async def follow_rescue(
         self, rows: Sequence[PlannedGuest], facts: RescueFacts, *, is_last: bool = False
@@ -103,7 +103,7 @@ class Ways:
         """
         for way in (Way.REPLACEMENT, Way.BY_HAND):
             while waiting := [
-                guest for guest in self.death.stricken.values() if self._could_gain(guest, way)
+                guest for guest in self.death.affected_guests.values() if self._could_gain(guest, way)
             ]:
                 moment = self.moment(way)
                 await read_ahead(moment, waiting)
@@ -123,7 +123,9 @@ class Ways:
             if guest.backup and guest.way is Way.RESCUE:
                 found[vmid] = self._missing_in_rescue.get(vmid)
             elif guest.backup and guest.way is Way.REPLACEMENT:
-                found[vmid] = (await at_home.fate(self.death.stricken[vmid], guest.backup)).guest.missing_room
+                found[vmid] = (
+                    await at_home.fate(self.death.affected_guests[vmid], guest.backup)
+                ).guest.missing_room
         return {vmid: missing for vmid, missing in found.items() if missing is not None}
 
     def in_order(self) -> tuple[GuestForecast, ...]:
@@ -134,7 +136,7 @@ class Ways:
         servers = [guest for guest in self.known.values() if self.death.today.servers.of_guest(guest.vmid)]
         return (*servers, *(guest for _, guest in sorted(self.known.items()) if guest not in servers))
 
-    async def _after_replacement(self, moment: Aftermath, guest: StoredGuest) -> GuestForecast:
+    async def _after_replacement(self, moment: SimulatedRecoveryReader, guest: StoredGuest) -> GuestForecast:
         """Return the guest's forecast for a recovery on its own node after the replacement.
 
         A server with a backup within reach waits for no other server that comes back with the node.
@@ -146,7 +148,7 @@ class Ways:
                 if guest.way is Way.RESCUE and not _behind(guest)
             }
             first = await _forecast_in_place(
-                Aftermath.at(self.death, self.failure, moment.way, rescued), guest
+                SimulatedRecoveryReader.at(self.death, self.failure, moment.way, rescued), guest
             )
             if first.backup and first.way is Way.REPLACEMENT:
                 return first
@@ -253,7 +255,7 @@ def _as_planned(forecast: GuestForecast, row: PlannedGuest, guest: GuestConditio
     )
 
 
-async def _forecast_in_place(moment: Aftermath, stored: StoredGuest) -> GuestForecast:
+async def _forecast_in_place(moment: SimulatedRecoveryReader, stored: StoredGuest) -> GuestForecast:
     """Return the forecast for bringing a guest back on the node that it is on, from its disks or backup."""
     guest, way = (await moment.fate(stored)).guest, moment.way
     if guest.restore_obstacle or (guest.has_moved and guest.backup):
@@ -265,7 +267,7 @@ async def _forecast_in_place(moment: Aftermath, stored: StoredGuest) -> GuestFor
 
 
 async def _forecast_guest(
-    moment: Aftermath, stored: StoredGuest, guest: GuestCondition, copy: Copy, way: Way
+    moment: SimulatedRecoveryReader, stored: StoredGuest, guest: GuestCondition, copy: Copy, way: Way
 ) -> GuestForecast:
     """Build the forecast for recovering a guest from `copy`: the origin of each volume, and notes.
 
@@ -282,9 +284,9 @@ async def _forecast_guest(
         # Only that firmware uses an EFI disk. With another one, vzdump always leaves it out.
         volumes = [volume for volume in volumes if volume.key != "efidisk0"]
     storages = sorted({disk.storage for disk in stored.disks})
-    if silent := [storage for storage in storages if await moment.may_stay_silent(storage, stored.node)]:
+    if silent := [storage for storage in storages if await moment.may_not_answer(storage, stored.node)]:
         way = Way.BY_HAND
-    volumes += [*await unused(moment, stored, guest.replica), *await unsaved(moment, stored)]
+    volumes += [*await unused_disks(moment, stored, guest.replica), *await unsaved(moment, stored)]
     can_boot = all(volume.is_saved for volume in volumes if volume.key == boot_disk(stored))
     if (
         not can_boot
@@ -297,9 +299,9 @@ async def _forecast_guest(
         if isinstance(copy, Backup) and any(volume.data_at == copy.at for volume in volumes)
         else ""
     )
-    volumes += await left_out(moment, stored, backup, volumes)
+    volumes += await excluded_paths(moment, stored, backup, volumes)
     places = list(filter(None, (backup, *(volume.name for volume in guest.volumes))))
-    outage = moment.death.outage(moment.death.stricken)
+    outage = moment.death.outage(moment.death.affected_guests)
     forecast = GuestForecast(
         vmid=stored.vmid,
         kind=stored.kind,
@@ -330,15 +332,15 @@ async def _forecast_guest(
 
 
 async def _volume(
-    moment: Aftermath, stored: StoredGuest, volume: VolumeCondition, copy: Copy
+    moment: SimulatedRecoveryReader, stored: StoredGuest, volume: VolumeCondition, copy: Copy
 ) -> VolumeForecast:
     """Return where one volume's data would come from: its own storage, `copy`, or nowhere known."""
-    left = await moment.left_of(volume.name, stored.node)
+    left = await moment.remaining_data(volume.name, stored.node)
     is_cut_off = moment.has_died(volume.name, stored.node)
     if volume.place is Place.ABSENT:
-        left = Left(Origin.NOTHING)
+        left = RemainingData(Origin.NOTHING)
     elif volume.place in (Place.UNKNOWN, Place.UNREACHABLE) and not is_cut_off:
-        left = Left(Origin.UNKNOWN)
+        left = RemainingData(Origin.UNKNOWN)
     found = left.as_volume(volume.key, volume.name)
     if not volume.is_found and copy is not None and volume.key in copy.holds:
         return evolve(
@@ -347,12 +349,12 @@ async def _volume(
     return found
 
 
-async def _with_unread_nodes(moment: Aftermath, forecast: GuestForecast) -> GuestForecast:
+async def _with_unread_nodes(moment: SimulatedRecoveryReader, forecast: GuestForecast) -> GuestForecast:
     """Turn lost volumes into unknown ones if a node that may have a copy of them could not be read.
 
     Another node can have a replica, also of a volume that backups leave out, or a backup of its own.
     """
-    stored, doubts = moment.death.stricken[forecast.vmid], dict[str, str]()
+    stored, doubts = moment.death.affected_guests[forecast.vmid], dict[str, str]()
     if not (lost := {volume.key for volume in forecast.volumes if volume.origin is Origin.NOTHING}):
         return forecast
     for backup in [
@@ -392,23 +394,23 @@ def _with_older(volumes: Sequence[VolumeForecast], guest: GuestCondition) -> lis
     ]
 
 
-async def _with_older_backups(moment: Aftermath, forecast: GuestForecast) -> GuestForecast:
+async def _with_older_backups(moment: SimulatedRecoveryReader, forecast: GuestForecast) -> GuestForecast:
     """Search again for older backups of the guest's unsaved volumes, and add them to its forecast.
 
     More of them are within reach when the servers are back.
     """
     if all(volume.is_saved for volume in forecast.volumes):
         return forecast
-    guest = (await moment.fate(moment.death.stricken[forecast.vmid])).guest
+    guest = (await moment.fate(moment.death.affected_guests[forecast.vmid])).guest
     return evolve(forecast, volumes=tuple(_with_older(forecast.volumes, guest)))
 
 
-async def _with_doubts(moment: Aftermath, forecast: GuestForecast) -> GuestForecast:
+async def _with_doubts(moment: SimulatedRecoveryReader, forecast: GuestForecast) -> GuestForecast:
     """Turn lost volumes into unknown ones if a place could not be searched or a backup could not be used.
 
     If the loss is certain, the message gets provd's assumptions about where the backups are kept.
     """
-    stored, forecast = moment.death.stricken[forecast.vmid], await _with_unread_nodes(moment, forecast)
+    stored, forecast = moment.death.affected_guests[forecast.vmid], await _with_unread_nodes(moment, forecast)
     open_keys = {volume.key for volume in forecast.volumes if volume.origin is Origin.NOTHING} & {
         *backed_up(stored)
     }
@@ -429,7 +431,7 @@ async def _with_doubts(moment: Aftermath, forecast: GuestForecast) -> GuestForec
     return evolve(forecast, volumes=tuple(volumes), message=f"{forecast.message} {note}".strip())
 
 
-def _assumptions(moment: Aftermath, places: Sequence[str], node: str) -> Iterator[str]:
+def _assumptions(moment: SimulatedRecoveryReader, places: Sequence[str], node: str) -> Iterator[str]:
     """Yield a sentence on where provd assumes the data to be, for each place whose server would stop.
 
     provd does not look into a server, which can also keep its data on a share.
@@ -444,7 +446,7 @@ def _assumptions(moment: Aftermath, places: Sequence[str], node: str) -> Iterato
 
 
 def _notes(
-    moment: Aftermath, forecast: GuestForecast, guest: GuestCondition, places: Sequence[str]
+    moment: SimulatedRecoveryReader, forecast: GuestForecast, guest: GuestCondition, places: Sequence[str]
 ) -> Iterator[str]:
     """Yield the sentences of a guest's forecast message: unused backups, assumptions and manual steps."""
     if guest.is_unfinished:

@@ -12,7 +12,7 @@ from provd.proxmox.read.backup_jobs import read_jobs
 from provd.proxmox.read.guest_config import holds_data, is_runtime_path
 from provd.proxmox.read.guests import StoredGuest
 from provd.proxmox.read.probe import NoAnswer
-from provd.recovery.forecast.after_failure import Aftermath, Left
+from provd.recovery.forecast.after_failure import RemainingData, SimulatedRecoveryReader
 from provd.recovery.forecast.devices import Holder, NodeDevices, passed_through, read_devices, volumes_at
 
 _HARMLESS = re.compile(
@@ -29,21 +29,23 @@ def has_no_data(path: str) -> bool:
     return is_runtime_path(path) or _OF_THE_SYSTEM.match(path) is not None
 
 
-async def unused(moment: Aftermath, guest: StoredGuest, replica: Replica | None) -> list[VolumeForecast]:
+async def unused_disks(
+    moment: SimulatedRecoveryReader, guest: StoredGuest, replica: Replica | None
+) -> list[VolumeForecast]:
     """Return the forecast for each of the guest's detached (`unusedN`) disks.
 
     No backup has such a disk, but replication copies it.
     """
     found = []
     for disk in (volume for volume in guest.config.volumes() if volume.key.startswith("unused")):
-        left = await moment.left_of(disk.name, guest.node)
+        left = await moment.remaining_data(disk.name, guest.node)
         if left.origin is Origin.NOTHING and replica is not None:
             left = await moment.in_replica(disk, replica.node)
         found.append(left.as_volume(disk.key, disk.name))
     return found
 
 
-async def unsaved(moment: Aftermath, guest: StoredGuest) -> list[VolumeForecast]:
+async def unsaved(moment: SimulatedRecoveryReader, guest: StoredGuest) -> list[VolumeForecast]:
     """Return the forecast for data in the guest's host paths, mappings and passed-through devices.
 
     No backup and no replica has these.
@@ -75,11 +77,13 @@ async def unsaved(moment: Aftermath, guest: StoredGuest) -> list[VolumeForecast]
                 for key in devices
                 for holder, address in node_devices.holders(config, key)
             ]
-    return [(await moment.left_of(name, guest.node)).as_volume(key, name) for key, name in places] + found
+    return [
+        (await moment.remaining_data(name, guest.node)).as_volume(key, name) for key, name in places
+    ] + found
 
 
-async def left_out(
-    moment: Aftermath, guest: StoredGuest, backup: str, volumes: Sequence[VolumeForecast]
+async def excluded_paths(
+    moment: SimulatedRecoveryReader, guest: StoredGuest, backup: str, volumes: Sequence[VolumeForecast]
 ) -> list[VolumeForecast]:
     """Return a lost entry for each path that `exclude-path` keeps out of a container's restored volumes.
 
@@ -100,25 +104,28 @@ async def left_out(
     patterns = {path: job.id for job in makers for path in job.exclude_path}
     restored = {volume.key for volume in volumes if volume.origin is Origin.BACKUP}
     return [
-        evolve(Left(Origin.NOTHING).as_volume(EXCLUDE_PATH, path), cause=Cause(Reason.PATHS, job, storage))
+        evolve(
+            RemainingData(Origin.NOTHING).as_volume(EXCLUDE_PATH, path),
+            cause=Cause(Reason.PATHS, job, storage),
+        )
         for path, job in (patterns | dict.fromkeys(node_devices.excluded, "")).items()
         if path and not _HARMLESS.search(path) and restored & volumes_at(guest, path)
     ]
 
 
-def _in_device(moment: Aftermath, guest: StoredGuest, holder: Holder) -> Left:
+def _in_device(moment: SimulatedRecoveryReader, guest: StoredGuest, holder: Holder) -> RemainingData:
     """Return what the failure would leave of the data on a device that is passed through to the guest.
 
     A node does not boot from such a device, so it survives the loss of the system disk.
     """
     if guest.node != moment.node:
-        return Left(Origin.SHARED)
+        return RemainingData(Origin.SHARED)
     if moment.failure is Failure.SYSTEM_DISK:
-        return Left(Origin.DATA_DISK)
-    return Left(Origin.UNKNOWN if holder is Holder.USB_CONTROLLER else Origin.NOTHING)
+        return RemainingData(Origin.DATA_DISK)
+    return RemainingData(Origin.UNKNOWN if holder is Holder.USB_CONTROLLER else Origin.NOTHING)
 
 
-async def _devices(moment: Aftermath, guest: StoredGuest) -> NodeDevices | NoAnswer:
+async def _devices(moment: SimulatedRecoveryReader, guest: StoredGuest) -> NodeDevices | NoAnswer:
     """Query the guest's node for its devices, mappings and vzdump exclusions."""
     return await moment.probe.ask([guest.node], read_devices, guest.node)
 

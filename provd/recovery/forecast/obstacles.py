@@ -8,8 +8,8 @@ from provd.domain.recovery.forecast.result import Effect, GuestForecast, Severit
 from provd.domain.recovery.paused_replication import MAY_STAY_OFF
 from provd.domain.recovery.rescue import PlannedGuest, RescuePlan
 from provd.domain.text.wording import listed
-from provd.provisioning.manual_install.sheet.offer import stops_network_boot, usb_stick
-from provd.recovery.forecast.assume_dead import Death
+from provd.provisioning.manual_install.sheet.offer import blocks_pxe_boot, usb_stick_advice
+from provd.recovery.forecast.assume_dead import AssumedDeath
 from provd.recovery.replace.checks import QUORUM, run_replacement_checks
 from provd.recovery.replace.facts import ReplacementFacts
 from provd.recovery.rescue.facts import RescueFacts
@@ -63,8 +63,10 @@ def _of_refusal(check: Check, facts: ReplacementFacts) -> Effect:
     if check.needs_consent or check.name in _ANSWERED_THEN:
         return Effect(name=check.name, severity=Severity.NOTE, message=check.message)
     severity, advice = Severity.OBSTACLE if check.final else Severity.NOTE, check.advice
-    if stops_network_boot(check):
-        advice = f"{advice.removesuffix(usb_stick(facts.newcomer)).strip()} A USB stick works without this."
+    if blocks_pxe_boot(check):
+        advice = (
+            f"{advice.removesuffix(usb_stick_advice(facts.newcomer)).strip()} A USB stick works without this."
+        )
         severity = Severity.NOTE
     elif check.result is Result.UNKNOWN:
         severity = Severity.UNKNOWN
@@ -72,7 +74,7 @@ def _of_refusal(check: Check, facts: ReplacementFacts) -> Effect:
     return Effect(name=check.name, severity=severity, message=check.message, advice=advice, href=check.href)
 
 
-def of_quorum(death: Death, plan: RescuePlan) -> Iterator[Effect]:
+def of_quorum(death: AssumedDeath, plan: RescuePlan) -> Iterator[Effect]:
     """Yield an effect with advice if the cluster would have no quorum without the node."""
     cluster, before = death.afterwards.cluster, death.survey.cluster
     if cluster is None or before is None or cluster.quorate:
@@ -96,7 +98,7 @@ def of_quorum(death: Death, plan: RescuePlan) -> Iterator[Effect]:
     yield Effect(name=QUORUM, severity=severity, message=message, advice=advice)
 
 
-def homeless(facts: RescueFacts, plan: RescuePlan) -> list[PlannedGuest]:
+def unplaced_guests(facts: RescueFacts, plan: RescuePlan) -> list[PlannedGuest]:
     """Return the plan rows of the guests that have a copy, but that no other node takes."""
     coming = [row.vmid for row in plan.guests if row.target]
     unplaced = (affected for affected in facts.guests if affected.vmid not in coming)
@@ -106,7 +108,7 @@ def homeless(facts: RescueFacts, plan: RescuePlan) -> list[PlannedGuest]:
 
 def of_rescue(facts: RescueFacts, plan: RescuePlan, guests: Mapping[int, GuestForecast]) -> Iterator[Effect]:
     """Yield an effect for each guest that finds no node or cannot be restored, and for unread facts."""
-    for row in homeless(facts, plan):
+    for row in unplaced_guests(facts, plan):
         if (guest := guests[row.vmid]).way is not Way.NONE:
             yield Effect(
                 name="room",
@@ -141,7 +143,7 @@ def of_restores(short: Mapping[int, MissingRoom], guests: Mapping[int, GuestFore
         )
 
 
-def of_other_guests(death: Death, guests: Mapping[int, GuestForecast]) -> Iterator[Effect]:
+def of_other_guests(death: AssumedDeath, guests: Mapping[int, GuestForecast]) -> Iterator[Effect]:
     """Yield a note that lists the running guests on other nodes that would lose their disks or shares."""
     if others := [guest for guest in guests.values() if guest.node != death.node and guest.runs]:
         names = listed([f"{guest.label} on {guest.node}" for guest in others], 20)

@@ -14,7 +14,9 @@ from provd.store.host_changes import Change
 from provd.store.recovery import forecast
 
 
-def keep(found: Sequence[NodeForecast], homes: Mapping[int, str], activity_id: int, change: Change) -> None:
+def save_results(
+    found: Sequence[NodeForecast], homes: Mapping[int, str], activity_id: int, change: Change
+) -> None:
     """Store the results of a forecast run, drop obsolete expendable marks, and log a warning if it got worse.
 
     `found` has an entry for each node. A node without a result keeps its last one.

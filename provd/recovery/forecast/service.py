@@ -22,8 +22,8 @@ from provd.host_os.config_backup.daily import DailyConfigBackups
 from provd.monitoring.health.nodes import NodeReport
 from provd.monitoring.health.overdue import LONGEST_OPERATION
 from provd.monitoring.health.watch import NodeWatch
-from provd.recovery.forecast.save import keep
-from provd.recovery.forecast.triggers import Occasions, homes
+from provd.recovery.forecast.save import save_results
+from provd.recovery.forecast.triggers import EarlyRunTrigger, homes
 from provd.store import activity, operations
 from provd.store.background_jobs.deferrals import cluster_deferral, node_deferral
 from provd.store.background_jobs.registry import ScheduledJob
@@ -73,7 +73,7 @@ class Forecasts:
 
     def __attrs_post_init__(self) -> None:
         """Register the daily forecast as a background job."""
-        is_wanted = Occasions(self.fleet.store).take
+        is_wanted = EarlyRunTrigger(self.fleet.store).take
         daily = ScheduledJob(FORECAST, self._attempt, self._subjects, self._deferral, is_wanted)
         self.fleet.background_jobs.add(evolve(daily, pause=PAUSE_SECONDS, is_awaited=self._is_just_connected))
 
@@ -248,7 +248,7 @@ class Forecasts:
         results = {
             name: found.get(name) or NodeForecast(node=name, at=now(), problem=failure) for name in nodes
         }
-        await self.fleet.change(partial(keep, list(results.values()), *outline))
+        await self.fleet.change(partial(save_results, list(results.values()), *outline))
         failed = [
             forecast
             for name, forecast in results.items()

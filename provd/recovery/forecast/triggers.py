@@ -29,7 +29,7 @@ _CHANGE_NOTHING = (Kind.INSPECTION, Kind.SELFTEST)
 
 
 @define(eq=False)
-class Occasions:
+class EarlyRunTrigger:
     """Decides when to run the forecast early, and limits how often that happens."""
 
     store: Store

@@ -20,7 +20,7 @@ from provd.provisioning.preflight.checks import (
 )
 from provd.provisioning.preflight.facts import Facts, listed
 from provd.provisioning.preflight.run import PreflightReport
-from provd.updates.checks import running_member
+from provd.updates.checks import check_running_node
 
 LEFT_BEHIND = ("settings", "backups", "keys", "shares", LEFT_OUT)
 """The checks that find data which only the old disk will have."""
@@ -50,10 +50,10 @@ CHECKS = (
     disks,
     others,
     workload.own_guest,
-    own_machine.unknown_place,
+    own_machine.unknown_provd_location,
     only_node.cluster,
     only_node.dhcp,
-    only_node.way_to_provd,
+    only_node.route_to_provd,
     ceph.osds,
     old_system.system,
     old_system.keys,
@@ -72,7 +72,7 @@ def _can_begin(facts: Facts, earlier: Move | None, *, is_half_restored: bool) ->
         return impossible("move", f"The move of {name} is already prepared.", advice=advice)
     if facts.still_member:
         return cluster.reached(facts)
-    if not (check := running_member(facts)).blocks and is_half_restored:
+    if not (check := check_running_node(facts)).blocks and is_half_restored:
         advice = f"See `provd host unfinished {name}`, and repair or dismiss those steps."
         return impossible("move", f"{name} has not got all its saved settings back yet.", advice=advice)
     return check

@@ -12,7 +12,7 @@ from provd.domain.operations import Departure, Operation, OperationOptions
 from provd.domain.recovery.move import next_steps
 from provd.operations.context import Services
 from provd.operations.definition import Definition, Phase
-from provd.provisioning.rebuild.operation import SAVE_AND_EMPTY
+from provd.provisioning.rebuild.operation import SAVE_AND_DRAIN
 from provd.recovery.move import steps
 from provd.store import unfinished_steps
 from provd.store.cluster import departures, safeguards
@@ -40,10 +40,10 @@ def _record(services: Services, change: Change, host: Host, operation: Operation
 
 MOVE = Definition(
     phases=[
-        Phase("turn", "Save and empty the node", [prepare.WAIT_FOR_TURN, *SAVE_AND_EMPTY, prepare.HOLD_CEPH]),
+        Phase("turn", "Save and empty the node", [prepare.WAIT_FOR_TURN, *SAVE_AND_DRAIN, prepare.SET_NOOUT]),
         Phase("off", "Switch it off", [steps.SAVE, steps.SWITCH_OFF]),
     ],
     on_start=_start,
     on_success=_record,
-    explain=lambda context, reason: evolve(reason, advice=[*reason.advice, *steps.way_on(context)]),
+    explain=lambda context, reason: evolve(reason, advice=[*reason.advice, *steps.restart_advice(context)]),
 )

@@ -73,7 +73,7 @@ async def _is_off(context: Context) -> bool:
     return False
 
 
-def way_on(context: Context) -> Iterator[str]:
+def restart_advice(context: Context) -> Iterator[str]:
     """Yield advice on starting the node again if a failed or cancelled move may have shut it down."""
     if _was_asked(context):
         yield f"If {context.node} is off, start it from its old disk. Repair it if steps are unfinished."
@@ -81,5 +81,9 @@ def way_on(context: Context) -> Iterator[str]:
 
 SAVE = Step(name="save_last_state", title="Save and verify its last settings", do=_save)
 SWITCH_OFF = Step(
-    name=move.SWITCH_OFF, title="Switch it off", do=_switch_off, is_irreversible=True, on_cancel=way_on
+    name=move.SWITCH_OFF,
+    title="Switch it off",
+    do=_switch_off,
+    is_irreversible=True,
+    on_cancel=restart_advice,
 )

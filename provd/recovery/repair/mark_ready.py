@@ -12,7 +12,7 @@ from provd.domain.lifecycle import Fact, State
 from provd.domain.operations import Outcome
 from provd.domain.recovery.paused_replication import MAY_STAY_OFF
 from provd.operations.registry import Registry
-from provd.operations.unfinished import list_not_done, unpin_if_restored
+from provd.operations.unfinished import mark_steps_unfinished, unpin_if_restored
 from provd.provisioning.hosts import inventory_outbox
 from provd.provisioning.rebuild.steps.join import FINISH_JOIN, cannot_be_added_again, has_joined
 from provd.proxmox.access import ClusterAccess
@@ -60,7 +60,7 @@ class ReadyMarker:
         if (operation := operations.get(change.db, last)).outcome is not Outcome.DONE:
             repairs = {step.name for step in REPAIRS}
             rest = [row for row in steps.not_done(change.db, last) if row.name in repairs]
-            list_not_done(change.db, host.id, rest)
+            mark_steps_unfinished(change.db, host.id, rest)
             inventory_outbox.put(change, self.inventory, host, operation)
 
     async def _evidence(self, host: Host) -> str:

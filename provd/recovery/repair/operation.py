@@ -53,7 +53,7 @@ _STEPS = (
     steps.END_NOOUT,
     replication.RESUME_REPLICATION,
     guests.END_MAINTENANCE,
-    end_move.GO_BACK,
+    end_move.KEEP_OLD_DISK,
     *bring_back.STEPS,
     guests.RETURN_GUESTS,
     steps.WAIT_FOR_CEPH,

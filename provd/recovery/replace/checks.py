@@ -105,12 +105,14 @@ def others(facts: ReplacementFacts) -> Check | None:
         return None
     is_alone = len(last.files.nodes) == 1 and not last.revival.others
     is_confirmed = facts.declared_off if is_alone else facts.request.all_nodes_are_off
-    return last_node.others_are_off(last, facts.name, has_word=is_confirmed)
+    return last_node.check_others_off(last, facts.name, is_confirmed=is_confirmed)
 
 
 def configuration(facts: ReplacementFacts) -> Check | None:
     """Check the saved cluster configuration, if no node of the cluster answers. Otherwise return None."""
-    return last_node.configuration(facts.last_node, facts.newcomer.at) if facts.last_node else None
+    return (
+        last_node.check_saved_configuration(facts.last_node, facts.newcomer.at) if facts.last_node else None
+    )
 
 
 def quorum(facts: ReplacementFacts) -> Check | None:
@@ -210,7 +212,7 @@ def new_key(facts: ReplacementFacts) -> Check | None:
     return ok("corosync key", "All nodes get a new corosync key, so that the old system stays out.")
 
 
-def snapshot(facts: ReplacementFacts) -> Check:
+def configuration_backup(facts: ReplacementFacts) -> Check:
     """Check the configuration backup that the node gets back.
 
     It blocks if there is no readable one, and warns if it is incomplete, outdated or not the newest.
@@ -272,7 +274,7 @@ def settings(facts: ReplacementFacts) -> Check | None:
     return ok("settings", f"provd found no setting or data of {facts.name} that the saved settings lack.")
 
 
-def cards(facts: ReplacementFacts) -> Check | None:
+def nic_mapping(facts: ReplacementFacts) -> Check | None:
     """Check that the NICs of another machine take the names that the node's old network uses.
 
     Return None for the same machine, or without a configuration backup.
@@ -498,9 +500,9 @@ CHECKS = (
     configuration,
     quorum,
     new_key,
-    snapshot,
+    configuration_backup,
     settings,
-    cards,
+    nic_mapping,
     plan,
     disks,
     copies,

@@ -14,7 +14,7 @@ from provd.domain.operations import Kind, Operation, Safeguards
 from provd.domain.recovery.replace import GuestRestore, NewMachine, Replacement, ShownBackup
 from provd.host_os.config_backup.diff_versions import ROOT_KEY, machine_of
 from provd.operations.runner import Operations
-from provd.provisioning.manual_install.log_in import with_key
+from provd.provisioning.manual_install.log_in import with_temporary_key
 from provd.provisioning.preflight.run import PreflightReport
 from provd.proxmox.credentials.passwords import ClusterPasswords
 from provd.recovery.replace.checks import run_replacement_checks
@@ -55,7 +55,7 @@ class ReplaceStarter:
             )
         options = options_of(report, facts, _restores(facts))
         await self._end_inspection(facts, by)
-        async with with_key(self.reader.onto, request.onto, options) as ready:
+        async with with_temporary_key(self.reader.onto, request.onto, options) as ready:
             operation = await self.operations.start(host_id, Kind.REPLACE, by, ready)
             if request.cluster_password is not None:
                 self.passwords.give(operation.id, request.cluster_password)

@@ -54,7 +54,7 @@ def best_option(
     if (
         starts
         and guest.kind == "qemu"
-        and (reason := missing_devices.why_too_weak(facts, config, node, capacity))
+        and (reason := missing_devices.why_cpu_unfit(facts, config, node, capacity))
     ):
         return reason
     facts = _with_servers_back(facts, affected, node)

@@ -11,7 +11,7 @@ from provd.cluster.dead_node.backup_search import read_ahead
 from provd.cluster.dead_node.disks import node_name
 from provd.cluster.dead_node.guests import RecoveryReader
 from provd.cluster.dead_node.power_check import OldMachines, SignsOfLife
-from provd.cluster.dead_node.rescue_cache import Remembered, RescueCache
+from provd.cluster.dead_node.rescue_cache import CachedAnswers, RescueCache
 from provd.cluster.dead_node.saved_config import dead_node
 from provd.cluster.guests import move_config
 from provd.cluster.guests.restore_volumes.capacity import usable
@@ -36,7 +36,7 @@ from provd.store.database import Db, now
 from provd.store.guests import guest_orders
 from provd.store.monitoring import node_readings
 
-SECOND_LOOK_SECONDS = 1.0
+REPROBE_SECONDS = 1.0
 """The timeout for probing again a system that was silent. A running system answers within it."""
 
 
@@ -64,7 +64,7 @@ class RescueReader:
                 facts = RescueFacts(node=host.hostname, at=now(), cluster=str(exc))
         return evolve(facts, life=memory.life or SignsOfLife())
 
-    async def _probe_old_system(self, host: Host, memory: Remembered) -> None:
+    async def _probe_old_system(self, host: Host, memory: CachedAnswers) -> None:
         """Probe whether the host's old system still answers, and store the result in `memory`.
 
         If it was silent last time, the probe gets a short timeout, after which only the power state is read.
@@ -72,14 +72,14 @@ class RescueReader:
         if memory.life is None or memory.life.answers:
             memory.life = await self.old_machines.look(host)
             return
-        with trio.move_on_after(SECOND_LOOK_SECONDS):
+        with trio.move_on_after(REPROBE_SECONDS):
             memory.life = await self.old_machines.look(host)
             return
         power, driver = await self.old_machines.power_of(host)
         memory.life = SignsOfLife(power=power, driver=driver)
 
     async def _read_cluster(
-        self, host: Host, request: RescueRequest, known: Collection[int], memory: Remembered
+        self, host: Host, request: RescueRequest, known: Collection[int], memory: CachedAnswers
     ) -> RescueFacts:
         """Read the cluster's state, the dead node's guests and what the survivors offer.
 
@@ -288,7 +288,7 @@ def _closed_nodes(db: Db, nodes: Sequence[str]) -> dict[str, str]:
     Nodes that take guests are left out.
     """
     away = Away.read(db)
-    emptied = away.emptied_by_operator(
+    emptied = away.drained_by_operator(
         [name for name, reading in node_readings.everyone(db).items() if reading.ha_maintenance]
     )
     away = evolve(away, in_maintenance=emptied)

@@ -112,7 +112,7 @@ def idle_images(guest: StoredGuest) -> set[str]:
     return set() if "d" in boot.get("legacy", "").partition("c")[0] else drives
 
 
-def why_too_weak(facts: RescueFacts, config: GuestConfig, node: str, has: Capacity) -> str:
+def why_cpu_unfit(facts: RescueFacts, config: GuestConfig, node: str, has: Capacity) -> str:
     """Return why the node's CPU cannot run this VM (cores or features), or an empty string if it can.
 
     Containers need no such check: they simply get fewer cores.

@@ -11,7 +11,7 @@ from provd.admin.self_backup.survival import NEEDED_OFFLINE
 from provd.domain.guests.infrastructure_guests import Proof, Server
 from provd.domain.recovery.forecast.result import BackupPlace, Failure, NodeForecast, Severity
 from provd.domain.text.wording import listed
-from provd.provisioning.manual_install.sheet.disks import SparedDisk, spared
+from provd.provisioning.manual_install.sheet.disks import SparedDisk, spared_disks
 from provd.recovery.runbook.facts import ClusterFacts, NodeFacts
 from provd.recovery.runbook.steps import RecoveryStep, steps_for
 from provd.store.admin.self_backup import Kind
@@ -107,7 +107,7 @@ def _node(node: NodeFacts) -> RecoverySheetNode:
         name=node.name,
         address=str(address.cidr) if address else node.reached_at,
         details=[detail for detail in details if detail],
-        disks=spared(facts.disks),
+        disks=spared_disks(facts.disks),
         unsaved=listed(list(_unsaved(node.forecast))),
     )
 

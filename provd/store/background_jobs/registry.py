@@ -95,7 +95,7 @@ class JobRegistry:
         else:
             await trio.lowlevel.checkpoint()
 
-    def standings(self) -> list[JobStatus]:
+    def statuses(self) -> list[JobStatus]:
         """Return the status of every job for each of its subjects."""
         return [
             status for scheduled in self.scheduled_jobs.values() for status in self.statuses_of(scheduled.job)
@@ -130,7 +130,7 @@ class JobRegistry:
     async def serve(self) -> None:
         """Keep the records up to date and save their changes, until cancelled."""
         while True:
-            self.standings()
+            self.statuses()
             unsaved = self._unsaved.next()
             await self.save()
             with trio.move_on_after(SAVE_EVERY.total_seconds()):

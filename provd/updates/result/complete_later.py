@@ -11,7 +11,7 @@ from provd.domain.updates.observations import Awaited, Observation, with_boot, w
 from provd.host_os.scripts import Run
 from provd.store.database import Db, Store
 from provd.store.updates import results
-from provd.updates.result.observe import look
+from provd.updates.result.observe import observe_node
 
 
 async def complete_results(store: Store, host_id: HostId, run: Run) -> None:
@@ -23,7 +23,7 @@ async def complete_results(store: Store, host_id: HostId, run: Run) -> None:
     for number in store.read(lambda db: results.left_open(db, host_id)):
         if observed := store.read(partial(results.observations_of, operation_id=number)):
             with suppress(ClusterFailed, SshFailed):  # The next check for updates tries again.
-                if not (latest := await look(run, observed.run_name, after_apt=True)).is_busy:
+                if not (latest := await observe_node(run, observed.run_name, after_apt=True)).is_busy:
                     await store.write(partial(_complete, number, latest))
 
 

@@ -20,7 +20,7 @@ _TASK = re.compile(
 )
 
 
-async def look(run: Run, run_name: str, *, after_apt: bool = False) -> Observation:
+async def observe_node(run: Run, run_name: str, *, after_apt: bool = False) -> Observation:
     """Read the node's boot ID, kernel, packages and guest tasks. Raises `ClusterFailed`.
 
     `run_name` names the operation's run of apt. With `after_apt`, the packages are as that run has left them.

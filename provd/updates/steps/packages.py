@@ -15,7 +15,7 @@ from provd.host_os.apt import download
 from provd.host_os.apt.checks import check_updates
 from provd.host_os.apt.run import (
     ANSWER_SECONDS,
-    RUNS_ON,
+    NEVER_INTERRUPTED,
     finish,
     has_started,
     read_log,
@@ -28,7 +28,7 @@ from provd.operations.step import Step, Undo
 from provd.store.updates import pending as updates
 from provd.store.updates import schedule
 from provd.updates.checks import NodeChecks
-from provd.updates.steps.verify import what_works
+from provd.updates.steps.verify import read_working_state
 
 INSTALL_SECONDS = 3 * 3600.0
 
@@ -124,7 +124,7 @@ async def _install(context: Context) -> str:
         refuse_if_blocked(_checks(context, found))
         if not found.packages:
             return "there are none"
-        before = await what_works(context, with_guests=True)
+        before = await read_working_state(context, with_guests=True)
         await context.fleet.change(
             lambda change: updates.set_before_apt(change.db, context.operation.id, before)
         )
@@ -147,7 +147,7 @@ async def _undo_install(context: Context) -> None:
 def _on_cancel(context: Context) -> Iterator[str]:
     """Yield the cancel dialog's sentence that apt is not interrupted, unless the installation is done."""
     if not context.has_done(INSTALL_UPDATES.name):
-        yield RUNS_ON.format(node=context.node)
+        yield NEVER_INTERRUPTED.format(node=context.node)
 
 
 CHECK_UPDATES = Step(name="check_updates", title="Check the updates", do=_check, keeps_login=True)

@@ -8,7 +8,7 @@ from provd.cluster.ceph import steps
 from provd.cluster.drain import steps as guests
 from provd.cluster.ok_to_stop.conditions import VOTES
 from provd.cluster.ok_to_stop.gate import Gate
-from provd.cluster.ok_to_stop.unavailable import WAITS_FOR_CEPH, earlier_turn
+from provd.cluster.ok_to_stop.unavailable import WAITS_FOR_CEPH, earlier_operation
 from provd.domain.activity import Event, Level
 from provd.domain.checks import Result
 from provd.domain.errors import Incomplete
@@ -23,7 +23,7 @@ READY_SECONDS = 1800.0
 
 async def _wait_for_turn(context: Context) -> None:
     """Wait until the updates, reboots and maintenance operations that began before this one have ended."""
-    await context.services[Gate].wait_for_turn(context, earlier_turn)
+    await context.services[Gate].wait_for_turn(context, earlier_operation)
 
 
 async def _set_noout(context: Context) -> None:
@@ -32,7 +32,7 @@ async def _set_noout(context: Context) -> None:
     Clearing the flag becomes an unfinished step.
     """
     node = context.node
-    if osds := await steps.until_ceph_agrees(context):
+    if osds := await steps.wait_until_ceph_ok_to_stop(context):
         await context.mark_unfinished(steps.END_NOOUT.name, steps.NOOUT_IS_SET)
         async with context.services.admin.open_node(node) as session:
             await ceph_scripts.set_noout(session.run, osds)
@@ -86,7 +86,7 @@ async def _confirm_empty(context: Context) -> str:
 
 WAIT_FOR_TURN = Step(name="wait_for_turn", title="Wait for other nodes", do=_wait_for_turn)
 MOVE_RUNNING_GUESTS = evolve(guests.MOVE_GUESTS, title="Migrate its running guests away")
-HOLD_CEPH = Step(
+SET_NOOUT = Step(
     name=WAITS_FOR_CEPH,
     title="Set noout in Ceph",
     do=_set_noout,

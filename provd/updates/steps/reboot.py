@@ -58,8 +58,8 @@ async def _restart(context: Context) -> None:
             return
         if progress.boot_id != before.boot_id or progress.has_begun:
             return
-    await result.record_so_far(context)
-    running = before or await verify.what_works(context, with_guests=False)
+    await result.record_partial_result(context)
+    running = before or await verify.read_working_state(context, with_guests=False)
 
     def begin(change: Change) -> None:
         pending.set_before_restart(change.db, context.operation.id, running)

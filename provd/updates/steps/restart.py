@@ -36,7 +36,7 @@ async def _reboot_checks(context: Context, found: Updates) -> Sequence[Check]:
         shut_down_guests=update_progress(context).shut_down_guests,
     )
     checks, unpin = context.services[NodeChecks], update_progress(context).unpin_kernel
-    return (await checks.restart_now(context.host_id, found, choice, unpin=unpin)).checks
+    return (await checks.check_restart_now(context.host_id, found, choice, unpin=unpin)).checks
 
 
 def _drain_steps(context: Context) -> list[Step]:
@@ -148,7 +148,7 @@ def _reboot_steps(context: Context, updates: Updates, checked: set[str]) -> list
     if NO_QUORUM in checked:
         needed += [fencing.DISARM_HA, fencing.ARM_HA]
     if updates.ceph:
-        needed.append(prepare.HOLD_CEPH)
+        needed.append(prepare.SET_NOOUT)
         if not context.store.read(lambda db: maintenance.is_on(db, context.host_id)):
             needed += [ceph.END_NOOUT, ceph.WAIT_FOR_CEPH]
     return needed

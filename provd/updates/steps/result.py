@@ -26,7 +26,7 @@ from provd.operations.step import Step, Undo
 from provd.store import unfinished_steps
 from provd.store.updates import results
 from provd.system.polling import Pauses
-from provd.updates.result.observe import look
+from provd.updates.result.observe import observe_node
 from provd.updates.steps.packages import INSTALL_UPDATES
 
 T = TypeVar("T")
@@ -55,7 +55,7 @@ async def _read(context: Context, what: str, ask: Callable[[], Awaitable[T]], se
 
 async def _observe(context: Context, seconds: float = READ_SECONDS) -> Observation | None:
     """Read the node's kernel, packages and guest tasks. A failure is logged, and returns None."""
-    return await _read(context, "versions", partial(look, context.ask, context.run_name), seconds)
+    return await _read(context, "versions", partial(observe_node, context.ask, context.run_name), seconds)
 
 
 async def _guests(context: Context, *, answers: bool = True) -> list[Guest]:
@@ -110,7 +110,7 @@ async def _note_state(context: Context) -> str:
     return ""
 
 
-async def record_so_far(context: Context) -> None:
+async def record_partial_result(context: Context) -> None:
     """Store the packages changed so far as a partial result, as the node may not return from its reboot."""
     if (observed := _stored_observations(context)) and (latest := await _observe(context)):
         result = with_packages(UpdateResult(is_partial=True), observed.first, latest)

@@ -48,7 +48,7 @@ async def _running_guests(context: Context) -> dict[int, str]:
     return {guest.vmid: guest.node for guest in guests if guest.status == "running"}
 
 
-async def what_works(context: Context, *, with_guests: bool) -> Running:
+async def read_working_state(context: Context, *, with_guests: bool) -> Running:
     """Read which services and storages work on the node, and with `with_guests` which guests run there.
 
     Raises `ClusterFailed`, also if a part could not be listed: provd would not notice a loss there.

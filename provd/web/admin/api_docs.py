@@ -34,7 +34,7 @@ def blueprint(app: Quart, pages: Pages, url: str) -> Blueprint:
     async def documentation() -> Documentation:
         """Return the documentation. The first request generates it, in a thread, as that takes a while."""
         if not written:
-            written.append(await trio.to_thread.run_sync(write, app, url))
+            written.append(await trio.to_thread.run_sync(generate_documentation, app, url))
         return written[0]
 
     @routes.get("/api/openapi.json")
@@ -55,7 +55,7 @@ def blueprint(app: Quart, pages: Pages, url: str) -> Blueprint:
     return routes
 
 
-def write(app: Quart, url: str) -> Documentation:
+def generate_documentation(app: Quart, url: str) -> Documentation:
     """Generate the OpenAPI document of `app`, and the HTML reference with curl examples for `url`."""
     from provd.web.http.openapi import document  # loads the parser of Python only if it is needed
 

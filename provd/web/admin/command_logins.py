@@ -21,7 +21,7 @@ LETTERS = "BCDFGHJKLMNPQRSTVWXZ"
 """The letters of a login code: no vowels, so that no code is a word, and none that looks like a digit."""
 LIFETIME = 600.0
 """The seconds after which a login request expires."""
-MOST = 16
+MOST_LOGINS = 16
 """The maximum number of login requests that are kept, because anyone can send them."""
 
 
@@ -84,7 +84,7 @@ class Logins:
         """
         login = Login(name=name, address=address)
         others = [other for other in self._current() if other.address != address]
-        self._waiting = [*others[-MOST + 1 :], login]
+        self._waiting = [*others[-MOST_LOGINS + 1 :], login]
         return login
 
     def with_code(self, code: str) -> Login:

@@ -18,14 +18,14 @@ PIECE = 1 << 18
 SQLITE = "application/vnd.sqlite3"
 
 
-class Copy(ResponseBody):
+class TemporaryFileBody(ResponseBody):
     """A response body that streams a temporary file. The file is deleted as soon as it is open."""
 
     def __init__(self, path: Path) -> None:
         self._file = path.open("rb")
         path.unlink()
 
-    async def __aenter__(self) -> "Copy":
+    async def __aenter__(self) -> "TemporaryFileBody":
         return self
 
     async def __aexit__(self, *_: object) -> None:
@@ -51,12 +51,12 @@ def blueprint(store: Store) -> Blueprint:
         """Download a copy of the database."""
         path = store.path.with_name(f"provd.backup-{secrets.token_hex(4)}.db")
 
-        def save() -> Copy:
+        def save() -> TemporaryFileBody:
             """Copy the database to a temporary file, and return a response body that streams it."""
             # With a connection of its own, because this takes seconds for a long history.
             with closing(connect(store.path)) as db:
                 back_up(db, path)
-            return Copy(path)
+            return TemporaryFileBody(path)
 
         response = Response(await trio.to_thread.run_sync(save), content_type=SQLITE)
         response.headers["Content-Disposition"] = 'attachment; filename="provd.db"'

@@ -20,7 +20,7 @@ from provd.store.database import Db
 from provd.web.daemon_parts import Parts
 from provd.web.http.endpoints import endpoint
 
-LOOK_BACK = 50
+RECENT_OPERATIONS = 50
 """The number of recent operations that are examined. Whoever has started so many needs no guide."""
 
 
@@ -189,8 +189,8 @@ def _inspected_hosts(parts: Parts) -> Sequence[Host]:
 
 def _is_in_use(db: Db) -> bool:
     """Whether somebody has done more with provd than import nodes, inspect machines and run self-tests."""
-    latest = operations.latest(db, LOOK_BACK)
-    if len(latest) == LOOK_BACK or any(
+    latest = operations.latest(db, RECENT_OPERATIONS)
+    if len(latest) == RECENT_OPERATIONS or any(
         operation.kind not in (Kind.INSPECTION, Kind.SELFTEST) for operation in latest
     ):
         return True

@@ -38,7 +38,7 @@ from provd.monitoring.health.overdue import vital_check
 from provd.store import activity, hosts, images, inventory_outbox
 from provd.store.database import now
 from provd.system.installation import log_command
-from provd.web.admin.running import what_runs
+from provd.web.admin.running import reload_blocker
 from provd.web.daemon_parts import Parts
 from provd.web.http.endpoints import endpoint
 
@@ -112,7 +112,7 @@ def network(parts: Parts) -> Check:
     if parts.config.network_confirmed:
         return interface(parts)
     if parts.admin.settings.wanted.network_confirmed:
-        return warning("Network", f"It is confirmed, and waits for {what_runs(parts) or 'its start'}.")
+        return warning("Network", f"It is confirmed, and waits for {reload_blocker(parts) or 'its start'}.")
     return review.unconfirmed_network()
 
 

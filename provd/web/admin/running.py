@@ -15,7 +15,7 @@ from provd.web.daemon_parts import Parts
 from provd.web.http.tls import https_context
 
 
-def what_runs(parts: Parts, *, with_paused: bool = True) -> str:
+def reload_blocker(parts: Parts, *, with_paused: bool = True) -> str:
     """Return what changed settings have to wait for, such as `the end of rebuild 7 of pve3`. Empty if
     nothing.
 
@@ -34,13 +34,13 @@ def what_runs(parts: Parts, *, with_paused: bool = True) -> str:
     if parts.baremetal.downloads.current():
         return "the end of a machine's download"
     try:
-        read_files(parts.admin.settings.wanted, parts.admin.settings.layers.environ)
+        read_configured_files(parts.admin.settings.wanted, parts.admin.settings.layers.environ)
     except ConfigError as exc:  # It would stop the daemon.
         return f"a correction of {exc}"
     return ""
 
 
-def read_files(config: Config, environ: Mapping[str, str]) -> ServerTypes:
+def read_configured_files(config: Config, environ: Mapping[str, str]) -> ServerTypes:
     """Read all files that the configuration names, as a start does, and return the server types.
 
     Raises `ConfigError` if one is unreadable or invalid.

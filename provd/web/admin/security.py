@@ -22,17 +22,17 @@ def blueprint(config: Config, pages: Pages) -> Blueprint:
 
     @routes.get("/security")
     async def show_page() -> Response:
-        protected, exposed = split(config)
+        protected, exposed = protected_and_exposed(config)
         return pages.open("service/security.html").draw(
             protected=[check_view(check) for check in protected],
             exposed=[check_view(check) for check in exposed],
-            steps=closing_steps(config),
+            steps=network_isolation_steps(config),
         )
 
     return routes
 
 
-def split(config: Config) -> tuple[list[Check], list[Check]]:
+def protected_and_exposed(config: Config) -> tuple[list[Check], list[Check]]:
     """Return the security checks in two lists: those that are OK, and the others."""
     checks = list(security_checks(config))
     protected = [check for check in checks if check.result is Result.OK]
@@ -82,7 +82,7 @@ def security_checks(config: Config) -> Iterator[Check]:
     )
 
 
-def closing_steps(config: Config) -> Mapping[str, str]:
+def network_isolation_steps(config: Config) -> Mapping[str, str]:
     """Return the instructions for keeping others out of the hosts' network, by heading."""
     dashboard = urlsplit(config.dashboard_url)
     port = dashboard.port or (443 if dashboard.scheme == "https" else 80)

@@ -21,8 +21,8 @@ from provd.domain.errors import ClusterFailed, Refused
 from provd.store.admin.self_backup import Kind
 from provd.store.database import timestamp
 from provd.system.own_machine import is_own
-from provd.web.admin.database_dump import Copy
-from provd.web.admin.running import what_runs
+from provd.web.admin.database_dump import TemporaryFileBody
+from provd.web.admin.running import reload_blocker
 from provd.web.daemon_parts import Parts
 from provd.web.http.endpoints import Accepted, Header, Media, endpoint
 from provd.web.http.request_security import BYTES
@@ -99,7 +99,7 @@ class RestoredView(TypedDict):
     notes: Sequence[str]
 
 
-class Download(Copy):
+class BackupDownloadBody(TemporaryFileBody):
     """A response body that streams a backup of provd, and calls `sent` after its last byte."""
 
     def __init__(self, path: Path, sent: Callable[[], Awaitable[None]]) -> None:
@@ -143,7 +143,7 @@ def blueprint(parts: Parts) -> Blueprint:
     @endpoint
     async def decline_copies() -> NotRemovedView:
         """Turn copies and their warning off, and remove them from the nodes."""
-        return left_view(await copies.decline(g.actor))
+        return not_removed_view(await copies.decline(g.actor))
 
     @routes.put("/api/recovery/directory")
     @endpoint
@@ -172,7 +172,7 @@ def blueprint(parts: Parts) -> Blueprint:
         """Download a new copy."""
         path = await copies.export()
         sent = partial(copies.exported, g.actor, is_elsewhere=is_other_machine(request.remote_addr))
-        response = Response(Download(path, sent), content_type=BYTES)
+        response = Response(BackupDownloadBody(path, sent), content_type=BYTES)
         response.headers["Content-Disposition"] = f'attachment; filename="{path.name}"'
         response.timeout = None
         return response
@@ -191,7 +191,7 @@ def blueprint(parts: Parts) -> Blueprint:
         """Take over from the newest good copy on the nodes, or from the uploaded file."""
         done: Restored | Refused
         # An outdated state must not have to resume or cancel its operations first.
-        busy = partial(what_runs, parts, with_paused=not copies.state.is_outdated)
+        busy = partial(reload_blocker, parts, with_paused=not copies.state.is_outdated)
         try:
             done = await recovery.restorer.restore(body, g.actor, busy)
         except Refused as exc:
@@ -222,7 +222,7 @@ def blueprint(parts: Parts) -> Blueprint:
         *, with_copies: Annotated[bool, "Also delete their copies on the nodes."] = False
     ) -> NotRemovedView:
         """Remove the users, tokens and SSH keys of other provds from the cluster."""
-        return left_view(await recovery.search.remove(g.actor, with_copies=with_copies))
+        return not_removed_view(await recovery.search.remove(g.actor, with_copies=with_copies))
 
     return routes
 
@@ -257,7 +257,7 @@ def recovery_view(parts: Parts) -> RecoveryView:
     }
 
 
-def left_view(problems: Mapping[str, str]) -> NotRemovedView:
+def not_removed_view(problems: Mapping[str, str]) -> NotRemovedView:
     """Return the JSON that says on which nodes backups of provd may remain, from the error of each node."""
     return {"left": [f"Copies may remain in {DIRECTORY} on {node}: {why}" for node, why in problems.items()]}
 

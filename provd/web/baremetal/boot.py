@@ -15,7 +15,7 @@ from provd.domain.text.untrusted_json import one_line
 from provd.provisioning.callbacks.boot_scripts import BootScripts
 from provd.provisioning.callbacks.installer_requests import InstallerRequests
 from provd.provisioning.callbacks.live_reports import LiveReports
-from provd.web.http.request_bodies import received
+from provd.web.http.request_bodies import request_body
 
 
 def blueprint(
@@ -37,7 +37,7 @@ def blueprint(
     @machines.post("/api/boot/answer")
     async def answer() -> Response:
         answer = await installer_requests.answer(
-            await received(), _address(), request.headers.get("Authorization")
+            await request_body(), _address(), request.headers.get("Authorization")
         )
         return Response(answer, content_type="application/toml")
 
@@ -49,18 +49,18 @@ def blueprint(
 
     @machines.post("/api/hosts/<id:host_id>/live-system/<kind>")
     async def live_system(host_id: int, kind: str) -> Response:
-        answer = await live_reports.report(HostId(host_id), _token(), kind, await received(), _address())
+        answer = await live_reports.report(HostId(host_id), _token(), kind, await request_body(), _address())
         return _text(answer, "text/plain")
 
     @machines.post("/api/hosts/<id:host_id>/installed")
     async def installed(host_id: int) -> Response:
-        await installer_requests.reports.installed(HostId(host_id), _token(), await received())
+        await installer_requests.reports.installed(HostId(host_id), _token(), await request_body())
         # Installers since PVE 9.2 accept only 200 and 201 as success.
         return _text("noted\n", "text/plain")
 
     @machines.post("/api/hosts/<id:host_id>/phone-home")
     async def phone_home(host_id: int) -> Response:
-        await installer_requests.reports.phoned_home(HostId(host_id), _token(), await received())
+        await installer_requests.reports.phoned_home(HostId(host_id), _token(), await request_body())
         return _text("welcome\n", "text/plain")
 
     return machines

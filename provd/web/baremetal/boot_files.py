@@ -21,7 +21,7 @@ LONGEST_WORD = 60
 """Maximum characters of each value that a machine sends."""
 
 
-class Greeter(Protocol):
+class DiscoveryHandler(Protocol):
     """Handles the request with which an unregistered machine asks, in its iPXE menu, to be listed."""
 
     def hello(self, mac_text: str, address: str, about: str) -> str:
@@ -30,7 +30,7 @@ class Greeter(Protocol):
 
 def blueprint(
     files: BootFiles,
-    greeter: Greeter,
+    greeter: DiscoveryHandler,
     *,
     base_url: Callable[[], str],
     mac_of: Callable[[IPv4Address], Mac | None],

@@ -17,7 +17,7 @@ from provd.domain.baremetal.processors import Processor
 from provd.domain.cluster.cluster import Survey
 from provd.domain.errors import ClusterFailed, NotFound, Problem
 from provd.domain.provisioning.products import Product
-from provd.web.baremetal.images import JobView, Name, Sha256, started
+from provd.web.baremetal.images import JobView, Name, Sha256, accepted_job
 from provd.web.http.endpoints import Accepted, endpoint
 
 log = logging.getLogger("provd.images")
@@ -152,6 +152,6 @@ def blueprint(config: Config, jobs: ImageJobs, survey: Callable[[], Awaitable[Su
             ).iso
             url, sha256 = iso.url, iso.sha256
         source = Source(url=url, sha256=sha256, name=body.name, make_default=body.default, by=g.actor)
-        return started(jobs.start_download(source))
+        return accepted_job(jobs.start_download(source))
 
     return downloads

@@ -159,7 +159,7 @@ def blueprint(jobs: ImageJobs, pages: Pages) -> Blueprint:
     @endpoint
     async def import_image(body: ImportRequest) -> Accepted[JobView]:
         """Import an ISO file or a tool from provd's machine."""
-        return started(jobs.start_import(body.path, by=g.actor, sha256=body.sha256, name=body.name))
+        return accepted_job(jobs.start_import(body.path, by=g.actor, sha256=body.sha256, name=body.name))
 
     @images.get("/api/images/<name>")
     @endpoint
@@ -189,7 +189,7 @@ def blueprint(jobs: ImageJobs, pages: Pages) -> Blueprint:
     @endpoint
     async def verify_image(name: str) -> Accepted[JobView]:
         """Compare the files of an image with their checksums."""
-        return started(jobs.start_verify(name, g.actor))
+        return accepted_job(jobs.start_verify(name, g.actor))
 
     # --- jobs ---
 
@@ -260,7 +260,7 @@ def blueprint(jobs: ImageJobs, pages: Pages) -> Blueprint:
     @endpoint
     async def import_upload(upload_id: str, body: RetryRequest) -> Accepted[JobView]:
         """Retry the import of an uploaded file."""
-        return started(jobs.import_upload(uploads.get(upload_id), body.image_name))
+        return accepted_job(jobs.import_upload(uploads.get(upload_id), body.image_name))
 
     @images.errorhandler(WrongOffset)
     async def wrong_offset(error: WrongOffset) -> Response:
@@ -362,6 +362,6 @@ def upload_view(upload: Upload) -> UploadView:
     }
 
 
-def started(job: Job) -> Accepted[JobView]:
+def accepted_job(job: Job) -> Accepted[JobView]:
     """Return the 202 result for an image job that has just started, with the job's URL as its location."""
     return Accepted(job_view(job), f"/api/images/jobs/{job.id}")

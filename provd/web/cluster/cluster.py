@@ -5,7 +5,7 @@ from typing import Annotated, TypedDict
 
 from quart import Blueprint, Response, abort, g
 
-from provd.cluster.monitor import SnapshotView, snapshot_view
+from provd.cluster.monitor import SnapshotView, cluster_report_view
 from provd.domain.hosts import HostId, OperationId
 from provd.domain.roles import Role
 from provd.provisioning.add.create_cluster import ClusterRequest
@@ -14,7 +14,7 @@ from provd.store.cluster import maintenance
 from provd.store.cluster.departures import LockHolder
 from provd.store.database import Db
 from provd.web.cluster.connection import connection_context
-from provd.web.cluster.infrastructure_guests import servers_context
+from provd.web.cluster.infrastructure_guests import infrastructure_guests_context
 from provd.web.daemon_parts import Parts
 from provd.web.hosts.checked_hosts import CheckedHosts, checked_hosts
 from provd.web.hosts.host_views import record_page
@@ -129,9 +129,9 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             created=created.name if (created := parts.proxmox.access.created) and created.exists else "",
             renewal=rollout_view(parts),
             steps=parts.store.read_cached(current_steps),
-            renewable=renewable_views(parts),
+            renewable=rebuildable_node_views(parts),
             checked=(),
-            **servers_context(parts),
+            **infrastructure_guests_context(parts),
             **connection_context(parts),
             hosts=[] if parts.proxmox.access.exists else parts.store.read(candidates),
         )
@@ -145,7 +145,7 @@ def cluster_view(parts: Parts) -> ClusterView:
     A node also counts as in maintenance if provd has closed it to guests.
     """
     monitor = parts.monitoring.cluster_monitor
-    view = snapshot_view(monitor.last, parts.proxmox.connection.remembered())
+    view = cluster_report_view(monitor.last, parts.proxmox.connection.remembered())
     closed = parts.store.read(maintenance.closed_to_guests)  # HA does not know them while it has no services.
     for node in view["members"]:
         node["maintenance"] = node["name"].lower() in closed or node["maintenance"]
@@ -169,7 +169,7 @@ def planned_view(parts: Parts) -> PlannedView | None:
     }
 
 
-def renewable_views(parts: Parts) -> list[RenewableView]:
+def rebuildable_node_views(parts: Parts) -> list[RenewableView]:
     """Return the registered hosts that are nodes of the cluster, which a rollout can rebuild."""
     last = parts.monitoring.cluster_monitor.last
     cluster = last.survey.cluster if last is not None and last.survey is not None else None

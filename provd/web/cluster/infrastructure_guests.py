@@ -58,7 +58,7 @@ def blueprint(parts: Parts) -> Blueprint:
     @endpoint
     async def list_server_guests() -> ServerGuestList:
         """List the guests that are a gateway, name server, storage, backup server or QDevice."""
-        return servers_view(parts)
+        return infrastructure_guests_view(parts)
 
     @routes.post("/<id:vmid>")
     @endpoint
@@ -66,25 +66,29 @@ def blueprint(parts: Parts) -> Blueprint:
         """Say that a guest has a role, or does not have it."""
         last = parts.monitoring.cluster_monitor.last
         await corrections.correct(parts.fleet, last.survey if last is not None else None, vmid, body, g.actor)
-        return servers_view(parts)
+        return infrastructure_guests_view(parts)
 
     @routes.delete("/<id:vmid>")
     @endpoint
     async def reset_server_guest(vmid: int) -> ServerGuestList:
         """Remove the corrections of a guest."""
         await corrections.reset(parts.fleet, vmid, g.actor)
-        return servers_view(parts)
+        return infrastructure_guests_view(parts)
 
     return routes
 
 
-def servers_context(parts: Parts) -> Mapping[str, object]:
+def infrastructure_guests_context(parts: Parts) -> Mapping[str, object]:
     """Return the variables for `cluster/servers.html`: infrastructure guests, all guests and roles."""
     guests = parts.store.read_cached(known_guests.everyone)
-    return {"servers": servers_view(parts), "server_choices": guests, "server_roles": list(Role)}
+    return {
+        "servers": infrastructure_guests_view(parts),
+        "server_choices": guests,
+        "server_roles": list(Role),
+    }
 
 
-def servers_view(parts: Parts) -> ServerGuestList:
+def infrastructure_guests_view(parts: Parts) -> ServerGuestList:
     """Return the infrastructure guests with their roles, and the owner's corrections, for the API."""
     record = parts.proxmox.connection.servers
     return {

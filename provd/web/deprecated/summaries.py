@@ -8,9 +8,9 @@ from provd.store.baremetal import hardware
 from provd.web.daemon_parts import Parts
 from provd.web.deprecated import fields
 from provd.web.hosts.host import facts_of, note_of, plan_of
-from provd.web.hosts.host_cards import installation, inventory, machine_view
-from provd.web.hosts.host_status import blocked, outlook
-from provd.web.hosts.host_views import delay_of, delay_view, one_host
+from provd.web.hosts.host_cards import installation, inventory_status, machine_view
+from provd.web.hosts.host_status import blocked_actions, status_line
+from provd.web.hosts.host_views import delay_of, delay_view, single_host_view
 from provd.web.json_views import View, activity_view, operation_view, rfc3339
 from provd.web.operations.operation_status import progress
 
@@ -22,11 +22,11 @@ def host_standing(parts: Parts, host: Host) -> View:
     read = parts.store.read
     plan, reported = plan_of(parts, host), read(lambda db: hardware.get(db, host.id))
     facts = facts_of(parts, host, plan)
-    summary = outlook(facts)
+    summary = status_line(facts)
     disks = () if isinstance(plan, str) else plan.disks
     shown = DiskSelection.shown(disks, reported.hardware.disks if reported else None)
     return {
-        "host": one_host(parts, host),
+        "host": single_host_view(parts, host),
         "outlook": {
             "said": "" if summary.operation else summary.text,
             "operation": operation_view(summary.operation) if summary.operation else None,
@@ -40,12 +40,12 @@ def host_standing(parts: Parts, host: Host) -> View:
             "busy": "",
             "rebuild": "",
             "wake": "" if parts.baremetal.power.find_lan() else NO_LAN,
-            **blocked(facts),
+            **blocked_actions(facts),
         },
         "installation": installation(plan),
         "erases": [disk.described for disk in shown.chosen] or list(disks),
         "machine": machine_view(host, reported, ()),
-        "inventory": inventory(host, read(lambda db: inventory_outbox.of_host(db, host.id))),
+        "inventory": inventory_status(host, read(lambda db: inventory_outbox.of_host(db, host.id))),
     }
 
 

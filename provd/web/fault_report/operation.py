@@ -23,11 +23,11 @@ from provd.store.host_os import profile_steps
 from provd.web.fault_report.document import Missing, fields
 from provd.web.json_views import rfc3339
 from provd.web.operations.log_download import as_text
-from provd.web.provisioning.boot_progress import TITLES, stations_of_attempt
+from provd.web.provisioning.boot_progress import TITLES, attempt_step_views
 
 MOST_LINES = 5000
 """The maximum number of lines of the operation's log. A rebuild has about a hundred."""
-LOOK_BACK = 100
+RECENT_OPERATIONS = 100
 """The number of recent operations that are searched for a host's name."""
 LONGEST_NUMBER = 18
 """The number of digits that always fit into an integer of SQLite."""
@@ -48,7 +48,9 @@ def choose(db: Db, wanted: str | None) -> tuple[Operation | None, str]:
         return operations.get(db, OperationId(int(wanted))), "as requested"
     # The host of a test installation is gone afterwards.
     named = (
-        operation for operation in operations.latest(db, LOOK_BACK) if operation.hostname == wanted.lower()
+        operation
+        for operation in operations.latest(db, RECENT_OPERATIONS)
+        if operation.hostname == wanted.lower()
     )
     if (newest := next(named, None)) is not None:
         return newest, "the newest one of this host"
@@ -116,7 +118,7 @@ def boot_trail(db: Db, operation: Operation, expected: tuple[Hop, ...] | None) -
         and operation.outcome is Outcome.FAILED
         and bool(attempt.passed)
     )
-    for station in stations_of_attempt(attempt, None, expected or (), waits=True):
+    for station in attempt_step_views(attempt, None, expected or (), waits=True):
         if station["at"] is not None:
             times = f" ({station['times']} times)" if station["times"] > 1 else ""
             yield _row(station["at"], "seen", station["title"] + times, station["message"])

@@ -111,7 +111,7 @@ def _provd_sections(sources: Sources, db: Db | Missing) -> Iterator[Section]:
     yield section("Versions", programs)
     yield section("Boot loaders", lambda: versions.loaders(need(sources.config)))
     yield section("Images", lambda: versions.installer_images(need(db)))
-    yield section("Cluster nodes", lambda: versions.members(need(db), survey))
+    yield section("Cluster nodes", lambda: versions.cluster_nodes(need(db), survey))
     yield section("Doctor", lambda: _doctor_lines(need(sources.doctor)))
 
 

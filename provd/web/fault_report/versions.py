@@ -62,7 +62,7 @@ def installer_images(db: Db) -> Iterator[str]:
         yield f"{image.name}: {image.product} {image.release}{default}, SHA-256 {image.sha256}"
 
 
-def members(db: Db, survey: Survey | None) -> Iterator[str]:
+def cluster_nodes(db: Db, survey: Survey | None) -> Iterator[str]:
     """Yield a report line for each cluster node with its release, image and kernel, as far as known.
 
     `survey` is the last check of the cluster. The database has only the image and the kernel.

@@ -28,11 +28,11 @@ from provd.web.hosts.host_views import (
     check_password,
     delay_of,
     delay_view,
-    one_host,
     record_page,
     records_of,
+    single_host_view,
 )
-from provd.web.hosts.machine_questions import MachineView, questions
+from provd.web.hosts.machine_questions import MachineView, undecided_machines
 from provd.web.http.endpoints import ROWS, Accepted, Created, Limit, endpoint
 from provd.web.http.errors import problem
 from provd.web.http.request_bodies import (
@@ -119,7 +119,7 @@ def blueprint(parts: Parts) -> Blueprint:
     @endpoint
     async def show_host(host_id: HostId) -> HostView:
         """Show a host."""
-        return one_host(parts, parts.fleet.host(host_id))
+        return single_host_view(parts, parts.fleet.host(host_id))
 
     @api.get("/hosts/<id:host_id>/hardware")
     @endpoint
@@ -152,7 +152,7 @@ def blueprint(parts: Parts) -> Blueprint:
         """Register a host."""
         await parts.proxmox.node_machines.refresh()
         host = await parts.provisioning.registry.register(body, g.actor)
-        return Created(one_host(parts, host), f"/api/hosts/{host.id}")
+        return Created(single_host_view(parts, host), f"/api/hosts/{host.id}")
 
     @api.patch("/hosts/<id:host_id>")
     @endpoint
@@ -161,39 +161,43 @@ def blueprint(parts: Parts) -> Blueprint:
 
         Boot options apply from the next network boot, the others from the next rebuild.
         """
-        return one_host(parts, await parts.provisioning.registry.configure(host_id, body.options, g.actor))
+        return single_host_view(
+            parts, await parts.provisioning.registry.configure(host_id, body.options, g.actor)
+        )
 
     @api.put("/hosts/<id:host_id>/protection")
     @endpoint
     async def protect_host(host_id: HostId, body: ProtectionRequest) -> HostView:
         """Protect a host from rebuilds and removal from the cluster."""
-        return one_host(parts, await parts.provisioning.registry.protect(host_id, body.reason, g.actor))
+        return single_host_view(
+            parts, await parts.provisioning.registry.protect(host_id, body.reason, g.actor)
+        )
 
     @api.delete("/hosts/<id:host_id>/protection")
     @endpoint
     async def unprotect_host(host_id: HostId) -> HostView:
         """Allow rebuilds again."""
-        return one_host(parts, await parts.provisioning.registry.protect(host_id, "", g.actor))
+        return single_host_view(parts, await parts.provisioning.registry.protect(host_id, "", g.actor))
 
     @api.get("/machines")
     @endpoint
     async def list_machines() -> MachineList:
         """List the machines that wait for a decision."""
-        return {"machines": questions(parts)}
+        return {"machines": undecided_machines(parts)}
 
     @api.post("/hosts/<id:host_id>/machine")
     @endpoint
     async def accept_machine(host_id: HostId, body: MachineRequest) -> HostView:
         """Confirm that a machine is this host."""
         host = await parts.provisioning.registry.decide_machine(host_id, body.key, g.actor, accept=True)
-        return one_host(parts, host)
+        return single_host_view(parts, host)
 
     @api.delete("/hosts/<id:host_id>/machine")
     @endpoint
     async def dismiss_machine(host_id: HostId, body: MachineRequest) -> HostView:
         """Dismiss a machine that is not this host."""
         host = await parts.provisioning.registry.decide_machine(host_id, body.key, g.actor, accept=False)
-        return one_host(parts, host)
+        return single_host_view(parts, host)
 
     @api.delete("/hosts/<id:host_id>")
     @endpoint
@@ -238,7 +242,7 @@ def blueprint(parts: Parts) -> Blueprint:
     @endpoint
     async def mark_host_ready(host_id: HostId) -> HostView:
         """Mark a host as ready, for example after you repaired or installed it yourself."""
-        return one_host(parts, await parts.recovery.ready_marker.mark(host_id, g.actor))
+        return single_host_view(parts, await parts.recovery.ready_marker.mark(host_id, g.actor))
 
     @api.post("/hosts/<id:host_id>/rejoin")
     @endpoint

@@ -9,7 +9,7 @@ import attrs
 from quart import Blueprint, g
 
 from provd.domain.hosts import Host
-from provd.provisioning.hosts.declared import DeclaredHosts, HostChange, HostsFile, Plan, define
+from provd.provisioning.hosts.declared import DeclaredHosts, HostChange, HostsFile, Plan, definition_of
 from provd.provisioning.hosts.register import HostDefinition
 from provd.store import hosts
 from provd.web.daemon_parts import Parts
@@ -44,7 +44,7 @@ def blueprint(parts: Parts) -> Blueprint:
         `apply` accepts this document, also on another provd.
         """
         return {
-            "hosts": parts.store.read(lambda db: [define(db, host) for host in hosts.everyone(db)]),
+            "hosts": parts.store.read(lambda db: [definition_of(db, host) for host in hosts.everyone(db)]),
         }
 
     @api.post("/apply")

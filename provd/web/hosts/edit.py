@@ -5,7 +5,7 @@ from quart import Blueprint, g
 from provd.domain.hosts import HostId
 from provd.provisioning.hosts.edit import HostEdit, HostEditor
 from provd.web.daemon_parts import Parts
-from provd.web.hosts.host_views import one_host
+from provd.web.hosts.host_views import single_host_view
 from provd.web.http.endpoints import endpoint
 from provd.web.json_views import HostView
 
@@ -29,6 +29,6 @@ def blueprint(parts: Parts) -> Blueprint:
         )
         if body.hostname is not None or body.mac is not None:
             await parts.proxmox.node_machines.refresh()
-        return one_host(parts, await editor.edit(host_id, body, g.actor))
+        return single_host_view(parts, await editor.edit(host_id, body, g.actor))
 
     return routes

@@ -25,23 +25,23 @@ from provd.store.database import Db
 from provd.store.host_os import config_backup
 from provd.web.baremetal.boot_once import boot_once_view
 from provd.web.daemon_parts import Parts
-from provd.web.host_os.config_backup import snapshots_view
-from provd.web.hosts.host_cards import installation, inventory, machine_view
-from provd.web.hosts.host_status import Facts, blocked, outlook
-from provd.web.hosts.host_views import delay_of, lacks_password, needs_password, one_host
-from provd.web.hosts.machine_questions import questions
+from provd.web.host_os.config_backup import config_backups_view
+from provd.web.hosts.host_cards import installation, inventory_status, machine_view
+from provd.web.hosts.host_status import Facts, blocked_actions, status_line
+from provd.web.hosts.host_views import delay_of, lacks_password, needs_password, single_host_view
+from provd.web.hosts.machine_questions import undecided_machines
 from provd.web.hosts.running_system import running_system
 from provd.web.json_views import View, activity_view, operation_view
 from provd.web.operations.unfinished_steps import unfinished_steps_view
 from provd.web.provisioning.boot_progress import trail_view
-from provd.web.provisioning.remove import ends_replacement, forgets
+from provd.web.provisioning.remove import ends_replacement, removal_warnings
 from provd.web.provisioning.wipe import certificates
 from provd.web.recovery.dead_node import cost_of, outage_of
 from provd.web.recovery.failback import return_card
 from provd.web.recovery.guests import guest_tasks_view
 from provd.web.recovery.move import move_view
 from provd.web.rendering import RECENT, Pages
-from provd.web.updates.api import member_view
+from provd.web.updates.api import node_updates_view
 
 DISCOVERIES = (
     ("", "Named in the DHCP offer (default)"),
@@ -75,35 +75,35 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
 
     @routes.get("/hosts/<id:host_id>")
     async def show_host(host_id: int) -> Response:
-        page, host = pages.open("hosts/host.html"), as_shown(parts, parts.fleet.host(HostId(host_id)))
+        page, host = pages.open("hosts/host.html"), displayed_host(parts, parts.fleet.host(HostId(host_id)))
         server_type = parts.server_types.of(host)
         plan, reported = plan_of(parts, host), read(lambda db: hardware.get(db, host.id))
         facts = facts_of(parts, host, plan)
-        summary, late = outlook(facts), delay_of(parts, host, facts.running)
+        summary, late = status_line(facts), delay_of(parts, host, facts.running)
         note = read(lambda db: note_of(db, host))
         is_reason = any(note in reason.message for reason in late.reasons)
         system = running_system(parts, host)
         return page.draw(
             **rebuild_dialog(parts, host),
-            machines=questions(parts, host.id),
+            machines=undecided_machines(parts, host.id),
             restore=_preselected_restore(parts, host),
-            snapshots=snapshots_view(parts, host),
+            snapshots=config_backups_view(parts, host),
             leftovers=unfinished_steps_view(parts, host),
             going_home=return_card(parts, host),
             guest_tasks=guest_tasks_view(parts, host),
             outage=outage_of(parts, host, facts.running),
             cost=cost_of(parts, host),
-            forgets=forgets(parts, host),
+            forgets=removal_warnings(parts, host),
             ends_replacement=ends_replacement(parts, host),
             move=move_view(parts, host),
-            pending=member_view(parts, host),
+            pending=node_updates_view(parts, host),
             outlook=summary,
             has_joined=facts.has_joined,
             note=summary.why or ("" if is_reason else note),
             late=late,
             system=system,
             can_drain=parts.proxmox.access.credentials.key is not None,
-            blocked=blocked(facts),
+            blocked=blocked_actions(facts),
             type_name=f"{server_type.display_name} ({server_type.key})" if server_type else host.server_type,
             operations=[operation_view(operation) for operation in facts.past],
             lines=[
@@ -111,7 +111,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             ],
             installation=installation(plan, is_node=system is not None and system.online is not None),
             machine=machine_view(host, reported, read(lambda db: hardware.history(db, host.id))),
-            inventory=inventory(host, read(lambda db: inventory_outbox.of_host(db, host.id)))
+            inventory=inventory_status(host, read(lambda db: inventory_outbox.of_host(db, host.id)))
             if parts.config.infrastructure.base_url
             else "",
             clustered=parts.proxmox.access.exists,
@@ -140,7 +140,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
     return routes
 
 
-def as_shown(parts: Parts, host: Host) -> Host:
+def displayed_host(parts: Parts, host: Host) -> Host:
     """Return the host as pages show it: registered instead of failed, if it is new and was only cancelled.
 
     A cancellation that has changed nothing on a new machine needs no attention.
@@ -168,7 +168,7 @@ def facts_of(parts: Parts, host: Host, plan: InstallPlan | str) -> Facts:
         plan_problem=plan if isinstance(plan, str) else "",
         protected=parts.baremetal.protection.reason(host),
         lacks_password=lacks_password(parts, host, past[0] if past and past[0].active else None),
-        is_foreign_member=is_foreign_member(parts, host),
+        is_foreign_member=is_foreign_node(parts, host),
         has_joined=host.state is State.FAILED and parts.store.read(lambda db: has_joined(db, host.id)),
     )
 
@@ -178,19 +178,19 @@ def plan_of(parts: Parts, host: Host) -> InstallPlan | str:
     return plan_or_reason(parts.config, parts.server_types.of(host), host)
 
 
-def is_foreign_member(parts: Parts, host: Host) -> bool:
+def is_foreign_node(parts: Parts, host: Host) -> bool:
     """Whether the host seems to be a running cluster node that provd has not installed."""
     return host.state is State.REGISTERED and parts.monitoring.cluster_monitor.has_online(host.hostname)
 
 
 def rebuild_dialog(parts: Parts, host: Host, preflight: View | None = None) -> dict[str, object]:
     """Return the variables for `rebuild-form.html`. Without `preflight`, its checks are still running."""
-    host = as_shown(parts, host)
+    host = displayed_host(parts, host)
     is_node = (
         preflight["member"] if preflight else parts.store.read(lambda db: node_machines.of_host(db, host))
     )
     return {
-        "host": one_host(parts, host),
+        "host": single_host_view(parts, host),
         "verb": "Install" if host.state is State.REGISTERED and not is_node else "Rebuild",
         "preflight": preflight,
         "pinned": parts.store.read(lambda db: config_backup.pinned(db, host.id)),

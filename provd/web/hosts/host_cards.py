@@ -64,7 +64,7 @@ def machine_view(host: Host, reported: Reported | None, history: Sequence[Entry]
     }
 
 
-def inventory(host: Host, pending: Pending | None) -> str:
+def inventory_status(host: Host, pending: Pending | None) -> str:
     """Describe the host's entry in the external inventory: up to date, update pending or update failed."""
     if not host.inventory_pending:
         return "up to date"

@@ -48,7 +48,7 @@ class Facts:
 
 
 @frozen(kw_only=True)
-class Outlook:
+class StatusLine:
     """The status line of a host's page. `text` completes the name of `operation`, if any, to a sentence."""
 
     text: str
@@ -60,11 +60,11 @@ class Outlook:
     """What to do now."""
 
 
-def outlook(facts: Facts) -> Outlook:
+def status_line(facts: Facts) -> StatusLine:
     """Return the status line of a host's page: its current state, the last error, and what to do next."""
     host, running = facts.host, facts.running
     if running is not None:
-        return Outlook(
+        return StatusLine(
             text=f"in progress, started by {running.started_by}",
             operation=running,
             at=running.started_at,
@@ -77,14 +77,14 @@ def outlook(facts: Facts) -> Outlook:
             return _ready_outlook(facts)
     ended, ahead = facts.ended, "" if facts.plan_problem else "Press Install to set up this host."
     if ended is not None and ended.kind is Kind.WIPE and ended.outcome is Outcome.DONE:
-        return Outlook(text="erased its disks", operation=ended, at=ended.finished_at, next=ahead)
+        return StatusLine(text="erased its disks", operation=ended, at=ended.finished_at, next=ahead)
     if facts.is_foreign_member:
         again = ahead and "A rebuild removes it from the cluster, installs it and joins it again."
-        return Outlook(
+        return StatusLine(
             text="A node of the cluster. provd has not installed it.", why=_last_failure(ended), next=again
         )
     text = "Not installed by provd yet." if facts.built_by is None else "Its disks were erased."
-    return Outlook(text=text, why=_last_failure(ended), next=ahead)
+    return StatusLine(text=text, why=_last_failure(ended), next=ahead)
 
 
 def _hint_while_running(facts: Facts, running: Operation) -> str:
@@ -96,7 +96,7 @@ def _hint_while_running(facts: Facts, running: Operation) -> str:
     return " ".join(filter(None, [unchanged, asks if facts.lacks_password else ""]))
 
 
-def _failed_outlook(facts: Facts) -> Outlook:
+def _failed_outlook(facts: Facts) -> StatusLine:
     """Return the status line of a failed host: the operation that failed, why, and what to press next."""
     ended = facts.ended
     if facts.host.retry_until is not None:
@@ -111,8 +111,8 @@ def _failed_outlook(facts: Facts) -> Outlook:
         if facts.has_joined:
             ahead += " If it works in the cluster as it should, press “Mark as ready” instead."
     if ended is None:
-        return Outlook(text="Failed. The operation is no longer in the database.", next=ahead)
-    return Outlook(
+        return StatusLine(text="Failed. The operation is no longer in the database.", next=ahead)
+    return StatusLine(
         text="was cancelled" if ended.outcome is Outcome.CANCELLED else "failed",
         operation=ended,
         at=ended.finished_at,
@@ -121,13 +121,13 @@ def _failed_outlook(facts: Facts) -> Outlook:
     )
 
 
-def _ready_outlook(facts: Facts) -> Outlook:
+def _ready_outlook(facts: Facts) -> StatusLine:
     """Return the status line of a ready host: how long its installation took, and a later failed attempt."""
     built, ended = facts.built_by, facts.ended
     if built is None:
-        return Outlook(text="")
+        return StatusLine(text="")
     took = duration((built.finished_at - built.started_at).total_seconds()) if built.finished_at else ""
-    return Outlook(
+    return StatusLine(
         text=f"completed in {took}",
         operation=built,
         at=built.finished_at,
@@ -143,7 +143,7 @@ def _last_failure(operation: Operation | None) -> str:
     return f"Last attempt: {operation.noun} {operation.id} {end}"
 
 
-def blocked(facts: Facts) -> Mapping[str, str]:
+def blocked_actions(facts: Facts) -> Mapping[str, str]:
     """Return why actions on the host are not possible now, under the keys `busy` and `rebuild`.
 
     `busy` blocks all actions that need the host for themselves.

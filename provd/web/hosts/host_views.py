@@ -13,7 +13,7 @@ from provd.domain.operations import Operation
 from provd.domain.text.secrets import Secret
 from provd.monitoring.health import nodes
 from provd.monitoring.health.nodes import NodeReport
-from provd.provisioning.progress.delays import ON_TIME, Delay, Evidence, judge
+from provd.provisioning.progress.delays import ON_TIME, Delay, Evidence, assess_delay
 from provd.store import hosts, operations, unfinished_steps
 from provd.store.baremetal import disk_selections, wipes
 from provd.store.cluster import departures, maintenance
@@ -119,7 +119,7 @@ def record_page(db: Db, limit: int, after: str = "") -> tuple[HostRecord, ...]:
     return records_of(db, hosts.page(db, limit, after))
 
 
-def one_host(parts: Parts, host: Host) -> HostView:
+def single_host_view(parts: Parts, host: Host) -> HostView:
     """Return the API view of a single host."""
     [record] = parts.store.read(lambda db: records_of(db, [host]))
     return record.view(parts)
@@ -136,7 +136,7 @@ def delay_of(parts: Parts, host: Host, operation: Operation | None) -> Delay:
     if _asks_for_disks(parts, host):
         return ON_TIME
     lock = parts.store.read_cached(departures.lock_holder)
-    return judge(
+    return assess_delay(
         Evidence(
             state=host.state,
             since=host.state_since,

@@ -44,7 +44,7 @@ def question_of(parts: Parts, host: Host) -> Question | None:
     )
 
 
-def questions(parts: Parts, only: HostId | None = None) -> Sequence[MachineView]:
+def undecided_machines(parts: Parts, only: HostId | None = None) -> Sequence[MachineView]:
     """Return the machines that wait until an operator confirms that they are a registered host.
 
     `only` limits them to one host.

@@ -74,7 +74,7 @@ def read_assets(folder: Path) -> Mapping[str, Asset]:
 
 
 @cache
-def ours() -> Mapping[str, Asset]:
+def dashboard_assets() -> Mapping[str, Asset]:
     """Return the dashboard's static files by path. They are read once, at the first call."""
     return read_assets(static_folder())
 
@@ -83,7 +83,7 @@ def ours() -> Mapping[str, Asset]:
 def version() -> str:
     """Return a digest of all static files, so that pages of different versions do not share a worker."""
     digest = blake2b(digest_size=8)
-    for name, asset in ours().items():
+    for name, asset in dashboard_assets().items():
         digest.update(f"{name} {asset.etag}\n".encode())
     return digest.hexdigest()
 
@@ -91,7 +91,7 @@ def version() -> str:
 def blueprint(folder: Path | None = None) -> Blueprint:
     """Return the routes that serve `/static/…` and the favicon from `folder`, or from provd's own files."""
     assets = Blueprint("assets", __name__)
-    known = read_assets(folder) if folder else ours()
+    known = read_assets(folder) if folder else dashboard_assets()
 
     @assets.get("/static/<path:name>")
     async def show(name: str) -> Response:

@@ -25,7 +25,7 @@ from provd.domain.errors import Invalid
 from provd.domain.text import input_parser
 from provd.domain.text.input_parser import InputErrors
 from provd.web.http.errors import FOR_PROGRAMS
-from provd.web.http.request_bodies import parse_body, received
+from provd.web.http.request_bodies import parse_body, request_body
 from provd.web.http.request_security import Plane, RouteClass, class_of
 
 P = ParamSpec("P")
@@ -142,10 +142,10 @@ def endpoint(handler: Callable[P, Awaitable[object]]) -> Callable[..., Awaitable
         """Parse the request's arguments and body, call the handler, and convert its result."""
         arguments = dict(_parse_arguments(signature, path))
         if signature.body is bytes:
-            arguments["body"] = await received()
+            arguments["body"] = await request_body()
         elif signature.body is not None:
             # No body is the same as an empty one: most have no required fields.
-            arguments["body"] = parse_body(signature.body, (await received()).strip() or b"{}")
+            arguments["body"] = parse_body(signature.body, (await request_body()).strip() or b"{}")
         return to_response(await call(**arguments))
 
     respond.__dict__["signature"] = signature

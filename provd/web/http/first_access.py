@@ -24,7 +24,7 @@ log = logging.getLogger("provd")
 API_TOKEN_VARIABLE = "PROVD_API_TOKEN"  # noqa: S105  # its name, not its value
 """API token to accept while provd runs with it, for scripts that start provd."""
 
-FIRST_LINK_LIVES = timedelta(days=1)
+FIRST_LINK_LIFETIME = timedelta(days=1)
 
 
 async def accept_environment_token(fleet: Fleet, environ: Mapping[str, str]) -> None:
@@ -68,7 +68,7 @@ async def log_sign_in_links(config: Config, store: Store) -> None:
         log.warning("server.auth is off: anyone who can reach this port can erase every host")
         return
     while not store.read(auth_rows.was_used):
-        link = await auth.create_sign_in_link(store, config.dashboard_url, FIRST_LINK_LIVES)
+        link = await auth.create_sign_in_link(store, config.dashboard_url, FIRST_LINK_LIFETIME)
         # The only secret that provd logs: it works once and expires after a day.
         log.info(
             "nobody has signed in yet: sign in at %s (works once; for a new link run: %s)",
@@ -77,4 +77,4 @@ async def log_sign_in_links(config: Config, store: Store) -> None:
         )
         if fingerprint := fingerprint_to_compare(config):
             log.info("the browser warns about provd's certificate; compare its SHA-256: %s", fingerprint)
-        await trio.sleep(FIRST_LINK_LIVES.total_seconds())
+        await trio.sleep(FIRST_LINK_LIFETIME.total_seconds())

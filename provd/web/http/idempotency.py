@@ -23,7 +23,7 @@ from provd.store.admin import idempotency_keys
 from provd.store.database import Store, now
 from provd.system.keys import Seal
 from provd.web.http.endpoints import routes_of
-from provd.web.http.request_bodies import received
+from provd.web.http.request_bodies import request_body
 from provd.web.http.request_security import Plane
 
 HEADER = "Idempotency-Key"
@@ -36,7 +36,7 @@ View = Callable[..., Awaitable[Response]]
 
 
 @frozen
-class Answer:
+class SavedResponse:
     """A copy of a response, because Quart changes responses when it sends them."""
 
     status: int
@@ -55,20 +55,20 @@ def install(app: Quart, store: Store, seal: Seal) -> None:
 
     Call it after they are registered.
     """
-    keys = Keys(store, seal)
+    keys = IdempotencyKeys(store, seal)
     for rule, route, _ in routes_of(app):
         if "POST" in (rule.methods or ()) and route.plane is Plane.OPERATOR:
             view = cast("View", app.view_functions[rule.endpoint])
             app.view_functions[rule.endpoint] = keys.once(view)
 
 
-class Keys:
+class IdempotencyKeys:
     """Tracks idempotency keys: which are in progress, and the responses to replay for those that are done."""
 
     def __init__(self, store: Store, seal: Seal) -> None:
         self._store = store
         self._seal = seal
-        self._answers: OrderedDict[str, Answer] = OrderedDict()
+        self._answers: OrderedDict[str, SavedResponse] = OrderedDict()
         self._busy: dict[str, trio.Event] = {}
 
     def once(self, view: View) -> View:
@@ -98,7 +98,7 @@ class Keys:
             await busy.wait()
         self._busy[key] = done = trio.Event()
         try:
-            plain = digest(request.method, request.full_path, (await received()).hex())
+            plain = digest(request.method, request.full_path, (await request_body()).hex())
             # The body can have a password. Without the sealing key, a backup must not help to guess it.
             fingerprint = self._seal.token(f"idempotency_keys/{plain}").reveal()
             earlier = await self._store.write(lambda db: idempotency_keys.claim(db, key, fingerprint, now()))
@@ -142,7 +142,7 @@ class Keys:
 
     def _save_response(self, key: str, status: int, headers: Headers, body: bytes) -> None:
         """Save a response in memory for replay, and drop the oldest beyond `MOST_RESPONSES`."""
-        self._answers[key] = Answer(status, tuple(headers.items()), body)
+        self._answers[key] = SavedResponse(status, tuple(headers.items()), body)
         if len(self._answers) > MOST_RESPONSES:
             self._answers.popitem(last=False)
 

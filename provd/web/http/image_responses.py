@@ -80,17 +80,17 @@ def reply_to(request: h11.Request, served: Served) -> Reply:
     """
     size, etag = served.file.size, served.file.etag
     validator = [("ETag", etag), ("Cache-Control", PRIVATE)]
-    if_match = values(request, b"if-match")
-    if if_match and not lists(if_match, etag, weak=False):
+    if_match = header_values(request, b"if-match")
+    if if_match and not contains_etag(if_match, etag, weak=False):
         return Reply(status=HTTPStatus.PRECONDITION_FAILED, headers=validator)
-    if lists(values(request, b"if-none-match"), etag, weak=True):
+    if contains_etag(header_values(request, b"if-none-match"), etag, weak=True):
         return Reply(status=HTTPStatus.NOT_MODIFIED, headers=validator, length=None)
 
     if request.method == b"HEAD":  # Range is defined for GET only (RFC 9110 §14.2)
         return Reply(status=HTTPStatus.OK, headers=Content(served, 0, size).headers, length=size)
     part = None
-    if is_of_this_file(values(request, b"if-range"), etag):
-        part = byte_range(values(request, b"range"), size)
+    if if_range_matches(header_values(request, b"if-range"), etag):
+        part = byte_range(header_values(request, b"range"), size)
     if part == ():
         headers = [*validator, ("Content-Range", f"bytes */{size}")]
         return Reply(status=HTTPStatus.REQUESTED_RANGE_NOT_SATISFIABLE, headers=headers)
@@ -124,7 +124,7 @@ def byte_range(lines: Sequence[bytes], size: int) -> tuple[int, int] | tuple[()]
     return (start, min(stop, size)) if start < min(stop, size) else ()
 
 
-def is_of_this_file(if_range: Sequence[bytes], etag: str) -> bool:
+def if_range_matches(if_range: Sequence[bytes], etag: str) -> bool:
     """Whether If-Range is absent or has this ETag, so that a range may be sent (RFC 9110 §13.1.5).
 
     Dates never match.
@@ -132,7 +132,7 @@ def is_of_this_file(if_range: Sequence[bytes], etag: str) -> bool:
     return not if_range or list(if_range) == [etag.encode()]
 
 
-def lists(lines: Sequence[bytes], etag: str, *, weak: bool) -> bool:
+def contains_etag(lines: Sequence[bytes], etag: str, *, weak: bool) -> bool:
     """Whether header lines with entity tags contain `etag` (RFC 9110 §8.8.3.2), or are `*`.
 
     `W/` tags count only if `weak` is set.
@@ -143,6 +143,6 @@ def lists(lines: Sequence[bytes], etag: str, *, weak: bool) -> bool:
     )
 
 
-def values(request: h11.Request, name: bytes) -> list[bytes]:
+def header_values(request: h11.Request, name: bytes) -> list[bytes]:
     """Return all values of the request header `name`, which must be in lower case."""
     return [value for key, value in request.headers if key == name]

@@ -69,7 +69,7 @@ class MachineRequest:
     """Of the identity that the operator saw."""
 
 
-async def received() -> bytes:
+async def request_body() -> bytes:
     """Return the body of the current request. `request_security` has checked its size."""
     body = await request.get_data(cache=True, as_text=False, parse_form_data=False)
     return body if isinstance(body, bytes) else body.encode()

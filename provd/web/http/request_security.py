@@ -254,7 +254,7 @@ def install(app: Quart, config: SecurityConfig, fleet: Fleet, cluster: AccountLo
                     command = f"account add {visitor.name}"
                 return refusal(403, f"{lacks}. Use `provd {command} --role {needed}`")
             g.visitor, g.actor, g.still_valid = visitor, visitor.name, visitor.still_valid
-        if route.plane is not Plane.MACHINE and not from_our_page(request, visitor, own_origin):
+        if route.plane is not Plane.MACHINE and not is_same_origin(request, visitor, own_origin):
             return refusal(403, "this request comes from a page that is not provd's")
         return await read_body(route)
 
@@ -300,10 +300,10 @@ ADDRESS = re.compile(rb"[0-9.]+|\[[0-9a-f:.]+\]")
 
 def allowed_names(hosts: Collection[str]) -> frozenset[bytes]:
     """Return the names that a Host header may have: `hosts` in lower case without ports, and `localhost`."""
-    return frozenset({*(name_of(host.encode()) for host in hosts), b"localhost"})
+    return frozenset({*(host_without_port(host.encode()) for host in hosts), b"localhost"})
 
 
-def name_of(host: bytes) -> bytes:
+def host_without_port(host: bytes) -> bytes:
     """Return the value of a Host header in lower case and without its port."""
     return re.sub(rb":[0-9]{0,5}\Z", b"", host.lower())
 
@@ -322,7 +322,9 @@ def check_host_header(app: App, allowed: frozenset[bytes]) -> App:
         """Pass a request to `app` if its only Host header is an allowed name or an address, else send 421."""
         if scope["type"] == "http":
             hosts = [value for name, value in scope["headers"] if name == b"host"]
-            if len(hosts) != 1 or not ((name := name_of(hosts[0])) in allowed or ADDRESS.fullmatch(name)):
+            if len(hosts) != 1 or not (
+                (name := host_without_port(hosts[0])) in allowed or ADDRESS.fullmatch(name)
+            ):
                 await refuse(scope, receive, send)
                 return
         await app(scope, receive, send)
@@ -413,7 +415,7 @@ def unauthorized(route: RouteClass) -> Response | WerkzeugResponse:
 # --- the origin -----------------------------------------------------------------------------------
 
 
-def from_our_page(request: Request, visitor: Actor | None, own_origin: str) -> bool:
+def is_same_origin(request: Request, visitor: Actor | None, own_origin: str) -> bool:
     """Whether the request was not caused by another website.
 
     Browsers send cookies, and requests to an unprotected provd, for any website. But they always name it in

@@ -168,7 +168,7 @@ async def sendfile_from_disk(out: int, fd: int, offset: int, count: int, disk: t
     thread has not started.
     """
     with ExitStack() as opened:
-        out, fd = copy(out, opened), copy(fd, opened)
+        out, fd = duplicate_fd(out, opened), duplicate_fd(fd, opened)
         held = [opened.pop_all()]
 
     def send() -> int:
@@ -183,7 +183,7 @@ async def sendfile_from_disk(out: int, fd: int, offset: int, count: int, disk: t
             held.pop().close()
 
 
-def copy(fd: int, opened: ExitStack) -> int:
+def duplicate_fd(fd: int, opened: ExitStack) -> int:
     """Duplicate a file descriptor, and return the duplicate. `opened` closes it."""
     copied = os.dup(fd)
     opened.callback(os.close, copied)

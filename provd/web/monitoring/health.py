@@ -28,11 +28,11 @@ from provd.store import hosts, operations, unfinished_steps
 from provd.store.database import Db, now
 from provd.store.guests import guest_orders
 from provd.store.recovery import failback
-from provd.updates.alerts import of_support, of_updates
-from provd.updates.kernel_alerts import of_kernels
+from provd.updates.alerts import support_alerts, update_alerts
+from provd.updates.kernel_alerts import kernel_findings
 from provd.web.admin import readiness
 from provd.web.daemon_parts import Parts
-from provd.web.hosts.host import as_shown
+from provd.web.hosts.host import displayed_host
 from provd.web.hosts.host_views import attention_of
 from provd.web.http.endpoints import endpoint
 from provd.web.json_views import NodeHealthView, Time, health_view, rfc3339
@@ -140,18 +140,18 @@ def findings_of(parts: Parts) -> list[Finding]:
         lambda _: of_qdevice(reports.values(), last.survey if last is not None else None),
         lambda _: of_boot_disks(reports.values()),
         lambda _: own_backup_alerts(parts.proxmox.connection.servers),
-        lambda _: of_updates(reports.values()),
-        lambda _: of_support(reports.values(), now()),
+        lambda _: update_alerts(reports.values()),
+        lambda _: support_alerts(reports.values(), now()),
         lambda _: _of_hosts(parts),
         lambda _: _of_rescued(parts),
-        lambda _: read(of_kernels),
+        lambda _: read(kernel_findings),
         lambda _: of_operations(read(operations.active), reports, now()),
         lambda _: of_maintenance(reports.values(), now()),
         lambda _: _of_own_data(parts),
         lambda _: of_clock(readiness.clock(parts), is_compared=is_compared),
         lambda _: backup_alerts(parts.admin.self_backup),
         lambda others: of_background_jobs(
-            parts.fleet.background_jobs.standings(), read(hosts.everyone), others
+            parts.fleet.background_jobs.statuses(), read(hosts.everyone), others
         ),
     )
 
@@ -186,7 +186,7 @@ def _of_hosts(parts: Parts) -> Iterator[Finding]:
     active = {one.host_id: one for one in parts.store.read_cached(operations.active)}
     waiting = parts.store.read_cached(guest_orders.counts)
     for stored in parts.store.read_cached(hosts.everyone):
-        host, operation = as_shown(parts, stored), active.get(stored.id)
+        host, operation = displayed_host(parts, stored), active.get(stored.id)
         attention = attention_of(parts, host, operation)
         if operation is not None and attention in _WAITS:
             action = Action(

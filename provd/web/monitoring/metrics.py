@@ -58,7 +58,7 @@ class Metrics(Collector):
             about_forecast,
             about_background_jobs,
             about_operations,
-            about_network_boot,
+            about_pxe_boot,
             about_notifications,
         ):
             yield from metrics(self._parts)
@@ -132,7 +132,7 @@ def about_background_jobs(parts: Parts) -> Iterator[Metric]:
         "When regular work last succeeded; 0 if never. Overdue work is in provd_concern.",
         labels=["name", "subject"],
     )
-    for status in parts.fleet.background_jobs.standings():
+    for status in parts.fleet.background_jobs.statuses():
         at = status.record.succeeded_at
         successes.add_metric([status.job.name, status.subject], at.timestamp() if at else 0)
     yield successes
@@ -161,7 +161,7 @@ def about_operations(parts: Parts) -> Iterator[Metric]:
     yield durations
 
 
-def about_network_boot(parts: Parts) -> Iterator[Metric]:
+def about_pxe_boot(parts: Parts) -> Iterator[Metric]:
     """Yield the counters of PXE boot: sent installer bytes, DHCP replies, and TFTP transfers and bytes."""
     boot = parts.baremetal.boot
     for name, text, label, known, counter in (

@@ -12,8 +12,8 @@ from provd.store import activity, operations
 from provd.store.updates import results
 from provd.web.daemon_parts import Parts
 from provd.web.hosts.host import note_of
-from provd.web.hosts.host_views import delay_of, needs_password, one_host
-from provd.web.hosts.machine_questions import questions
+from provd.web.hosts.host_views import delay_of, needs_password, single_host_view
+from provd.web.hosts.machine_questions import undecided_machines
 from provd.web.hosts.running_system import running_system
 from provd.web.json_views import activity_view, operation_view
 from provd.web.operations.operation_status import progress
@@ -48,9 +48,9 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             update_result=read(lambda db: results.of(db, operation.id))
             if operation.kind in RECORDED_KINDS and not operation.active
             else None,
-            machines=questions(parts, host.id) if host is not None and operation.active else (),
+            machines=undecided_machines(parts, host.id) if host is not None and operation.active else (),
             erases=operation.active and parts.sequencer.will_erase(operation),
-            host=one_host(parts, host) if host is not None else None,
+            host=single_host_view(parts, host) if host is not None else None,
             system=running_system(parts, host) if host is not None else None,
             note=read(lambda db: note_of(db, host)) if host is not None else "",
             late=delay_of(parts, host, operation) if host is not None and operation.active else ON_TIME,

@@ -33,7 +33,7 @@ from provd.web.provisioning.system_disks import system_disks_view
 from provd.web.provisioning.wipe import certificate
 from provd.web.recovery.failback import return_card
 from provd.web.recovery.guests import guest_tasks_view
-from provd.web.recovery.rescue_result import partly_rescued, with_what_is_left
+from provd.web.recovery.rescue_result import partly_rescued, with_lost_guests
 
 EVIDENCE = 2
 """The number of log lines shown with a failure."""
@@ -167,7 +167,7 @@ def _result(parts: Parts, operation: Operation, rows: Sequence[StepRow], *, is_l
     if operation.kind is Kind.GUESTS and operation.outcome is Outcome.FAILED:
         result = read(lambda db: partly_rescued(guest_progress.of(db, operation.id), _guest_names(db)))
     if result and is_latest and host_id is not None and _is_rescue_of_offline_node(parts, operation):
-        return with_what_is_left(result, operation.hostname, read(lambda db: guest_orders.of(db, host_id)))
+        return with_lost_guests(result, operation.hostname, read(lambda db: guest_orders.of(db, host_id)))
     return result
 
 

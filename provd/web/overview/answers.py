@@ -36,7 +36,7 @@ class Answer:
     detail: str = ""
 
 
-def of_cluster(
+def cluster_summary(
     nodes: Collection[NodeReport], guests: Collection[NodeGuests], *, is_urgent: bool, is_unfinished: bool
 ) -> Answer:
     """Summarize the state of the nodes and guests, like `3 nodes online, 6 guests running`.
@@ -71,7 +71,7 @@ def of_cluster(
     return Answer(tone, ", ".join(phrases))
 
 
-def of_updates(nodes: Collection[NodeReport], pending: Pending, schedule: ScheduleStatus) -> Answer:
+def updates_summary(nodes: Collection[NodeReport], pending: Pending, schedule: ScheduleStatus) -> Answer:
     """Summarize which nodes are being updated or have updates, with the schedule as the detail."""
     if busy := [node.name for node in nodes if node.health.status is Status.UPDATING]:
         return Answer(Tone.BUSY, f"Updating {listed(busy, 2)}", _schedule_text(schedule))
@@ -91,7 +91,7 @@ def _schedule_text(status: ScheduleStatus) -> str:
     return "The schedule is suspended" if status["suspended"] else status["summary"].partition(": ")[0]
 
 
-def of_recovery(forecasts: Sequence[NodeForecast], guests: Collection[NodeGuests]) -> Answer:
+def recovery_summary(forecasts: Sequence[NodeForecast], guests: Collection[NodeGuests]) -> Answer:
     """Summarize how many guests would come back if their node died, according to the forecasts.
 
     A guest only counts as coming back if the node that has it now has a current result for it.

@@ -49,7 +49,7 @@ class Row:
     """The ID with which the owner accepts the alert. Empty: it cannot be accepted."""
 
 
-def rows_of(
+def attention_rows(
     alerts: Sequence[Alert],
     gaps: Sequence[Gap],
     nodes: Mapping[str, NodeReport],
@@ -87,7 +87,7 @@ def _is_about_contact(alert: Alert) -> bool:
     return alert.name == "quorum" or (report is not None and report.reading.contact is not Contact.ONLINE)
 
 
-def own_faults(parts: Parts) -> Iterator[Row]:
+def failed_check_rows(parts: Parts) -> Iterator[Row]:
     """Yield an attention row for each failing check of provd itself that has no alert.
 
     What was never set up is left to the page Add a machine.

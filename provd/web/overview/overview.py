@@ -15,7 +15,7 @@ from provd.store.guests import known_guests
 from provd.web.daemon_parts import Parts
 from provd.web.overview import answers
 from provd.web.overview.answers import Answer, Tone
-from provd.web.overview.attention import Row, own_faults, rows_of
+from provd.web.overview.attention import Row, attention_rows, failed_check_rows
 from provd.web.overview.guests import NodeGuests, guests_by_node
 from provd.web.overview.timeline import Timeline, timeline_of
 from provd.web.updates.pending import pending_of
@@ -68,8 +68,13 @@ def overview_of(parts: Parts, nodes: Mapping[str, NodeReport], alerts: Sequence[
         failed={service.vmid for service in services if service.state == "error"},
         at=at,
     )
-    rows = rows_of(
-        alerts, parts.recovery.forecasts.gaps(forecasts), nodes, guests, monitor.trouble, own_faults(parts)
+    rows = attention_rows(
+        alerts,
+        parts.recovery.forecasts.gaps(forecasts),
+        nodes,
+        guests,
+        monitor.trouble,
+        failed_check_rows(parts),
     )
     created = parts.proxmox.access.created
     is_checking = monitor.can_check and not (nodes and watch.history.is_watching(at))
@@ -80,7 +85,7 @@ def overview_of(parts: Parts, nodes: Mapping[str, NodeReport], alerts: Sequence[
     elif is_checking:
         state = Answer(Tone.UNKNOWN, "provd is checking what is running")
     else:
-        state = answers.of_cluster(
+        state = answers.cluster_summary(
             nodes.values(),
             guests.values(),
             is_urgent=any(row.is_urgent for row in rows),
@@ -95,10 +100,10 @@ def overview_of(parts: Parts, nodes: Mapping[str, NodeReport], alerts: Sequence[
         is_connected=monitor.can_check or (created is not None and not created.exists),
         is_checking=is_checking,
         attention=rows,
-        updates=answers.of_updates(nodes.values(), pending, schedule_status(parts)),
+        updates=answers.updates_summary(nodes.values(), pending, schedule_status(parts)),
         update_words={name: _update_words(node, is_vouched=name in vouched) for name, node in nodes.items()},
         updatable=pending.updatable,
-        recovery=answers.of_recovery(forecasts, guests.values()),
+        recovery=answers.recovery_summary(forecasts, guests.values()),
         guests=guests,
         timeline=timeline_of(parts, list(nodes.values()), at),
     )

@@ -19,9 +19,9 @@ from provd.monitoring.health.nodes import NodeReport
 from provd.store import hosts, operations
 from provd.store.database import ROWS_KNOWN, Db, now
 from provd.web.daemon_parts import Parts
-from provd.web.hosts.host import as_shown, notes_of
+from provd.web.hosts.host import displayed_host, notes_of
 from provd.web.hosts.host_views import HostRecord, attention_of, records_of
-from provd.web.hosts.machine_questions import questions
+from provd.web.hosts.machine_questions import undecided_machines
 from provd.web.hosts.running_system import RunningSystem, running_system
 from provd.web.json_views import View, health_view, operation_view, rfc3339
 from provd.web.monitoring.health import accepted_views, alerts_of
@@ -119,7 +119,7 @@ class Choice:
         """Return the hosts that match the filters and the search, in the chosen order."""
         key = cast("Callable[[View], str]", SORTS[self.sort][1])
         matching = [host for host in everyone if self.shows(host)]
-        return sorted(matching, key=lambda host: (key(host), natural(str(host["hostname"]))))
+        return sorted(matching, key=lambda host: (key(host), natural_sort_key(str(host["hostname"]))))
 
 
 def blueprint(parts: Parts, pages: Pages) -> Blueprint:
@@ -145,17 +145,17 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
     def render(choice: Choice) -> str:
         """Render the Overview as HTML, with the hosts that `choice` selects."""
         page = pages.open("hosts/hosts.html")
-        everyone = {host.id: as_shown(parts, host) for host in parts.store.read_cached(hosts.everyone)}
+        everyone = {host.id: displayed_host(parts, host) for host in parts.store.read_cached(hosts.everyone)}
         busy = {operation.host_id: operation for operation in parts.store.read_cached(operations.active)}
         rollout = rollout_view(parts) if (latest := parts.updates.rollouts.latest) and latest.active else None
         queued = {node.host_id for node in latest.waiting} - busy.keys() if latest and rollout else set()
         reports = dict(
-            sorted(parts.monitoring.node_watch.reports().items(), key=lambda pair: natural(pair[0]))
+            sorted(parts.monitoring.node_watch.reports().items(), key=lambda pair: natural_sort_key(pair[0]))
         )
         alerts = alerts_of(parts)
         overview = overview_of(parts, reports, alerts)
         outlines = [
-            outline(
+            filter_fields(
                 host,
                 attention_of(parts, host, busy.get(host.id)),
                 reports.get(host.hostname),
@@ -190,7 +190,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
                 for operation in busy.values()
                 if operation.paused and operation.host_id
             ],
-            machines=questions(parts),
+            machines=undecided_machines(parts),
             counts={name: groups.count(name) for name in GROUPS},
             choice=choice,
             sorts={key: label for key, (label, _) in SORTS.items()},
@@ -223,7 +223,9 @@ def paused_view(parts: Parts, operation: Operation, host: Host) -> View:
 
 
 @lru_cache(maxsize=ROWS_KNOWN)
-def outline(host: Host, attention: str | None, node: NodeReport | None, guests: NodeGuests | None) -> View:
+def filter_fields(
+    host: Host, attention: str | None, node: NodeReport | None, guests: NodeGuests | None
+) -> View:
     """Return the fields of a host that the Overview needs to filter, search and sort."""
     return {
         "id": host.id,
@@ -288,7 +290,7 @@ def searchable(host: View) -> str:
 
 
 @lru_cache(maxsize=ROWS_KNOWN)
-def natural(text: str) -> list[tuple[bool, int, str]]:
+def natural_sort_key(text: str) -> list[tuple[bool, int, str]]:
     """Return a sort key that puts pve2 before pve10."""
     words = re.findall(r"[0-9]+|[^0-9]+", text.lower())
     return [(word.isdigit(), int(word) if word.isdigit() else 0, word) for word in words]

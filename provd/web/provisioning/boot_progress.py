@@ -19,7 +19,7 @@ from provd.domain.errors import NotFound
 from provd.domain.hosts import Host, HostId, Mac
 from provd.domain.lifecycle import BOOTS, SETTLED, Boots, State
 from provd.domain.operations import Outcome
-from provd.provisioning.progress.last_attempt import PLACE, Attempt, Goal, Stop, last_attempt
+from provd.provisioning.progress.last_attempt import STEP_INDEX, Attempt, Goal, Stop, last_attempt
 from provd.store.database import now
 from provd.store.host_changes import Fleet
 from provd.web.http.endpoints import Media, endpoint
@@ -145,10 +145,10 @@ def trail_view(host: Host, trail: BootTrail, recorder: PacketRecorder, attempt: 
     installs = BOOTS[host.state] is Boots.INSTALLER
     missing = boot.missing if boot is not None and installs else None
     if attempt is None or (installs and boot is not None):
-        steps = stations(boot, trail.expected_hops if installs else ())
-        steps += [station(stop, "ahead") for stop in AFTER_ANSWER] if installs else []
+        steps = boot_step_views(boot, trail.expected_hops if installs else ())
+        steps += [boot_step_view(stop, "ahead") for stop in AFTER_ANSWER] if installs else []
     else:
-        steps = stations_of_attempt(attempt, boot, trail.expected_hops, waits=host.state in SETTLED)
+        steps = attempt_step_views(attempt, boot, trail.expected_hops, waits=host.state in SETTLED)
     return {
         "host_id": host.id,
         "mac": str(host.mac),
@@ -161,7 +161,7 @@ def trail_view(host: Host, trail: BootTrail, recorder: PacketRecorder, attempt: 
     }
 
 
-def stations_of_attempt(
+def attempt_step_views(
     attempt: Attempt, boot: CurrentBoot | None, expected: tuple[Hop, ...], *, waits: bool
 ) -> list[StationView]:
     """Return all steps of a rebuild attempt, from its log. `boot` may know how often a step was repeated.
@@ -170,19 +170,19 @@ def stations_of_attempt(
     """
     operation, heard = attempt.operation, boot.stations if boot is not None else {}
     views = []
-    for stop in sorted(attempt.passed, key=PLACE.__getitem__):
-        here = operation.active and PLACE[stop] == attempt.reached
+    for stop in sorted(attempt.passed, key=STEP_INDEX.__getitem__):
+        here = operation.active and STEP_INDEX[stop] == attempt.reached
         counted = _with_repetitions(attempt.passed[stop], heard.get(stop) if isinstance(stop, Hop) else None)
-        views.append(station(stop, "here" if here else "done", counted))
+        views.append(boot_step_view(stop, "here" if here else "done", counted))
     if operation.outcome is Outcome.DONE:
         return views
-    ahead = [stop for stop in (*expected, *AFTER_ANSWER) if PLACE[stop] > attempt.reached]
+    ahead = [stop for stop in (*expected, *AFTER_ANSWER) if STEP_INDEX[stop] > attempt.reached]
     while_active: Place = "ahead" if waits else "expected"
     following: Place = while_active if operation.active else "missing"
     for stop in ahead:
         first = stop is ahead[0]
         views.append(
-            station(stop, following if first else "ahead", message=operation.detail if first else "")
+            boot_step_view(stop, following if first else "ahead", message=operation.detail if first else "")
         )
     return views
 
@@ -197,7 +197,7 @@ def _with_repetitions(logged: BootStep, seen: BootStep | None) -> BootStep:
     return evolve(logged, first=seen.first, last=seen.last, times=max(logged.times, seen.times))
 
 
-def stations(boot: CurrentBoot | None, expected: tuple[Hop, ...]) -> list[StationView]:
+def boot_step_views(boot: CurrentBoot | None, expected: tuple[Hop, ...]) -> list[StationView]:
     """Return the steps that the current PXE boot has passed, and those of `expected` that follow."""
     passed = boot.stations if boot is not None else {}
     reached = ORDER[boot.latest] if boot is not None else -1
@@ -210,16 +210,16 @@ def stations(boot: CurrentBoot | None, expected: tuple[Hop, ...]) -> list[Statio
     for hop in Hop:
         if hop in passed:
             here = boot is not None and boot.latest is hop
-            views.append(station(hop, "here" if here else "done", passed[hop]))
+            views.append(boot_step_view(hop, "here" if here else "done", passed[hop]))
         elif hop in ahead:
             if_next: Place = "expected" if watch else "missing"
             place: Place = if_next if hop is following else "ahead"
             due_at = watch.due_at if watch and place == "expected" else None
-            views.append(station(hop, place, message=_missing_message(place, missing), due_at=due_at))
+            views.append(boot_step_view(hop, place, message=_missing_message(place, missing), due_at=due_at))
     return views
 
 
-def station(
+def boot_step_view(
     stop: Stop,
     place: Place,
     passed: BootStep | None = None,

@@ -10,14 +10,14 @@ from provd.domain.errors import ClusterFailed, Conflict
 from provd.domain.hosts import Host, HostId
 from provd.domain.operations import Guests, Kind
 from provd.domain.text.secrets import Secret
-from provd.provisioning.wipe.disks import check_can_go
+from provd.provisioning.wipe.disks import check_idle_and_unprotected
 from provd.store import operations, unfinished_steps
 from provd.store.cluster import maintenance
 from provd.store.guests import guest_orders
 from provd.store.host_os import config_backup
 from provd.store.recovery import failback
 from provd.web.daemon_parts import Parts
-from provd.web.host_os.config_backup import snapshots_view
+from provd.web.host_os.config_backup import config_backups_view
 from provd.web.hosts.host_views import check_password
 from provd.web.http.endpoints import endpoint
 from provd.web.rendering import fragment, wants_fragment
@@ -70,9 +70,9 @@ def blueprint(parts: Parts) -> Blueprint:
     return routes
 
 
-def forgets(parts: Parts, host: Host) -> list[str]:
+def removal_warnings(parts: Parts, host: Host) -> list[str]:
     """Return a sentence for each thing that provd deletes or stops tracking when the host is removed."""
-    saved, read, name = snapshots_view(parts, host), parts.store.read, host.hostname
+    saved, read, name = config_backups_view(parts, host), parts.store.read, host.hostname
     sentences = []
     if saved["snapshots"]:
         sentences.append("provd deletes its saved settings, which a replacement needs.")
@@ -118,7 +118,7 @@ async def removal_view(parts: Parts, host_id: HostId, request: RemovalCheckReque
         remaining=[],
         spare_votes=None,
         steps=[],
-        forgets=forgets(parts, host),
+        forgets=removal_warnings(parts, host),
         ends_replacement=ends_replacement(parts, host),
     )
     if request.keep:
@@ -129,7 +129,7 @@ async def removal_view(parts: Parts, host_id: HostId, request: RemovalCheckReque
             "member": await parts.provisioning.decommission_starter.is_member(host),
         }
     try:
-        check_can_go(host, parts.baremetal.protection)
+        check_idle_and_unprotected(host, parts.baremetal.protection)
         options, survey = await parts.provisioning.decommission_starter.check(
             host, request.cluster_password, wipe=request.wipe
         )

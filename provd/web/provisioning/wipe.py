@@ -14,7 +14,7 @@ from provd.operation_registry import KINDS
 from provd.provisioning.preflight.view import (
     GivenUpView,
     PreflightCheckView,
-    given_up_view,
+    discarded_guests_view,
     preflight_check_view,
 )
 from provd.provisioning.wipe.start import WipeRequest
@@ -101,7 +101,7 @@ class DisksRequest:
     disks: tuple[str, ...]
     """The keys of the disks to erase. The others are kept."""
     erase_too: tuple[str, ...] = ()
-    """Only for a rebuild: the keys of disks in `in_the_way` that provd erases too."""
+    """Only for a rebuild: the keys of disks in `conflicting_volumes` that provd erases too."""
     keep: tuple[str, ...] = ()
     """Only for a rebuild: the keys of those that stay, although the new system may not boot then."""
 
@@ -122,7 +122,7 @@ def blueprint(parts: Parts) -> Blueprint:
             "blocked": bool(report.blockers),
             "checks": [preflight_check_view(check) for check in report.checks],
             "disks": [disk_view(disk) for disk in disks],
-            "given_up": given_up_view(report),
+            "given_up": discarded_guests_view(report),
             "steps": [step.title for step in KINDS[Kind.WIPE].steps.values()],
         }
         return fragment("operations/wipe-form.html", wipe=view) if wants_fragment() else view

@@ -15,7 +15,7 @@ from provd.domain.operations import Kind
 from provd.domain.recovery.failback import ReturnOrders, Spare
 from provd.domain.text.wording import guest_label, listed
 from provd.recovery.failback import choices as record
-from provd.recovery.failback.operation import resolved
+from provd.recovery.failback.operation import resolve_orders
 from provd.recovery.failback.options import FailbackOptions
 from provd.recovery.failback.plan import PlannedFailback, Planner
 from provd.store import operations
@@ -204,7 +204,9 @@ def add_routes(api: Blueprint, parts: Parts) -> None:
             operation = await parts.operations.start(host_id, Kind.HOMECOMING, g.actor, options)
             return Accepted(operation_view(operation), f"/api/operations/{operation.id}")
         host = parts.fleet.host(host_id)
-        view = await _plan_failback(parts, host, parts.store.read(lambda db: resolved(db, host, body)).guests)
+        view = await _plan_failback(
+            parts, host, parts.store.read(lambda db: resolve_orders(db, host, body)).guests
+        )
         return (
             fragment("hosts/host/return-form.html", plan=view, name=host.hostname)
             if wants_fragment()

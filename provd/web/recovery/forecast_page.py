@@ -13,7 +13,7 @@ from provd.store.database import now
 from provd.web.admin.self_backup import recovery_view
 from provd.web.daemon_parts import Parts
 from provd.web.recovery.forecast_rows import node_rows
-from provd.web.recovery.forecast_summary import stakes
+from provd.web.recovery.forecast_summary import loss_sentences
 from provd.web.rendering import Pages
 
 
@@ -36,7 +36,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             nodes=nodes,
             offline=sorted(offline),
             with_gaps=len(at_risk(forecasts)),
-            stakes=stakes(nodes),
+            stakes=loss_sentences(nodes),
             # An anchor stays the same when other gaps close, so that open folds stay with their gap.
             gaps={gap: _anchor(gap.name, gap.subject, gap.message, gap.advice, *gap.nodes) for gap in gaps},
             checked_at=max((forecast.at for forecast in forecasts if forecast.scenarios), default=None),

@@ -15,7 +15,7 @@ _DOUBTS = {
 }
 
 
-def stakes(nodes: Sequence[NodeRow]) -> list[str]:
+def loss_sentences(nodes: Sequence[NodeRow]) -> list[str]:
     """Return the sentences that say which guests would be lost if a node died, the worst first.
 
     They only promise that nothing is lost if no node is at risk.

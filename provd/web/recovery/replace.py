@@ -16,7 +16,7 @@ from provd.domain.lifecycle import State
 from provd.domain.operations import Kind
 from provd.domain.provisioning.restore import Restore
 from provd.host_os.restore import network
-from provd.provisioning.manual_install.sheet.offer import stops_network_boot
+from provd.provisioning.manual_install.sheet.offer import blocks_pxe_boot
 from provd.provisioning.preflight.run import PreflightReport
 from provd.provisioning.preflight.view import (
     ForecastView,
@@ -228,7 +228,7 @@ def blueprint(parts: Parts) -> Blueprint:
             name=facts.name,
             now=rfc3339(report.at),
             asked=body if facts.move is None else facts.request,
-            needs_stick=any(map(stops_network_boot, report.checks)),
+            needs_stick=any(map(blocks_pxe_boot, report.checks)),
             machines=parts.store.read(lambda db: _candidates(db, facts.host)),
             server_types=list(parts.server_types.current),
             server_type=facts.newcomer.host.server_type,

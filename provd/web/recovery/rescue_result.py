@@ -34,7 +34,7 @@ def partly_rescued(guests: Sequence[GuestProgress], names: Mapping[int, str]) ->
     )
 
 
-def with_what_is_left(result: Result, node: str, tasks: Sequence[GuestTask]) -> Result:
+def with_lost_guests(result: Result, node: str, tasks: Sequence[GuestTask]) -> Result:
     """Add a warning about the guests without any backup or replica to the result of a rescue.
 
     It is for the latest rescue of a node that is still offline. `tasks` include guests that were left out.

@@ -8,7 +8,7 @@ from provd.admin.settings import keys
 from provd.admin.settings.own_address import own_addresses, url_at
 from provd.admin.settings.sealing import masked
 from provd.config.provisioning import show_value
-from provd.web.admin.running import what_runs
+from provd.web.admin.running import reload_blocker
 from provd.web.daemon_parts import Parts
 
 
@@ -51,7 +51,7 @@ def settings_view(parts: Parts) -> SettingsView:
         *(f"{keys.SERVER_TYPES}.{key}" for key in parts.server_types.current),
         *(f"{keys.NOTIFY}.{name}" for name in config.notify),
     ]
-    waiting_for = what_runs(parts) if settings.pending else ""
+    waiting_for = reload_blocker(parts) if settings.pending else ""
     return {
         "settings": [setting_view(parts, key) for key in names],
         "network_confirmed": config.network_confirmed,

@@ -15,7 +15,7 @@ from provd.monitoring.health import nodes
 from provd.provisioning.preflight.run import PreflightReport
 from provd.store.cluster import maintenance
 from provd.store.updates.pending import failed_kernels
-from provd.updates.kernel_alerts import of_pin
+from provd.updates.kernel_alerts import pin_alert
 from provd.updates.rollout import Request
 from provd.updates.start import (
     ClusterRestartRequest,
@@ -266,7 +266,7 @@ def pending_views(parts: Parts) -> list[PendingView]:
     return [pending_view(parts, host) for host in parts.updates.pending.members()]
 
 
-def member_view(parts: Parts, host: Host) -> PendingView | None:
+def node_updates_view(parts: Parts, host: Host) -> PendingView | None:
     """Return the pending updates of a host, or None if it is no cluster node or provd has no SSH key."""
     names = {node.name.lower() for node in parts.proxmox.connection.remembered()}
     can_ask = parts.proxmox.access.credentials.key is not None and host.hostname.lower() in names
@@ -315,7 +315,7 @@ def pending_view(parts: Parts, host: Host) -> PendingView:
 
 def _pin_view(parts: Parts, host: Host, pin: Pin) -> PinView:
     """Return the API view of a kernel pin that holds a newer kernel back, with the advice of its alert."""
-    alert = of_pin(host, pin, parts.store.read_cached(failed_kernels))
+    alert = pin_alert(host, pin, parts.store.read_cached(failed_kernels))
     return {
         "kernel": pin.kernel,
         "holds_back": pin.newer,

@@ -10,12 +10,12 @@ from provd.monitoring.health.nodes import NodeReport, reports
 from provd.store.database import now
 from provd.store.updates.pending import failed_kernels
 from provd.web.daemon_parts import Parts
-from provd.web.overview.page import natural
+from provd.web.overview.page import natural_sort_key
 from provd.web.rendering import Pages
 from provd.web.updates.current_steps import current_steps
 from provd.web.updates.history import history_page
 from provd.web.updates.pending import guest_words, pending_of
-from provd.web.updates.repository import switches
+from provd.web.updates.repository import switchable_hosts
 from provd.web.updates.rollout import rollout_view
 from provd.web.updates.schedule import schedule_status
 
@@ -43,7 +43,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             has_access=has_access,
             hosts=hosts,
             pending=pending,
-            switches={host.hostname: host.id for host in switches(parts, hosts, pending.unchecked)},
+            switches={host.hostname: host.id for host in switchable_hosts(parts, hosts, pending.unchecked)},
             guests={host_id: guest_words(plan) for host_id, plan in plans.items()},
             is_planning=len(plans) < len(wanted),
             renewal=rollout if is_rolling_out else None,
@@ -70,7 +70,7 @@ def _nodes(parts: Parts) -> list[NodeReport]:
 
     names = {node.name.lower() for node in parts.proxmox.connection.known.listed_last()}
     names |= {name for name, report in known.items() if report.reading.contact is not Contact.UNLISTED}
-    return [known.get(name) or unwatched(name) for name in sorted(names, key=natural)]
+    return [known.get(name) or unwatched(name) for name in sorted(names, key=natural_sort_key)]
 
 
 def _preview_cache_key(nodes: Sequence[NodeReport]) -> Hashable:

@@ -15,7 +15,7 @@ from provd.host_os.apt.checks import check_obstacle
 from provd.monitoring.health.alerts import Alert
 from provd.monitoring.health.nodes import NodeReport
 from provd.updates.failed_kernels import check_kernel
-from provd.updates.kernel_alerts import of_pin
+from provd.updates.kernel_alerts import pin_alert
 from provd.updates.pending import UPDATES
 
 OBSTACLES: Mapping[Obstacle, str] = {
@@ -146,7 +146,7 @@ def pending_of(nodes: Sequence[NodeReport], failed_kernels: Mapping[str, str], a
                     host=node.host,
                     found=updates,
                     checked_at=node.updates.at,
-                    pin=of_pin(node.host, pin, failed_kernels) if (pin := updates.pin) else None,
+                    pin=pin_alert(node.host, pin, failed_kernels) if (pin := updates.pin) else None,
                     warnings=[check.message for check in check_kernel(node.name, updates, failed_kernels)],
                 )
             )

@@ -7,7 +7,7 @@ from provd.web.daemon_parts import Parts
 from provd.web.updates.pending import Unchecked
 
 
-def switches(parts: Parts, hosts: Sequence[Host], unchecked: Sequence[Unchecked]) -> Iterator[Host]:
+def switchable_hosts(parts: Parts, hosts: Sequence[Host], unchecked: Sequence[Unchecked]) -> Iterator[Host]:
     """Yield the hosts that lack a usable repository and that provd can switch to the no-subscription one.
 
     provd must be able to log in, and a profile with a subscription key cannot have that repository.

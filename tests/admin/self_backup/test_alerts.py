@@ -10,7 +10,7 @@ from monitoring.health.test_alerting import lab as lab
 from provd.admin.self_backup.alerts import backup_alerts
 from provd.admin.self_backup.file_format import file_name
 from provd.admin.self_backup.jobs import COPY_DIRECTORY
-from provd.admin.self_backup.parts import Recovery
+from provd.admin.self_backup.parts import SelfBackup
 from provd.domain.activity import Event
 from provd.domain.background_jobs import JobStatus, Record, Verdict
 from provd.monitoring.health.alerts import Alert
@@ -56,7 +56,7 @@ def recovery_with(tmp_path, days, place, is_outdated=False):
         lockout=SimpleNamespace(is_locked_out=False),
         contents=SimpleNamespace(access=SimpleNamespace(exists=True, is_lost=False)),
     )
-    return Recovery(copies=copies, search=None, restorer=None, handover=SimpleNamespace(is_owed=False))
+    return SelfBackup(copies=copies, search=None, restorer=None, handover=SimpleNamespace(is_owed=False))
 
 
 @pytest.mark.parametrize(("failing", "is_shown"), [("pve1", True), ("/nas", False)])

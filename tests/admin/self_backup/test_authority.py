@@ -11,7 +11,7 @@ from provd.admin.self_backup import lockout
 from provd.admin.self_backup.authority import CheckedAuthority
 from provd.admin.self_backup.file_format import file_name
 from provd.admin.self_backup.lockout import Lockout, Verdict
-from provd.admin.self_backup.write import Copies
+from provd.admin.self_backup.write import BackupWriter
 from provd.domain.baremetal.power import PowerAction, PowerFailed, WakeOnLan
 from provd.domain.errors import ClusterFailed, MachineRefused, Superseded
 from provd.domain.lifecycle import State
@@ -146,8 +146,8 @@ async def test_a_copy_that_hangs_only_delays_its_step(autojump_clock, kind, seco
 async def test_the_first_look_finds_newer_copies_although_a_member_hangs(parts, monkeypatch):
     copies = parts.admin.self_backup.copies
     newer = {file_name(now(), copies.owner): 1}
-    monkeypatch.setattr(Copies, "key", "a key")
-    monkeypatch.setattr(Copies, "members", ["pve2"])
+    monkeypatch.setattr(BackupWriter, "key", "a key")
+    monkeypatch.setattr(BackupWriter, "members", ["pve2"])
     monkeypatch.setattr("provd.admin.self_backup.authority.SURVEY_SECONDS", 0)
     monkeypatch.setattr("provd.admin.self_backup.nodes.list_copies", AsyncMock(return_value=newer))
     copies.connection, copies.admin = Mock(reach=trio.sleep_forever), MagicMock()

@@ -7,7 +7,7 @@ from attrs import evolve
 
 from admin.self_backup.test_authority import NotYetKnown
 from provd.admin.self_backup.file_format import file_name
-from provd.admin.self_backup.write import Copies
+from provd.admin.self_backup.write import BackupWriter
 from provd.cluster.ceph.steps import END_NOOUT, NOOUT_IS_SET, STOP_CEPH
 from provd.cluster.drain.steps import START_MAINTENANCE
 from provd.cluster.leave.steps import RELEASE
@@ -85,8 +85,8 @@ async def test_a_state_without_copies_finds_newer_ones_before_it_resumes(parts, 
     operation, copies = await recorded(parts, Kind.REBUILD, Stage.LEFT), parts.admin.self_backup.copies
     admin.cluster.return_value = UNLISTED
     newer = {file_name(now(), copies.owner): 1}
-    monkeypatch.setattr(Copies, "_survey", AsyncMock(return_value=({"pve2"}, set())))
-    monkeypatch.setattr(Copies, "members", ["pve2"])
+    monkeypatch.setattr(BackupWriter, "_survey", AsyncMock(return_value=({"pve2"}, set())))
+    monkeypatch.setattr(BackupWriter, "members", ["pve2"])
     monkeypatch.setattr("provd.admin.self_backup.nodes.list_copies", AsyncMock(return_value=newer))
     copies.admin = MagicMock()
     await parts.operations.pause("a test")

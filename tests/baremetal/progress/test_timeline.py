@@ -2,7 +2,7 @@
 
 import pytest
 
-from provd.baremetal.progress.timeline import MILESTONES, Setting, expected_after
+from provd.baremetal.progress.timeline import MILESTONES, BootFacts, expected_after
 from provd.domain.baremetal.machine_contacts import Hop
 from provd.domain.hosts import Discovery
 from provd.domain.lifecycle import REBUILD_STATES, SETTLED, State
@@ -11,7 +11,7 @@ from provd.provisioning.progress.delays import FIRST_START
 from provd.store.host_changes import MESSAGE_LIMIT
 
 ORDER = list(Hop)
-SETTING = Setting(
+SETTING = BootFacts(
     public_url="http://provisioning.example.org:8080",
     installer_url="http://provisioning.example.org:8081/images/pve-9.2-1",
     memory_mib=6144,
@@ -29,7 +29,7 @@ def test_every_state_of_an_operation_is_a_milestone() -> None:
 @pytest.mark.parametrize("discovery", Discovery)
 def test_steps_before_the_answer_have_deadlines(hop: Hop, own_images: bool, discovery: Discovery) -> None:
     """In seconds. The warning fits into one activity row."""
-    setting = Setting(
+    setting = BootFacts(
         public_url=SETTING.public_url,
         installer_url=SETTING.installer_url,
         own_images=own_images,
@@ -79,7 +79,7 @@ def test_warnings_precede_the_timeout() -> None:
 def test_the_advice_is_an_alternative(hop: Hop, options: dict[str, object], advice: str) -> None:
     """To the current settings of the host, with real addresses."""
     wanted = {"public_url": SETTING.public_url, "installer_url": SETTING.installer_url} | options
-    setting = Setting(**wanted)  # type: ignore[arg-type]
+    setting = BootFacts(**wanted)  # type: ignore[arg-type]
     expectation = expected_after(hop, setting)
     assert expectation is not None
     assert advice in expectation.missing(setting)
@@ -87,7 +87,7 @@ def test_the_advice_is_an_alternative(hop: Hop, options: dict[str, object], advi
 
 def test_no_downloads_expected_with_another_web_server() -> None:
     """provd does not see them."""
-    foreign = Setting(public_url=SETTING.public_url, installer_url="http://nas/pve", own_images=False)
+    foreign = BootFacts(public_url=SETTING.public_url, installer_url="http://nas/pve", own_images=False)
     expectation = expected_after(Hop.SCRIPT, foreign)
     assert expectation is not None
     assert expectation.next == (Hop.ANSWER,)

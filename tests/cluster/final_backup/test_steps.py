@@ -96,7 +96,7 @@ async def test_a_failed_listing_is_no_erased_volume(context, db, monkeypatch, in
     assert await back_up.BACK_UP_GUESTS.do(context) == "nas:second"
 
 
-@pytest.mark.parametrize("step", [back_up.look_again, steps.LEAVE.do, require_guests_off])
+@pytest.mark.parametrize("step", [back_up.verify_final_backups, steps.LEAVE.do, require_guests_off])
 @pytest.mark.parametrize(
     ("question", "answer"),
     [
@@ -117,7 +117,7 @@ async def test_no_node_goes_if_its_guest_may_have_changed(context, step, questio
 async def test_no_node_goes_if_a_backup_has_gone_with_a_server(context):
     context.answers.require_complete.side_effect = ClusterFailed("storage is not online")
     with pytest.raises(CannotInstall, match="not online"):
-        await back_up.look_again(context)
+        await back_up.verify_final_backups(context)
 
 
 async def test_a_node_that_could_still_start_its_guests_does_not_wait_for_the_installer(context):

@@ -9,7 +9,7 @@ from deploy.lab.cluster.versions import IMAGE, installed, set_installed
 from deploy.lab.machine import packages
 from fake_root import FakeRoot
 from operations.step_lab import context_on
-from provd.cluster.drain.version_lag import too_old_for
+from provd.cluster.drain.version_lag import why_too_old_for
 from provd.cluster.join import match_versions
 from provd.domain.cluster.cluster import Guest
 from provd.domain.errors import ClusterFailed, Incomplete, UpdateFailed
@@ -86,20 +86,20 @@ async def test_an_image_with_a_newer_qemu_gets_a_warning(context):
 
 async def test_a_lag_that_appears_later_keeps_machines_away_until_the_owner_accepts_it(context):
     guest = Guest(vmid=100, kind="qemu", node="pve2", name="", status="running")
-    assert await too_old_for(context, guest) == ""
+    assert await why_too_old_for(context, guest) == ""
     context.services.admin.versions.return_value = NEWER
-    reason = await too_old_for(context, guest)
+    reason = await why_too_old_for(context, guest)
     assert reason == "pve1 has pve-qemu-kvm 10.1.2-3 instead of 11.0.0-1"
     assert "older packages than pve2" in context.leftovers()[MATCH.name]
-    assert await too_old_for(context, guest) == reason
+    assert await why_too_old_for(context, guest) == reason
     await context.resolve(MATCH.name)  # A step that succeeds is no consent.
-    assert await too_old_for(context, guest) == reason
+    assert await why_too_old_for(context, guest) == reason
     await context.fleet.change(
         lambda change: unfinished_steps.dismiss(change.db, context.host_id, MATCH.name)
     )
-    assert await too_old_for(context, guest) == ""
+    assert await why_too_old_for(context, guest) == ""
     context.services.admin.versions.return_value = IMAGE | {"pve-qemu-kvm": "11.1.0-1"}
-    assert "11.1.0-1" in await too_old_for(context, guest)
+    assert "11.1.0-1" in await why_too_old_for(context, guest)
 
 
 async def test_the_network_cards_are_secured_before_the_restart(context, monkeypatch):

@@ -7,10 +7,10 @@ import pytest
 from attrs import evolve
 
 from provd.cluster.join.rules import (
+    failed_join_advice,
     fit_links,
     has_address,
     joining_votes,
-    leftovers,
     membership_problem,
     obstacle,
 )
@@ -238,6 +238,6 @@ def test_each_link_needs_an_address() -> None:
 )
 def test_names_the_commands_that_remove_the_rest(lab: Cluster, address: str, words: str) -> None:
     """`pvecm expected` only if no other member is offline, because the cluster could split."""
-    sentence = leftovers(lab, "new", ip_address(address))
+    sentence = failed_join_advice(lab, "new", ip_address(address))
     assert words in sentence
     assert bool(sentence) is bool(words)

@@ -44,7 +44,7 @@ async def test_the_guard_only_covers_its_join_or_its_stop(tmp_path, looks, lower
     node.program("sleep", 'until [ -s "$PROVD_ROOT/run/provd-quorum-guard/pid" ]; do :; done')
     node.program("setsid", 'exec "$@" 7>"$PROVD_ROOT/run/ended"')
     os.mkfifo(tmp_path / "run/ended")
-    await node.run(guard_command("pve2", member_votes=1, votes=2))
+    await node.run(guard_command("pve2", remaining_votes=1, votes=2))
     await node.run("cat run/ended")
     assert node.calls().count("pvecm expected 1") == lowerings
 
@@ -52,5 +52,5 @@ async def test_the_guard_only_covers_its_join_or_its_stop(tmp_path, looks, lower
 async def test_the_guard_does_not_start_without_the_ring(tmp_path):
     node = FakeRoot(tmp_path)
     node.program("corosync-quorumtool", "exit 1")
-    done = await node.run(guard_command("pve2", member_votes=1, votes=2))
+    done = await node.run(guard_command("pve2", remaining_votes=1, votes=2))
     assert (done.exit_status, done.last_lines) == (1, "corosync does not answer")

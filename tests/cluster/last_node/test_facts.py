@@ -4,7 +4,7 @@ from datetime import UTC, datetime
 
 from attrs import evolve
 
-from provd.cluster.last_node.facts import LastNode, others_are_off
+from provd.cluster.last_node.facts import LastNode, check_others_off
 from provd.domain.checks import Result
 from provd.domain.recovery.last_node import Revival
 from provd.host_os.config_backup.etc_pve.prepare import ClusterFiles
@@ -20,7 +20,7 @@ LAST = LastNode(
 
 
 def test_a_node_that_has_power_blocks_despite_the_word_of_the_operator():
-    assert others_are_off(LAST, "pve1", has_word=True).result is Result.WARNING
-    check = others_are_off(evolve(LAST, powered=["pve2"]), "pve1", has_word=True)
+    assert check_others_off(LAST, "pve1", is_confirmed=True).result is Result.WARNING
+    check = check_others_off(evolve(LAST, powered=["pve2"]), "pve1", is_confirmed=True)
     assert (check.result, check.final) == (Result.BLOCKED, False)
     assert check.message == "A power driver reports that pve2 is on."

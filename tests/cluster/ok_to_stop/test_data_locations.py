@@ -161,7 +161,7 @@ def read(tmp_path):
             contents=CONTENTS if stop_request.erases else {},
         )
         places = Places(stop_request, facts)
-        asked = places.questions(every) + places.server_questions()
+        asked = places.questions(every) + places.server_names_to_resolve()
         views = {name: parse_view(await root.run(view_command(asked)), asked) for name, root in roots.items()}
         return evolve(facts, views=views)
 

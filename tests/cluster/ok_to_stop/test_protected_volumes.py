@@ -99,7 +99,7 @@ async def test_a_maintenance_does_not_end_if_ha_would_bring_the_guest(store, dis
 def test_without_failback_a_service_stays_where_its_rule_allows_it(failback, rule, moves):
     rules = affinities([StatusRow(sid="vm:100", group="home", failback=failback)], [rule])
     check = protected_volumes.preferred_by_ha(
-        protected_volumes.behind_jobs([JOB], Away()), {100: "pve1"}, rules
+        protected_volumes.replicas_of_disabled_jobs([JOB], Away()), {100: "pve1"}, rules
     )
     assert (check is not None) == moves
 

@@ -164,7 +164,13 @@ FOR_ONLY_NODE = frozenset({"save_cluster", "restart_only_node"})
 """`test_only_node_advice.py` breaks the rebuild of a single node."""
 FOR_ONTO = frozenset(
     one.name
-    for one in (TAKE_OVER, *ADAPT, offline_install.LOOK, offline_install.CATCH_UP, offline_install.AWAIT)
+    for one in (
+        TAKE_OVER,
+        *ADAPT,
+        offline_install.CHECK_INTERNET,
+        offline_install.CATCH_UP,
+        offline_install.AWAIT,
+    )
 )
 """`test_onto.py` breaks the take-over of an installed system."""
 

@@ -158,7 +158,7 @@ async def test_a_replacement_passes_over_a_damaged_snapshot(member):
     await parts.store.write(lambda db: db.execute(last))
     facts = await parts.recovery.replace_starter.reader.collect(member.host.id, ReplaceRequest())
     assert facts.old.read("etc/hosts") == "one"
-    check = checks.snapshot(facts)
+    check = checks.configuration_backup(facts)
     assert (check.result, "in the saved settings 2, " in check.message) == (Result.WARNING, True)
     assert [one.damaged for one in member.history()] == [True, False]
 
@@ -172,7 +172,7 @@ async def test_a_damaged_addition_costs_only_itself(member, path, is_used):
     largest = "DELETE FROM chunks WHERE length(sealed) = (SELECT max(length(sealed)) FROM chunks)"
     await parts.store.write(lambda db: db.execute(largest))
     facts = await parts.recovery.replace_starter.reader.collect(member.host.id, ReplaceRequest())
-    assert (checks.snapshot(facts).blocks, member.history()[0].damaged) == (not is_used, True)
+    assert (checks.configuration_backup(facts).blocks, member.history()[0].damaged) == (not is_used, True)
     assert not is_used or "damaged (/root/notes; 5 MiB)" in checks.settings(facts).message
 
 
@@ -222,12 +222,12 @@ async def test_a_half_restored_system_never_replaces_a_good_snapshot(member):
     assert "only half restored" in await html(member.parts, f"/hosts/{member.host.id}")
     chosen = await member.replacement(snapshot=newest.id)
     assert chosen.old.read("etc/cron.d/new") == str(config_backup.KEPT)
-    assert checks.snapshot(chosen).result is Result.WARNING
+    assert checks.configuration_backup(chosen).result is Result.WARNING
 
     for _ in ("pinned", "repaired, but not saved again"):
         facts = await member.replacement()
         assert facts.snapshot.id == good.id
-        assert f"--saved-settings {newest.id}" in checks.snapshot(facts).advice
+        assert f"--saved-settings {newest.id}" in checks.configuration_backup(facts).advice
         assert member.parts.store.read(lambda db: config_backup.latest(db, member.host.id)).id == good.id
         await member.parts.store.write(lambda db: config_backup.unpin(db, member.host.id))
         await member.parts.store.write(config_backup.prune)
@@ -235,16 +235,17 @@ async def test_a_half_restored_system_never_replaces_a_good_snapshot(member):
     assert member.is_due()
     member.files = {"etc/hosts": "one"}
     await member.take()
-    assert checks.snapshot(await member.replacement()).result is Result.OK
+    assert checks.configuration_backup(await member.replacement()).result is Result.OK
     assert not member.is_due()
 
 
 async def test_a_replacement_warns_of_outdated_settings(member):
     await member.take()
     facts = await member.replacement()
-    assert checks.snapshot(facts).result is Result.OK
+    assert checks.configuration_backup(facts).result is Result.OK
     assert (
-        checks.snapshot(evolve(facts, current_at=facts.current_at - OUTDATED_AFTER)).result is Result.WARNING
+        checks.configuration_backup(evolve(facts, current_at=facts.current_at - OUTDATED_AFTER)).result
+        is Result.WARNING
     )
 
 

@@ -22,7 +22,7 @@ from provd.store import steps
 from provd.store.database import now
 from provd.store.updates import pending as updates
 from provd.updates.checks import NodeChecks
-from provd.updates.kernel_alerts import of_old_kernels
+from provd.updates.kernel_alerts import old_kernel_alerts
 from provd.updates.steps.old_kernels import REMOVE_KERNELS
 from tiers import needs
 from web.conftest import parts as parts
@@ -156,6 +156,6 @@ async def test_the_advice_for_a_full_disk_works(parts, node):
     node.set_up(3, running=3)
     node.install()
     found = evolve(await node.report(), space=(Space("/boot", "1", 1 << 20),))
-    [concern] = of_old_kernels((await context_on(parts, node)).host, found)
+    [concern] = old_kernel_alerts((await context_on(parts, node)).host, found)
     node.debian.run(*re.findall(r"`(.+?)`", concern.action.advice))
     assert node.packages() == {image(2), image(3)}

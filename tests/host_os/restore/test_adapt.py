@@ -13,7 +13,7 @@ from provd.domain.hosts import Mac, StaticAddress
 from provd.host_os.restore import actions, network
 from provd.host_os.restore.nics import PhysicalNic
 from provd.provisioning.manual_install.adapt.address import set_address
-from provd.provisioning.manual_install.adapt.nics import name_cards, other_names
+from provd.provisioning.manual_install.adapt.nics import name_nics, other_names
 from provd.provisioning.manual_install.adapt.system import set_clock, set_name
 from provd.system.ssh import Completed
 
@@ -146,11 +146,11 @@ async def test_each_card_ends_with_one_pin(old, fresh):
             "etc/network/interfaces", system.read("etc/network/interfaces").replace("eno1", port), 0o644
         )
     plan = await old.plan()
-    await name_cards(fresh.run, plan)
+    await name_nics(fresh.run, plan)
     links = {path: text for path, text in fresh.files().items() if path.endswith(".link")}
     assert links == pins(nic0=1, wan0=2, nic1=3)
     assert "update-initramfs -u -k all" in fresh.calls()
-    assert await name_cards(fresh.run, plan) == await actions.restore_network(fresh.run, plan) == ""
+    assert await name_nics(fresh.run, plan) == await actions.restore_network(fresh.run, plan) == ""
 
 
 @pytest.mark.parametrize(("used", "name"), [((), "nic0"), (("nic0",), "nic0"), (("eno1",), "eno1")])

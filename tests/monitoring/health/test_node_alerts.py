@@ -11,7 +11,7 @@ from provd.domain.health import Contact, Health, QDevice, Status, Vote
 from provd.domain.updates.packages import UpdateReport, Updates
 from provd.monitoring.health import qdevice
 from provd.monitoring.health.alerts import Alert, Unseen, of_nodes
-from provd.updates.alerts import of_support, of_updates
+from provd.updates.alerts import support_alerts, update_alerts
 
 REFUSED = Updates(repository_errors=("Failed to fetch https://enterprise.proxmox.com/x  401  Unauthorized",))
 DOWN = Updates(repository_errors=("Failed to fetch https://enterprise.proxmox.com/x  503  Unavailable",))
@@ -27,7 +27,7 @@ def after(answers, hours=6):
     for number, answer in enumerate(answers):
         new = UpdateReport(at=AT + timedelta(hours=hours * number), updates=answer)
         last = evolve(new, hindered_for=new.blocked_duration_after(last))
-    return kinds(of_updates([report("pve1", last), report("pve2", last)]))
+    return kinds(update_alerts([report("pve1", last), report("pve2", last)]))
 
 
 @pytest.mark.parametrize(
@@ -56,8 +56,8 @@ def test_a_jump_of_the_clock_makes_no_outage_long(hours):
 
 def test_a_release_without_support_names_the_date_and_the_guide():
     reports = [report("pve1", release="8.4.14"), report("pve2", release="9.2.1"), report("pve3")]
-    assert kinds(of_support(reports, datetime(2026, 8, 31, 23, tzinfo=UTC))) == [Unseen]
-    [concern] = of_support(reports, datetime(2026, 9, 1, tzinfo=UTC))
+    assert kinds(support_alerts(reports, datetime(2026, 8, 31, 23, tzinfo=UTC))) == [Unseen]
+    [concern] = support_alerts(reports, datetime(2026, 9, 1, tzinfo=UTC))
     assert (concern.facts, "August 2026" in concern.message) == ({"pve1"}, True)
     assert "https://pve.proxmox.com/wiki/Upgrade_from_8_to_9 " in concern.action.advice
 

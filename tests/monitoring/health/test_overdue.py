@@ -82,11 +82,11 @@ async def test_each_gap_reaches_the_owner_within_three_days(parts, registered, c
         # With this subject, the reports of the real judge are no success of the one that fails here.
         broken = ScheduledJob(job, fault, lambda: ["pve1"], pause=real.pause)
         background_jobs.scheduled_jobs = {name: broken}
-        assert [one.verdict for one in background_jobs.standings()] == [Verdict.ON_TIME], name
+        assert [one.verdict for one in background_jobs.statuses()] == [Verdict.ON_TIME], name
         async with trio.open_nursery() as nursery:
             nursery.start_soon(run_background_job, parts.fleet, broken)
             await clock.run(job.overdue_after + MINUTE, 4)
-            background_jobs.standings()
+            background_jobs.statuses()
             await clock.run(job.catch_up + MINUTE, 2)
             assert await notified(parts, clock, f"{name}:pve1") == [job.event], name
             nursery.cancel_scope.cancel()
@@ -147,7 +147,7 @@ async def test_one_cause_is_one_concern(parts, registered, clock, monkeypatch):
         return Updates(repository_errors=tuple(errors))
 
     def kinds(*others):
-        return [type(one) for one in of_background_jobs(background_jobs.standings(), [host], others)]
+        return [type(one) for one in of_background_jobs(background_jobs.statuses(), [host], others)]
 
     monkeypatch.setattr(PendingUpdates, "_ask", answer)
     for expected in ([], [], [Unseen], [Alert]):

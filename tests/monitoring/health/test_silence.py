@@ -61,7 +61,7 @@ async def test_a_search_that_fails_is_notified_and_hides_or_solves_nothing(parts
     clock.start += 3000 * DAY
     assert await told() == [(BEGAN, "support:8")]
     with monkeypatch.context() as patch:
-        patch.setattr(health, "of_support", lambda *_: 1 / 0)
+        patch.setattr(health, "support_alerts", lambda *_: 1 / 0)
         await see(parts, release="8.4.1", pools_error="it is mute")
         assert sorted(await told()) == [(BEGAN, "search"), (BEGAN, "unknown:pve1")]
         for path in ("/", "/api/status", "/metrics", "/healthz"):

@@ -11,7 +11,7 @@ from cluster.ok_to_stop import test_data_locations
 from cluster.ok_to_stop.test_data_locations import MAC, RESTART, blocked, disk, found, guest
 from cluster.ok_to_stop.test_voters import SHUTS_DOWN, with_qdevice
 from fake_root import FakeRoot
-from provd.cluster.infrastructure_guests.wait import wait_until_answers, why_silent
+from provd.cluster.infrastructure_guests.wait import wait_until_answers, why_unreachable
 from provd.domain.cluster.cluster import Guest, Storage
 from provd.domain.errors import ClusterFailed, SshFailed
 from provd.domain.guests.infrastructure_guests import Candidate, Correction, Role, Server, Servers, Service
@@ -159,9 +159,9 @@ async def test_a_bind_mount_waits_for_its_server_and_a_named_storage_for_dns(lab
 async def test_a_server_answers(node, role, path, program, body):
     server = Server(role=role, vmid=100, address="10.0.0.1", path=path)
     node.put("mnt/my nas/file", "")
-    assert await why_silent(node.run, server)
+    assert await why_unreachable(node.run, server)
     node.program(program, body)
-    assert await why_silent(node.run, server) == ""
+    assert await why_unreachable(node.run, server) == ""
 
 
 @pytest.mark.parametrize(("error", "is_dropped"), [("Stale file handle", True), ("Host is down", False)])
@@ -170,7 +170,7 @@ async def test_only_a_stale_mount_is_detached(node, path, error, is_dropped):
     node.program("stat", f"echo 'stat: cannot read: {error}' >&2; exit 1")
     for name in ("ping", "umount", "pvesh"):
         node.program(name)
-    await why_silent(
+    await why_unreachable(
         node.run, Server(role=Role.STORAGE, vmid=100, address="10.0.0.4", storage="a", path=path)
     )
     assert (f"umount --lazy {node.root}{path or '/mnt/pve/a'}" in node.calls()) is is_dropped
@@ -181,7 +181,7 @@ async def test_a_qdevice_answers_on_its_port(node):
     with trio.socket.socket() as listener:
         await listener.bind((server.address, 0))
         node.put("etc/pve/corosync.conf", f"net {{\n port: {listener.getsockname()[1]}\n}}\n")
-        assert await why_silent(node.run, server)
+        assert await why_unreachable(node.run, server)
         listener.listen()
         assert await wait_until_answers(node.run, server) == ""
 

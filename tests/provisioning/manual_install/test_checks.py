@@ -68,9 +68,9 @@ def verdict(check):
 def test_only_the_unfinished_return_of_a_last_node_may_have_a_cluster():
     used, last = target(uses=["guests (100)"], is_revived=True), evolve(GOOD, new_cluster="home")
     resumed = evolve(used, system=evolve(used.system, is_resumed=True))
-    assert verdict(checks.fresh(last, resumed)) == "ok"
+    assert verdict(checks.check_unused(last, resumed)) == "ok"
     for facts, it in ((last, used), (GOOD, resumed), (GOOD, evolve(target(), known_as="pve1"))):
-        assert verdict(checks.fresh(facts, it)) == "final"
+        assert verdict(checks.check_unused(facts, it)) == "final"
 
 
 @pytest.mark.parametrize(
@@ -119,7 +119,10 @@ async def test_a_system_that_says_too_little_is_not_fresh(said):
 def test_a_system_that_has_joined_is_not_to_be_installed_again():
     used = target(uses=["guests (100)"])
     facts = evolve(GOOD, lookup=evolve(GOOD.lookup, survey=GOOD.survey))
-    assert "as ready" in checks.fresh(facts, evolve(used, system=evolve(used.system, is_resumed=True))).advice
+    assert (
+        "as ready"
+        in checks.check_unused(facts, evolve(used, system=evolve(used.system, is_resumed=True))).advice
+    )
 
 
 @pytest.mark.parametrize("found", [evolve(FRESH, uses=["guests (100)"]), ClusterFailed("no answer")])

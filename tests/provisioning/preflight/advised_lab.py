@@ -13,7 +13,7 @@ from provd.domain.operations import Guests
 from provd.provisioning.preflight.checks import qdevice, quorum, replication
 from provd.proxmox.read.fencing import Fencing
 from provd.recovery.replace import checks as replacement
-from provd.updates.checks import running_member
+from provd.updates.checks import check_running_node
 from provisioning.preflight.test_checks import GOOD, HERE, PINNED, cluster, guest, moving, seen
 from recovery.replace.test_checks import dead
 
@@ -94,7 +94,7 @@ class Lab:
             asked = evolve(asked, survey=facts.survey, newcomer=facts, snapshot=sentinel.saved_settings)
             names = ("access", "old_system", "quorum", "new_key", "ha")
             return [getattr(replacement, name)(asked) for name in names]
-        if purpose in (Purpose.RESTART, Purpose.MAINTENANCE) and (member := running_member(facts)).blocks:
+        if purpose in (Purpose.RESTART, Purpose.MAINTENANCE) and (member := check_running_node(facts)).blocks:
             return [member]
         erases = purpose is Purpose.REBUILD or (purpose is Purpose.REMOVAL and has("--wipe"))
         moves = purpose is not Purpose.REBUILD or has("--migrate-guests")

@@ -71,5 +71,5 @@ def test_the_node_that_looks_can_have_the_address_itself():
     with namespaces("node") as (node,):
         bridge(node, "vmbr0", "192.0.2.5/24")
         node.ip("link", "set", "vmbr0", "address", str(OTHER))
-        answer = node.run("sh", "-c", address_conflicts.ask_command(ip_address("192.0.2.5")))
+        answer = node.run("sh", "-c", address_conflicts.probe_command(ip_address("192.0.2.5")))
     assert address_conflicts.parse_answer(answer) == [OTHER]

@@ -10,7 +10,7 @@ from provd.baremetal.pxe.boot_progress import BootStep, CurrentBoot, Missing, Ti
 from provd.domain.baremetal.machine_contacts import Contact, Hop
 from provd.domain.hosts import Mac, OperationId
 from provd.domain.lifecycle import SETTLED, State
-from provd.provisioning.progress.delays import Evidence, judge
+from provd.provisioning.progress.delays import Evidence, assess_delay
 from provd.provisioning.progress.usual_times import Usual
 from provd.store.cluster.departures import LockHolder
 
@@ -85,7 +85,7 @@ def boot(*passed: Hop, missing: str = "", at: float = 30) -> CurrentBoot:
 )
 def test_when_it_is_late(evidence: Evidence, late: bool) -> None:
     """After twice its usual time or half its deadline, or a missing step. Not during a download."""
-    found = judge(evidence)
+    found = assess_delay(evidence)
     assert found.late is late
     assert bool(found.reasons) is late
 
@@ -93,13 +93,13 @@ def test_when_it_is_late(evidence: Evidence, late: bool) -> None:
 @pytest.mark.parametrize("state", sorted(SETTLED))
 def test_settled_hosts_are_never_late(state: State) -> None:
     """They wait for nothing."""
-    assert not judge(after(10**6, state=state)).late
+    assert not assess_delay(after(10**6, state=state)).late
 
 
 @pytest.mark.parametrize("state", MILESTONES)
 def test_every_state_has_reasons(state: State) -> None:
     """One or two, also without evidence."""
-    reasons = judge(after(10**4, state=state)).reasons
+    reasons = assess_delay(after(10**4, state=state)).reasons
     assert 1 <= len(reasons) <= 2
     assert all(reason.message for reason in reasons)
 
@@ -176,7 +176,7 @@ def test_every_state_has_reasons(state: State) -> None:
 )
 def test_reasons(evidence: Evidence, words: list[str], seen_at: float | None) -> None:
     """The two most likely ones in order, the first with its time."""
-    reasons = judge(evidence).reasons
+    reasons = assess_delay(evidence).reasons
     assert len(reasons) == len(words)
     for reason, part in zip(reasons, words, strict=True):
         assert part in reason.message

@@ -6,7 +6,7 @@ import pytest
 from attrs import evolve
 
 from cluster.test_monitor import of, open_lab
-from provd.cluster.monitor import snapshot_view
+from provd.cluster.monitor import cluster_report_view
 from provd.domain.checks import Result
 from provd.domain.cluster.cluster import Cluster, Node
 from provd.domain.errors import ClusterFailed
@@ -78,5 +78,5 @@ async def test_the_check_does_not_repeat_an_old_list(tmp_path, monkeypatch, chan
         look = await lab.look()
     [quorum], [nodes] = of(look, "quorum"), of(look, "members")
     assert (quorum.result, nodes.result) == (Result.BLOCKED, Result.UNKNOWN)
-    assert snapshot_view(look, ())["frozen"]
+    assert cluster_report_view(look, ())["frozen"]
     assert ("corosync" in quorum.advice, "3 of 3" in quorum.evidence) == (True, False)

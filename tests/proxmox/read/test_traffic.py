@@ -71,7 +71,7 @@ async def test_each_node_is_asked_again_after_a_change_or_in_time(tmp_path, mock
             with lab.cluster.edit() as state:
                 state.timings.cert_cache = 0
 
-        for change in (lambda: mock_clock.jump(100), lab.watch.hurry, renew, lose_a_node):
+        for change in (lambda: mock_clock.jump(100), lab.watch.check_soon, renew, lose_a_node):
             assert OF_ONE_NODE not in await requests_of(lab.watch.look(is_routine=True))
             change()
             assert OF_ONE_NODE in await requests_of(lab.watch.look(is_routine=True))

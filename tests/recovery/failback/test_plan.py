@@ -101,7 +101,7 @@ def test_a_volume_takes_a_way_that_proxmox_ve_can_go(now, working, status, way):
     asked = Migration(
         guest=Guest(vmid=100, kind="qemu", node="pve1", name="", status=status), nodes=frozenset()
     )
-    found, it = storage_route.routed(asked, guest, there, home, [], {("pve1", "nas"): 1})
+    found, it = storage_route.route_migration(asked, guest, there, home, [], {("pve1", "nas"): 1})
     assert (
         None if found.obstacle else (it.hops | it.mapped, storage_route.moves(guest, there, home, it))
     ) == way

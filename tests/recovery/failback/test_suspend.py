@@ -7,7 +7,7 @@ import pytest
 
 from provd.domain.errors import ClusterFailed
 from provd.domain.recovery.failback import PendingUndo, RescuedGuest
-from provd.recovery.failback.suspend import Surroundings
+from provd.recovery.failback.suspend import GuestSuspension
 from provd.store.database import now
 
 
@@ -15,14 +15,14 @@ async def test_a_client_that_stays_off_does_not_keep_its_server_out_of_ha(monkey
     server, client = ("ct:100", "started"), ("vm:1100", "started")
     owed = PendingUndo(services=(server, client), clients=(1100,))
     record = RescuedGuest(vmid=100, kind="lxc", name="", at=now(), settings={}, owed=owed)
-    monkeypatch.setattr(Surroundings, "record", record)
-    monkeypatch.setattr(Surroundings, "stored", AsyncMock(side_effect=ClusterFailed("no response")))
-    monkeypatch.setattr(Surroundings, "_save", save := AsyncMock())
+    monkeypatch.setattr(GuestSuspension, "record", record)
+    monkeypatch.setattr(GuestSuspension, "stored", AsyncMock(side_effect=ClusterFailed("no response")))
+    monkeypatch.setattr(GuestSuspension, "_save", save := AsyncMock())
     context = AsyncMock()
     admin = context.services.admin
     admin.cluster.return_value = SimpleNamespace(nodes=())
     admin.services.return_value = [SimpleNamespace(sid=sid) for sid, _ in owed.services]
     with pytest.raises(ClusterFailed, match="no response"):
-        await Surroundings(context, 100).put_back()
+        await GuestSuspension(context, 100).put_back()
     assert [call.args[0].split()[-2:] for call in admin.run.call_args_list] == [list(server)]
     assert save.call_args.args[0].owed == PendingUndo(services=(client,), clients=(1100,))

@@ -108,7 +108,7 @@ def no_quorum(count, *offline, **more):
         (checks.disks, dead(disks=("TANK1234",)), "blocked"),
         (checks.disks, dead(disks=("SYS1234",)), "blocked"),
         (guest_checks.guests, evolve(dead(), guests="no response"), "unknown"),
-        (checks.snapshot, dead(), "blocked"),
+        (checks.configuration_backup, dead(), "blocked"),
     ],
 )
 def test_checks(check, facts, expected):

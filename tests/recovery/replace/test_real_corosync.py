@@ -168,7 +168,9 @@ async def test_the_guard_lowers_no_votes_once_a_node_with_a_majority_has_connect
         survivor.add_program("sleep", f"read _ <{gate}")
         survivor.add_program("setsid", f'exec "$@" 7<>{ended}')
         async with running_corosync(first, tmp_path, alone, key) as configuration:
-            await survivor.run(f"env PROVD_ROOT={tmp_path} {guard_command('pve2', member_votes=1, votes=2)}")
+            await survivor.run(
+                f"env PROVD_ROOT={tmp_path} {guard_command('pve2', remaining_votes=1, votes=2)}"
+            )
             configuration.write_text(both.replace("DIRECTORY", str(tmp_path)))
             for _ in range(2):
                 await survivor.run("corosync-cfgtool -R")

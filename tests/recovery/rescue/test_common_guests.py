@@ -66,7 +66,7 @@ def test_a_container_that_took_its_share_along_has_a_way_home():
         there = stored(mp0=mount)
         listed = Guest(vmid=100, kind="lxc", node="pve1", name="", status="running")
         asked = _container(listed, there.config, [], ())
-        return storage_route.routed(asked, rescued(), there, HOME, [], {})[0].obstacle
+        return storage_route.route_migration(asked, rescued(), there, HOME, [], {})[0].obstacle
 
     words = shlex.split(obstacle("/mnt/pve/nas/my films,mp=/media,shared=0").split("`")[1])
     assert (words[:4], obstacle(words[4])) == (["pct", "set", "100", "--mp0"], "")

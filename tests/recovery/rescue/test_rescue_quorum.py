@@ -2,7 +2,7 @@
 
 import pytest
 
-from provd.cluster.health import judge_quorum
+from provd.cluster.health import check_quorum
 from provd.domain.checks import Result
 from provd.domain.cluster.cluster import Cluster, Node
 from provd.recovery.rescue.quorum import quorum_for_rescue
@@ -44,7 +44,7 @@ def test_only_the_owner_gives_quorum_if_other_votes_are_missing(votes, more, com
     assert f"`{command}`" in refused.advice
     afterwards = cluster(*votes, quorate=True, **more)
     assert quorum_for_rescue("pve2", afterwards, may_lower=False).result is Result.WARNING
-    [health] = judge_quorum(afterwards)
+    [health] = check_quorum(afterwards)
     assert "read-only" not in health.message
     assert f"`{command}`" in health.advice
 

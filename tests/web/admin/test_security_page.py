@@ -6,7 +6,7 @@ from attrs import evolve
 
 from example_config import example_config
 from provd.config.provisioning import Config, HttpsSection, NewMachines
-from provd.web.admin.security import answer_files, closing_steps, split
+from provd.web.admin.security import answer_files, network_isolation_steps, protected_and_exposed
 
 DOCUMENT = Path(__file__).parents[3] / "deploy" / "docs" / "security.md"
 
@@ -21,11 +21,11 @@ def secure(directory: Path) -> Config:
 
 def names(config: Config) -> set[str]:
     """What is not protected."""
-    return {check.name for check in split(config)[1]}
+    return {check.name for check in protected_and_exposed(config)[1]}
 
 
 def test_the_documentation_has_the_list_for_the_default_configuration(tmp_path: Path) -> None:
-    protected, exposed = split(secure(tmp_path))
+    protected, exposed = protected_and_exposed(secure(tmp_path))
     lines = [
         *(f"- **{check.name}**: {check.message}" for check in protected),
         "",
@@ -37,7 +37,7 @@ def test_the_documentation_has_the_list_for_the_default_configuration(tmp_path: 
 
 
 def test_the_documentation_has_the_steps_to_close_a_network(tmp_path: Path) -> None:
-    steps = closing_steps(example_config(tmp_path)).items()
+    steps = network_isolation_steps(example_config(tmp_path)).items()
     lines = [f"{number}. **{name}.** {sentence}" for number, (name, sentence) in enumerate(steps, start=1)]
     assert "\n".join(lines) in DOCUMENT.read_text()
 

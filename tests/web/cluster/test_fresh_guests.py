@@ -42,7 +42,7 @@ async def test_two_checks_follow_a_recovery_of_guests(
     await parts.fleet.change(lambda change: end(change, recovery, Outcome.DONE))
     may_answer.set()
     await wait(1)
-    parts.monitoring.cluster_monitor.hurry()
+    parts.monitoring.cluster_monitor.check_soon()
     for seconds in (monitor.AGAIN - 1, monitor.EVERY - 1):
         await wait(seconds)
     assert looks == [0, 0, 1, monitor.AGAIN]

@@ -25,7 +25,7 @@ from provd.store.host_changes import Change
 from provd.web.app import create_app
 from provd.web.daemon_parts import Parts
 from provd.web.hosts.host import note_of, rebuild_dialog
-from provd.web.hosts.host_status import Facts, blocked, outlook
+from provd.web.hosts.host_status import Facts, blocked_actions, status_line
 from provd.web.hosts.host_views import delay_of
 from provd.web.json_views import rfc3339
 from provd.web.rendering import RECENT, duration, environment
@@ -137,7 +137,7 @@ BUILT = an_operation(2, Kind.REBUILD, Outcome.DONE)
 )
 def test_shows_the_operation_and_the_next_step(facts: Facts, by: int | None, why: str, ahead: str) -> None:
     """For ready, failed and busy hosts. Also the last failure, even if it changed nothing."""
-    found = outlook(facts)
+    found = status_line(facts)
     assert (found.operation.id if found.operation is not None else None) == by
     assert why in found.why
     assert bool(why) == bool(found.why)
@@ -147,7 +147,7 @@ def test_shows_the_operation_and_the_next_step(facts: Facts, by: int | None, why
 
 def test_the_duration_is_that_of_the_build() -> None:
     """Not that of a later operation."""
-    found = outlook(Facts(host=a_host(State.READY), past=(BUILT,)))
+    found = status_line(Facts(host=a_host(State.READY), past=(BUILT,)))
     assert "9 min 3 s" in found.text
     assert found.at == BUILT.finished_at
 
@@ -227,11 +227,11 @@ async def test_the_progress_bar(parts: Parts) -> None:
 
 def test_blocked_actions_have_reasons() -> None:
     """An active operation, or an invalid configuration."""
-    assert blocked(Facts(host=a_host(State.READY), past=(BUILT,))) == {}
-    busy = blocked(Facts(host=a_host(State.INSTALLING), past=(an_operation(5, Kind.REBUILD, None),)))
+    assert blocked_actions(Facts(host=a_host(State.READY), past=(BUILT,))) == {}
+    busy = blocked_actions(Facts(host=a_host(State.INSTALLING), past=(an_operation(5, Kind.REBUILD, None),)))
     assert list(busy) == ["busy"]
     assert "rebuild 5" in busy["busy"]
-    other = blocked(Facts(host=a_host(State.READY), plan_problem="no such disk"))
+    other = blocked_actions(Facts(host=a_host(State.READY), plan_problem="no such disk"))
     assert list(other) == ["rebuild"]
     assert "no such disk" in other["rebuild"]
 

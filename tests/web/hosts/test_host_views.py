@@ -13,7 +13,7 @@ from provd.store import hosts
 from provd.store.host_changes import Change
 from provd.web.app import create_app
 from provd.web.daemon_parts import Parts
-from provd.web.hosts.host_views import delay_of, one_host, record_page
+from provd.web.hosts.host_views import delay_of, record_page, single_host_view
 from provd.web.json_views import View
 from web.page_lab import active, end, get, host_in, register
 
@@ -68,7 +68,7 @@ async def test_a_host_is_the_same_alone_and_in_the_list(parts: Parts) -> None:
         await host_in(parts, state, f"pve{number}", number)
     for view in all_hosts(parts):
         host = next(one for one in parts.store.read(hosts.everyone) if one.id == view["id"])
-        assert one_host(parts, host) == view
+        assert single_host_view(parts, host) == view
 
 
 async def test_hosts_that_need_attention_have_a_reason(parts: Parts) -> None:

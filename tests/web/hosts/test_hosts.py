@@ -24,7 +24,7 @@ from provd.web.daemon_parts import Parts
 from provd.web.hosts.host import note_of, notes_of
 from provd.web.json_views import View
 from provd.web.overview import page as hosts_page
-from provd.web.overview.page import SORTS, Choice, natural
+from provd.web.overview.page import SORTS, Choice, natural_sort_key
 from web.page_lab import EVIL, Page, get, host_in, html, note, register
 
 
@@ -78,7 +78,7 @@ def test_a_choice_selects_and_orders(choice: Mapping[str, str], names: str) -> N
 @pytest.mark.parametrize("name", ["pve2", "10", "a-1-b", "PVE", ""])
 def test_any_names_can_be_sorted(name: str) -> None:
     """Digits and letters are never compared with each other."""
-    assert sorted([name, "pve10", "7", "x"], key=natural)
+    assert sorted([name, "pve10", "7", "x"], key=natural_sort_key)
 
 
 def test_unknown_choices_fall_back_to_defaults() -> None:

@@ -9,7 +9,7 @@ from quart_trio import QuartTrio
 from provd.store.database import open_store
 from provd.web.app import create_app
 from provd.web.daemon_parts import Parts
-from provd.web.http.idempotency import Keys, digest
+from provd.web.http.idempotency import IdempotencyKeys, digest
 from timeouts import TIMEOUT
 from web.page_lab import register
 
@@ -90,7 +90,7 @@ async def test_request_continues_after_its_client_has_gone(parts: Parts) -> None
         executed += 1
         return Response(b"done")
 
-    view = Keys(parts.store, parts.seal).once(work)
+    view = IdempotencyKeys(parts.store, parts.seal).once(work)
     request = create_app(parts).test_request_context("/", method="POST", headers={"Idempotency-Key": KEY})
     async with request:
         g.actor = "a test"

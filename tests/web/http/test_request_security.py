@@ -23,8 +23,8 @@ from provd.web.http.request_security import (
     SecurityConfig,
     allowed_names,
     class_of,
+    host_without_port,
     install,
-    name_of,
     unclassified,
 )
 
@@ -173,9 +173,9 @@ async def test_needs_exactly_one_host_header(store: Store, hosts: list[str]) -> 
 
 def test_names_are_compared_without_ports() -> None:
     """The end of an IPv6 address is not a port."""
-    assert name_of(b"Provd.LAN:8080") == b"provd.lan"
-    assert name_of(b"[fe80::1]:80") == b"[fe80::1]"
-    assert name_of(b"[fe80::1]") == b"[fe80::1]"
+    assert host_without_port(b"Provd.LAN:8080") == b"provd.lan"
+    assert host_without_port(b"[fe80::1]:80") == b"[fe80::1]"
+    assert host_without_port(b"[fe80::1]") == b"[fe80::1]"
     assert allowed_names(["a:1"]) == {b"a", b"localhost"}
 
 

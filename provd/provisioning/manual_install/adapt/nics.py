@@ -43,7 +43,7 @@ def other_names(
     return names
 
 
-async def name_cards(run: Run, plan: Plan) -> str:
+async def name_nics(run: Run, plan: Plan) -> str:
     """Rename the system's NICs to the names in the restore plan, and rebuild the initrd if needed.
 
     Returns a text that lists the renames. Raises `ProfileFailed`.

@@ -21,7 +21,7 @@ from provd.host_os.restore import network
 from provd.host_os.restore.address import choose_address
 from provd.provisioning.manual_install.releases import Releases
 from provd.provisioning.manual_install.sheet.sheet import SheetFacts
-from provd.provisioning.preflight.first_network import simplest
+from provd.provisioning.preflight.first_network import simplest_uplinks
 from provd.store import hosts
 from provd.store.baremetal import hardware
 from provd.store.cluster import node_machines
@@ -60,7 +60,7 @@ def _with_uplink(facts: SheetFacts, old: Settings, host: Host) -> SheetFacts:
 
     Of several uplinks, the simplest one counts.
     """
-    uplinks = simplest(network.management_uplinks(old, host.ip))
+    uplinks = simplest_uplinks(network.management_uplinks(old, host.ip))
     tag, lacp = (uplinks[0].tag, uplinks[0].lacp) if uplinks else ("", False)
     names = {uplink.card for uplink in uplinks}
     macs = [mac for mac, name in network.cards(old).items() if name in names]

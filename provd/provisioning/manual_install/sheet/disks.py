@@ -22,7 +22,7 @@ class SparedDisk(TypedDict):
     holds: str
 
 
-def spared(disks: Sequence[Disk]) -> list[SparedDisk]:
+def spared_disks(disks: Sequence[Disk]) -> list[SparedDisk]:
     """Return the sheet's rows for the disks that the owner must not select, with old system disks last.
 
     All disks are listed: one that a guest uses without a file system can look blank.

@@ -11,12 +11,12 @@ _NEEDED = {"image", "network boot", "root password", "memory", "download", "proc
 """The names of the checks that a manual installation does not have to pass."""
 
 
-def stops_network_boot(check: Check) -> bool:
+def blocks_pxe_boot(check: Check) -> bool:
     """Whether the check blocks for a reason that only concerns an installation by PXE boot."""
     return check.blocks and check.name in {*_NEEDED, Untested.NETWORK_BOOT}
 
 
-def usb_stick(facts: Facts) -> str:
+def usb_stick_advice(facts: Facts) -> str:
     """Return a sentence with the commands for installing this host from a USB stick.
 
     It is empty if that is not possible: for another product than Proxmox VE, or without a cluster.
@@ -35,6 +35,6 @@ def usb_stick(facts: Facts) -> str:
 
 def with_usb_stick(check: Check, facts: Facts) -> Check:
     """Return the check with the advice to use a USB stick appended, if it blocks only the PXE boot."""
-    if not stops_network_boot(check):
+    if not blocks_pxe_boot(check):
         return check
-    return evolve(check, advice=f"{check.advice} {usb_stick(facts)}".strip())
+    return evolve(check, advice=f"{check.advice} {usb_stick_advice(facts)}".strip())

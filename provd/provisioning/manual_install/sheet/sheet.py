@@ -9,7 +9,7 @@ from provd.domain.baremetal.hardware import Disk
 from provd.domain.hosts import StaticAddress
 from provd.domain.provisioning.layout import Layout
 from provd.provisioning.manual_install.sheet.console import console_commands, network_advice
-from provd.provisioning.manual_install.sheet.disks import SparedDisk, disk_advice, spared
+from provd.provisioning.manual_install.sheet.disks import SparedDisk, disk_advice, spared_disks
 
 READ_FINGERPRINT = (
     "To read its fingerprint, log in as root at its console, run `pvenode cert info`, and look at "
@@ -74,7 +74,7 @@ def installer_sheet(facts: SheetFacts) -> InstallerSheet:
         hostname=facts.node,
         address=address,
         warnings=list(_warnings(facts)),
-        disks=spared(facts.disks),
+        disks=spared_disks(facts.disks),
         disk_advice=list(disk_advice(facts.disks, had_system=not facts.is_new)),
         entries=[*_system(facts), *_network(facts)],
         network_advice=network_advice(facts.tag, lacp=facts.lacp),

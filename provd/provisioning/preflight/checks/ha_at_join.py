@@ -5,7 +5,7 @@ from provd.domain.cluster.cluster import Survey
 from provd.provisioning.preflight.facts import Facts, listed
 
 NAME = "ha at join"
-HOMELESS = ("recovery", "fence")
+WAITING_STATES = ("recovery", "fence")
 """The HA states of a service that waits for a node."""
 
 
@@ -30,7 +30,7 @@ def _reasons(facts: Facts, survey: Survey) -> list[str]:
         return ["the HA services could not be read"]
     if not (active := [service for service in survey.ha_services if not service.stays]):
         return []
-    reasons = [f"{service.sid} waits for a node" for service in active if service.state in HOMELESS]
+    reasons = [f"{service.sid} waits for a node" for service in active if service.state in WAITING_STATES]
     if survey.ha_rules is None:
         return [*reasons, "the HA rules could not be read"]
     naming = (

@@ -12,14 +12,14 @@ from provd.domain.checks import Check, blocked, impossible, ok, warning
 from provd.domain.cluster.untested import Untested
 from provd.domain.provisioning.products import installer_release
 from provd.domain.text import wording
-from provd.provisioning.preflight.checks.only_node import resting_routers
+from provd.provisioning.preflight.checks.only_node import routers_shut_down
 from provd.provisioning.preflight.checks.reachability import switch_needs
 from provd.provisioning.preflight.facts import Facts, listed
 
 NEVER_SEEN = "has not reported its hardware yet"
 
 
-def free(facts: Facts) -> Check | None:
+def not_busy(facts: Facts) -> Check | None:
     """Block the rebuild if the host is busy with another operation, or provd changes no machine at all."""
     return impossible("host", f"{facts.busy}.") if facts.busy is not None else None
 
@@ -103,7 +103,7 @@ def _boot_doubts(facts: Facts) -> dict[str, str]:
         doubts[f"{needs} Otherwise it could leave the cluster, and not be installed."] = (
             "Look at the settings of that port."
         )
-    if routers := resting_routers(facts):
+    if routers := routers_shut_down(facts):
         doubts[f"{facts.name} has to boot from the network without {routers[0]}."] = "See the check `dhcp`."
     return doubts
 

@@ -187,10 +187,10 @@ def _has_management_port(facts: Facts) -> bool:
     card, present = _management_nic(facts), facts.restoration.present
     if card is not None and (card.new_name or card.name) in facts.install_facts.management_ports:
         return True
-    return present is not None and installer_card(facts, present) in old_network.management_ports(present)
+    return present is not None and installer_nic(facts, present) in old_network.management_ports(present)
 
 
-def installer_card(facts: Facts, system: Settings) -> str | None:
+def installer_nic(facts: Facts, system: Settings) -> str | None:
     """Return the name that the old `system` has for the NIC that the installer uses, or None if unknown."""
     names = old_network.cards(system)
     configured = isinstance(facts.plan, InstallPlan) and facts.plan.management_nic

@@ -34,7 +34,7 @@ def system(facts: Facts) -> Check | None:
     return ok("system", f"provd has read the running system of {facts.name}.")
 
 
-def stranger(facts: Facts) -> Check | None:
+def unknown_system(facts: Facts) -> Check | None:
     """Block the rebuild if the host runs a Proxmox system that provd does not know."""
     if not facts.stranger:
         return None

@@ -52,7 +52,7 @@ def _servers_shut_down(facts: Facts) -> list[Server]:
     ]
 
 
-def resting_routers(facts: Facts) -> list[Server]:
+def routers_shut_down(facts: Facts) -> list[Server]:
     """Return the routers among the guests that provd shuts down for their final backup."""
     return [server for server in _servers_shut_down(facts) if server.role is Role.GATEWAY]
 
@@ -80,13 +80,13 @@ def dhcp(facts: Facts) -> Check | None:
     )
 
 
-def way_to_provd(facts: Facts) -> Check | None:
+def route_to_provd(facts: Facts) -> Check | None:
     """Check that provd can reach the host without a router that it shuts down for the rebuild.
 
     It blocks if provd is outside the node's subnet, and warns if that is unknown. Behind that router, provd
     could not even start it again.
     """
-    if not (routers := resting_routers(facts)):
+    if not (routers := routers_shut_down(facts)):
         return None
     name, own = "way to provd", urlsplit(facts.public_url).hostname or ""
     message = f"provd at {own} may need {routers[0]} to reach {facts.name}, and shuts that guest down."

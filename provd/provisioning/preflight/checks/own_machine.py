@@ -23,7 +23,7 @@ def _afterwards() -> str:
     return f"If provd is back within {limit}, it continues by itself. Otherwise {waits}"
 
 
-def unknown_place(facts: Facts) -> Check | None:
+def unknown_provd_location(facts: Facts) -> Check | None:
     """Return a blocking check if provd cannot tell whether it runs on this online node, and else None.
 
     So the owner is asked before a node is erased, or its guests are stopped.
@@ -49,7 +49,7 @@ def check_provd(facts: Facts, plan: GuestPlan, own: Guest | None) -> Iterator[Ch
         yield warning("provd", f"{message} {_afterwards()}")
     elif facts.own_guest:
         yield ok("provd", f"{facts.own_guest}. It migrates to another node first.")
-    elif (plan.shut_down or plan.restarted) and (question := unknown_place(facts)) is not None:
+    elif (plan.shut_down or plan.restarted) and (question := unknown_provd_location(facts)) is not None:
         yield question
     servers = facts.servers().seeing(services=of_provd()).all if plan.shut_down else ()
     needed = {server.vmid for server in servers if server.role in NETWORK}

@@ -14,8 +14,8 @@ from provd.host_os.config_backup.paths import SSHD_CONFIG
 from provd.host_os.config_backup.saved_system import Settings
 from provd.host_os.restore import network
 from provd.host_os.restore.uplinks import Uplink
-from provd.provisioning.manual_install.sheet.offer import usb_stick
-from provd.provisioning.preflight.checks.network import installer_card, kept_address
+from provd.provisioning.manual_install.sheet.offer import usb_stick_advice
+from provd.provisioning.preflight.checks.network import installer_nic, kept_address
 from provd.provisioning.preflight.facts import Facts, listed
 from provd.provisioning.preflight.first_network import BRIDGE, keeps_guest_network, tag_number
 
@@ -28,7 +28,7 @@ _SSH_CLIENT = re.compile(r"etc/ssh/ssh_config(\.d/.*\.conf)?|root/\.ssh/config")
 
 def vlan(facts: Facts) -> Check | None:
     """Check that the first boot can set up the VLAN tag of the management address, if that has one."""
-    way = facts.way_to_switch
+    way = facts.switch_uplinks
     if not way or not (tag := way[0].tag):
         return _unknown_tag(facts)
     peer = facts.peer if facts.own_network is None else None
@@ -37,7 +37,9 @@ def vlan(facts: Facts) -> Check | None:
     if tag_number(tag) is None:
         message = f"{subject} is on a VLAN that provd cannot set up: it is not one plain 802.1Q tag."
         if peer is not None:
-            return warning("vlan", message, advice=f"{facts.name} gets no tag. {usb_stick(facts)}".strip())
+            return warning(
+                "vlan", message, advice=f"{facts.name} gets no tag. {usb_stick_advice(facts)}".strip()
+            )
         return (impossible if facts.restoration.present else blocked)("vlan", message)
     if address is None:
         return (warning if peer else impossible)(
@@ -74,7 +76,7 @@ def _may_have_unread_tag(facts: Facts) -> bool:
 
 def _unknown_tag(facts: Facts) -> Check | None:
     """Return the check `vlan` if provd cannot tell whether the host needs a VLAN tag, and else None."""
-    old, way = facts.restoration.newest, facts.way_to_switch
+    old, way = facts.restoration.newest, facts.switch_uplinks
     message = f"provd cannot tell whether {facts.name} needs a VLAN tag, and sets up none."
     advice = "Go on only if its port on the switch carries the management network without a tag."
     if _may_have_unread_tag(facts):
@@ -140,11 +142,11 @@ def switch_needs(facts: Facts) -> str:
 
     provd cannot see the switch.
     """
-    way, needs, ports = facts.way_to_switch, [], facts.install_facts.management_ports
+    way, needs, ports = facts.switch_uplinks, [], facts.install_facts.management_ports
     if facts.restoration.unread and len(ports) > max(len(way), 1):
         return f"{facts.name} only boots from the network if {listed(sorted(ports))} work without a bond."
     if not way or (
-        facts.boot_card and facts.boot_card not in {link.card for link in way} and _first_boot_has_nics(facts)
+        facts.boot_nic and facts.boot_nic not in {link.card for link in way} and _first_boot_has_nics(facts)
     ):
         return ""
     if way[0].tag:
@@ -170,7 +172,7 @@ def _boot_advice(facts: Facts) -> str:
     """
     if facts.is_online or not (needs := switch_needs(facts)):
         return ""
-    return f"{needs} Otherwise nothing is erased. {usb_stick(facts)}".strip()
+    return f"{needs} Otherwise nothing is erased. {usb_stick_advice(facts)}".strip()
 
 
 def uplink(facts: Facts) -> Check | None:
@@ -179,7 +181,7 @@ def uplink(facts: Facts) -> Check | None:
     untagged = frozenset(link for link in facts.uplinks if not link.tag and not link.is_wireless)
     if old is None or isinstance(facts.plan, str) or not untagged or _first_boot_has_nics(facts):
         return None
-    card, carriers = installer_card(facts, old), {link.card for link in untagged}
+    card, carriers = installer_nic(facts, old), {link.card for link in untagged}
     for own in network.addresses(old):
         if facts.plan.address and own.network == facts.plan.address.cidr.network:
             carriers |= {link.card for link in network.uplinks_to(old, own.ip) if not link.tag}
@@ -220,7 +222,7 @@ def bond(facts: Facts) -> Check | None:
     first = facts.first_network
     if first is None or first.bond_mode is None:
         return None
-    message = f"{facts.name} bonds {_nic_names(facts.way_to_switch)} ({first.bond_mode}) at its first boot."
+    message = f"{facts.name} bonds {_nic_names(facts.switch_uplinks)} ({first.bond_mode}) at its first boot."
     return warning("bond", message, advice="" if first.tag else _boot_advice(facts))
 
 

@@ -31,7 +31,7 @@ def replication(facts: Facts) -> Check | None:
     )
 
 
-def copies(facts: Facts) -> Check | None:
+def protected_volumes_erased(facts: Facts) -> Check | None:
     """Block the rebuild of a host outside the cluster if that may erase protected volumes on its disks.
 
     The ok-to-stop gate only checks nodes, but a machine keeps its disks when it leaves the cluster.

@@ -9,7 +9,7 @@ from provd.provisioning.preflight.checks.network import kept_address
 from provd.provisioning.preflight.facts import Facts
 
 
-def lists(facts: Facts) -> Forecast | None:
+def rebuild_forecast(facts: Facts) -> Forecast | None:
     """Return what a rebuild restores, changes, archives and loses, or None if no old system is known."""
     files = facts.restoration.forecast
     if files is None and facts.member is None:
@@ -55,7 +55,7 @@ def settings(facts: Facts) -> Check | None:
 
     It blocks if guests or the cluster need them.
     """
-    forecast, restoration = lists(facts), facts.restoration
+    forecast, restoration = rebuild_forecast(facts), facts.restoration
     if restoration.unread and restoration.restore is not Restore.CLEAN:
         message = f"provd could not read the settings of {facts.name}, so they would be lost."
         return unknown("settings", message, restoration.unread, "Check again, or choose a clean system.")

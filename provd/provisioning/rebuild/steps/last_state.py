@@ -3,7 +3,7 @@
 import trio
 from attrs import evolve
 
-from provd.cluster.final_backup.back_up import look_again
+from provd.cluster.final_backup.back_up import verify_final_backups
 from provd.cluster.last_node.facts import open_cluster_files
 from provd.domain.activity import Event
 from provd.domain.cluster.config_backup import CONFIG_BACKUP_JOB
@@ -28,7 +28,7 @@ async def save_last_state(context: Context) -> tuple[int, ClusterFiles]:
     It first checks the final backups of the guests. The configuration backup is a regular one. Returns its ID
     and its /etc/pve. Raises `CannotInstall`, `ClusterFailed` and `ProfileFailed`.
     """
-    await look_again(context)
+    await verify_final_backups(context)
     old_system, pinned = context.services[SystemReader], context.snapshot
     try:
         with trio.fail_after(READ_SECONDS):
@@ -81,7 +81,7 @@ async def require_guests_off(context: Context) -> None:
 
     Discarded guests do not count. provd can have stopped since the gate. Also raises `ClusterFailed`.
     """
-    await look_again(context, opens_backups=False)
+    await verify_final_backups(context, opens_backups=False)
     safeguards = context.safeguards
     changed = [
         guest.label

@@ -21,7 +21,7 @@ NEED_PACKAGES = DOWNLOADS | {
 
 async def _check_internet(context: Context) -> str:
     """Check whether the host resolves the package repositories, and postpone its downloads if it does not."""
-    if await start_servers.put_guests_first(context):
+    if await start_servers.postpone_downloads_if_offline(context):
         return "it does not, so its packages come last"
     return "its name server knows the package repositories"
 
@@ -31,7 +31,7 @@ async def _catch_up(context: Context) -> None:
     if not await uplink.reaches_repository(context.run):
         await context.mark_unfinished(AWAIT.name, "Its downloads began without the internet.")
         await context.include(AWAIT.name)
-    await context.fleet.change(partial(start_servers.plan_the_rest, context, CATCH_UP.name))
+    await context.fleet.change(partial(start_servers.plan_remaining_steps, context, CATCH_UP.name))
 
 
 async def _defer_failed_downloads(context: Context) -> str:
@@ -51,7 +51,9 @@ async def _defer_failed_downloads(context: Context) -> str:
     raise context.incomplete(Event.OPERATION_WAITS, message)
 
 
-LOOK = Step(name="look_for_internet", title="Check whether it reaches the internet", do=_check_internet)
+CHECK_INTERNET = Step(
+    name="look_for_internet", title="Check whether it reaches the internet", do=_check_internet
+)
 CATCH_UP = Step(
     name=uplink.CATCH_UP,
     title="Plan the postponed downloads",

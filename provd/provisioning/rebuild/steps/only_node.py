@@ -93,7 +93,7 @@ async def _undo(context: Context) -> None:
         await context.fleet.change(lambda change: _record(context, change.db, Stage.ASKED, None))
 
 
-def way_on(context: Context) -> Iterator[str]:
+def advice_after_failure(context: Context) -> Iterator[str]:
     """Yield the advice on how to continue after the rebuild of the only node has failed or was cancelled."""
     name = context.operation.hostname
     if context.host.state in ANSWERED and not context.has_done("join"):
@@ -114,6 +114,6 @@ RELEASE = Step(
     do=_release,
     when=is_only_node,
     undo=Undo(_undo, 30, is_harmless=True),
-    on_cancel=way_on,
+    on_cancel=advice_after_failure,
 )
 RESTART = Step(name="restart_only_node", title="Restart", do=_reboot, is_irreversible=True, when=RELEASE.when)

@@ -3,7 +3,7 @@
 from attrs import evolve
 
 from provd.baremetal.boot_steps import offer_installer
-from provd.cluster.final_backup.back_up import look_again
+from provd.cluster.final_backup.back_up import verify_final_backups
 from provd.cluster.leave.steps import RELEASE, release
 from provd.operations.context import Context
 from provd.provisioning.preflight.last_check import LastCheck
@@ -16,7 +16,7 @@ async def _release_for_rebuild(context: Context) -> None:
     async def also(context: Context) -> None:
         """Check again that the node can be installed, and that its guests' final backups are still valid."""
         await services[LastCheck].run(context)
-        await look_again(context)
+        await verify_final_backups(context)
 
     await release(
         context,

@@ -116,7 +116,9 @@ async def _apply_profile(state: State, context: Context) -> str:
     """
     profile = context.services[HostProfiles].of(context.host)
     steps = list(profile_steps.steps_of(profile))
-    if any(step.downloads and step.state is state for step in steps) and await uplink.downloads_wait(context):
+    if any(step.downloads and step.state is state for step in steps) and await uplink.are_downloads_postponed(
+        context
+    ):
         steps = [step for step in steps if not step.downloads]  # This step runs again later.
     if state is State.FIRST_BOOT and _needs_free_repository(context):
         steps.insert(0, profile_steps.free_repository_step())

@@ -76,7 +76,7 @@ async def _postpone(context: Context) -> str:
         await context.fleet.change(
             lambda change: uplink.mark_servers_unfinished(change.db, context.host_id, servers)
         )
-    reason, wanted = await uplink.why_cut_off(context), {uplink.START_SERVERS}
+    reason, wanted = await uplink.why_no_uplink(context), {uplink.START_SERVERS}
     if reason:
         wanted |= {name for name in DOWNLOAD if not _must_finish_apt(context, name)}
     if reason or any(server.role not in NETWORK for server in servers):
@@ -88,7 +88,7 @@ async def _postpone(context: Context) -> str:
     return f"{reason}, so its packages come after the join" if reason else "its packages need none of them"
 
 
-async def put_guests_first(context: Context) -> bool:
+async def postpone_downloads_if_offline(context: Context) -> bool:
     """Postpone the downloads until the guests have started, if the host has no working DNS.
 
     Returns whether it did. So no guest waits for the timeouts of apt. It only applies to an operation that
@@ -109,7 +109,7 @@ async def put_guests_first(context: Context) -> bool:
     return True
 
 
-def plan_the_rest(context: Context, after: str, change: Change) -> None:
+def plan_remaining_steps(context: Context, after: str, change: Change) -> None:
     """Plan the postponed, failed and unfinished set-up steps of the host right behind the step `after`.
 
     This also applies in a retry or a repair of the replacement.
@@ -140,12 +140,12 @@ async def _start_network(context: Context) -> str:
     """
     if not (servers := uplink.dead_servers(context)):
         return "there are none"
-    await context.fleet.change(partial(plan_the_rest, context, START_NETWORK.name))
+    await context.fleet.change(partial(plan_remaining_steps, context, START_NETWORK.name))
     vmids = {server.vmid for server in servers if server.role in NETWORK}
     if running := await _bring_up(context, vmids):
         await uplink.wait_for_uplink(context)
-    await put_guests_first(context)
-    if not vmids <= running and (reason := await uplink.why_cut_off(context)):
+    await postpone_downloads_if_offline(context)
+    if not vmids <= running and (reason := await uplink.why_no_uplink(context)):
         how = f"`provd host guests {context.host.hostname}`"
         raise context.incomplete(Event.GUEST_NOT_STARTED, f"{reason}. See {how}, and then repair the host")
     return _result(running)
@@ -183,7 +183,7 @@ async def _bring_up(context: Context, vmids: Collection[int]) -> set[int]:
     orders = {vmid: GuestOrder(vmid=vmid, action=GuestAction.START) for vmid in starts}
     orders |= {
         order.vmid: evolve(order, start=True)
-        for order in restore_steps.chosen(context)
+        for order in restore_steps.chosen_orders(context)
         if order.vmid in orders
     }
     try:
@@ -218,7 +218,7 @@ def _with_their_servers(vmids: Iterable[int], recoveries: Sequence[GuestRecovery
     Guests that run, or that are on another node by now, are left out.
     """
     waiting = {
-        recovery.guest.vmid: restore_steps.needs_of(recovery)
+        recovery.guest.vmid: restore_steps.needed_guests(recovery)
         for recovery in recoveries
         if not (recovery.guest.runs or recovery.guest.has_moved)
     }
@@ -236,7 +236,7 @@ def _unless_cut_off(step: Step) -> Step:
 
     async def do(context: Context) -> str | None:
         """Run the step, or raise `Incomplete` if the host is cut off and no begun update must finish."""
-        if not _must_finish_apt(context, step.name) and (reason := await uplink.why_cut_off(context)):
+        if not _must_finish_apt(context, step.name) and (reason := await uplink.why_no_uplink(context)):
             raise Incomplete(reason)
         return await step.do(context)
 

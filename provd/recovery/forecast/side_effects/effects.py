@@ -7,7 +7,7 @@ from provd.domain.hosts import Host
 from provd.domain.recovery.forecast.result import Effect, GuestForecast, Origin, Severity, Way
 from provd.domain.text.wording import listed
 from provd.host_os.restore.network import uses_open_vswitch
-from provd.recovery.forecast.assume_dead import Death
+from provd.recovery.forecast.assume_dead import AssumedDeath
 from provd.recovery.forecast.side_effects.alert_delivery import of_alarm
 from provd.recovery.forecast.side_effects.downtime import Downtime
 from provd.recovery.forecast.side_effects.network import of_download, of_network
@@ -17,7 +17,7 @@ from provd.recovery.forecast.side_effects.unknown_servers import of_hidden_serve
 
 
 def what_else_stops(
-    own: OwnFacts, host: Host, death: Death, guests: Mapping[int, GuestForecast]
+    own: OwnFacts, host: Host, death: AssumedDeath, guests: Mapping[int, GuestForecast]
 ) -> Iterator[Effect]:
     """Yield the side effects of a node's death on HA replicas, the network, provd itself and its alerts."""
     cluster = death.survey.cluster
@@ -31,7 +31,7 @@ def what_else_stops(
         addresses=death.today.dead.addresses,
         others=cluster.without_node(death.node).nodes,
         servers=death.today.servers,
-        off=frozenset(death.stricken) - death.stopped - restarted,
+        off=frozenset(death.affected_guests) - death.stopped - restarted,
         restarted=restarted,
         saved=frozenset(vmid for vmid, guest in guests.items() if guest.way is not Way.NONE),
         runs_provd=runs_provd(host),
@@ -68,7 +68,9 @@ def _of_missed_replicas(own: OwnFacts, downtime: Downtime, guests: Sequence[Gues
     )
 
 
-def _of_downloads(death: Death, downtime: Downtime, guests: Mapping[int, GuestForecast]) -> Iterator[Effect]:
+def _of_downloads(
+    death: AssumedDeath, downtime: Downtime, guests: Mapping[int, GuestForecast]
+) -> Iterator[Effect]:
     """Yield notes on the packages that the node's new system could not download without its router or DNS.
 
     These are Open vSwitch and the QDevice client. The node needs its bridges before it can start a router.
@@ -83,7 +85,7 @@ def _of_downloads(death: Death, downtime: Downtime, guests: Mapping[int, GuestFo
         yield from of_download(downtime, "its QDevice client", downtime.saved, advice)
 
 
-def _restarted(death: Death, guests: Mapping[int, GuestForecast]) -> frozenset[int]:
+def _restarted(death: AssumedDeath, guests: Mapping[int, GuestForecast]) -> frozenset[int]:
     """Return the IDs of the guests that HA would restart on another node by itself.
 
     HA needs quorum, restores no backup, drops no device, and does not wait for a storage server.
@@ -102,7 +104,7 @@ def _restarted(death: Death, guests: Mapping[int, GuestForecast]) -> frozenset[i
     )
 
 
-def _may_miss_replica(death: Death, guest: GuestForecast) -> bool:
+def _may_miss_replica(death: AssumedDeath, guest: GuestForecast) -> bool:
     """Whether HA could move a guest that needs its replica to a surviving node that has none.
 
     HA does not know of replicas. Only a strict rule names its guests here, so any other one may count.

@@ -9,7 +9,7 @@ from attrs import Factory, frozen
 
 from provd.admin.self_backup import directory
 from provd.admin.self_backup.survival import is_recent
-from provd.admin.self_backup.write import Copies
+from provd.admin.self_backup.write import BackupWriter
 from provd.domain.cluster.cluster import Guest
 from provd.domain.errors import StoreError
 from provd.domain.guests.infrastructure_guests import Role, Service, canonical_ip
@@ -56,7 +56,7 @@ class OwnFacts:
         return downtime.runs_provd or (self.guest is not None and self.guest.vmid in downtime.off)
 
 
-async def read_own_facts(copies: Copies, probe: Probe, online: Sequence[str]) -> OwnFacts:
+async def read_own_facts(copies: BackupWriter, probe: Probe, online: Sequence[str]) -> OwnFacts:
     """Find out where provd runs, and locate the servers for its backups, alerts and heartbeat.
 
     One node resolves all names, because it also sees which NICs have those addresses.

@@ -7,7 +7,7 @@ import pytest
 from attrs import evolve
 
 from cluster.guests.restore_volumes.test_recipe import ARCHIVE, CONTAINER, opened
-from provd.cluster.guests.restore_retry import RestoreFailed, run_fitted
+from provd.cluster.guests.restore_retry import RestoreFailed, restore_with_retries
 from provd.cluster.guests.restore_volumes.capacity import RestoreCandidate
 from provd.domain.errors import ClusterFailed
 from provd.proxmox.read.guests import StorageDefinition
@@ -114,7 +114,7 @@ async def restore_with_missing_room(causes):
             raise RestoreFailed("it failed", causes)
         return "restored"
 
-    return await run_fitted(run, restore, attempt)
+    return await restore_with_retries(run, restore, attempt)
 
 
 async def test_a_full_volume_grows_although_a_temporary_copy_may_lack_room():
