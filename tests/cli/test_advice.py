@@ -51,7 +51,10 @@ PRINTED_BY = {
     "provd/provisioning/preflight/checks/": INSTALLATIONS,
     "provd/recovery/move/checks.py": ("host move",),
     "provd/provisioning/preflight/facts.py": INSTALLATIONS,
-    **dict.fromkeys(("provd/recovery/replace/", "provd/cluster/dead_node/"), ("host replace",)),
+    **dict.fromkeys(
+        ("provd/recovery/replace/", "provd/cluster/dead_node/", "provd/cluster/last_node/facts.py"),
+        ("host replace",),
+    ),
     "provd/updates/checks.py": ("host update", "cluster update", "cluster schedule set"),
     "provd/domain/guests/final_backup.py": ("preflight", "host rebuild", "host move"),
     "provd/domain/recovery/rescue.py": ("host rescue",),
@@ -176,6 +179,8 @@ def test_a_flag_in_a_message_of_a_command_exists_there() -> None:
 
     wrong = []
     for text in (one for one in texts() if one.file.startswith("provd/cli/")):
+        if text.file.startswith("provd/cli/deprecated/"):  # It wraps the commands of other modules.
+            continue
         module = text.file.removesuffix(".py").replace("/", ".")
         for flag in bare_flags_in(text):
             users = [

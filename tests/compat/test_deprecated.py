@@ -34,9 +34,8 @@ async def test_wake_sends_a_packet(parts):
     with trio.socket.socket(type=trio.socket.SOCK_DGRAM) as card, trio.fail_after(TIMEOUT):
         await card.bind((str(loopback), 0))
         lan = Lan(address=loopback, broadcast=loopback, port=card.getsockname()[1])
-        client = create_app(
-            evolve(parts, power=evolve(parts.baremetal.power, find_lan=lambda: lan))
-        ).test_client()
+        baremetal = evolve(parts.baremetal, power=evolve(parts.baremetal.power, find_lan=lambda: lan))
+        client = create_app(evolve(parts, baremetal=baremetal)).test_client()
         assert (await (await client.get("/api/hosts/1/trail")).get_json())["can_wake"]
         assert (await client.post("/api/hosts/1/wake")).status_code == 202
         assert await card.recv(200) == build_magic_packet(host.mac)

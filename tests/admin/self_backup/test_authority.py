@@ -16,6 +16,7 @@ from provd.domain.baremetal.power import PowerAction, PowerFailed, WakeOnLan
 from provd.domain.errors import ClusterFailed, MachineRefused, Superseded
 from provd.domain.lifecycle import State
 from provd.domain.operations import Kind
+from provd.operation_registry import KINDS
 from provd.operations import copy_first
 from provd.store.admin.authority import Authority
 from provd.store.database import now
@@ -137,9 +138,9 @@ async def test_the_first_look_finds_newer_copies_although_a_place_hangs(autojump
 
 @pytest.mark.parametrize(("kind", "seconds"), [(Kind.REBUILD, 60), (Kind.REPLACE, 15)])
 async def test_a_copy_that_hangs_only_delays_its_step(autojump_clock, kind, seconds):
-    context = AsyncMock(host=Mock(is_test=False), operation=Mock(kind=kind))
+    context = AsyncMock(host=Mock(is_test=False))
     context.fleet.authority.save_copy = trio.sleep_forever
-    await copy_first.copy_first(context, "Join")
+    await copy_first.copy_first(context, "Join", is_urgent=KINDS[kind].is_urgent)
     assert (trio.current_time(), context.report.call_args.args[0]) == (seconds, "operation.not_copied")
 
 

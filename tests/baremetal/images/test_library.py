@@ -229,8 +229,8 @@ from pathlib import Path
 from provd.config.provisioning import load_config
 from provd.store.change_signal import ChangeSignal
 from provd.store.host_changes import Fleet
-from provd.images.library import ImageLibrary
-from provd.images.import_progress import Progress
+from provd.baremetal.images.library import ImageLibrary
+from provd.baremetal.images.import_progress import Progress
 from provd.store.database import open_store
 
 class Die(Progress):

@@ -38,7 +38,7 @@ LOOK = """
 import os, socket
 assert not os.path.exists("/proc/net/dev")
 from provd.doctor import ports
-from provd.netboot.interfaces import find
+from provd.baremetal.pxe.interfaces import find
 lo = find("lo")
 assert lo.up and lo.addresses, lo
 with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as sock:

@@ -15,7 +15,7 @@ CONFIG = Path(__file__).parents[3] / "deploy" / "examples" / "provisioning.yaml"
 INTERRUPTED = """
 import os, signal, sys, time, trio
 from provd.cli.main import main
-from provd.images import files
+from provd.baremetal.images import files
 
 def sync(file):
     if not file.name.endswith(".iso"):

@@ -7,6 +7,7 @@ import pytest
 from attrs import evolve
 
 from fake_root import FakeRoot
+from operations.step_lab import FakeServices
 from provd.cluster.final_backup import back_up, commands, restore
 from provd.cluster.leave import steps
 from provd.cluster.leave.leave import ClusterLeave
@@ -38,6 +39,7 @@ PLANNED = BackedUpGuest(vmid=100, kind="lxc", erased=("rootfs",), uses=CONFIG.be
 async def context(monkeypatch):
     """Its guest is off, and has the backup `nas:first`. `answers` stands for all commands on the node."""
     it = AsyncMock(node="pve3", run_name="first", must_leave=True, host=Mock(state=State.PXE_READY), saved={})
+    it.services = FakeServices()
     it.safeguards = Mock(sit_out=FinalBackupPlan(storage="nas", guests=(PLANNED,)))
     it.answers.is_running.return_value = False
     it.answers.read_guests.return_value = [GUEST]
@@ -83,7 +85,7 @@ async def test_a_failed_listing_is_no_erased_volume(context, db, monkeypatch, in
         operation = operations.open_(db, host, Kind.REBUILD, "anna", now())
         db.execute("UPDATE operations SET answered_at = started_at WHERE id = ?", (installed_in,))
         operations.close(db, operation.id, Outcome.FAILED, UNEXPLAINED, now())
-    context.host_id, context.fleet.store.read = host.id, lambda read: read(db)
+    context.host_id, context.store.read = host.id, lambda read: read(db)
     context.saved[100] = evolve(context.saved[100], backed_up_in="2-20260101030000")
     context.answers.read_volumes.side_effect = [ClusterFailed("timeout"), {VOLUME}]
     monkeypatch.setattr(resources, "read_free_space", AsyncMock(side_effect=[room]))
@@ -134,7 +136,7 @@ async def test_a_backup_that_is_not_restored_is_named_before_provd_forgets_it(co
     nothing = AsyncMock(return_value=[])
     backups = Mock(settled_recoveries=nothing, carry_out_in_order=nothing, chosen=lambda _: [])
     monkeypatch.setattr(restore, "backups", backups)
-    context.fleet.store.read = lambda _: []
+    context.store.read = lambda _: []
     context.answers.resume.return_value = {}
     context.report.reset_mock()
     await step(context)
@@ -213,7 +215,7 @@ async def test_no_node_goes_without_a_whole_copy_of_the_clusters_files(context, 
     monkeypatch.setattr(last_state, "read_running_node", AsyncMock(return_value=(None, saved | lost, None)))
     monkeypatch.setattr(last_state, "with_cluster_files", Mock())
     monkeypatch.setattr(last_state, "open_cluster_files", AsyncMock(return_value=ClusterFiles(saved)))
-    context.services[SystemReader].snapshots.saving, context.fleet.store = nullcontext, Mock()
+    context.services[SystemReader].snapshots.saving, context.store = nullcontext, Mock()
     context.services.admin.guests.return_value = [GUEST]
     with pytest.raises(ProfileFailed, match=cause):
         await last_state.save_last_state(context)

@@ -6,6 +6,7 @@ from unittest.mock import AsyncMock, Mock
 import pytest
 import trio
 
+from operations.step_lab import FakeServices
 from provd.baremetal.progress.deadlines import HostDeadlines
 from provd.cluster.dead_node.power_check import OldMachines
 from provd.cluster.last_node import steps
@@ -15,7 +16,9 @@ from provd.recovery.replace.operation import REPLACE
 
 
 def context_with(is_running):
-    context = Mock(node="pve1", run=AsyncMock())
+    context = Mock(
+        node="pve1", run=AsyncMock(), services=FakeServices({OldMachines: Mock(), HostDeadlines: Mock()})
+    )
     machines = context.services[OldMachines]
     machines.api_answers = machines.members.is_running = is_running
     return context

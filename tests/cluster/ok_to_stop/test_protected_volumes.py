@@ -77,7 +77,7 @@ async def test_a_maintenance_does_not_end_if_ha_would_bring_the_guest(store, dis
     admin.services.return_value = [HaService(sid="vm:100", node="pve1", state="started")]
     admin.displaced_from.return_value, admin.affinities.return_value = set(), {}
     gate = Gate(None, StopFactsReader(admin), None)
-    context = SimpleNamespace(node="pve3", password=None, fleet=SimpleNamespace(store=store))
+    context = SimpleNamespace(node="pve3", password=None, store=store)
     await gate.require_safe_return(context)
     admin.displaced_from.return_value = displaced
     admin.affinities.return_value = {100: Affinity(priorities=priorities)}

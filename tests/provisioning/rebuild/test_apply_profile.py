@@ -64,7 +64,9 @@ async def apply(directory: Path, member: Member) -> bool:
             lambda change: operations.open_(change.db, host, Kind.PROFILE, "a test", change.at)
         )
         gate = KnownMaintenance(None, StopFactsReader(member), None)
-        context = evolve(parts.sequencer.services, admin=member, gate=gate).context(operation)
+        services = evolve(parts.sequencer.services, admin=member)
+        services.by_class.update(parts.sequencer.services.by_class | {Gate: gate})
+        context = services.context(operation)
         await set_up.LOG_IN.do(context)
         return await set_up.cluster_needs_network(context)
 

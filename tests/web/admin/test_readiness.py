@@ -88,7 +88,7 @@ async def test_the_cluster_is_unknown_until_the_first_check(parts: Parts) -> Non
     """If there are credentials."""
     token = ApiToken.parse(Secret("provd@pve!reads=00000000-0000-0000-0000-000000000000"))
     access = cluster_access(parts.config.proxmox, parts.store, token=token)
-    watched = evolve(parts, cluster_access=access)
+    watched = evolve(parts, proxmox=evolve(parts.proxmox, access=access))
     assert cluster(watched).result == "unknown"
     parts.monitoring.cluster_monitor.last = snapshot_of("pve1", "pve2")
     assert cluster(watched).result == "ok"
@@ -99,7 +99,7 @@ def with_network_boot(parts: Parts, name: str, subnet: str, loader_dir: Path) ->
     """A daemon that was started on this interface."""
     pxe = PxeSection(interface=name, subnet=IPv4Network(subnet), loader_dir=loader_dir)
     config = evolve(parts.config, pxe=pxe)
-    return evolve(parts, config=config, boot=open_network_boot(config))
+    return evolve(parts, config=config, baremetal=evolve(parts.baremetal, boot=open_network_boot(config)))
 
 
 async def test_a_missing_interface_or_address_is_a_problem(parts: Parts, tmp_path: Path) -> None:

@@ -26,8 +26,8 @@ needs_lan = pytest.mark.skipif(bool(no_lan), reason=no_lan or "there is a LAN")
 
 ASK = """
 import json, sys, trio
-from provd.netboot import interfaces
-from provd.netboot.dhcp import probe
+from provd.baremetal.pxe import interfaces
+from provd.baremetal.pxe.dhcp import probe
 async def main():
     found = []
     for server in await probe.ask(interfaces.find(sys.argv[1]), float(sys.argv[2])):

@@ -389,7 +389,7 @@ async def test_fails_if_port_4011_is_in_use() -> None:
 HELD = """
 import socket, sys, trio
 from provd.domain.errors import ConfigError
-from provd.netboot.dhcp.sockets import open_dhcp
+from provd.baremetal.pxe.dhcp.sockets import open_dhcp
 held = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
 held.bind(("0.0.0.0", int(sys.argv[1])))
 try:
