@@ -30,10 +30,12 @@ from provd.host_os.config_backup.cleanup import SavedFilesCleanup, confirmed_tim
 from provd.monitoring.health import self_checks
 from provd.monitoring.health.watch import WATCH
 from provd.monitoring.notifications import certificates, pending_updates
+from provd.parts import Parts
 from provd.provisioning.hosts import inventory_outbox
 from provd.provisioning.hosts.hardware_history import NodeHardware
 from provd.proxmox.credentials.files import credentials_dir
 from provd.recovery.repair.late_downloads import LateDownloads
+from provd.status.alerts import findings_of
 from provd.store import activity
 from provd.store.background import keep_running, keep_serving, reporting_errors
 from provd.store.background_jobs.registry import ScheduledJob
@@ -51,10 +53,8 @@ from provd.web import extension
 from provd.web.admin.running import reload_blocker
 from provd.web.admin.status import watch_health
 from provd.web.app import create_app
-from provd.web.daemon_parts import Parts
 from provd.web.http import first_access, image_server, server
 from provd.web.http.tls import https_context, own_certificate
-from provd.web.monitoring.health import findings_of
 from provd.wiring import open_parts
 
 log = logging.getLogger("provd")

@@ -21,6 +21,7 @@ from provd.monitoring.notifications.notifier import Notifier, read_targets
 from provd.monitoring.parts import MonitoringParts
 from provd.operation_registry import REGISTRY
 from provd.operations.parts import open_engine
+from provd.parts import Parts
 from provd.provisioning.parts import ProvisioningParts
 from provd.proxmox.credentials.files import credentials_dir, read_cluster_credentials
 from provd.proxmox.parts import open_proxmox
@@ -32,7 +33,6 @@ from provd.store.parts import CoreParts
 from provd.store.reserve import free_reserve
 from provd.system.keys import Seal, load_master_key
 from provd.updates.parts import UpdateParts
-from provd.web.daemon_parts import Parts
 from provd.web.monitoring.alarms import connect_alarms
 
 WRITE_SECONDS = 5.0

@@ -9,6 +9,7 @@ from werkzeug.exceptions import HTTPException
 from werkzeug.routing import IntegerConverter, Map
 
 from provd.domain.errors import NotFound
+from provd.parts import Parts
 from provd.proxmox.account_login import AccountLogin
 from provd.store import activity
 from provd.store.database import Db
@@ -29,7 +30,6 @@ from provd.web.admin import (
 )
 from provd.web.baremetal import add_page, boot, boot_files, boot_once, image_downloads, images, power
 from provd.web.cluster import cluster, connection, infrastructure_guests
-from provd.web.daemon_parts import Parts
 from provd.web.deprecated import routes as deprecated_routes
 from provd.web.fault_report import api as report_api
 from provd.web.host_os import config_backup, saved_files

@@ -7,7 +7,7 @@ in the API's documentation.
 import json
 from collections.abc import Mapping, Sequence
 from datetime import UTC, datetime
-from typing import Annotated, Literal, TypedDict
+from typing import Annotated, TypedDict
 
 import attrs
 
@@ -23,14 +23,13 @@ from provd.domain.provisioning.products import Product
 from provd.domain.updates.packages import Obstacle
 from provd.monitoring.health.nodes import NodeReport
 from provd.provisioning.progress.usual_times import Usual
+from provd.status.hosts import Attention
 from provd.store.host_options import options_to_json
 
 View = Mapping[str, object]
 
 Time = Annotated[str, datetime]
 """A time as RFC 3339 text. The API's documentation shows it as a `date-time`."""
-Attention = Literal["failed", "paused", "machine", "disks", "password", "late", "leftovers", "maintenance"]
-"""The reasons why a host can need the operator's attention."""
 
 
 class BuildView(TypedDict):

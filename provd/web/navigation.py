@@ -4,9 +4,9 @@ import logging
 from collections.abc import Mapping
 
 from provd.domain.recovery.forecast.words import at_risk
+from provd.parts import Parts
 from provd.store import hosts
 from provd.store.database import now
-from provd.web.daemon_parts import Parts
 from provd.web.updates.pending import pending_of
 
 log = logging.getLogger("provd.web.navigation")

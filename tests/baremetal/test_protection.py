@@ -12,10 +12,10 @@ from provd.domain.cluster.cluster import Guest
 from provd.domain.errors import Conflict
 from provd.domain.hosts import Host, HostOptions, Mac, Membership
 from provd.domain.operations import Kind
+from provd.parts import Parts
 from provd.provisioning.hosts.register import HostDefinition
 from provd.provisioning.preflight.run import BlockedByChecks
 from provd.provisioning.rebuild.start import RebuildRequest
-from provd.web.daemon_parts import Parts
 from provd.wiring import open_parts
 
 SERVER_TYPES = "server_types: {nuc: {display_name: NUC, boot_disk: /dev/sda, hostname_prefix: nuc}}"

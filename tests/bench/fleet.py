@@ -38,10 +38,10 @@ from provd.domain.errors import Reason  # noqa: E402
 from provd.domain.hosts import HostId, HostOptions, Mac  # noqa: E402
 from provd.domain.lifecycle import REBUILD_STATES  # noqa: E402
 from provd.domain.operations import Kind, Operation, Outcome  # noqa: E402
+from provd.parts import Parts  # noqa: E402
 from provd.store import database, hosts, operations  # noqa: E402
 from provd.store.database import Db, now, open_store, timestamp  # noqa: E402
 from provd.store.host_changes import Change  # noqa: E402
-from provd.web.daemon_parts import Parts  # noqa: E402
 from provd.web.http.first_access import API_TOKEN_VARIABLE  # noqa: E402
 from web.page_lab import FACTS  # noqa: E402
 

@@ -10,8 +10,8 @@ from typing import Any, TypeVar
 import trio
 from attrs import Factory, define
 
+from provd.parts import Parts
 from provd.web.app import create_app
-from provd.web.daemon_parts import Parts
 from provd.web.http import auth, server
 from timeouts import TIMEOUT
 from web.stored_cluster import open_cluster

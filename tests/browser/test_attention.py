@@ -9,13 +9,13 @@ from browser.pages import open_page
 from endtoend.world import patch_daemons
 from monitoring.notifications.receivers import WebServer
 from provd.monitoring.health.alerts import CHECK_CLUSTER, Alert
-from provd.web.monitoring import health
+from provd.status import alerts
 
 
 def with_concerns(patch):
     lasting = partial(Alert, name="pinned", action=CHECK_CLUSTER, can_accept=True)
     patch.setattr(
-        health,
+        alerts,
         "findings_of",
         lambda _: [
             Alert(name="quorum", message="The cluster has no quorum.", action=CHECK_CLUSTER, is_urgent=True),

@@ -9,8 +9,8 @@ import trio
 from click.testing import CliRunner, Result
 
 from provd.cli.client import Client
+from provd.parts import Parts
 from provd.web.app import create_app
-from provd.web.daemon_parts import Parts
 from provd.web.http import auth, server
 
 

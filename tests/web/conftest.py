@@ -5,7 +5,7 @@ import pytest
 from quart import Quart
 
 from provd.config.provisioning import load_config
-from provd.web.daemon_parts import Parts
+from provd.parts import Parts
 from provd.wiring import open_parts
 from web.page_lab import config_in
 from web.shared_routes import SharedRoutes

@@ -14,11 +14,11 @@ from provd.domain.errors import Reason
 from provd.domain.hosts import Host, HostId, Mac
 from provd.domain.lifecycle import REBUILD_STATES, SETTLED, Fact, State
 from provd.domain.operations import UNEXPLAINED, Kind, Operation, Outcome
+from provd.parts import Parts
 from provd.provisioning.hosts.register import HostDefinition
 from provd.store import hosts, operations
 from provd.store.host_changes import Change
 from provd.web.app import create_app
-from provd.web.daemon_parts import Parts
 
 HASH = f"$6$salt${'x' * 86}"
 EVIL = """<evil onclick="alert(1)">'"&amp;</script><script>alert(2)</script>"""

@@ -20,6 +20,7 @@ from provd.domain.operations import UNEXPLAINED, Kind, Outcome
 from provd.domain.recovery.forecast.result import Cause, NodeForecast, Origin, Reason
 from provd.domain.text.secrets import Secret
 from provd.domain.updates.packages import Package, UpdateReport, Updates
+from provd.parts import Parts
 from provd.proxmox.credentials.api_token import ApiToken
 from provd.store import hosts, operations
 from provd.store.database import now
@@ -29,7 +30,6 @@ from provd.store.monitoring import node_history, node_readings
 from provd.store.monitoring.node_history import Presence, Span
 from provd.store.recovery import forecast
 from provd.store.updates import pending
-from provd.web.daemon_parts import Parts
 from provd.wiring import open_parts
 from web.page_lab import HASH, TYPES, register, snapshot_of
 from web.recovery import made_up

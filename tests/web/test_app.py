@@ -7,8 +7,8 @@ import trio
 from werkzeug.exceptions import NotFound
 
 from example_config import example_config
+from provd.parts import Parts
 from provd.web.app import create_app
-from provd.web.daemon_parts import Parts
 from provd.web.http import request_security
 from provd.web.http.auth import Authenticator
 from provd.web.http.first_access import accept_environment_token

@@ -22,10 +22,10 @@ from schemathesis.specs.openapi.checks import (
 
 from provd.domain.hosts import Mac
 from provd.domain.lifecycle import State
+from provd.parts import Parts
 from provd.store import operations
 from provd.web.admin.api_docs import generate_documentation
 from provd.web.app import create_app
-from provd.web.daemon_parts import Parts
 from provd.web.http import server
 from provd.web.http.endpoints import endpoint, routes_of
 from provd.web.http.openapi import document

@@ -11,9 +11,9 @@ from provd.domain.activity import Level
 from provd.domain.hosts import Mac, OperationId
 from provd.domain.lifecycle import REBUILD_STATES, SETTLED, State
 from provd.domain.text.secrets import Secret
+from provd.parts import Parts
 from provd.store import activity, operations
 from provd.store.host_changes import Change
-from provd.web.daemon_parts import Parts
 from provd.web.http import assets, auth
 from provd.web.rendering import due, duration, environment
 from provd.wiring import open_parts

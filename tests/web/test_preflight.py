@@ -19,6 +19,7 @@ from provd.domain.cluster.cluster import Survey
 from provd.domain.hosts import Host, HostOptions, Mac, Membership
 from provd.domain.lifecycle import State
 from provd.domain.text.secrets import Secret
+from provd.parts import Parts
 from provd.provisioning.hosts.register import HostDefinition
 from provd.provisioning.preflight.collect import Preflight
 from provd.provisioning.preflight.node_reader import NodeReader
@@ -28,7 +29,6 @@ from provd.store import activity, operations
 from provd.store.cluster import departures
 from provd.store.database import now
 from provd.web.app import create_app
-from provd.web.daemon_parts import Parts
 from provd.wiring import open_parts
 from proxmox.served_cluster import NET, PASSWORD, served_cluster
 from web.page_lab import register

@@ -8,10 +8,10 @@ import trio
 from provd.domain.activity import Activity, NewActivity
 from provd.domain.hosts import HostOptions, Mac
 from provd.domain.lifecycle import State
+from provd.parts import Parts
 from provd.store import hosts, operations
 from provd.store.host_changes import Change
 from provd.web.app import create_app
-from provd.web.daemon_parts import Parts
 from provd.web.json_views import View, activity_view
 from timeouts import TIMEOUT
 from web.page_lab import host_in

@@ -9,10 +9,10 @@ import pytest
 from provd.domain.activity import Level
 from provd.domain.checks import ok
 from provd.domain.lifecycle import State
+from provd.parts import Parts
 from provd.provisioning.preflight.view import preflight_check_view
 from provd.store import activity
 from provd.web.app import create_app
-from provd.web.daemon_parts import Parts
 from provd.web.http import assets, events
 from provd.web.rendering import DRAWER_LINES, MENU, NAVIGATION, environment
 from web import node

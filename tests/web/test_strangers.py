@@ -12,10 +12,10 @@ from provd.domain.baremetal.machine_contacts import Contact, Hop
 from provd.domain.hosts import Host, Mac
 from provd.domain.lifecycle import State
 from provd.domain.operations import Kind
+from provd.parts import Parts
 from provd.provisioning.hosts.register import HostDefinition
 from provd.store import activity
 from provd.web.app import create_app
-from provd.web.daemon_parts import Parts
 from provd.web.http import anonymous_limit, server
 from provd.web.http.auth import create_token
 from provd.wiring import open_parts

@@ -15,6 +15,7 @@ from provd.daemon import lock_state_dir
 from provd.domain.errors import NotFound
 from provd.domain.hosts import HostId
 from provd.domain.roles import Role
+from provd.parts import Parts
 from provd.provisioning.preflight.view import report_view
 from provd.provisioning.rebuild.start import RebuildRequest
 from provd.store import hosts
@@ -23,7 +24,6 @@ from provd.store.host_changes import Fleet
 from provd.web.admin.access import token_view
 from provd.web.baremetal.images import all_tools, image_view
 from provd.web.cluster.cluster import cluster_view
-from provd.web.daemon_parts import Parts
 from provd.web.deprecated import fields
 from provd.web.hosts.host_views import single_host_view
 from provd.web.http import auth

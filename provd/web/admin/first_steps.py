@@ -11,13 +11,13 @@ from provd.baremetal.images.jobs import JobKind
 from provd.domain.hosts import Host
 from provd.domain.lifecycle import State
 from provd.domain.operations import Kind
+from provd.parts import Parts
 from provd.provisioning.hosts.server_type import default_server_type
 from provd.store import hosts, images, operations
 from provd.store.admin import first_steps as guide
 from provd.store.admin.first_steps import Guide
 from provd.store.baremetal import inspections
 from provd.store.database import Db
-from provd.web.daemon_parts import Parts
 from provd.web.http.endpoints import endpoint
 
 RECENT_OPERATIONS = 50

@@ -10,9 +10,7 @@ from typing import TypedDict
 from attrs import evolve
 from quart import Blueprint
 
-from provd.admin.doctor.clock import SET_CLOCK
 from provd.admin.doctor.ports import lan_address
-from provd.admin.doctor.storage import check_disk
 from provd.admin.settings import review
 from provd.baremetal.images.files import IMPORT_AGAIN
 from provd.baremetal.images.signed_loaders import SHIM
@@ -31,15 +29,15 @@ from provd.domain.checks import (
     unknown,
     warning,
 )
-from provd.domain.hosts import CLOCK_TOLERANCE
 from provd.domain.provisioning.products import Product
 from provd.domain.text.wording import capitalized, duration
 from provd.monitoring.health.overdue import vital_check
-from provd.store import activity, hosts, images, inventory_outbox
+from provd.parts import Parts
+from provd.status.own_checks import clock, damaged_config_backups, database, disk, sealing_key
+from provd.store import hosts, images, inventory_outbox
 from provd.store.database import now
 from provd.system.installation import log_command
 from provd.web.admin.running import reload_blocker
-from provd.web.daemon_parts import Parts
 from provd.web.http.endpoints import endpoint
 
 PAGES: Mapping[str, str] = {
@@ -193,16 +191,6 @@ def image(parts: Parts) -> Check:
     return ok("Image", f"Rebuilds install {', '.join(sorted(image.name for image in defaults.values()))}.")
 
 
-def sealing_key(parts: Parts) -> Check:
-    """Check that no stored secret or configuration backup was encrypted with another sealing key."""
-    return parts.store.read_cached(parts.admin.sealed_values.check)
-
-
-def damaged_config_backups(parts: Parts) -> Check | None:
-    """Return a warning that names the damaged configuration backups, or None if none is known."""
-    return parts.store.read_cached(parts.admin.sealed_values.check_damage)
-
-
 def server_types(parts: Parts) -> Check:
     """Check that the file of server types has no error, and that at least one type is defined."""
     path = parts.config.paths.server_types
@@ -303,44 +291,6 @@ def machines(parts: Parts) -> Check:
         "None discovered yet.",
         advice="Boot one from the network, or register it by its MAC address.",
     )
-
-
-def database(parts: Parts) -> Check:
-    """Check that the database accepts changes, and that its file was not replaced or deleted meanwhile."""
-    if trouble := parts.store.trouble:
-        return blocked("Database", f"Changes cannot be saved: {trouble}.", advice="provd keeps trying.")
-    if parts.store.was_replaced:
-        sentence = f"{parts.store.path} was replaced while provd was running."
-        return blocked("Database", sentence, advice="Restart provd. Changes since then are lost.")
-    if parts.store.was_deleted:
-        sentence = f"{parts.store.path} was deleted while provd was running. provd wrote it again."
-        return warning("Database", sentence, advice="Find out what deleted it, then restart provd.")
-    return ok("Database", f"Changes are saved in {parts.store.path}.")
-
-
-def disk(parts: Parts) -> Check:
-    """Check the free space for provd's state directory. The result is blocked or OK, never a warning."""
-    [check] = check_disk([parts.config.paths.state_dir], ())
-    return evolve(check, name="Disk") if check.result is Result.BLOCKED else ok("Disk", check.message)
-
-
-def clock(parts: Parts) -> Check:
-    """Check provd's clock: blocked if the activity log has entries from the future.
-
-    Otherwise, or if the clock was compared with the cluster's, the last background check applies. Many small
-    machines have no clock that runs without power.
-    """
-    newest = parts.store.read(lambda db: activity.latest(db, 1))
-    compared_at = parts.admin.background_checks.clock_compared_at
-    # The cluster knows better than the history, which a clock that was ahead may have written.
-    is_compared = compared_at is not None and compared_at <= now()
-    if not is_compared and newest and (behind := newest[0].at - now()) > CLOCK_TOLERANCE:
-        return blocked(
-            "Clock",
-            f"The clock is wrong: the history has entries from {duration(behind.total_seconds())} later.",
-            advice=SET_CLOCK,
-        )
-    return evolve(parts.admin.background_checks.clock, name="Clock")
 
 
 def public_url(parts: Parts) -> Check:

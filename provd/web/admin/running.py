@@ -8,10 +8,10 @@ from provd.config.provisioning import Config, read_credential
 from provd.config.server_types import ServerTypes
 from provd.domain.errors import ConfigError
 from provd.monitoring.notifications.notifier import read_targets
+from provd.parts import Parts
 from provd.proxmox.credentials.files import credentials_dir, read_cluster_credentials
 from provd.store import operations
 from provd.store.updates import rollouts
-from provd.web.daemon_parts import Parts
 from provd.web.http.tls import https_context
 
 

@@ -18,12 +18,12 @@ from provd.admin.self_backup.restore import Restored, RestoreRequest
 from provd.admin.self_backup.survival import NEEDED_OFFLINE
 from provd.domain.checks import CheckView, check_view
 from provd.domain.errors import ClusterFailed, Refused
+from provd.parts import Parts
 from provd.store.admin.self_backup import Kind
 from provd.store.database import timestamp
 from provd.system.own_machine import is_own
 from provd.web.admin.database_dump import TemporaryFileBody
 from provd.web.admin.running import reload_blocker
-from provd.web.daemon_parts import Parts
 from provd.web.http.endpoints import Accepted, Header, Media, endpoint
 from provd.web.http.request_security import BYTES
 

@@ -12,14 +12,15 @@ from provd import __version__
 from provd.domain.background_jobs import Verdict
 from provd.domain.checks import Check, CheckView, Result, check_view, most_urgent_first
 from provd.domain.lifecycle import State
+from provd.parts import Parts
+from provd.status.alerts import alerts_of, as_check
 from provd.store import hosts, operations
 from provd.system import systemd
 from provd.web.admin.first_steps import postponed_checks
 from provd.web.admin.readiness import CHECKS, HEALTH
-from provd.web.daemon_parts import Parts
 from provd.web.http.endpoints import Unavailable, endpoint
 from provd.web.json_views import OperationView, operation_view
-from provd.web.monitoring.health import ClusterHealthView, alerts_of, as_check, cluster_health_view
+from provd.web.monitoring.health import ClusterHealthView, cluster_health_view
 from provd.web.recovery.forecast_views import RecoverySummaryView, summary_view
 from provd.web.updates.rollout import RenewalView, rollout_view
 

@@ -5,11 +5,11 @@ from quart import Blueprint, Response, request
 from provd.domain.checks import Result
 from provd.domain.provisioning.products import Product
 from provd.domain.text.wording import counted
+from provd.parts import Parts
 from provd.store import hosts
 from provd.web.admin.first_steps import FirstStep, guide_context, guided_checks, postponed_checks
 from provd.web.admin.readiness import readiness_view
 from provd.web.baremetal.undiscovered import causes
-from provd.web.daemon_parts import Parts
 from provd.web.json_views import server_type_view, sighting_view
 from provd.web.rendering import Pages
 

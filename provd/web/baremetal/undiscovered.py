@@ -6,8 +6,8 @@ from attrs import frozen
 
 from provd.config.provisioning import Unknown
 from provd.domain.checks import Check, Result, most_urgent_first
+from provd.parts import Parts
 from provd.web.admin import readiness
-from provd.web.daemon_parts import Parts
 
 MEANINGS = {
     "interface": "provd's connection to the network",

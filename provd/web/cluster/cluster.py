@@ -8,6 +8,7 @@ from quart import Blueprint, Response, abort, g
 from provd.cluster.monitor import SnapshotView, cluster_report_view
 from provd.domain.hosts import HostId, OperationId
 from provd.domain.roles import Role
+from provd.parts import Parts
 from provd.provisioning.add.create_cluster import ClusterRequest
 from provd.store import hosts
 from provd.store.cluster import maintenance
@@ -15,7 +16,6 @@ from provd.store.cluster.departures import LockHolder
 from provd.store.database import Db
 from provd.web.cluster.connection import connection_context
 from provd.web.cluster.infrastructure_guests import infrastructure_guests_context
-from provd.web.daemon_parts import Parts
 from provd.web.hosts.checked_hosts import CheckedHosts, checked_hosts
 from provd.web.hosts.host_views import record_page
 from provd.web.http.endpoints import Accepted, endpoint

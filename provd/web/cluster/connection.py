@@ -11,10 +11,10 @@ from provd.cluster.connect.connect import ConnectRequest
 from provd.domain.errors import ClusterFailed, Conflict
 from provd.domain.hosts import HostId
 from provd.domain.lifecycle import State
+from provd.parts import Parts
 from provd.provisioning.hosts.server_type import default_server_type
 from provd.store import hosts
 from provd.store.cluster import node_machines
-from provd.web.daemon_parts import Parts
 from provd.web.http.endpoints import Created, endpoint
 
 

@@ -8,8 +8,8 @@ from quart import Blueprint, g
 from provd.domain.guests.infrastructure_guests import Proof, Role
 from provd.monitoring.infrastructure_guests import corrections
 from provd.monitoring.infrastructure_guests.corrections import CorrectionRequest
+from provd.parts import Parts
 from provd.store.guests import known_guests
-from provd.web.daemon_parts import Parts
 from provd.web.http.endpoints import endpoint
 from provd.web.json_views import Time, rfc3339
 

@@ -9,8 +9,8 @@ from provd.domain.activity import Event
 from provd.domain.baremetal.power import PowerAction, WakeOnLan
 from provd.domain.errors import Conflict
 from provd.domain.hosts import HostId, OperationId
+from provd.parts import Parts
 from provd.store import operations
-from provd.web.daemon_parts import Parts
 from provd.web.deprecated import fields
 from provd.web.deprecated.summaries import NO_LAN, host_standing, operation_standing
 from provd.web.http.endpoints import Accepted, endpoint, to_response

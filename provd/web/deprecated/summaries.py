@@ -3,14 +3,15 @@
 from provd.domain.disks.selection import DiskSelection
 from provd.domain.hosts import Host
 from provd.domain.operations import Operation
+from provd.parts import Parts
+from provd.status.hosts import delay_of
 from provd.store import activity, inventory_outbox
 from provd.store.baremetal import hardware
-from provd.web.daemon_parts import Parts
 from provd.web.deprecated import fields
 from provd.web.hosts.host import facts_of, note_of, plan_of
 from provd.web.hosts.host_cards import installation, inventory_status, machine_view
 from provd.web.hosts.host_status import blocked_actions, status_line
-from provd.web.hosts.host_views import delay_of, delay_view, single_host_view
+from provd.web.hosts.host_views import delay_view, single_host_view
 from provd.web.json_views import View, activity_view, operation_view, rfc3339
 from provd.web.operations.operation_status import progress
 

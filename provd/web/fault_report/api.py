@@ -9,9 +9,9 @@ from quart import Blueprint, Response
 
 from provd.domain.operations import Operation
 from provd.domain.text.secrets import Secret
+from provd.parts import Parts
 from provd.proxmox.credentials.files import credentials_dir
 from provd.store.database import now
-from provd.web.daemon_parts import Parts
 from provd.web.fault_report import FILE_NAME
 from provd.web.fault_report.report import Daemon, Sources, write_report
 from provd.web.http.endpoints import Media, endpoint

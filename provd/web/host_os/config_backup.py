@@ -8,9 +8,9 @@ from quart import Blueprint
 from provd.domain.cluster.config_backup import CONFIG_BACKUP_JOB
 from provd.domain.errors import Conflict
 from provd.domain.hosts import Host, HostId, OperationId
+from provd.parts import Parts
 from provd.proxmox.admin import NO_KEY
 from provd.store.host_os import config_backup as snapshots
-from provd.web.daemon_parts import Parts
 from provd.web.host_os.saved_file_views import FileSourceView, sources_view
 from provd.web.http.endpoints import endpoint
 from provd.web.json_views import Time, rfc3339

@@ -11,7 +11,7 @@ from provd.domain.hosts import Host, HostId
 from provd.domain.text.file_names import unescaped
 from provd.host_os.config_backup.browsing import explain_read_errors, find, sources
 from provd.host_os.config_backup.reading import SavedFiles
-from provd.web.daemon_parts import Parts
+from provd.parts import Parts
 from provd.web.downloads import streamed
 from provd.web.host_os.saved_file_views import (
     FileMatchList,

@@ -11,22 +11,22 @@ from quart import Blueprint, Response, g
 from provd.domain.errors import Conflict, Invalid
 from provd.domain.hosts import HostId, HostOptions, Mac
 from provd.domain.operations import Kind, Operation
+from provd.parts import Parts
 from provd.provisioning.hosts.register import HostDefinition
 from provd.provisioning.preflight.run import BlockedByChecks
 from provd.provisioning.preflight.view import PreflightView, preflight_check_view, report_view
 from provd.provisioning.rebuild.start import RebuildRequest, options_of
 from provd.recovery.repair.options import ProfileOptions
+from provd.status.hosts import delay_of
 from provd.store import hosts, operations
 from provd.store.baremetal import hardware
 from provd.store.host_options import options_to_json
-from provd.web.daemon_parts import Parts
 from provd.web.hosts.hardware import HardwareView, hardware_views
 from provd.web.hosts.host import rebuild_dialog
 from provd.web.hosts.host_views import (
     DelayView,
     HostRecord,
     check_password,
-    delay_of,
     delay_view,
     record_page,
     records_of,

@@ -9,10 +9,10 @@ import attrs
 from quart import Blueprint, g
 
 from provd.domain.hosts import Host
+from provd.parts import Parts
 from provd.provisioning.hosts.declared import DeclaredHosts, HostChange, HostsFile, Plan, definition_of
 from provd.provisioning.hosts.register import HostDefinition
 from provd.store import hosts
-from provd.web.daemon_parts import Parts
 from provd.web.http.endpoints import endpoint
 
 

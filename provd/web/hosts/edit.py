@@ -3,8 +3,8 @@
 from quart import Blueprint, g
 
 from provd.domain.hosts import HostId
+from provd.parts import Parts
 from provd.provisioning.hosts.edit import HostEdit, HostEditor
-from provd.web.daemon_parts import Parts
 from provd.web.hosts.host_views import single_host_view
 from provd.web.http.endpoints import endpoint
 from provd.web.json_views import HostView

@@ -2,7 +2,6 @@
 
 from collections.abc import Sequence
 
-from attrs import evolve
 from quart import Blueprint, Response
 
 from provd.baremetal.images.signed_loaders import GRUB
@@ -16,19 +15,20 @@ from provd.domain.provisioning.install_plan import InstallPlan
 from provd.domain.provisioning.products import Product
 from provd.domain.provisioning.restore import Restore
 from provd.domain.text.wording import ending
+from provd.parts import Parts
 from provd.provisioning.progress.last_attempt import last_attempt
 from provd.provisioning.rebuild.steps.join import has_joined
+from provd.status.hosts import delay_of, displayed_host, lacks_password, needs_password
 from provd.store import activity, inventory_outbox, operations
 from provd.store.baremetal import hardware, identities
 from provd.store.cluster import node_machines
 from provd.store.database import Db
 from provd.store.host_os import config_backup
 from provd.web.baremetal.boot_once import boot_once_view
-from provd.web.daemon_parts import Parts
 from provd.web.host_os.config_backup import config_backups_view
 from provd.web.hosts.host_cards import installation, inventory_status, machine_view
 from provd.web.hosts.host_status import Facts, blocked_actions, status_line
-from provd.web.hosts.host_views import delay_of, lacks_password, needs_password, single_host_view
+from provd.web.hosts.host_views import single_host_view
 from provd.web.hosts.machine_questions import undecided_machines
 from provd.web.hosts.running_system import running_system
 from provd.web.json_views import View, activity_view, operation_view
@@ -138,17 +138,6 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         )
 
     return routes
-
-
-def displayed_host(parts: Parts, host: Host) -> Host:
-    """Return the host as pages show it: registered instead of failed, if it is new and was only cancelled.
-
-    A cancellation that has changed nothing on a new machine needs no attention.
-    """
-    is_new = host.state is State.FAILED and host.ip is None
-    if is_new and parts.store.read_cached(activity.cancelled_untouched, host.id):
-        return evolve(host, state=State.REGISTERED)
-    return host
 
 
 def power_actions(parts: Parts, host: Host) -> dict[PowerAction, str]:

@@ -1,26 +1,29 @@
 """Hosts as shown by the API and the pages: data from the database, plus delays and usual times."""
 
 import json
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from functools import cached_property, lru_cache
 from typing import TypedDict
 
 from attrs import evolve, frozen
 
-from provd.domain.hosts import Discovery, Host, HostId
-from provd.domain.lifecycle import SETTLED, State
+from provd.domain.hosts import Host, HostId
+from provd.domain.lifecycle import SETTLED
 from provd.domain.operations import Operation
 from provd.domain.text.secrets import Secret
 from provd.monitoring.health import nodes
 from provd.monitoring.health.nodes import NodeReport
-from provd.provisioning.progress.delays import ON_TIME, Delay, Evidence, assess_delay
-from provd.store import hosts, operations, unfinished_steps
-from provd.store.baremetal import disk_selections, wipes
-from provd.store.cluster import departures, maintenance
-from provd.store.database import ROWS_KNOWN, Db, now
-from provd.web.daemon_parts import Parts
-from provd.web.hosts.machine_questions import question_of
-from provd.web.json_views import Attention, HostView, Time, host_view, rfc3339
+from provd.parts import Parts
+from provd.provisioning.progress.delays import Delay
+from provd.status.hosts import (
+    Attention,
+    attention_of,
+    idle_attention,
+    unresolved_hosts,
+)
+from provd.store import hosts, operations
+from provd.store.database import ROWS_KNOWN, Db
+from provd.web.json_views import HostView, Time, host_view, rfc3339
 
 BUILDS = 8
 """The number of a host's operations that are shown as a strip."""
@@ -50,7 +53,7 @@ class HostRecord:
         """
         if self.operation is not None or self.host.state not in SETTLED:
             return None
-        attention = _idle_attention(self.host, self.unresolved)
+        attention = idle_attention(self.host, self.unresolved)
         return host_view(
             self.host, None, due=None, attention=attention, usual=None, builds=self.builds, node=self.node
         )
@@ -91,7 +94,7 @@ def record(
 def records_of(db: Db, found: Sequence[Host]) -> tuple[HostRecord, ...]:
     """Return a record for each host, with its last operations, its unfinished steps and its node's health."""
     builds = operations.latest_of_each(db, BUILDS, [host.id for host in found])
-    unresolved, reports = _unresolved(db), nodes.reports(db)
+    unresolved, reports = unresolved_hosts(db), nodes.reports(db)
     return tuple(
         record(
             host,
@@ -103,17 +106,6 @@ def records_of(db: Db, found: Sequence[Host]) -> tuple[HostRecord, ...]:
     )
 
 
-def _unresolved(db: Db) -> Mapping[HostId, Attention]:
-    """Return `maintenance` or `leftovers` for each host that has unfinished steps.
-
-    The unfinished steps of a maintenance are intended.
-    """
-    return {
-        host_id: "maintenance" if maintenance.is_on(db, host_id) else "leftovers"
-        for host_id in unfinished_steps.hosts(db)
-    }
-
-
 def record_page(db: Db, limit: int, after: str = "") -> tuple[HostRecord, ...]:
     """Return the records of the first `limit` hosts whose names come after `after`."""
     return records_of(db, hosts.page(db, limit, after))
@@ -123,37 +115,6 @@ def single_host_view(parts: Parts, host: Host) -> HostView:
     """Return the API view of a single host."""
     [record] = parts.store.read(lambda db: records_of(db, [host]))
     return record.view(parts)
-
-
-def delay_of(parts: Parts, host: Host, operation: Operation | None) -> Delay:
-    """Return whether the host's operation takes longer than usual, and the likely causes.
-
-    An operation that is paused, or waits for a choice of machine or disks, is on time.
-    """
-    allowed = parts.baremetal.deadlines.seconds_allowed(host, host.state)
-    if operation is None or operation.paused or allowed is None or question_of(parts, host) is not None:
-        return ON_TIME
-    if _asks_for_disks(parts, host):
-        return ON_TIME
-    lock = parts.store.read_cached(departures.lock_holder)
-    return assess_delay(
-        Evidence(
-            state=host.state,
-            since=host.state_since,
-            now=now(),
-            usual=parts.provisioning.usual_times.usual(host, operation),
-            allowed=allowed,
-            boot=parts.baremetal.trail.boot_of(host.mac),
-            last=parts.baremetal.trail.last_of(host.mac),
-            downloading=parts.baremetal.downloads.is_downloading(host.id),
-            hears_dhcp=parts.config.pxe.enabled,
-            own_images=not parts.config.proxmox.installer_url,
-            left_alone=host.options.discovery is Discovery.OFF,
-            public_url=parts.config.server.public_url,
-            other_change=lock if lock is not None and lock.operation_id != operation.id else None,
-            cluster_trouble=parts.monitoring.cluster_monitor.trouble,
-        )
-    )
 
 
 class ReasonView(TypedDict):
@@ -176,26 +137,12 @@ def delay_view(delay: Delay) -> DelayView:
     }
 
 
-def needs_password(parts: Parts, host: Host) -> bool:
-    """Whether each rebuild of the host needs the cluster's root password to be entered."""
-    return parts.proxmox.access.joins(host) and parts.proxmox.passwords.must_be_entered
-
-
 async def check_password(parts: Parts, host_id: HostId, password: Secret | None) -> None:
     """Verify the cluster's root password that a request has sent, and raise an error if it is wrong.
 
     Every route that takes `cluster_password` calls this first, so `force` cannot cover a wrong one.
     """
     await parts.proxmox.connection.check_password(password, parts.fleet.host(host_id).hostname)
-
-
-def lacks_password(parts: Parts, host: Host, operation: Operation | None) -> bool:
-    """Whether the operation waits, or will wait, for the cluster's root password."""
-    return (
-        operation is not None
-        and needs_password(parts, host)
-        and parts.proxmox.passwords.of(operation.id) is None
-    )
 
 
 def _view(parts: Parts, record: HostRecord) -> HostView:
@@ -215,29 +162,3 @@ def _view(parts: Parts, record: HostRecord) -> HostView:
 def _json(view: HostView | None) -> bytes:
     """Encode the view as compact JSON."""
     return json.dumps(view, separators=(",", ":")).encode()
-
-
-def _asks_for_disks(parts: Parts, host: Host) -> bool:
-    """Whether the host has PXE-booted, and its rebuild waits until an operator selects the disks."""
-    return host.state is State.PXE_BOOTED and parts.store.read_cached(disk_selections.is_asking, host.id)
-
-
-def _idle_attention(host: Host, unresolved: Attention | None) -> Attention | None:
-    """Return why an idle host needs attention: `failed`, or else what its unfinished steps mean, if any."""
-    return "failed" if host.state is State.FAILED else unresolved
-
-
-def attention_of(parts: Parts, host: Host, operation: Operation | None) -> Attention | None:
-    """Return why the host needs attention, such as `failed`, `paused` or `late`, or None if it does not."""
-    if operation is None or host.state is State.FAILED:
-        return _idle_attention(host, parts.store.read_cached(_unresolved).get(host.id))
-    if operation.paused:
-        return "paused"
-    if question_of(parts, host) is not None:
-        return "machine"
-    wipe = parts.store.read(lambda db: wipes.find(db, operation.id))
-    if (wipe is not None and wipe.needs_decision) or _asks_for_disks(parts, host):
-        return "disks"
-    if lacks_password(parts, host, operation):
-        return "password"
-    return "late" if delay_of(parts, host, operation).late else None

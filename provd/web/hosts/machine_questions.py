@@ -4,9 +4,9 @@ from collections.abc import Sequence
 from typing import TypedDict
 
 from provd.domain.baremetal.identity import Identity, Question
-from provd.domain.hosts import Host, HostId
+from provd.domain.hosts import HostId
+from provd.parts import Parts
 from provd.store.baremetal import identities
-from provd.web.daemon_parts import Parts
 
 UNKNOWN = "unknown"
 
@@ -32,16 +32,6 @@ class MachineView(TypedDict):
     machine: IdentityView
     known: IdentityView | None
     """The machine that the host was until now."""
-
-
-def question_of(parts: Parts, host: Host) -> Question | None:
-    """Return what an operator has to decide about the machine that claims to be this host, or None."""
-    identity = parts.store.read_cached(identities.undecided).get(host.id)
-    return (
-        identity.question(host.state, must_confirm=parts.proxmox.access.must_confirm(host))
-        if identity is not None
-        else None
-    )
 
 
 def undecided_machines(parts: Parts, only: HostId | None = None) -> Sequence[MachineView]:

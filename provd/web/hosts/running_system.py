@@ -14,8 +14,8 @@ from provd.domain.hosts import Host, HostId, IPAddress
 from provd.domain.lifecycle import SETTLED, State
 from provd.domain.provisioning.products import Product
 from provd.monitoring.health import nodes
+from provd.parts import Parts
 from provd.store import images
-from provd.web.daemon_parts import Parts
 from provd.web.http.endpoints import endpoint
 from provd.web.json_views import Time, rfc3339
 

@@ -3,19 +3,23 @@
 from functools import partial
 
 from provd.domain.activity import NewActivity
+from provd.parts import Parts
+from provd.status.alerts import alerts_of
 from provd.store.background import reporting_errors
-from provd.web.daemon_parts import Parts
 from provd.web.monitoring import heartbeat
-from provd.web.monitoring.health import alerts_of
 
 
 def connect_alarms(parts: Parts) -> None:
+    """Let the notifier list the current alerts, and add the background job of the heartbeat."""
     parts.monitoring.notifier.standing = partial(_standing, parts)
     parts.fleet.background_jobs.add(heartbeat.scheduled_job(parts))
 
 
 def _standing(parts: Parts) -> list[NewActivity]:
-    concerns = []
+    """Return an activity row for each problem that still exists, so that a notification about it can be
+    delivered.
+    """
+    alerts = []
     with reporting_errors(parts.fleet, "the search for problems"):  # The known ones are delivered anyway.
-        concerns = alerts_of(parts)
-    return [*parts.monitoring.node_watch.standing(), *parts.monitoring.alerting.standing(concerns)]
+        alerts = alerts_of(parts)
+    return [*parts.monitoring.node_watch.standing(), *parts.monitoring.alerting.standing(alerts)]

@@ -7,10 +7,10 @@ from quart import Blueprint
 from provd.domain.checks import Result
 from provd.domain.errors import Conflict, NotificationFailed
 from provd.monitoring.notifications.heartbeat import HEARTBEAT, call
+from provd.parts import Parts
 from provd.store.background_jobs.registry import ScheduledJob
 from provd.web.admin.readiness import HEALTH
 from provd.web.admin.status import problems
-from provd.web.daemon_parts import Parts
 from provd.web.http.endpoints import endpoint
 
 

@@ -26,10 +26,11 @@ from provd.baremetal.pxe.tftp.transfer import Outcome as Transfer
 from provd.domain.health import Status
 from provd.domain.lifecycle import State
 from provd.domain.operations import Kind, Outcome
+from provd.parts import Parts
+from provd.status.alerts import alerts_of
 from provd.store import hosts, operations
 from provd.system import loop_delay
-from provd.web.daemon_parts import Parts
-from provd.web.monitoring.health import accepted_views, alerts_of
+from provd.web.monitoring.health import accepted_views
 from provd.web.recovery.metrics import forecast_metrics
 
 FILES = (KERNEL, INITRD, ISO, MERGED, LIVE)

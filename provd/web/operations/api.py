@@ -8,9 +8,9 @@ from quart import Blueprint, Response, g
 from provd.domain.errors import Conflict, Invalid, NotFound
 from provd.domain.hosts import HostId, OperationId
 from provd.domain.operations import Outcome
+from provd.parts import Parts
 from provd.store import activity, operations
 from provd.store.host_os import config_backup
-from provd.web.daemon_parts import Parts
 from provd.web.downloads import streamed
 from provd.web.http.endpoints import ROWS, Limit, Media, endpoint
 from provd.web.http.request_bodies import PasswordRequest

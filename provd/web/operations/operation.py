@@ -6,13 +6,14 @@ from provd.domain.activity import Level
 from provd.domain.errors import NotFound
 from provd.domain.hosts import OperationId
 from provd.domain.updates.results import RECORDED_KINDS
+from provd.parts import Parts
 from provd.provisioning.progress.delays import ON_TIME
 from provd.provisioning.rebuild.steps.join import cannot_be_added_again
+from provd.status.hosts import delay_of, needs_password
 from provd.store import activity, operations
 from provd.store.updates import results
-from provd.web.daemon_parts import Parts
 from provd.web.hosts.host import note_of
-from provd.web.hosts.host_views import delay_of, needs_password, single_host_view
+from provd.web.hosts.host_views import single_host_view
 from provd.web.hosts.machine_questions import undecided_machines
 from provd.web.hosts.running_system import running_system
 from provd.web.json_views import activity_view, operation_view

@@ -15,15 +15,15 @@ from provd.domain.lifecycle import State
 from provd.domain.operations import BUILDS, TRAITS, Kind, Operation, Outcome, Traits
 from provd.domain.steps import StepRow
 from provd.host_os.restore import compare
+from provd.parts import Parts
 from provd.provisioning.rebuild.steps.join import cannot_be_added_again
+from provd.status.hosts import lacks_password
 from provd.store import activity, hosts, operations
 from provd.store.baremetal import selftests, wipes
 from provd.store.database import Db, now
 from provd.store.guests import guest_orders, guest_progress
 from provd.store.host_os import config_backup, profile_steps
 from provd.store.monitoring import node_readings
-from provd.web.daemon_parts import Parts
-from provd.web.hosts.host_views import lacks_password
 from provd.web.operations.operation_steps import StepView, phases
 from provd.web.operations.result import Result, result_of
 from provd.web.operations.unfinished_steps import unfinished_steps_view

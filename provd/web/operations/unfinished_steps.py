@@ -8,11 +8,11 @@ from quart import Blueprint, g
 
 from provd.domain.hosts import Host, HostId
 from provd.operations.unfinished import dismiss
+from provd.parts import Parts
 from provd.recovery.repair.operation import why_no_repair
 from provd.store import operations
 from provd.store import unfinished_steps as leftovers
 from provd.store.cluster import maintenance
-from provd.web.daemon_parts import Parts
 from provd.web.http.endpoints import endpoint
 
 

@@ -12,9 +12,9 @@ from provd.domain.recovery.forecast.result import Severity
 from provd.domain.text.wording import counted, listed
 from provd.monitoring.health.alerts import CHECK_CLUSTER, Alert
 from provd.monitoring.health.nodes import NodeReport
+from provd.parts import Parts
 from provd.web.admin import readiness
 from provd.web.admin.first_steps import guided_checks
-from provd.web.daemon_parts import Parts
 from provd.web.overview.guests import GuestState, NodeGuests
 
 MOST_GAPS = 3

@@ -10,9 +10,9 @@ from provd.domain.recovery.forecast.words import worst_outcomes
 from provd.domain.text.wording import capitalized, counted
 from provd.monitoring.health.alerts import Alert
 from provd.monitoring.health.nodes import NodeReport
+from provd.parts import Parts
 from provd.store.database import now
 from provd.store.guests import known_guests
-from provd.web.daemon_parts import Parts
 from provd.web.overview import answers
 from provd.web.overview.answers import Answer, Tone
 from provd.web.overview.attention import Row, attention_rows, failed_check_rows

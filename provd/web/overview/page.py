@@ -16,15 +16,17 @@ from provd.domain.hosts import Host, HostId
 from provd.domain.lifecycle import SETTLED, State
 from provd.domain.operations import Operation
 from provd.monitoring.health.nodes import NodeReport
+from provd.parts import Parts
+from provd.status.alerts import alerts_of
+from provd.status.hosts import attention_of, displayed_host
 from provd.store import hosts, operations
 from provd.store.database import ROWS_KNOWN, Db, now
-from provd.web.daemon_parts import Parts
-from provd.web.hosts.host import displayed_host, notes_of
-from provd.web.hosts.host_views import HostRecord, attention_of, records_of
+from provd.web.hosts.host import notes_of
+from provd.web.hosts.host_views import HostRecord, records_of
 from provd.web.hosts.machine_questions import undecided_machines
 from provd.web.hosts.running_system import RunningSystem, running_system
 from provd.web.json_views import View, health_view, operation_view, rfc3339
-from provd.web.monitoring.health import accepted_views, alerts_of
+from provd.web.monitoring.health import accepted_views
 from provd.web.overview.guests import NodeGuests
 from provd.web.overview.overview import overview_of
 from provd.web.provisioning.wipe import certificates

@@ -9,9 +9,9 @@ from attrs import evolve, frozen
 from provd.domain.operations import BUILDS, Kind, Operation, Outcome
 from provd.domain.text.wording import counted, duration
 from provd.monitoring.health.nodes import NodeReport
+from provd.parts import Parts
 from provd.store import operations
 from provd.store.monitoring.node_history import Presence, Span
-from provd.web.daemon_parts import Parts
 
 MOST_OPERATIONS = 40
 """The maximum number of operations on the lane of a node."""

@@ -12,11 +12,11 @@ from provd.domain.errors import NotFound
 from provd.domain.hosts import Host, HostId, Mac, OperationId, StaticAddress
 from provd.domain.operations import Operation, Outcome
 from provd.domain.provisioning.root_system import RootSystem, choices
+from provd.parts import Parts
 from provd.provisioning.add.start import InstallRequest
 from provd.provisioning.preflight.view import PreflightCheckView, preflight_check_view, untested_parts
 from provd.store import activity
 from provd.store.baremetal import inspections
-from provd.web.daemon_parts import Parts
 from provd.web.http.endpoints import Accepted, endpoint
 from provd.web.json_views import OperationView, operation_view
 from provd.web.provisioning.system_disks import InspectedDiskView, inspected_disk_view

@@ -12,9 +12,9 @@ from provd.baremetal.installer.answer_server import answer_server
 from provd.baremetal.installer.plan import plan_or_reason
 from provd.domain.hosts import HostId
 from provd.domain.text import wording
+from provd.parts import Parts
 from provd.store import images
 from provd.store.baremetal import hardware
-from provd.web.daemon_parts import Parts
 from provd.web.http.endpoints import endpoint
 from provd.web.rendering import fragment, wants_fragment
 

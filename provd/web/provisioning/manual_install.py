@@ -11,13 +11,13 @@ from provd.domain.checks import Result
 from provd.domain.cluster.cluster import Survey
 from provd.domain.cluster.untested import Untested
 from provd.domain.hosts import HostId
+from provd.parts import Parts
 from provd.provisioning.manual_install.sheet import collect
 from provd.provisioning.manual_install.sheet.sheet import READ_FINGERPRINT, InstallerSheet, installer_sheet
 from provd.provisioning.manual_install.start import AddRequest
 from provd.provisioning.preflight.facts import Facts
 from provd.provisioning.preflight.run import PreflightReport
 from provd.provisioning.preflight.view import PreflightCheckView, preflight_check_view, untested_parts
-from provd.web.daemon_parts import Parts
 from provd.web.http.endpoints import Accepted, endpoint
 from provd.web.json_views import OperationView, operation_view
 from provd.web.rendering import Pages, fragment, wants_fragment

@@ -10,13 +10,13 @@ from provd.domain.errors import ClusterFailed, Conflict
 from provd.domain.hosts import Host, HostId
 from provd.domain.operations import Guests, Kind
 from provd.domain.text.secrets import Secret
+from provd.parts import Parts
 from provd.provisioning.wipe.disks import check_idle_and_unprotected
 from provd.store import operations, unfinished_steps
 from provd.store.cluster import maintenance
 from provd.store.guests import guest_orders
 from provd.store.host_os import config_backup
 from provd.store.recovery import failback
-from provd.web.daemon_parts import Parts
 from provd.web.host_os.config_backup import config_backups_view
 from provd.web.hosts.host_views import check_password
 from provd.web.http.endpoints import endpoint

@@ -11,12 +11,12 @@ from provd.domain.errors import Conflict
 from provd.domain.hosts import HostId, OperationId
 from provd.domain.operations import Outcome
 from provd.domain.provisioning.selftest import SelftestRecord
+from provd.parts import Parts
 from provd.provisioning.selftest.checks import CheckedSelftest, SelftestRequest
 from provd.provisioning.selftest.machines import describe_machine
 from provd.store import operations
 from provd.store.baremetal import selftests
 from provd.store.database import Db
-from provd.web.daemon_parts import Parts
 from provd.web.http.endpoints import Accepted, Limit, endpoint
 from provd.web.json_views import OperationView, Time, operation_view, rfc3339
 from provd.web.rendering import fragment, wants_fragment

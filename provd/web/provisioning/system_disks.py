@@ -8,10 +8,10 @@ from quart import Blueprint, g
 from provd.domain.baremetal.hardware import Disk
 from provd.domain.errors import NotFound
 from provd.domain.hosts import OperationId
+from provd.parts import Parts
 from provd.store import operations
 from provd.store.baremetal import disk_selections
 from provd.store.cluster import safeguards
-from provd.web.daemon_parts import Parts
 from provd.web.http.endpoints import endpoint
 from provd.web.provisioning.wipe import DisksRequest
 

@@ -11,6 +11,7 @@ from provd.domain.errors import Invalid, NotFound
 from provd.domain.hosts import HostId, OperationId
 from provd.domain.operations import Kind, Operation, Outcome
 from provd.operation_registry import KINDS
+from provd.parts import Parts
 from provd.provisioning.preflight.view import (
     GivenUpView,
     PreflightCheckView,
@@ -21,7 +22,6 @@ from provd.provisioning.wipe.start import WipeRequest
 from provd.store import operations
 from provd.store.baremetal import wipes
 from provd.store.database import Db
-from provd.web.daemon_parts import Parts
 from provd.web.hosts.host_views import check_password
 from provd.web.http.endpoints import Accepted, endpoint
 from provd.web.json_views import OperationView, Time, operation_view, rfc3339

@@ -12,8 +12,8 @@ from provd.domain.recovery.forecast import words
 from provd.domain.recovery.forecast.gaps import risk_of
 from provd.domain.recovery.forecast.result import NodeForecast, Severity
 from provd.domain.text.wording import counted
+from provd.parts import Parts
 from provd.store.database import now
-from provd.web.daemon_parts import Parts
 from provd.web.recovery.dead_node_rows import Row, stored_rows
 
 

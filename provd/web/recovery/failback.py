@@ -14,15 +14,16 @@ from provd.domain.hosts import Host, HostId
 from provd.domain.operations import Kind
 from provd.domain.recovery.failback import ReturnOrders, Spare
 from provd.domain.text.wording import guest_label, listed
+from provd.parts import Parts
 from provd.recovery.failback import choices as record
 from provd.recovery.failback.operation import resolve_orders
 from provd.recovery.failback.options import FailbackOptions
 from provd.recovery.failback.plan import PlannedFailback, Planner
+from provd.status.alerts import online_nodes
 from provd.store import operations
 from provd.store.database import Db
 from provd.store.host_changes import Change
 from provd.store.recovery import failback
-from provd.web.daemon_parts import Parts
 from provd.web.http.endpoints import Accepted, endpoint
 from provd.web.json_views import OperationView, Time, operation_view, rfc3339
 from provd.web.rendering import fragment, wants_fragment
@@ -68,13 +69,6 @@ class ReturnView(TypedDict):
 class OldVolumes:
     volumes: tuple[str, ...]
     """The ID of a guest means all its old volumes."""
-
-
-def online_nodes(parts: Parts) -> set[str]:
-    """Return the lower-case names of the nodes that were online at the last check of the cluster."""
-    last = parts.monitoring.cluster_monitor.last
-    cluster = last.survey.cluster if last is not None and last.survey is not None else None
-    return {node.name.lower() for node in cluster.nodes if node.online} if cluster is not None else set()
 
 
 def return_card(parts: Parts, host: Host) -> dict[str, object]:

@@ -7,9 +7,9 @@ from quart import Blueprint, g
 
 from provd.domain.errors import NotFound
 from provd.domain.text.wording import listed
+from provd.parts import Parts
 from provd.recovery.forecast import expendable
 from provd.store import hosts
-from provd.web.daemon_parts import Parts
 from provd.web.http.endpoints import endpoint
 from provd.web.recovery.forecast_views import RecoveryForecastView, forecast_view
 

@@ -8,10 +8,10 @@ from quart import Blueprint, Response
 from provd.domain.health import Status
 from provd.domain.recovery.forecast.gaps import NOT_YET
 from provd.domain.recovery.forecast.words import at_risk
+from provd.parts import Parts
 from provd.store import hosts
 from provd.store.database import now
 from provd.web.admin.self_backup import recovery_view
-from provd.web.daemon_parts import Parts
 from provd.web.recovery.forecast_rows import node_rows
 from provd.web.recovery.forecast_summary import loss_sentences
 from provd.web.rendering import Pages

@@ -9,9 +9,9 @@ from provd.cluster.guests.task_list import TaskList
 from provd.domain.guests.guest_orders import GuestAction, GuestOrders, GuestTask
 from provd.domain.guests.recovery_options import RecoveryOption
 from provd.domain.hosts import Host, HostId
+from provd.parts import Parts
 from provd.store import operations
 from provd.store.guests import guest_orders
-from provd.web.daemon_parts import Parts
 from provd.web.http.endpoints import Accepted, endpoint
 from provd.web.json_views import OperationView, Time, operation_view, rfc3339
 

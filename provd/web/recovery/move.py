@@ -10,11 +10,11 @@ from provd.domain.errors import Conflict
 from provd.domain.hosts import Host, HostId
 from provd.domain.operations import Kind
 from provd.domain.recovery.move import cancel_move_advice, next_steps, prepare_again
+from provd.parts import Parts
 from provd.provisioning.preflight.view import ForecastView, forecast_view
 from provd.recovery.move.start import MoveRequest
 from provd.store.cluster import maintenance
 from provd.store.recovery import move as moves
-from provd.web.daemon_parts import Parts
 from provd.web.http.endpoints import Accepted, endpoint
 from provd.web.json_views import OperationView, Time, operation_view, rfc3339
 from provd.web.rendering import fragment, wants_fragment

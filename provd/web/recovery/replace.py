@@ -16,6 +16,7 @@ from provd.domain.lifecycle import State
 from provd.domain.operations import Kind
 from provd.domain.provisioning.restore import Restore
 from provd.host_os.restore import network
+from provd.parts import Parts
 from provd.provisioning.manual_install.sheet.offer import blocks_pxe_boot
 from provd.provisioning.preflight.run import PreflightReport
 from provd.provisioning.preflight.view import (
@@ -27,12 +28,12 @@ from provd.provisioning.preflight.view import (
 )
 from provd.recovery.replace.facts import ReplacementFacts, ReplaceRequest
 from provd.recovery.replace.start import options_of
+from provd.status.hosts import needs_password
 from provd.store import hosts
 from provd.store.cluster import node_machines
 from provd.store.database import Db
 from provd.store.host_os import config_backup
-from provd.web.daemon_parts import Parts
-from provd.web.hosts.host_views import check_password, needs_password
+from provd.web.hosts.host_views import check_password
 from provd.web.http.endpoints import Accepted, endpoint
 from provd.web.json_views import OperationView, Time, operation_view, rfc3339
 from provd.web.recovery import failback, rescue

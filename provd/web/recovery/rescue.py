@@ -11,8 +11,8 @@ from provd.domain.hosts import HostId
 from provd.domain.recovery.rescue import PlannedGuest, RescuePlan, RescueRequest, Source, Verdict
 from provd.domain.text.labels import check_words
 from provd.domain.text.wording import age, counted, guest_label, listed
+from provd.parts import Parts
 from provd.provisioning.preflight.view import PreflightCheckView, preflight_check_view
-from provd.web.daemon_parts import Parts
 from provd.web.http.endpoints import Accepted, endpoint
 from provd.web.json_views import OperationView, Time, operation_view, rfc3339
 from provd.web.recovery.dead_node_rows import obstacles, planned_rows

@@ -2,6 +2,7 @@
 
 from quart import Blueprint, Response
 
+from provd.parts import Parts
 from provd.provisioning.manual_install.sheet.collect import for_host
 from provd.provisioning.manual_install.sheet.sheet import SheetFacts
 from provd.recovery.runbook.facts import ClusterFacts, NodeFacts
@@ -9,7 +10,6 @@ from provd.recovery.runbook.sheet import RecoverySheet, recovery_sheet
 from provd.store import hosts
 from provd.store.database import now
 from provd.store.guests import known_guests
-from provd.web.daemon_parts import Parts
 from provd.web.http.endpoints import endpoint
 from provd.web.rendering import Pages
 

@@ -9,7 +9,7 @@ from quart import Blueprint, Response, g
 from provd.admin.settings import keys
 from provd.admin.settings.export import ConfigFile, export
 from provd.domain.text.secrets import Secret
-from provd.web.daemon_parts import Parts
+from provd.parts import Parts
 from provd.web.http.endpoints import Media, endpoint
 from provd.web.settings.views import SettingsView, settings_view
 

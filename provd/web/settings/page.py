@@ -16,7 +16,7 @@ from provd.domain.provisioning.products import Product
 from provd.domain.provisioning.timezones import TIMEZONES
 from provd.domain.text.input_parser import is_list
 from provd.monitoring.notifications.heartbeat import HEARTBEAT
-from provd.web.daemon_parts import Parts
+from provd.parts import Parts
 from provd.web.monitoring.notifications import targets_view
 from provd.web.rendering import Pages
 from provd.web.settings.views import settings_view

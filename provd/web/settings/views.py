@@ -8,8 +8,8 @@ from provd.admin.settings import keys
 from provd.admin.settings.own_address import own_addresses, url_at
 from provd.admin.settings.sealing import masked
 from provd.config.provisioning import show_value
+from provd.parts import Parts
 from provd.web.admin.running import reload_blocker
-from provd.web.daemon_parts import Parts
 
 
 class SettingView(TypedDict):

@@ -12,6 +12,7 @@ from provd.domain.text.wording import capitalized, listed
 from provd.domain.updates.kernels import Pin
 from provd.domain.updates.packages import Outlook, Updates
 from provd.monitoring.health import nodes
+from provd.parts import Parts
 from provd.provisioning.preflight.run import PreflightReport
 from provd.store.cluster import maintenance
 from provd.store.updates.pending import failed_kernels
@@ -24,7 +25,6 @@ from provd.updates.start import (
     RestartRequest,
     UpdateRequest,
 )
-from provd.web.daemon_parts import Parts
 from provd.web.http.endpoints import Accepted, endpoint
 from provd.web.json_views import OperationView, Time, operation_view, rfc3339
 from provd.web.rendering import fragment, wants_fragment

@@ -19,9 +19,9 @@ from provd.domain.updates.results import (
     UpdateRun,
     change_words,
 )
+from provd.parts import Parts
 from provd.store import operations
 from provd.store.updates import history, results
-from provd.web.daemon_parts import Parts
 from provd.web.http.endpoints import Limit, endpoint
 from provd.web.json_views import OperationView, Time, operation_view, rfc3339
 from provd.web.updates.api import PackageView

@@ -7,9 +7,9 @@ from quart import Blueprint, Response, request
 from provd.domain.health import Contact, Health, Reading, Status
 from provd.domain.updates.schedule import Week, Weekday
 from provd.monitoring.health.nodes import NodeReport, reports
+from provd.parts import Parts
 from provd.store.database import now
 from provd.store.updates.pending import failed_kernels
-from provd.web.daemon_parts import Parts
 from provd.web.overview.page import natural_sort_key
 from provd.web.rendering import Pages
 from provd.web.updates.current_steps import current_steps

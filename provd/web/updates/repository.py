@@ -3,7 +3,7 @@
 from collections.abc import Iterator, Sequence
 
 from provd.domain.hosts import Host
-from provd.web.daemon_parts import Parts
+from provd.parts import Parts
 from provd.web.updates.pending import Unchecked
 
 

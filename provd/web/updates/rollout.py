@@ -11,9 +11,9 @@ from provd.domain.hosts import HostId, OperationId
 from provd.domain.operations import Kind, Outcome
 from provd.domain.provisioning.restore import Restore
 from provd.domain.updates.rollout import RolloutNode, expected_end
+from provd.parts import Parts
 from provd.store.database import now
 from provd.updates.rollout import RenewalRequest
-from provd.web.daemon_parts import Parts
 from provd.web.hosts.checked_hosts import CheckedHosts, checked_hosts
 from provd.web.http.endpoints import Accepted, endpoint
 from provd.web.json_views import Time, rfc3339

@@ -9,10 +9,10 @@ from provd.domain.errors import Conflict
 from provd.domain.hosts import OperationId
 from provd.domain.text.wording import capitalized
 from provd.domain.updates.schedule import RunResult, Schedule, Week, Weekday, suspension_reason
+from provd.parts import Parts
 from provd.store.database import Db, now
 from provd.store.updates import schedule as stored
 from provd.system.time_zone import zone_named
-from provd.web.daemon_parts import Parts
 from provd.web.http.endpoints import endpoint
 from provd.web.json_views import Time, rfc3339
 

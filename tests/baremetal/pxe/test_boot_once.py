@@ -12,9 +12,9 @@ from provd.baremetal.images.tool_access import ServedFiles
 from provd.domain.errors import Conflict, Invalid, NotFound
 from provd.domain.hosts import Host, Mac
 from provd.domain.operations import Kind
+from provd.parts import Parts
 from provd.provisioning.hosts.register import HostDefinition
 from provd.store.database import now, timestamp
-from provd.web.daemon_parts import Parts
 from provd.wiring import open_parts
 
 MAC = Mac("02:00:00:00:00:01")

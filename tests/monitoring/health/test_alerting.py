@@ -15,11 +15,11 @@ from provd.domain.health import Contact, Reading, Status
 from provd.domain.notifications import TOPICS
 from provd.monitoring.health.alerting import Alerting
 from provd.monitoring.health.alerts import CHECK_CLUSTER, Alert, Finding, Unseen, of_nodes
+from provd.parts import Parts
 from provd.store import activity
 from provd.store.database import now
 from provd.store.monitoring import node_readings
 from provd.web.app import create_app
-from provd.web.daemon_parts import Parts
 from provd.wiring import open_parts
 from web.page_lab import config_in, register
 

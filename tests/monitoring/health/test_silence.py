@@ -13,6 +13,7 @@ from provd.domain.health import Contact, Reading
 from provd.domain.lifecycle import State
 from provd.domain.updates.packages import UpdateReport, Updates
 from provd.monitoring.health.overdue import LONGEST_OPERATION
+from provd.status import alerts as rules
 from provd.store import activity
 from provd.store.background_jobs.registry import ScheduledJob
 from provd.store.background_jobs.scheduler import run_background_job
@@ -20,7 +21,6 @@ from provd.store.database import now
 from provd.store.monitoring import node_readings
 from provd.store.updates import pending
 from provd.updates.pending import UPDATES
-from provd.web.monitoring import health
 from web.conftest import parts as parts
 from web.page_lab import get, host_in
 
@@ -38,7 +38,7 @@ async def told(clock, parts):
     async def told(hours=3):
         _, seen = parts.store.read(activity.bounds)
         for _ in range(hours):
-            await parts.monitoring.alerting.judge(partial(health.findings_of, parts))
+            await parts.monitoring.alerting.judge(partial(rules.findings_of, parts))
             await clock.run(HOUR)
         rows = parts.store.read(lambda db: activity.after(db, seen, 100))
         return [(one.event, one.concern) for one in rows if one.concern]
@@ -53,7 +53,7 @@ async def see(parts, **seen):
 
 
 def shown(parts):
-    return [one.id for one in health.alerts_of(parts)]
+    return [one.id for one in rules.alerts_of(parts)]
 
 
 async def test_a_search_that_fails_is_notified_and_hides_or_solves_nothing(parts, told, clock, monkeypatch):
@@ -61,7 +61,7 @@ async def test_a_search_that_fails_is_notified_and_hides_or_solves_nothing(parts
     clock.start += 3000 * DAY
     assert await told() == [(BEGAN, "support:8")]
     with monkeypatch.context() as patch:
-        patch.setattr(health, "support_alerts", lambda *_: 1 / 0)
+        patch.setattr(rules, "support_alerts", lambda *_: 1 / 0)
         await see(parts, release="8.4.1", pools_error="it is mute")
         assert sorted(await told()) == [(BEGAN, "search"), (BEGAN, "unknown:pve1")]
         for path in ("/", "/api/status", "/metrics", "/healthz"):
@@ -127,7 +127,7 @@ async def test_beside_an_accepted_obstacle_only_a_lasting_one_is_news(parts, tol
         return found
 
     assert await after(*[REFUSED] * 14) == [(BEGAN, "no_updates:subscription")]
-    await parts.monitoring.alerting.accept("no_updates:subscription", health.alerts_of(parts), "anna")
+    await parts.monitoring.alerting.accept("no_updates:subscription", rules.alerts_of(parts), "anna")
     assert await after(answer, REFUSED) == []
     assert await after(*[answer] * 3) == [alarm]
 

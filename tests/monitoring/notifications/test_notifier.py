@@ -18,9 +18,9 @@ from provd.domain.errors import NotFound, NotificationFailed, Reason
 from provd.domain.hosts import Host
 from provd.domain.operations import Kind, Outcome
 from provd.monitoring.notifications import webhook
+from provd.parts import Parts
 from provd.store import activity, operations
 from provd.store.host_changes import Change
-from provd.web.daemon_parts import Parts
 from provd.wiring import open_parts
 from timeouts import TIMEOUT
 from web.page_lab import config_in, register

@@ -32,6 +32,7 @@ from provd.domain.lifecycle import Boots, State
 from provd.domain.operations import Kind
 from provd.domain.text.secrets import Secret
 from provd.operations.sequence import Sequencer
+from provd.parts import Parts
 from provd.provisioning.callbacks.identity_check import MachineIdentity
 from provd.provisioning.hosts.register import HostDefinition
 from provd.provisioning.rebuild.options import RebuildOptions
@@ -41,7 +42,6 @@ from provd.store import activity, hosts, images, operations
 from provd.store.baremetal import hardware, identities
 from provd.store.database import now, timestamp
 from provd.store.images import NewImage
-from provd.web.daemon_parts import Parts
 from provd.wiring import open_parts
 
 MAC = Mac("02:00:00:00:00:01")

@@ -14,8 +14,8 @@ from provd.domain.errors import Conflict, MachineRefused
 from provd.domain.hosts import HostOptions, Mac
 from provd.domain.operations import Kind
 from provd.domain.provisioning.products import Product
+from provd.parts import Parts
 from provd.provisioning.hosts.register import HostDefinition
-from provd.web.daemon_parts import Parts
 from provd.wiring import open_parts
 
 MAC = Mac("02:00:00:00:00:01")

@@ -9,9 +9,9 @@ from attrs import evolve
 from example_config import example_config
 from provd.domain.errors import Conflict, Invalid
 from provd.domain.hosts import Discovery, Host, HostOptions, LocalBoot, Mac
+from provd.parts import Parts
 from provd.provisioning.hosts.register import HostDefinition
 from provd.store import activity
-from provd.web.daemon_parts import Parts
 from provd.wiring import open_parts
 
 SERVER_TYPES = """

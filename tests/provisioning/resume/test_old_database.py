@@ -17,13 +17,13 @@ from provd.domain.hosts import Mac
 from provd.domain.lifecycle import BOOTS, REBUILD_STATES, Boots, Fact, State
 from provd.domain.operations import Kind, Operation, Outcome
 from provd.operations.sequence import Sequencer
+from provd.parts import Parts
 from provd.provisioning.hosts.register import HostDefinition
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.connection import ClusterConnection
 from provd.store import hosts, operations, run_marker
 from provd.store.host_changes import Change
 from provd.store.run_marker import RunMarker
-from provd.web.daemon_parts import Parts
 from provd.wiring import open_parts
 from timeouts import TIMEOUT
 

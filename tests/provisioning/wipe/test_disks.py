@@ -23,13 +23,13 @@ from provd.domain.baremetal.wipe import DiskState
 from provd.domain.errors import MachineRefused
 from provd.domain.hosts import Host, Mac
 from provd.domain.operations import Operation
+from provd.parts import Parts
 from provd.provisioning.hosts.register import HostDefinition
 from provd.provisioning.wipe import disks as wipe
 from provd.provisioning.wipe.start import WipeRequest
 from provd.store import activity, operations
 from provd.store.baremetal import hardware, wipes
 from provd.store.database import now
-from provd.web.daemon_parts import Parts
 from provd.wiring import open_parts
 from timeouts import TIMEOUT
 

@@ -18,10 +18,10 @@ from provd.domain.lifecycle import State
 from provd.domain.recovery.forecast.result import Effect, Origin, Severity
 from provd.host_os.config_backup.daily import DailyConfigBackups
 from provd.recovery.forecast.service import FORECAST
+from provd.status.alerts import alerts_of
 from provd.store import hosts
 from provd.store.background_jobs.scheduler import run_background_job
 from provd.store.recovery import forecast as forecasts
-from provd.web.monitoring.health import alerts_of
 from recovery.forecast.duty_lab import DAY, HOUR, MINUTE, guest, volume
 from recovery.forecast.duty_lab import lab as lab
 from web.conftest import parts as parts

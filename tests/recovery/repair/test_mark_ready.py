@@ -15,10 +15,10 @@ from provd.domain.errors import ClusterFailed, Conflict
 from provd.domain.hosts import HostId, Mac
 from provd.domain.lifecycle import State
 from provd.domain.operations import Kind
+from provd.parts import Parts
 from provd.provisioning.hosts.register import HostDefinition
 from provd.recovery.repair.mark_ready import ReadyMarker
 from provd.store import activity
-from provd.web.daemon_parts import Parts
 from provd.wiring import open_parts
 
 

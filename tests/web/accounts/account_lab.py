@@ -17,10 +17,10 @@ from deploy.lab.cluster.state import Account
 from provd.config.provisioning import load_config
 from provd.domain.activity import Event
 from provd.domain.health import Contact, Reading
+from provd.parts import Parts
 from provd.store import activity
 from provd.store.monitoring import node_readings
 from provd.web.app import create_app
-from provd.web.daemon_parts import Parts
 from provd.web.http import account_sign_in, auth, first_access
 from provd.wiring import open_parts
 from proxmox.served_cluster import NET, PASSWORD, served_cluster

@@ -18,12 +18,12 @@ from provd.domain.baremetal.architectures import Architecture
 from provd.domain.checks import blocked, ok
 from provd.domain.hosts import Mac
 from provd.domain.text.secrets import Secret
+from provd.parts import Parts
 from provd.proxmox.credentials.api_token import ApiToken
 from provd.store import inventory_outbox
 from provd.store.host_changes import Change
 from provd.store.inventory_outbox import Pending
 from provd.web.admin.readiness import cluster, interface, inventory, loaders, machines
-from provd.web.daemon_parts import Parts
 from timeouts import TIMEOUT
 from web.page_lab import get, register, sighted, snapshot_of
 

@@ -9,10 +9,10 @@ from provd.admin.doctor.addresses import check_clock_difference
 from provd.domain.activity import Event, NewActivity
 from provd.domain.checks import warning
 from provd.domain.lifecycle import State
+from provd.parts import Parts
 from provd.store import activity
 from provd.store.database import now
 from provd.web.admin.status import status_view
-from provd.web.daemon_parts import Parts
 from web.page_lab import get, register
 
 

@@ -7,10 +7,10 @@ from provd.config.provisioning import load_config
 from provd.domain.checks import blocked, ok, unknown
 from provd.domain.hosts import Mac
 from provd.domain.roles import Role
+from provd.parts import Parts
 from provd.provisioning.hosts.register import HostDefinition
 from provd.store.database import now
 from provd.web.app import create_app
-from provd.web.daemon_parts import Parts
 from provd.web.http import auth
 from provd.wiring import open_parts
 from web.page_lab import Page, config_in, get, html, register, sighted

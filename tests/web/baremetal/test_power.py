@@ -5,8 +5,8 @@ from typing import Any
 import pytest
 
 from provd.domain.hosts import Host
+from provd.parts import Parts
 from provd.web.app import create_app
-from provd.web.daemon_parts import Parts
 from web.page_lab import register
 
 BMC = {"driver": "redfish", "url": "https://192.0.2.31", "username": "provd"}

@@ -17,13 +17,13 @@ from provd.config.provisioning import load_config
 from provd.domain.checks import Result, blocked
 from provd.domain.hosts import Mac
 from provd.domain.operations import UNEXPLAINED, Kind, Operation, Outcome
+from provd.parts import Parts
 from provd.provisioning.hosts.register import HostDefinition
 from provd.store import operations
 from provd.store.cluster import departures
 from provd.store.database import now
 from provd.store.updates import rollouts
 from provd.web.app import create_app
-from provd.web.daemon_parts import Parts
 from provd.wiring import open_parts
 from proxmox.served_cluster import NET, TOKEN, served_cluster
 

@@ -7,7 +7,7 @@ from attrs import evolve
 
 from provd.domain.lifecycle import State
 from provd.domain.text.secrets import Secret
-from provd.web.daemon_parts import Parts
+from provd.parts import Parts
 from provd.web.fault_report import operation, versions
 from provd.web.fault_report.redaction import Redaction
 from web.page_lab import Page, get, host_in, html, note, snapshot_of

@@ -3,9 +3,9 @@
 from typing import Any
 
 from provd.domain.lifecycle import State
+from provd.parts import Parts
 from provd.store import hosts, operations
 from provd.web.app import create_app
-from provd.web.daemon_parts import Parts
 from web.page_lab import get, host_in, register
 
 FULL = {

@@ -3,10 +3,10 @@
 import pytest
 
 from provd.domain.hosts import Mac
+from provd.parts import Parts
 from provd.provisioning.hosts.register import HostDefinition
 from provd.store import activity, hosts
 from provd.web.app import create_app
-from provd.web.daemon_parts import Parts
 from web.page_lab import get, html, sighted
 
 MAC = Mac.parse("bc:24:11:00:00:01")

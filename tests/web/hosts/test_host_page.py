@@ -17,16 +17,16 @@ from provd.domain.errors import Reason
 from provd.domain.hosts import Discovery, Host, HostId, HostOptions, Mac, OperationId, StaticAddress
 from provd.domain.lifecycle import Fact, State
 from provd.domain.operations import Kind, Operation, Outcome
+from provd.parts import Parts
 from provd.provisioning.hosts.register import HostDefinition
+from provd.status.hosts import delay_of
 from provd.store import hosts
 from provd.store.baremetal import hardware
 from provd.store.database import timestamp
 from provd.store.host_changes import Change
 from provd.web.app import create_app
-from provd.web.daemon_parts import Parts
 from provd.web.hosts.host import note_of, rebuild_dialog
 from provd.web.hosts.host_status import Facts, blocked_actions, status_line
-from provd.web.hosts.host_views import delay_of
 from provd.web.json_views import rfc3339
 from provd.web.rendering import RECENT, duration, environment
 from web import node

@@ -9,11 +9,12 @@ from provd.domain.hosts import HostOptions, Mac
 from provd.domain.lifecycle import State
 from provd.domain.operations import Outcome
 from provd.domain.text.secrets import Secret
+from provd.parts import Parts
+from provd.status.hosts import delay_of
 from provd.store import hosts
 from provd.store.host_changes import Change
 from provd.web.app import create_app
-from provd.web.daemon_parts import Parts
-from provd.web.hosts.host_views import delay_of, record_page, single_host_view
+from provd.web.hosts.host_views import record_page, single_host_view
 from provd.web.json_views import View
 from web.page_lab import active, end, get, host_in, register
 

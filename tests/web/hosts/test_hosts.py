@@ -14,13 +14,13 @@ from provd.domain.baremetal.identity import HostIdentity, Identity, parse_label
 from provd.domain.cluster.cluster import Cluster
 from provd.domain.lifecycle import Fact, State
 from provd.domain.text.secrets import Secret
+from provd.parts import Parts
 from provd.proxmox.admin import ClusterAdmin
 from provd.store import hosts
 from provd.store.baremetal import identities
 from provd.store.database import Db
 from provd.web import rendering
 from provd.web.app import create_app
-from provd.web.daemon_parts import Parts
 from provd.web.hosts.host import note_of, notes_of
 from provd.web.json_views import View
 from provd.web.overview import page as hosts_page

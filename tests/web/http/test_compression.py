@@ -8,8 +8,8 @@ import trio
 
 from provd.config.provisioning import load_config
 from provd.domain.lifecycle import State
+from provd.parts import Parts
 from provd.web.app import create_app
-from provd.web.daemon_parts import Parts
 from provd.web.http.compression import SMALLEST
 from provd.wiring import open_parts
 from web.page_lab import config_in, get, host_in

@@ -6,9 +6,9 @@ import trio
 from quart import Response, g
 from quart_trio import QuartTrio
 
+from provd.parts import Parts
 from provd.store.database import open_store
 from provd.web.app import create_app
-from provd.web.daemon_parts import Parts
 from provd.web.http.idempotency import IdempotencyKeys, digest
 from timeouts import TIMEOUT
 from web.page_lab import register

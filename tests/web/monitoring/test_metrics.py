@@ -11,9 +11,9 @@ from provd.config.provisioning import load_config
 from provd.domain.lifecycle import State
 from provd.domain.operations import Outcome
 from provd.domain.roles import Role
+from provd.parts import Parts
 from provd.system.loop_delay import BOUNDS, LoopDelay
 from provd.web.app import create_app
-from provd.web.daemon_parts import Parts
 from provd.web.http import auth
 from provd.wiring import open_parts
 from web.page_lab import config_in, get, host_in

@@ -22,6 +22,7 @@ from provd.host_os.config_backup.saved_system import Settings
 from provd.host_os.config_backup.tar import Entry, unpack
 from provd.operation_registry import REGISTRY
 from provd.operations.unfinished import dismiss
+from provd.parts import Parts
 from provd.proxmox.ssh.temporary_key import KEY_LIVES
 from provd.store import activity, operations, unfinished_steps
 from provd.store.baremetal import wipes
@@ -30,7 +31,6 @@ from provd.store.cluster.rejoins import Retry
 from provd.store.host_changes import Change
 from provd.store.host_os import config_backup, profile_steps
 from provd.web.app import create_app
-from provd.web.daemon_parts import Parts
 from provd.web.http.server import listen, serve
 from provd.web.operations import operation as operation_page
 from provd.web.operations.log_download import BATCH, LogFile, as_text, download, file_name

@@ -14,12 +14,12 @@ from provd.domain.steps import StepRow
 from provd.domain.updates.packages import UpdateReport, Updates
 from provd.monitoring.health.alerts import CHECK_CLUSTER, Alert, of_nodes
 from provd.monitoring.health.history import NodeHistory
+from provd.status.alerts import alerts_of
 from provd.store import operations, steps
 from provd.store.database import now
 from provd.store.monitoring import node_readings
 from provd.store.recovery import forecast
 from provd.store.updates import pending as updates
-from provd.web.monitoring.health import alerts_of
 from provd.web.navigation import counts
 from provd.web.overview import attention
 from provd.web.overview.answers import Answer, Tone

@@ -10,9 +10,9 @@ from provd.baremetal.installer.answer_preview import MASK, TOKEN
 from provd.domain.baremetal.hardware import Hardware, Link
 from provd.domain.hosts import Host
 from provd.domain.operations import Kind
+from provd.parts import Parts
 from provd.store import images
 from provd.store.baremetal import hardware
-from provd.web.daemon_parts import Parts
 from provd.web.provisioning.answer_preview import answer_view
 from web.page_lab import HASH, TYPES, get, register
 

@@ -8,10 +8,10 @@ from provd.domain.baremetal.identity import Identity
 from provd.domain.baremetal.wipe import DiskState, Wipe, WipedDisk
 from provd.domain.errors import Reason
 from provd.domain.operations import Kind, Operation, Outcome
+from provd.parts import Parts
 from provd.store import hosts, operations
 from provd.store.baremetal import wipes
 from provd.store.host_changes import Change
-from provd.web.daemon_parts import Parts
 from web.commands import open_commands
 from web.page_lab import EVIL, Page, html, register
 

@@ -1,4 +1,4 @@
-"""The parts of the daemon that web requests can use."""
+"""The parts of the running daemon, one object for each package. `wiring.py` builds them."""
 
 import time
 

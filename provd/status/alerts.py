@@ -1,0 +1,184 @@
+"""Runs all rules for alerts, and has those about hosts and about the data of provd itself."""
+
+from collections.abc import Iterator, Mapping
+from datetime import timedelta
+from functools import partial
+
+from provd.admin.self_backup.alerts import backup_alerts
+from provd.domain.checks import Check, Result, warning
+from provd.domain.hosts import Host
+from provd.domain.operations import Kind
+from provd.domain.text.wording import counted
+from provd.monitoring.health import alerts
+from provd.monitoring.health.alerts import CHECK_PROVD, Action, Alert, Finding, Unseen, host_action
+from provd.monitoring.health.boot_disks import of_boot_disks
+from provd.monitoring.health.clock import of_clock
+from provd.monitoring.health.collect import search
+from provd.monitoring.health.overdue import of_background_jobs, of_maintenance, of_operations
+from provd.monitoring.health.qdevice import of_qdevice
+from provd.monitoring.infrastructure_guests.alerts import own_backup_alerts
+from provd.parts import Parts
+from provd.provisioning.rebuild.steps.join import MARK_AS_READY, cannot_be_added_again
+from provd.recovery.failback.alerts import of_rescued
+from provd.status import own_checks
+from provd.status.hosts import attention_of, displayed_host
+from provd.store import hosts, operations, unfinished_steps
+from provd.store.database import Db, now
+from provd.store.guests import guest_orders
+from provd.store.recovery import failback
+from provd.updates.alerts import support_alerts, update_alerts
+from provd.updates.kernel_alerts import kernel_findings
+
+_WAITS: Mapping[str | None, str] = {
+    "paused": "is paused",
+    "machine": "waits until you confirm the machine",
+    "disks": "waits until you select the disks to erase",
+    "password": "waits for the cluster's root password",
+    "late": "takes longer than usual",
+}
+_TO_FINISH = timedelta(hours=1)
+"""Whoever has started an operation gets this time for what it has left."""
+
+
+def online_nodes(parts: Parts) -> set[str]:
+    """Return the lower-case names of the nodes that were online at the last check of the cluster."""
+    last = parts.monitoring.cluster_monitor.last
+    cluster = last.survey.cluster if last is not None and last.survey is not None else None
+    return {node.name.lower() for node in cluster.nodes if node.online} if cluster is not None else set()
+
+
+def findings_of(parts: Parts) -> list[Finding]:
+    """Run all rules, and return their alerts and what they could not check. It asks no node."""
+    read, watch = parts.store.read_cached, parts.monitoring.node_watch
+    reports, last = watch.reports(), watch.monitor.last
+    is_compared = parts.admin.background_checks.clock_compared_at is not None
+    return search(
+        parts.fleet,
+        lambda _: [alerts.outdated(watch.unsaved)] if watch.unsaved is not None else [],
+        lambda _: alerts.of_nodes(reports.values()),
+        lambda _: of_qdevice(reports.values(), last.survey if last is not None else None),
+        lambda _: of_boot_disks(reports.values()),
+        lambda _: own_backup_alerts(parts.proxmox.connection.servers),
+        lambda _: update_alerts(reports.values()),
+        lambda _: support_alerts(reports.values(), now()),
+        lambda _: _of_hosts(parts),
+        lambda _: _of_rescued(parts),
+        lambda _: read(kernel_findings),
+        lambda _: of_operations(read(operations.active), reports, now()),
+        lambda _: of_maintenance(reports.values(), now()),
+        lambda _: _of_own_data(parts),
+        lambda _: of_clock(own_checks.clock(parts), is_compared=is_compared),
+        lambda _: backup_alerts(parts.admin.self_backup),
+        lambda others: of_background_jobs(
+            parts.fleet.background_jobs.statuses(), read(hosts.everyone), others
+        ),
+    )
+
+
+def alerts_of(parts: Parts) -> list[Alert]:
+    """Return the alerts that the owner has not accepted, the urgent ones first."""
+    return [alert for alert in all_alerts(parts) if parts.monitoring.alerting.acceptance_of(alert) is None]
+
+
+def all_alerts(parts: Parts) -> list[Alert]:
+    """Return all alerts, also the accepted ones, the urgent ones first."""
+    found = [finding for finding in findings_of(parts) if isinstance(finding, Alert)]
+    return sorted(found, key=lambda alert: not alert.is_urgent)
+
+
+def as_check(concern: Alert) -> Check:
+    """Return an alert as the result of a check.
+
+    Unless it has its own, that is a warning, because a blocked check would say that provd cannot work.
+    """
+    if concern.check is not None:
+        return concern.check
+    return warning(concern.name, concern.message, advice=concern.action.in_words)
+
+
+def _of_hosts(parts: Parts) -> Iterator[Finding]:
+    """Yield the alerts about hosts: an operation that waits or has failed, unfinished steps, and guests that
+    do not run.
+    """
+    active = {operation.host_id: operation for operation in parts.store.read_cached(operations.active)}
+    waiting = parts.store.read_cached(guest_orders.counts)
+    for stored in parts.store.read_cached(hosts.everyone):
+        host, operation = displayed_host(parts, stored), active.get(stored.id)
+        attention = attention_of(parts, host, operation)
+        if operation is not None and attention in _WAITS:
+            action = Action(
+                label="Open the operation",
+                href=f"/ops/{operation.id}",
+                command=f"provd operation show {operation.id}",
+            )
+            message = f"Operation {operation.id} of {host.hostname} {_WAITS[attention]}."
+            yield Alert(name=str(attention), message=message, action=action, host=host, event=None)
+        elif operation is None and attention == "failed":
+            yield parts.store.read(partial(_failed, host=host))
+        elif attention == "leftovers":
+            message = parts.store.read(partial(_what_is_left, host=host))
+            action = host_action(host, "See what is left", "unfinished", "#leftovers")
+            yield Alert(name="leftovers", message=message, action=action, host=host, grace=_TO_FINISH)
+        if operation is not None or attention in ("failed", "maintenance"):
+            yield from (Unseen(name=name, subject=host.hostname) for name in ("leftovers", "guests"))
+        if operation is None and (count := waiting.get(host.id)):
+            message = (
+                f"{counted(count, 'guest')} of {host.hostname} {'does' if count == 1 else 'do'} not run."
+            )
+            action = host_action(host, "Show the guests", "guests", "#guest-tasks")
+            yield Alert(name="guests", message=message, action=action, host=host, grace=_TO_FINISH)
+
+
+def _what_is_left(db: Db, host: Host) -> str:
+    """Return the message about a host's unfinished steps.
+
+    It names the guests if all of them are paused replication.
+    """
+    vmids = sorted(
+        vmid for name, vmid in unfinished_steps.guests_with_paused_replication(db) if name == host.hostname
+    )
+    if vmids and unfinished_steps.steps(db, host.id) == set(
+        map(unfinished_steps.paused_replication_step, vmids)
+    ):
+        names = ", ".join(map(str, vmids))
+        return f"provd has paused the replication of these guests, so that it overwrites no copy: {names}."
+    return f"An operation has left unfinished steps on {host.hostname}."
+
+
+def _of_rescued(parts: Parts) -> list[Finding]:
+    """Return the alerts about rescued guests whose node is back, and about their old volumes."""
+    if not (found := parts.store.read_cached(failback.hosts)):
+        return []
+    return parts.store.read(lambda db: list(of_rescued(db, found, online_nodes(parts))))
+
+
+def _of_own_data(parts: Parts) -> Iterator[Finding]:
+    """Yield an alert for each check which finds that provd cannot keep or read what it saves."""
+    checks = {
+        "disk": own_checks.disk(parts),
+        "database_key": own_checks.sealing_key(parts),
+        "damaged_settings": own_checks.damaged_config_backups(parts),
+    }
+    if parts.monitoring.node_watch.unsaved is None:
+        checks["database"] = own_checks.database(parts)
+    else:
+        yield Unseen(name="database")
+    for name, check in checks.items():
+        if check is not None and check.result is not Result.OK:
+            yield Alert(name=name, message=check.message, action=CHECK_PROVD, check=check)
+
+
+def _failed(db: Db, host: Host) -> Alert:
+    """Return the alert for a host whose last operation has failed, with the next step for that kind."""
+    kind = operations.last_kind(db, host.id)
+    message = f"The last operation of {host.hostname} did not finish."
+    action = host_action(host, "See why", "show")
+    if kind is Kind.REPLACE and host.retry_until is None:
+        message = f"{host.hostname} is not back: its replacement did not finish."
+        action = host_action(host, "Replace…", "replace", "#replace", "Its page says why.")
+    elif kind is Kind.ADD and host.retry_until is None:
+        advice = f"To go on, run `provd host join --onto {host.ip} --name {host.hostname}`."
+        if cannot_be_added_again(db, host.id):
+            advice = MARK_AS_READY
+        action = host_action(host, "See why", "show", advice=advice)
+    return Alert(name="failed", message=message, action=action, host=host, is_urgent=True, event=None)
