@@ -161,7 +161,7 @@ class ClusterMonitor:
             before = self._fleet.store.read_cached(departures.affected)
             is_early = trio.current_time() < again_at
             if not self.busy:
-                report = await self.look(is_routine=True)
+                report = await self.observe(is_routine=True)
                 failures = 0 if report.complete else failures + 1
                 if self._learn and report.survey is not None and report.survey.cluster is not None:
                     await self._learn(report.survey.cluster)
@@ -190,7 +190,7 @@ class ClusterMonitor:
             before = changing
             await changed.wait()
 
-    async def look(self, *, check_ssh: bool = False, is_routine: bool = False) -> ClusterReport:
+    async def observe(self, *, check_ssh: bool = False, is_routine: bool = False) -> ClusterReport:
         """Check the cluster with `examine`, log the problems that began or ended, and return the report.
 
         It also records the run of the background job. If the cluster has quorum, it drops the stored guest

@@ -60,7 +60,7 @@ class RecoveryParts:
                 fleet=fleet,
                 watch=monitoring.node_watch,
                 snapshots=host_os.config_backups,
-                look=forecaster.look,
+                observe=forecaster.observe,
             ),
             rescues=Rescues(fleet, rescue_reader, operations),
             replace_starter=ReplaceStarter(

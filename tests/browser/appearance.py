@@ -70,7 +70,7 @@ class Screenshots:
         directory.mkdir(parents=True, exist_ok=True)
         return cls(directory, all_pages=named is not None)
 
-    def look(self, page: Page, name: str) -> None:
+    def observe(self, page: Page, name: str) -> None:
         """Check `page` with all screen sizes and themes. Fails with all problems.
 
         `page` must have been opened with reduced motion.

@@ -42,7 +42,7 @@ def test_installs_a_mirror_on_the_disks_that_it_names(
     install.click()
     expect(page.get_by_text("Correct the address, or confirm")).to_be_visible()
     expect(page.locator("#add-warnings")).to_contain_text("are outside 127.77.1.0/24")
-    screenshots.look(page, "add: a mirror and an address outside")
+    screenshots.observe(page, "add: a mirror and an address outside")
     assert wipes(machine) == [0] * 4
 
     address.fill(lease[0])

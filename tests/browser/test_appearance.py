@@ -122,7 +122,7 @@ def test_every_page(window: Page, witness: Witness, screenshots: Screenshots, na
     witness.watch(window.context)
     window.goto(path)
     act(window)
-    screenshots.look(window, name)
+    screenshots.observe(window, name)
 
 
 def test_a_page_that_is_not_there(
@@ -131,19 +131,19 @@ def test_a_page_that_is_not_there(
     witness.announce("status of 404")
     page = visit(lived_in, motion="reduce")
     page.goto("/hosts/999")
-    screenshots.look(page, "missing")
+    screenshots.observe(page, "missing")
 
 
 def test_the_sign_in_page(lived_in: Homelab, visit: Visit, screenshots: Screenshots) -> None:
     page = visit(lived_in, motion="reduce", signed_in=False)
     page.goto("/")
-    screenshots.look(page, "signed out")
+    screenshots.observe(page, "signed out")
     page.goto(lived_in.sign_in_link())
-    screenshots.look(page, "sign in")
+    screenshots.observe(page, "sign in")
 
 
 def test_the_first_run(lab: Homelab, visit: Visit, screenshots: Screenshots) -> None:
     """Without hosts."""
     page = visit(lab, motion="reduce")
     page.goto("/")
-    screenshots.look(page, "first run")
+    screenshots.observe(page, "first run")

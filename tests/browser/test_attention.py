@@ -42,7 +42,7 @@ def accept_and_reopen(page, screenshots):
     page.locator("#concern-pinned-pve1").get_by_role("button", name="Accept").click()
     page.locator("#accepted summary").click()
     expect(page.locator("#attention [data-concern=pinned]")).to_have_count(1)
-    screenshots.look(page, "open and accepted conditions")
+    screenshots.observe(page, "open and accepted conditions")
     page.get_by_role("button", name="Reopen").click()
     expect(page.locator("#attention [data-concern=pinned]")).to_have_count(2)
 

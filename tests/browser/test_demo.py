@@ -51,7 +51,7 @@ def test_a_visitor_lets_a_node_die_and_gets_everything_back(tmp_path, chromium, 
 
         demo.offer(page, "See the forecast").click()
         page.wait_for_url("**/recovery")
-        screenshots.look(page, "demo")
+        screenshots.observe(page, "demo")
         tabs = [open_tab(page, path) for path in ("/", "/recovery", demo.host_page(page))]
         demo.let_die(page)
         compare(page, *tabs)
@@ -62,7 +62,7 @@ def test_a_visitor_lets_a_node_die_and_gets_everything_back(tmp_path, chromium, 
         expect(page.locator("#result")).to_contain_text("Running again: 111 wiki, 112 photos.")
         expect(page.locator("#result")).to_contain_text("113 test, of which provd found no copy")
         expect(page.locator("main a[href$='#rescue']")).to_have_count(0)
-        screenshots.look(page, "demo rescued")
+        screenshots.observe(page, "demo rescued")
         saved = {name: data for name, (_, data) in today.items() if name != "test"}
         saved["photos"] = last_night["photos"][1]
         assert {name: data for name, (node, data) in running(cluster).items() if node != "pve3"} == saved

@@ -40,11 +40,11 @@ def test_a_new_user_connects_the_cluster_and_adds_a_machine(tmp_path, visit, scr
                 typed = page.get_by_label("To erase, type pve2")
                 page.get_by_label("ZFS pool <b>tank</b>").check()
                 expect(typed).to_be_visible()
-                screenshots.look(page, "first hour: a disk with data")
+                screenshots.observe(page, "first hour: a disk with data")
                 page.get_by_label("Blank").check()
                 expect(typed).to_be_hidden()
             elif name == "fingerprint" or screenshots.all_pages:
-                screenshots.look(page, f"first hour: {name}")
+                screenshots.observe(page, f"first hour: {name}")
 
         open_page(page, "/")
         found = walk(
@@ -79,7 +79,7 @@ def test_somebody_who_only_wants_updates_skips_network_boot(tmp_path, visit, scr
         guide = page.locator("#first-steps")
         guide.get_by_role("button", name="Skip network boot").click()
         expect(guide.get_by_role("listitem")).to_have_count(1)
-        screenshots.look(page, "first hour: without network boot")
+        screenshots.observe(page, "first hour: without network boot")
 
         guide.get_by_role("link", name="Connect your cluster").click()
         expect(page.locator("#connect-effects")).to_contain_text("apt-get update")

@@ -30,7 +30,7 @@ def test_a_volume_is_marked_and_the_sheet_fits_one_page(tmp_path, visit, screens
         lab.call("PUT", "/api/recovery/expendable/113")
         expect(page.get_by_text("This guest is expendable")).to_be_visible()
         expect(page.get_by_text("qm set 112")).to_be_visible()
-        screenshots.look(page, "forecast")
+        screenshots.observe(page, "forecast")
 
         open_page(page, "/recovery/sheet")
         template = environment().get_template("recovery/sheet.html")

@@ -22,7 +22,7 @@ def test_a_failed_step_is_repeated_and_dismissed(lab, page, screenshots):
     lab.until_over(operation)
     open_page(page, f"/ops/{operation['id']}")
     expect(page.locator("#steps [data-outcome=failed]")).to_contain_text("no-such-package")
-    screenshots.look(page, "operation-leftovers")
+    screenshots.observe(page, "operation-leftovers")
     page.get_by_role("button", name="Repair").click()
     expect(page.locator("#outcome")).to_contain_text("failed")
 

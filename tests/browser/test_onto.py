@@ -34,7 +34,7 @@ def test_the_sheet_comes_first_and_the_password_follows_the_fingerprint(
         expect(dialog.locator("#sheet-disks")).to_contain_text(machine.hardware.disks[0].serial)
         expect(dialog.get_by_label("is off, and stays off")).to_be_visible()
         expect(dialog.locator("#replace-go")).to_be_hidden()
-        screenshots.look(page, "onto sheet")
+        screenshots.observe(page, "onto sheet")
 
         machine.replace_disk("nvme0n1", serial="NEWDISK1")
         onto = lab.do(lab.world.install_by_hand, machine, "pve3")
@@ -57,7 +57,7 @@ def test_the_sheet_comes_first_and_the_password_follows_the_fingerprint(
         page.keyboard.press("Enter")
         log_in(page, onto["password"])
         expect(page.locator("#join-result")).to_contain_text("pve4")
-        screenshots.look(page, "onto join")
+        screenshots.observe(page, "onto join")
         page.get_by_role("button", name="Add to cluster").click()
         page.wait_for_url("**/ops/2")
         assert lab.call("GET", "/api/operations/2")["hostname"] == "pve4"

@@ -44,7 +44,7 @@ def test_a_discovered_machine_replaces_one_of_two_nodes(tmp_path, visit, screens
         dialog.get_by_label("is off, and stays off").check()
         expect(dialog.get_by_role("status")).to_contain_text("(quorum)")
         expect(go).to_be_disabled()
-        screenshots.look(page, "replace")
+        screenshots.observe(page, "replace")
         dialog.get_by_label("Lower the expected votes").check()
         dialog.get_by_label("To erase, type pve2").fill("pve2")
         go.click()

@@ -33,7 +33,7 @@ def test_a_guest_returns_and_its_old_disk_is_given_up(tmp_path, visit, screensho
         page.get_by_role("link", name="Choose…").click()
         expect(page.get_by_role("dialog")).to_contain_text("The guest uses local-lvm:vm-102-disk-0 on")
         expect(page.get_by_role("button", name="Restart with the old one")).to_be_hidden()
-        screenshots.look(page, "old-volumes")
+        screenshots.observe(page, "old-volumes")
         page.get_by_text("Keep only the one in use").click()
         page.get_by_role("button", name="Give up the old one").click()
         expect(page.locator("#open-return")).to_have_count(0)

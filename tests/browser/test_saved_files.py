@@ -27,10 +27,10 @@ def test_files_are_browsed_downloaded_and_compared(tmp_path, visit, screenshots)
         with page.expect_download() as download:
             page.get_by_role("link", name="Download config.yml").click()
         assert download.value.path().read_text() == "mine"
-        screenshots.look(page, "saved folder")
+        screenshots.observe(page, "saved folder")
         page.get_by_role("link", name="Look in all").click()
         page.get_by_label("Path", exact=True).fill("/etc/hosts")
         page.get_by_role("button", name="Find").click()
         page.get_by_role("link", name="Compare with saved settings 1").click()
         expect(page.locator("#changes")).to_contain_text("+10.0.0.2")
-        screenshots.look(page, "saved file")
+        screenshots.observe(page, "saved file")

@@ -30,7 +30,7 @@ def test_an_administrator_sets_provd_up(tmp_path, visit, witness, screenshots):
             network.get_by_label("Subnet").fill("192.0.2.0/24")
             press(network, "Confirm")
             expect(page.locator("#pxe-interface-error")).to_contain_text("'nope0' not found")
-            screenshots.look(page, "settings, first run")
+            screenshots.observe(page, "settings, first run")
 
             password = page.locator("#root-password")
             for repeated, answer in (("another", "passwords differ"), ("correct horse", "A password is set")):
@@ -59,7 +59,7 @@ def test_an_administrator_sets_provd_up(tmp_path, visit, witness, screenshots):
             dialog.get_by_label("Disk to erase").fill("/dev/sda1")
             press(dialog, "Save")
             expect(page.locator("#edit-type-disk-error")).to_contain_text("is a partition")
-            screenshots.look(page, "settings, server type")
+            screenshots.observe(page, "settings, server type")
             dialog.get_by_label("Disk to erase").fill("system disk")
             press(dialog, "Save")
 
@@ -72,7 +72,7 @@ def test_an_administrator_sets_provd_up(tmp_path, visit, witness, screenshots):
                 ("password", "s3cret"),
             ):
                 page.locator(f"#driver-ipmi-{name}").fill(value)
-            screenshots.look(page, "settings, power driver")
+            screenshots.observe(page, "settings, power driver")
             press(dialog, "Save")
             expect(page.locator("#power-mini")).to_contain_text("1. ipmi")
             press(page, "Edit mini")
@@ -95,7 +95,7 @@ def test_an_administrator_sets_provd_up(tmp_path, visit, witness, screenshots):
             press(page, "Create a sign-in link")
             expect(page.locator("#new-link")).to_contain_text("/sign-in")
             expect(page.locator("#target-phone")).to_be_visible()
-            screenshots.look(page, "settings")
+            screenshots.observe(page, "settings")
             press(page, "Remove phone")
             press(dialog, "Remove")
             expect(page.locator("#target-phone")).to_have_count(0)

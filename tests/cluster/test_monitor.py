@@ -49,8 +49,8 @@ class Lab:
     def told(self) -> list[str]:
         return [line.message for line in self.store.read(lambda db: activity.after(db, 0, 100))]
 
-    async def look(self) -> ClusterReport:
-        return await self.watch.look()
+    async def observe(self) -> ClusterReport:
+        return await self.watch.observe()
 
 
 @asynccontextmanager
@@ -82,7 +82,7 @@ def of(look: ClusterReport, check: str) -> list[Check]:
 async def test_a_healthy_cluster(tmp_path: Path) -> None:
     """All members with release and certificate, and no problem."""
     async with open_lab(tmp_path) as lab:
-        look = await lab.look()
+        look = await lab.observe()
         view = cluster_report_view(look, ())
     assert Result.BLOCKED not in {each.result for each in look.checks}
     assert (view["name"], view["votes"], view["spare_votes"], view["quorate"]) == ("lab", 3, 1, True)
@@ -96,25 +96,25 @@ async def test_a_healthy_cluster(tmp_path: Path) -> None:
 async def test_reports_each_change_once(tmp_path: Path) -> None:
     """Members and quorum lost and regained, and an unreachable cluster: one activity row each."""
     async with open_lab(tmp_path) as lab:
-        await lab.look()
+        await lab.observe()
         assert lab.told() == []
         with lab.cluster.edit() as state:
             state.nodes["pve3"].online = False
         for _ in range(2):
-            await lab.look()
+            await lab.observe()
         assert lab.told() == ["cluster node pve3 is offline"]
         with lab.cluster.edit() as state:
             state.faults.peer_no_quorum = True
-        await lab.look()
+        await lab.observe()
         with lab.cluster.edit() as state:
             state.faults.peer_down = ["pve1", "pve2", "pve3"]
         for _ in range(2):
-            await lab.look()
+            await lab.observe()
         with lab.cluster.edit() as state:
             state.faults.peer_down = []
             state.faults.peer_no_quorum = False
             state.nodes["pve3"].online = True
-        while (await lab.look()).survey is None:
+        while (await lab.observe()).survey is None:
             pass  # the simulated API looks at the faults every 0.02 s
         _, lost, silent, *ended = lab.told()
         assert lost == "the cluster lost its quorum"
@@ -129,7 +129,7 @@ async def test_checks_run_one_at_a_time(tmp_path: Path) -> None:
         looks = []
 
         async def look() -> None:
-            looks.append(await lab.look())
+            looks.append(await lab.observe())
 
         async with trio.open_nursery() as nursery:
             for _ in range(2):
@@ -144,7 +144,7 @@ async def test_checks_run_one_at_a_time(tmp_path: Path) -> None:
                 await trio.lowlevel.checkpoint()
             nursery.cancel_scope.cancel()
         assert not lab.watch.busy
-        assert (await lab.look()).survey is not None
+        assert (await lab.observe()).survey is not None
 
 
 async def test_checks_periodically(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -193,14 +193,14 @@ async def test_repeats_an_incomplete_check_soon(tmp_path: Path, monkeypatch: pyt
 async def test_without_credentials(tmp_path: Path) -> None:
     """Only the certificate is read. The report has the command that creates credentials."""
     async with open_lab(tmp_path) as lab:
-        look = await lab.open_watch(ClusterCredentials()).look()
+        look = await lab.open_watch(ClusterCredentials()).observe()
         assert look.survey is None
         assert "provd cluster connect" in of(look, "access")[0].advice
         assert lab.told() == []
 
         async def compared(**changes: Any) -> Check:
             [check] = of(
-                await lab.open_watch(ClusterCredentials(), **changes).look(), "proxmox.join_fingerprint"
+                await lab.open_watch(ClusterCredentials(), **changes).observe(), "proxmox.join_fingerprint"
             )
             return check
 
@@ -254,7 +254,7 @@ async def test_tests_ssh_and_pins_host_keys(tmp_path: Path) -> None:
     async with open_lab(tmp_path) as lab:
         async with open_sshd(tmp_path / "ssh", key) as port:
             watch = lab.open_watch(credentials, port)
-            look = await watch.look(check_ssh=True)
+            look = await watch.observe(check_ssh=True)
             assert (of(look, "SSH")[-1].result, "pve1, pve2" in of(look, "SSH")[-1].message) == (
                 Result.OK,
                 True,
@@ -268,14 +268,14 @@ async def test_tests_ssh_and_pins_host_keys(tmp_path: Path) -> None:
             assert len(pinned["pve1"]) == 1
             assert pinned["pve3"] == ()
             stranger = KeyPair.generate("a key that is not authorized")
-            look = await lab.open_watch(evolve(credentials, key=stranger), port).look(check_ssh=True)
+            look = await lab.open_watch(evolve(credentials, key=stranger), port).observe(check_ssh=True)
             assert stranger.public_line in "".join(check_lines(checks_view(of(look, "SSH")), 60))
         async with open_sshd(tmp_path / "other", key) as port:
-            look = await lab.open_watch(credentials, port).look(check_ssh=True)
+            look = await lab.open_watch(credentials, port).observe(check_ssh=True)
             assert {each.result for each in of(look, "SSH")} == {Result.WARNING, Result.BLOCKED}
             assert "host key SHA256:" in of(look, "SSH")[0].message
             advises_forget = ["cluster forget" in each.advice for each in of(look, "SSH")[:3]]
             assert advises_forget == [True, True, False], "pve3 is only unreachable"
             await lab.store.write(lambda db: nodes.forget(db, ["pve1"]))
-            look = await lab.open_watch(credentials, port).look(check_ssh=True)
+            look = await lab.open_watch(credentials, port).observe(check_ssh=True)
             assert (of(look, "SSH")[-1].result, "pve1" in of(look, "SSH")[-1].message) == (Result.OK, True)

@@ -35,7 +35,7 @@ async def test_a_killed_daemon_neither_writes_nor_sends(simulation, world):
         finally:
             (state / "late").touch()
             with trio.move_on_after(60, shield=True):
-                await monitor.look()
+                await monitor.observe()
             cleaned.set()
 
     world.before = lambda patch: patch.setattr(ClusterMonitor, "serve", serve)

@@ -58,7 +58,7 @@ class World:
         response = await create_app(self.parts).test_client().post(path, json=body)
         return response.status_code, await response.get_json()
 
-    async def look(self, host: Host, **body: Any) -> dict[str, Any]:
+    async def observe(self, host: Host, **body: Any) -> dict[str, Any]:
         status, view = await self.post(f"/api/hosts/{host.id}/rebuild?dry_run=true", body)
         assert status == 200, view
         return view
@@ -117,7 +117,7 @@ def of(view: dict[str, Any], name: str) -> dict[str, Any]:
 async def test_a_preflight_changes_nothing(lab: World) -> None:
     """It returns the result and the evidence of every check."""
     host = await lab.register("pve9")
-    view = await lab.look(host)
+    view = await lab.observe(host)
     assert view["verdict"] == "warning"
     assert view["erases"] == ["/dev/nvme0n1"]
     assert {"name", "result", "message", "evidence", "advice", "overridable"} <= view["checks"][0].keys()
@@ -131,7 +131,7 @@ async def test_a_member_with_guests_is_not_rebuilt(lab: World) -> None:
     with lab.cluster.edit() as state:
         state.guests.append(Guest(vmid=101, node="pve3"))
     host = await lab.register("pve3")
-    view = await lab.look(host)
+    view = await lab.observe(host)
     assert (view["verdict"], view["overridable"]) == ("blocked", True)
     status, problem = await lab.rebuild(host)
     assert status == 409
@@ -158,7 +158,7 @@ async def test_some_checks_cannot_be_overridden(tmp_path: Path) -> None:
     """For example for the last member of a cluster."""
     async with world(tmp_path, members=1) as lab:
         host = await lab.register("pve1")
-        view = await lab.look(host)
+        view = await lab.observe(host)
         assert (view["verdict"], view["overridable"]) == ("blocked", False)
         status, problem = await lab.rebuild(host, force="pve1")
         assert status == 409
@@ -171,13 +171,13 @@ async def test_an_inaccessible_cluster_is_unknown(lab: World) -> None:
     """A wrong password in the file blocks the rebuild. Entering the right one solves it."""
     host = await lab.register("pve9")
     set_passwords(lab, pve1="new", pve2="new", pve3="new")
-    view = await lab.look(host)
+    view = await lab.observe(host)
     assert (view["verdict"], of(view, "cluster")["result"]) == ("blocked", "unknown")
     assert "rejected the cluster's root password" in of(view, "cluster")["message"]
     status, problem = await lab.rebuild(host)
     assert status == 409
     assert "rejected the cluster's root password" in problem["detail"]
-    assert (await lab.look(host, cluster_password="new"))["verdict"] == "warning"
+    assert (await lab.observe(host, cluster_password="new"))["verdict"] == "warning"
     assert lab.untouched(host)
 
 
@@ -217,9 +217,9 @@ async def test_a_refused_password_is_an_error_at_its_field(
 async def test_the_other_members_judge_a_password(lab: World) -> None:
     """One of them is enough. The host itself, or a member that is off, changes nothing."""
     host = await lab.register("pve3")
-    await lab.look(host)
+    await lab.observe(host)
     set_passwords(lab, pve2="of pve2", pve3="of pve3")
-    assert of(await lab.look(host, cluster_password="of pve2"), "cluster")["result"] == "ok"
+    assert of(await lab.observe(host, cluster_password="of pve2"), "cluster")["result"] == "ok"
     assert (await lab.rebuild(host, cluster_password="of pve3", force="pve3"))[0] == 422
     with lab.cluster.edit() as state:
         state.nodes["pve2"].online = False
@@ -231,8 +231,10 @@ async def test_a_missing_password(tmp_path: Path) -> None:
     """A preflight reports it. A rebuild is rejected with the field."""
     async with world(tmp_path, standing=False) as lab:
         host = await lab.register("pve9")
-        assert of(await lab.look(host), "credentials")["result"] == "blocked"
-        assert of(await lab.look(host, cluster_password=PASSWORD.reveal()), "credentials")["result"] == "ok"
+        assert of(await lab.observe(host), "credentials")["result"] == "blocked"
+        assert (
+            of(await lab.observe(host, cluster_password=PASSWORD.reveal()), "credentials")["result"] == "ok"
+        )
         status, problem = await lab.rebuild(host)
         assert (status, problem["field"]) == (422, "cluster_password")
         assert lab.untouched(host)
@@ -241,8 +243,8 @@ async def test_a_missing_password(tmp_path: Path) -> None:
 async def test_a_standalone_host_may_be_a_member_until_the_cluster_answers(tmp_path: Path) -> None:
     async with world(tmp_path, standing=False) as lab:
         host = await lab.register("alone", HostOptions(cluster=Membership.NONE))
-        assert of(await lab.look(host), "machine")["result"] == "unknown"
-        assert of(await lab.look(host, cluster_password=PASSWORD.reveal()), "machine")["result"] == "ok"
+        assert of(await lab.observe(host), "machine")["result"] == "unknown"
+        assert of(await lab.observe(host, cluster_password=PASSWORD.reveal()), "machine")["result"] == "ok"
         assert (await lab.rebuild(host, force="alone"))[0] == 202
 
 
@@ -251,7 +253,7 @@ async def test_a_busy_host(lab: World) -> None:
     host = await lab.register("pve9")
     status, started = await lab.rebuild(host)
     assert status == 202
-    view = await lab.look(host)
+    view = await lab.observe(host)
     assert f"rebuild {started['id']}" in of(view, "host")["message"]
     status, problem = await lab.rebuild(host, force="pve9")
     assert status == 409
@@ -317,9 +319,9 @@ async def test_quorum_lost_during_a_join_is_a_warning(tmp_path: Path) -> None:
         assert status == 202
         lab.cluster.add_member("pve8", f"{NET}.8", online=False)
         assert not lab.cluster.read().quorate
-        assert of(await lab.look(host), "joining")["result"] == "blocked"
+        assert of(await lab.observe(host), "joining")["result"] == "blocked"
         assert await lab.parts.store.write(lambda db: departures.acquire_lock(db, started["id"], now()))
-        joins = of(await lab.look(host), "joining")
+        joins = of(await lab.observe(host), "joining")
         assert (joins["result"], "pve8" in joins["message"]) == ("warning", True)
         assert (await lab.rebuild(host))[0] == 202
 

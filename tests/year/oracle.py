@@ -98,7 +98,7 @@ class Oracle:
     def copies(self):
         return {file for place in self._places.values() for file in place.glob("*.copy")}
 
-    def look(self):
+    def observe(self):
         """After each stride."""
         is_calm = self.calm_since is not None and self.clock.now > self.calm_since
         self._check_notifications(is_calm)

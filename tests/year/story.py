@@ -126,7 +126,7 @@ class Story:
             self.clock.set_error(error)
             self.oracle.begin(Gap(CLOCK))
         await self.home.linger()
-        self.oracle.look()
+        self.oracle.observe()
         await self._pass(4 * STRIDE)
         self._say("provd's clock is right")
         self.clock.set_error(0 * DAY)
@@ -167,12 +167,12 @@ class Story:
         await self.clock.until(lambda: home.parts is not former)
         await home.linger()
         self.oracle.newer_copies = set()
-        self.oracle.look()  # The recovered provd may have used a window that is open.
+        self.oracle.observe()  # The recovered provd may have used a window that is open.
 
     async def _pass(self, time, stride=STRIDE):
         for _ in range(time // stride):
             await self.home.stride(stride)
-            self.oracle.look()
+            self.oracle.observe()
 
     @asynccontextmanager
     async def _stopped(self):

@@ -130,17 +130,19 @@ def own_address(config: Config) -> IPv4Address | None:
         return None
 
 
-async def in_thread(look: Callable[..., T], *arguments: object) -> T:
+async def in_thread(function: Callable[..., T], *arguments: object) -> T:
     """Call a blocking function in a thread and return its result.
 
     A disk that hangs blocks only that thread.
     """
-    return await lane(look).run(partial(look, *arguments))
+    return await lane(function).run(partial(function, *arguments))
 
 
-def local(look: Callable[..., Iterable[Check]], *arguments: object) -> Callable[[], Awaitable[list[Check]]]:
+def local(
+    function: Callable[..., Iterable[Check]], *arguments: object
+) -> Callable[[], Awaitable[list[Check]]]:
     """Wrap a synchronous check in an async function that runs it in a thread and returns its results."""
-    return partial(lane(look).run, lambda: list(look(*arguments)))
+    return partial(lane(function).run, lambda: list(function(*arguments)))
 
 
 # --- this machine ---------------------------------------------------------------------------------

@@ -48,7 +48,7 @@ class CheckedAuthority(Authority):
             return LOCKED_OUT
         return OUTDATED if self.copies.state.is_outdated else ""
 
-    async def look(self) -> None:
+    async def observe(self) -> None:
         """Update `refusal`: check for a lockout and, the first time with these credentials, for newer
         backups. A result is reused for `FRESH_SECONDS`.
         """
@@ -58,7 +58,7 @@ class CheckedAuthority(Authority):
             if not is_first and trio.current_time() < self._looked_at + FRESH_SECONDS:
                 return
             async with trio.open_nursery() as nursery:
-                nursery.start_soon(self.copies.lockout.look)
+                nursery.start_soon(self.copies.lockout.observe)
                 # The first request can come before `BackupWriter` has searched by itself.
                 if is_first and self.copies.key is not None:
                     await self._search_copies()
@@ -69,7 +69,7 @@ class CheckedAuthority(Authority):
 
         The state may be from before they were turned on.
         """
-        await self.look()
+        await self.observe()
         if self.copies.key is None and self.copies.admin.key is not None and not self.refusal:
             await self._search_copies()
 
@@ -79,7 +79,7 @@ class CheckedAuthority(Authority):
         Database errors are ignored.
         """
         with trio.move_on_after(lockout.SECONDS), suppress(StoreError):
-            await self.copies.look(SURVEY_SECONDS)
+            await self.copies.observe(SURVEY_SECONDS)
 
     async def save_copy(self) -> str:
         """Make a backup of provd now, if backups are on. Return why that failed, or an empty text."""

@@ -73,11 +73,11 @@ class Lockout:
                 seen = last
                 cluster = last.survey.cluster if last.survey is not None else None
                 if last.failure or cluster is None or not cluster.quorate or self.is_locked_out:
-                    await self.look()
+                    await self.observe()
             with trio.move_on_after(EVERY):
                 await changed.wait()
 
-    async def look(self) -> bool:
+    async def observe(self) -> bool:
         """Test provd's credentials on the nodes, and return whether it is locked out. A new lockout is
         logged.
 

@@ -49,7 +49,7 @@ class Search:
                     [f"To recover it, give its recovery key: `provd recovery restore {login.address}`"],
                 )
 
-    async def look(self) -> None:
+    async def observe(self) -> None:
         """Search the nodes for credentials and backups of other provds, and record them.
 
         Raises `ClusterFailed` if no node tells.
@@ -98,7 +98,7 @@ class Search:
         message = f"{by} removed the access of other provds"
         message += f", and their copies on {', '.join(done)}" if with_copies else ""
         await self.copies.fleet.note(NewActivity(event=Event.RECOVERY_CHANGED, message=message))
-        await self.look()
+        await self.observe()
         return problems
 
     async def _foreign_copies(self, session: Session) -> list[str]:

@@ -45,7 +45,7 @@ QUIET_SECONDS, LONGEST_WAIT_SECONDS = 10.0, 300.0
 second.
 """
 PAUSE_SECONDS = 2.0
-FIRST_LOOK_SECONDS = 300.0
+FIRST_CHECK_SECONDS = 300.0
 SURVEY_SECONDS = 120.0
 
 IMPORTANT = (
@@ -257,7 +257,7 @@ class BackupWriter:
 
     # --- noticing an outdated state ---
 
-    async def look(self, survey_seconds: float = SURVEY_SECONDS) -> Survey:
+    async def observe(self, survey_seconds: float = SURVEY_SECONDS) -> Survey:
         """List the backup files on the online nodes and in the directory, and return what the nodes have.
 
         Afterwards `state.is_outdated` says whether a place has backups of a later state.
@@ -293,9 +293,9 @@ class BackupWriter:
 
         The state may be from before they were turned on.
         """
-        await trio.sleep(FIRST_LOOK_SECONDS)
+        await trio.sleep(FIRST_CHECK_SECONDS)
         if self.key is None and self.admin.key is not None:
-            await self.look()
+            await self.observe()
 
     async def _record_newer(self, place: str, names: Collection[str]) -> None:
         """Record those of a place's files that a later state of provd wrote.
@@ -465,7 +465,7 @@ class BackupWriter:
                 return self._refusal()
             online = self._online
             self._tried = self._mark(), online
-            survey = await self.look()
+            survey = await self.observe()
             if refusal := self._refusal():
                 return refusal
             self._tried = (mark := self._mark()), online
@@ -569,7 +569,7 @@ class BackupWriter:
             if self.connection.own_guest.doubt and len(listed) == 1:  # Of two nodes, one is elsewhere.
                 others.clear()
             return {node.name for node in listed if node.online}, others - {guest.node if guest else ""}
-        await self.lockout.look()
+        await self.lockout.observe()
         return set(self.members), set()
 
     # --- a file for the owner ---

@@ -105,7 +105,7 @@ async def _cluster(parts: Parts, request: list[str]) -> object:
     """Handle a request to check the cluster or to forget a node, and return what the API would."""
     match request:
         case ["POST"]:
-            await parts.monitoring.cluster_monitor.look(check_ssh=True)
+            await parts.monitoring.cluster_monitor.observe(check_ssh=True)
             return fields.findings(cluster_view(parts))
         case ["DELETE", "members", name]:
             await parts.proxmox.connection.known.forget(name)

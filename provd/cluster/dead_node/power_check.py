@@ -46,7 +46,7 @@ class OldMachines:
     _seen: dict[HostId, tuple[float, SignsOfLife]] = Factory(dict)
     _looking: trio.Lock = Factory(trio.Lock)
 
-    async def look(self, host: Host, new: ManualInstall | None = None) -> SignsOfLife:
+    async def observe(self, host: Host, new: ManualInstall | None = None) -> SignsOfLife:
         """Probe the host's API, ports and power state, and return the signs that it still runs.
 
         The probes run concurrently, because a dead machine lets each of them time out. `new` is its confirmed
@@ -101,7 +101,7 @@ class OldMachines:
         async with self._looking:
             if (seen := self._seen.get(host.id)) and trio.current_time() < seen[0] + RECENT_SECONDS:
                 return seen[1]
-            return await self.look(host)
+            return await self.observe(host)
 
     def _addresses(self, host: Host) -> list[str]:
         """Return the addresses to probe: the host's own, or those that provd last used for its node.

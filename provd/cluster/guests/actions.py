@@ -48,7 +48,7 @@ class GuestActions:
     """Carries out the order for one guest. Its methods raise `ClusterFailed` and `SshFailed`."""
 
     context: Context
-    looks: GuestObserver
+    observer: GuestObserver
     order: GuestOrder
     declared_off: bool
 
@@ -76,7 +76,7 @@ class GuestActions:
             return await self._rescue(observed)
         if observed.found.guest.is_whole:
             return observed
-        if order.action is GuestAction.START or await self.looks.is_running(observed):
+        if order.action is GuestAction.START or await self.observer.is_running(observed):
             raise ClusterFailed(f"provd has not found all its disks. {observed.found.message}")
         if order.action is GuestAction.RESTORE:
             return await self._restore_here(observed)
@@ -88,19 +88,19 @@ class GuestActions:
         if not guest.is_node_online:
             raise ClusterFailed(f"{node} is offline")
         await self.show(GuestStage.STARTING, node)
-        if not await self.looks.is_running(observed):
+        if not await self.observer.is_running(observed):
             if not self.order.target:  # A rescue has the consent before it changes anything.
                 tasks = context.store.read(lambda db: guest_orders.of(db, context.host_id, guest.vmid))
                 self._require_consent([key for task in tasks for key in task.came_without])
             await self._require_needs(observed.stored, node)
             await self._require_home_off(observed)
             if (service := self._service(observed)) is not None:
-                node = await ha.start(self.looks, service, node)
+                node = await ha.start(self.observer, service, node)
             else:
                 command = guests.guest_command(guest.kind, "start", guest.vmid)
-                done = await self.looks.on(node)(command)
+                done = await self.observer.on(node)(command)
                 # A start from before a restart of provd can have come first.
-                if not await self.looks.is_running(observed):
+                if not await self.observer.is_running(observed):
                     refusal = one_line(done.stderr.strip()) if done.exit_status != 0 else ""
                     raise ClusterFailed(refusal or "it does not run after its start. See its task log")
         await self.remove_from_task_list()
@@ -132,14 +132,14 @@ class GuestActions:
 
     async def _observe(self) -> GuestObservation:
         """Read the guest's current state, and record a sign of life if its dead node is online again."""
-        observed = await self.looks.at(self.order)
+        observed = await self.observer.at(self.order)
         await self._notice_return(observed)
         return observed
 
     @property
     def _leaves_dead_node(self) -> bool:
         """Whether the order takes the guest from a dead node, by a rescue or by using its replica."""
-        was_offline = self.context.node not in self.looks.first.view.online
+        was_offline = self.context.node not in self.observer.first.view.online
         return bool(self.order.target) or (self.order.action is GuestAction.REPLICA and was_offline)
 
     async def _notice_return(self, observed: GuestObservation) -> None:
@@ -169,7 +169,7 @@ class GuestActions:
         HA, the old node or an earlier attempt may have done some of it since the plan.
         """
         order, guest = self.order, observed.found.guest
-        if await self.looks.is_running(observed) or self._has_arrived(observed):
+        if await self.observer.is_running(observed) or self._has_arrived(observed):
             return observed
         if guest.is_node_online and not guest.has_moved:
             raise ClusterFailed(f"{guest.node} is online again, so it stays there")
@@ -273,7 +273,7 @@ class GuestActions:
         failure = None
         try:
             await self._move(observed, order.target, dropped, guest.backup, restored)
-            moved = await guests.read_guests(self.looks.on(order.target), "", [order.vmid])
+            moved = await guests.read_guests(self.observer.on(order.target), "", [order.vmid])
             if [config.node for config in moved] != [order.target]:
                 raise ClusterFailed(f"its configuration has not arrived on {order.target}")
             await self._restore(moved[0], guest.backup, storages)
@@ -362,7 +362,7 @@ class GuestActions:
         await self._set_came_without([disk.key for disk in stored.disks if disk.key in dropped])
         home = context.node if restored else ""
         command = move_config.take_over_command(stored, leaves, is_dead=not guest.is_node_online, home=home)
-        if (done := await self.looks.on(target)(command)).exit_status != 0:
+        if (done := await self.observer.on(target)(command)).exit_status != 0:
             await self._set_came_without(())
             if await self._has_stayed(stored, leaves):
                 await context.fleet.change(
@@ -392,7 +392,7 @@ class GuestActions:
 
         Their names can mean other volumes on the target, and no migration works without them.
         """
-        shared = {storage.storage for storage in self.looks.first.storages.values() if storage.is_shared}
+        shared = {storage.storage for storage in self.observer.first.storages.values() if storage.is_shared}
         return [
             volume.key
             for volume in guest.config.volumes()
@@ -407,12 +407,12 @@ class GuestActions:
         guest, context, machines = observed.found.guest, self.context, self.context.services[OldMachines]
         life = None
         if not guest.is_node_online:
-            life = await (machines.recent_check if self.order.target else machines.look)(context.host)
+            life = await (machines.recent_check if self.order.target else machines.observe)(context.host)
         cluster = await context.services.admin.cluster(None)
         if not cluster.quorate:
             raise ClusterFailed("the cluster has no quorum, so its configuration cannot move")
         if life is None:
-            if await self.looks.is_running(observed):
+            if await self.observer.is_running(observed):
                 raise ClusterFailed(f"it runs on {guest.node}")
             return
         if guest.has_moved:
@@ -438,7 +438,7 @@ class GuestActions:
 
         The keys in `without` do not count. A container would start even on a share that is not mounted.
         """
-        run, guest = self.looks.on(node), evolve(guest, config=guest.config.without(without))
+        run, guest = self.observer.on(node), evolve(guest, config=guest.config.without(without))
         paths = dict(guests.needed_paths(guest))
         lacking = (
             [paths[path] for path in await guests.read_absent(run, paths) if path in paths] if paths else []
@@ -456,7 +456,7 @@ class GuestActions:
 
         `data` says in the report where its data comes from.
         """
-        after = await self.looks.at(self.order, has_arrived=True)
+        after = await self.observer.at(self.order, has_arrived=True)
         if after.stored.node != target or not after.found.guest.is_whole:
             raise ClusterFailed(f"it is not complete on {target}. {after.found.message}")
         await self.context.report(

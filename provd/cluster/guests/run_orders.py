@@ -97,7 +97,7 @@ class Schedule:
     """Runs the orders of several guests concurrently, with limits per node, each after those it needs."""
 
     context: Context
-    looks: GuestObserver
+    observer: GuestObserver
     jobs: Mapping[int, Job]
     interrupted: Mapping[int, UnfinishedMove]
     _restores: defaultdict[str, PriorityLimiter] = Factory(lambda: defaultdict(lambda: PriorityLimiter(1)))
@@ -139,7 +139,7 @@ class Schedule:
             await self._carry_out(job)
         except (ClusterFailed, SshFailed) as exc:
             job.problem = str(exc).removesuffix(".") or "no response"
-            job.problem = ". ".join([job.problem, *await left_disabled.read(self.looks, job.order)])
+            job.problem = ". ".join([job.problem, *await left_disabled.read(self.observer, job.order)])
             await job.actions.show(GuestStage.FAILED, detail=job.problem)
         job.tried.set()
         job.ended.set()
@@ -183,21 +183,21 @@ class Schedule:
 
     @property
     def _servers(self) -> Servers:
-        return self.looks.first.servers
+        return self.observer.first.servers
 
     async def _may_restore(self, job: Job) -> bool:
         """Whether the job still has to restore its guest, and so needs the node's only restore slot.
 
         A guest whose restore has ended meanwhile must not wait for the next one.
         """
-        if job.order.vmid in self.interrupted and (await self.looks.at(job.order)).found.guest.is_whole:
+        if job.order.vmid in self.interrupted and (await self.observer.at(job.order)).found.guest.is_whole:
             return False
         return job.order.action is GuestAction.RESTORE
 
     async def _wait_for_ha(self, job: Job) -> None:
         """In a rescue, wait until HA has recovered the guest from the dead node, if it is going to."""
         vmid, node = job.order.vmid, self.context.node
-        if job.order.target and ha.will_recover(self.looks.first.view.service(vmid), node):
+        if job.order.target and ha.will_recover(self.observer.first.view.service(vmid), node):
             await job.actions.show(GuestStage.WAITING, detail=f"waiting until HA has fenced {node}")
             async with self._watching_ha:  # HA recovers all at once, so one of them polls.
                 await ha.wait_for_recovery(self.context, vmid, self._began + ha.RECOVERY_SECONDS)
@@ -229,7 +229,7 @@ class Schedule:
 
     def _used_servers(self, order: GuestOrder, node: str) -> Iterator[Server]:
         """Yield the guests that serve this guest's disks, bind mounts or backup."""
-        guest, defined = self.looks.guests.get(order.vmid), self.looks.first.storages
+        guest, defined = self.observer.guests.get(order.vmid), self.observer.first.storages
         names = [order.backup]
         if guest is not None:
             config = guest.config.without(order.without)
@@ -266,7 +266,7 @@ class Schedule:
         No answer is no failure, because a firewall may drop the probe.
         """
         elsewhere = {
-            storage.storage for storage in self.looks.first.storages.values() if not storage.is_on(node)
+            storage.storage for storage in self.observer.first.storages.values() if not storage.is_on(node)
         }
         roles = [
             server

@@ -131,7 +131,7 @@ class Gate:
         reason = "another operation changes the cluster"
         stayed: list[int] | None = None
 
-        async def look() -> str:
+        async def observe() -> str:
             """Read all facts, evaluate the conditions, and return the obstacles as a text.
 
             Empty without any.
@@ -158,10 +158,10 @@ class Gate:
             If `also` took long, the conditions are checked again.
             """
             nonlocal reason
-            if not (reason := await look()) and also is not None:
+            if not (reason := await observe()) and also is not None:
                 stale_at = trio.current_time() + FRESH_SECONDS
                 if not (reason := await also() or "") and trio.current_time() > stale_at:
-                    reason = await look()
+                    reason = await observe()
             return reason or None
 
         def passed(change: Change) -> None:

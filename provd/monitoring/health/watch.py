@@ -168,7 +168,7 @@ class NodeWatch:
         await trio.sleep(SOON)
         while True:
             active = self._active()
-            if await self.look(is_routine=True):
+            if await self.observe(is_routine=True):
                 self.monitor.check_soon()
             await self._keep_surveyed()
             await self.fleet.background_jobs.report(WATCH)
@@ -188,11 +188,11 @@ class NodeWatch:
         """
         lost = lost_votes(self._current())
         async with trio.open_nursery() as nursery:
-            nursery.start_soon(partial(self.monitor.look, check_ssh=True))
-            await self.look()
+            nursery.start_soon(partial(self.monitor.observe, check_ssh=True))
+            await self.observe()
             await self.visits.read_all()
         if lost != lost_votes(self._current()):
-            await self.monitor.look()
+            await self.monitor.observe()
         await self._keep_surveyed()
         await self.servers.read_now()
 
@@ -211,7 +211,7 @@ class NodeWatch:
             reading.ha_maintenance for reading in self.fleet.store.read(node_readings.everyone).values()
         )
 
-    async def look(self, *, is_routine: bool = False) -> bool:
+    async def observe(self, *, is_routine: bool = False) -> bool:
         """Poll the nodes once, and record their readings, history and notifications.
 
         Return whether a node has gone or come back unexpectedly, or only the quorum has changed. A routine

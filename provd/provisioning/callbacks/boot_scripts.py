@@ -135,7 +135,7 @@ class BootScripts:
             or self._installer_access.live_task_of(host) is not None
             or self._tool_starter.find(host.id) is not None
         ):
-            await self._fleet.authority.look()
+            await self._fleet.authority.observe()
 
     async def _offer(self, host: Host, address: str) -> _Offer | None:
         """Record the script request, and return the installer or live system that the machine may boot.

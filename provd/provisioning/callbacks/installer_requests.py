@@ -153,7 +153,7 @@ class InstallerRequests:
 
         Call it before anything is erased.
         """
-        await self._fleet.authority.look()
+        await self._fleet.authority.observe()
         if reason := self._fleet.authority.refusal or await self._clock_problem():
             await self._runner.pause(reason)
             raise MachineRefused(reason)

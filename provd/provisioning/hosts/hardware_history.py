@@ -88,10 +88,10 @@ class NodeHardware:
 
         store = self._fleet.store
         return ScheduledJob(
-            HARDWARE, lambda _: self.look(), subjects, partial(cluster_deferral, store), pause=EVERY / 2
+            HARDWARE, lambda _: self.observe(), subjects, partial(cluster_deferral, store), pause=EVERY / 2
         )
 
-    async def look(self) -> str:
+    async def observe(self) -> str:
         """Read and store the memory and disks of ready nodes that have rebooted, and of all once a day.
 
         Returns the errors of single nodes as one text, which is empty if there were none.

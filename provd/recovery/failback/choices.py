@@ -33,7 +33,7 @@ def planner_for(
         closed[name] = f"{name} is in maintenance: see `provd host unfinished {name}`"
     return Planner(
         admin=admin,
-        look=observation,
+        observation=observation,
         servers=infrastructure_guests.get(db),
         kept=frozenset(spare.volume.name for spare in failback.old_volumes(db, host_id)),
         own=own.vmid if own else None,

@@ -56,7 +56,7 @@ class GuestFailback:
                 name = self.context.host.hostname
                 raise ClusterFailed(f"no restore of provd has locked it: see `provd host guests {name}`")
         if plan.stored is not None:
-            await rename_old_volumes(self.context, plan.guest, planner.look.home, plan.renamed)
+            await rename_old_volumes(self.context, plan.guest, planner.observation.home, plan.renamed)
             plan = await self._guarded(planner, plan, partial(self._migrate_back, planner, plan))
         await self.context.fleet.change(partial(self._finish, plan))
         message = " ".join(["It is back.", *plan.belongings.notes]) if plan.stored else plan.message
@@ -71,7 +71,7 @@ class GuestFailback:
         context, guest = self.context, next(iter(spares)).guest
         is_recorded = self.vmid in context.store.read(lambda db: failback.of(db, context.host_id))
         planner = await self._observe(guest)
-        home, stored = planner.look.home, planner.look.stored(guest)
+        home, stored = planner.observation.home, planner.observation.stored(guest)
         if stored is None or stored.node != home.node:
             raise ClusterFailed(f"migrate it to {home.node} first" if stored else "it no longer exists")
         if lock := stored.config.settings.get("lock"):
@@ -137,7 +137,7 @@ class GuestFailback:
         """
         failure: Exception | None = None
         try:
-            await self._surroundings.clear(planner.look, plan)
+            await self._surroundings.clear(planner.observation, plan)
             plan = await work()
         except (ClusterFailed, SshFailed, DeadlinePassed) as exc:
             failure = exc
@@ -147,7 +147,7 @@ class GuestFailback:
             raise failure
         await self._surroundings.put_back()
         if plan.restarts or plan.guest.comes_from:
-            await self._surroundings.wait_for_server(self.vmid, planner.look.home.node)
+            await self._surroundings.wait_for_server(self.vmid, planner.observation.home.node)
         return plan
 
     async def _migrate_back(self, planner: Planner, plan: PlannedFailback) -> PlannedFailback:
@@ -155,7 +155,7 @@ class GuestFailback:
 
         Return the plan with the guest's new configuration.
         """
-        stored, node = plan.stored, planner.look.home.node
+        stored, node = plan.stored, planner.observation.home.node
         assert stored is not None
         if plan.placement is None:
             return await self._reconfigure(plan)

@@ -86,7 +86,7 @@ class Planner:
     """Plans the failback of guests from one observation of the cluster and their original node."""
 
     admin: ClusterAdmin
-    look: HomeObservation
+    observation: HomeObservation
     servers: Servers
     kept: frozenset[str]
     """The names of the old volumes."""
@@ -97,13 +97,13 @@ class Planner:
 
     async def planned_failbacks(self, guests: Sequence[RescuedGuest]) -> list[PlannedFailback]:
         """Plan the return of each guest: its migration, disk moves and restart, or what prevents it."""
-        plans = {guest.vmid: self._plan_guest(self.look.verified(guest)) for guest in guests}
+        plans = {guest.vmid: self._plan_guest(self.observation.verified(guest)) for guest in guests}
         moving = [
             plan.stored
             for plan in plans.values()
             if plan.stored and not plan.obstacle and not plan.is_unrestored
         ]
-        for node in sorted({guest.node for guest in moving} - {self.look.home.node}):
+        for node in sorted({guest.node for guest in moving} - {self.observation.home.node}):
             there = [guest for guest in moving if guest.node == node]
             try:
                 with trio.fail_after(SETTLE_SECONDS):
@@ -120,12 +120,12 @@ class Planner:
         Obstacles are an offline or closed node and a lock. A guest whose restore never happened is marked as
         unrestored.
         """
-        home, stored = self.look.home, self.look.stored(guest)
+        home, stored = self.observation.home, self.observation.stored(guest)
         if stored is None or not guest.returns:
             return PlannedFailback(guest=guest)
         plan = PlannedFailback(guest=guest, stored=stored, belongings=returned_devices(guest, stored, home))
         lock = stored.config.settings.get("lock")
-        if stored.node not in self.look.view.online:
+        if stored.node not in self.observation.view.online:
             advice = f"start it, or use `provd host rescue {stored.node.lower()}`. {MAY_STAY_OFF}"
             return evolve(plan, obstacle=f"{stored.node} is offline: {advice}")
         if why := self.closed.get(stored.node.lower()) or self.closed.get(home.node.lower()):
@@ -154,7 +154,7 @@ class Planner:
         That list is some seconds behind.
         """
         status = next(
-            (guest.status for guest in self.look.view.guests if guest.vmid == stored.vmid), "unknown"
+            (guest.status for guest in self.observation.view.guests if guest.vmid == stored.vmid), "unknown"
         )
         return Guest(
             vmid=stored.vmid,
@@ -170,9 +170,9 @@ class Planner:
 
         A node that has just started has not reported its storages yet.
         """
-        node, room = self.look.home.node, {}
+        node, room = self.observation.home.node, {}
         for storage in (
-            storage for storage in self.look.home.listed if (node, storage) in migrations.inactive
+            storage for storage in self.observation.home.listed if (node, storage) in migrations.inactive
         ):
             with suppress(ClusterFailed):
                 room[node, storage] = await read_free_space(partial(run_on, self.admin, node), storage)
@@ -184,7 +184,7 @@ class Planner:
         self, migrations: Migrations, plans: Mapping[int, PlannedFailback]
     ) -> dict[int, PlannedFailback]:
         """Return the plans of the migrating guests with placement, storage route, renames and obstacle."""
-        observation, each, ways, placed = self.look, [], {}, {}
+        observation, each, ways, placed = self.observation, [], {}, {}
         for direct in migrations.each:
             vmid = direct.guest.vmid
             migration, ways[vmid] = storage_route.route_migration(
@@ -231,7 +231,7 @@ class Planner:
         """
         if plan.stored is None or not (plan.placement or plan.guest.comes_from):
             return plan
-        moves = storage_route.moves(plan.guest, plan.stored, self.look.home, plan.way)
+        moves = storage_route.moves(plan.guest, plan.stored, self.observation.home, plan.way)
         if moves and plan.stored.config.has_snapshots:
             note = f"It has snapshots, so {listed(list(moves))} cannot move to the original storage."
             return evolve(
@@ -267,7 +267,7 @@ class Planner:
 
         Servers come before their clients.
         """
-        found, observation = [vmid], self.look
+        found, observation = [vmid], self.observation
         for server in (server for server in found if self.servers.of_guest(server)):
             served = (guest for guest in observation.configs.values() if server in self._servers_of(guest))
             running = (

@@ -67,7 +67,7 @@ class Forecaster:
     _storages: dict[str, StorageDefinition] = Factory(dict)
     """The storage definitions as they were when those backups were opened."""
 
-    async def look(self, hosts: Sequence[Host]) -> list[NodeForecast]:
+    async def observe(self, hosts: Sequence[Host]) -> list[NodeForecast]:
         """Read the cluster once, and return a recovery forecast for each host.
 
         Shortly before its caller's deadline it stops, and the remaining hosts get a problem instead of a

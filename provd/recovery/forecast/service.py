@@ -64,7 +64,7 @@ class Forecasts:
     fleet: Fleet
     watch: NodeWatch
     snapshots: DailyConfigBackups
-    look: Callable[[Sequence[Host]], Awaitable[list[NodeForecast]]]
+    observe: Callable[[Sequence[Host]], Awaitable[list[NodeForecast]]]
     _looking: trio.Lock = field(init=False, factory=trio.Lock)
     _asked: int = field(init=False, default=0)
     _answered: int = field(init=False, default=0)
@@ -233,7 +233,7 @@ class Forecasts:
                     hosts = await self._prepare()
                     unread = await self.watch.servers.read_now() if hosts else ""
                     outline = read(homes), read(activity.bounds)[1]
-                    for forecast in await self.look(hosts) if hosts else ():
+                    for forecast in await self.observe(hosts) if hosts else ():
                         found[forecast.node.lower()] = (
                             _with_servers_unread(forecast, unread) if unread else forecast
                         )
@@ -267,12 +267,12 @@ class Forecasts:
 
     async def _prepare(self) -> list[Host]:
         """Refresh the node health and the configuration backups, and return the hosts that can be checked."""
-        await self.watch.look()
+        await self.watch.observe()
         hosts = [
             report.host for report in self._nodes().values() if report.host and not self._obstacle(report)
         ]
         if hosts:
-            await self.watch.monitor.look(is_routine=True)
+            await self.watch.monitor.observe(is_routine=True)
             with trio.move_on_after(SAVING_SECONDS):
                 for host in hosts:
                     await self.snapshots.catch_up(host)

@@ -64,7 +64,7 @@ async def _until_off(context: Context) -> None:
 
 async def _is_off(context: Context) -> bool:
     """Whether the node has stopped answering, and the other nodes, if there are any, list it as offline."""
-    if (await context.services[OldMachines].look(context.host)).answers:
+    if (await context.services[OldMachines].observe(context.host)).answers:
         return False
     if not context.avoided_node:
         return True

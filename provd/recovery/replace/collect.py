@@ -162,7 +162,7 @@ class ReplacementReader:
             newcomer=newcomer,
             life=SignsOfLife()
             if assumed
-            else await self.old_machines.look(host, target.system if target else None),
+            else await self.old_machines.observe(host, target.system if target else None),
             snapshot=backup,
             current_at=times.get(backup.id, backup.taken_at) if backup is not None else None,
             newest=next((saved for _, saved in dated if saved.is_regular), None),

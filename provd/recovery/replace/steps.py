@@ -72,7 +72,10 @@ async def _obstacle(context: Context, changing: frozenset[str]) -> str | None:
     Raises `CannotInstall` if the old system may run: the operation may have waited since its checks.
     """
     replacement, node = replacement_of(context), context.node
-    life, cluster = await context.services[OldMachines].look(context.host, manual_install_of(context)), None
+    life, cluster = (
+        await context.services[OldMachines].observe(context.host, manual_install_of(context)),
+        None,
+    )
     if replacement.revival is None:
         cluster = await context.services.admin.cluster(context.password, avoid=node)
     else:

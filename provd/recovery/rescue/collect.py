@@ -70,10 +70,10 @@ class RescueReader:
         If it was silent last time, the probe gets a short timeout, after which only the power state is read.
         """
         if memory.life is None or memory.life.answers:
-            memory.life = await self.old_machines.look(host)
+            memory.life = await self.old_machines.observe(host)
             return
         with trio.move_on_after(REPROBE_SECONDS):
-            memory.life = await self.old_machines.look(host)
+            memory.life = await self.old_machines.observe(host)
             return
         power, driver = await self.old_machines.power_of(host)
         memory.life = SignsOfLife(power=power, driver=driver)

@@ -24,7 +24,7 @@ async def lower_votes(context: Context, *, declared_off: bool) -> None:
     admin, node = context.services.admin, context.node
     if (await admin.cluster(None, avoid=node)).quorate:
         return
-    life = await context.services[OldMachines].look(context.host)
+    life = await context.services[OldMachines].observe(context.host)
     cluster = await admin.cluster(None, avoid=node)
     if cluster.quorate:
         return

@@ -19,13 +19,13 @@ class Authority:
         """Why provd may not change machines, and what to do, as of the last check. Empty: it may."""
         return ""
 
-    async def look(self) -> None:
+    async def observe(self) -> None:
         """Bring `refusal` up to date, within seconds."""
         await trio.lowlevel.checkpoint()
 
     async def check_after_pause(self) -> None:
         """Update `refusal` like `look`, for a state that may predate turning on backups of provd."""
-        await self.look()
+        await self.observe()
 
     async def save_copy(self) -> str:
         """Save a backup of provd, if those are on.
@@ -37,6 +37,6 @@ class Authority:
 
     async def require(self) -> None:
         """Check again, and raise `Superseded` if provd may not change machines."""
-        await self.look()
+        await self.observe()
         if refusal := self.refusal:
             raise Superseded(refusal)

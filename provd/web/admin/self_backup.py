@@ -198,7 +198,7 @@ def blueprint(parts: Parts) -> Blueprint:
             done = exc
         if isinstance(done, Refused):
             with suppress(ClusterFailed):  # A new connection remains, and the former provd with it.
-                await recovery.search.look()
+                await recovery.search.observe()
             raise done
         return Accepted(
             {
@@ -213,7 +213,7 @@ def blueprint(parts: Parts) -> Blueprint:
     @endpoint
     async def search_other_provds() -> RecoveryView:
         """Look for copies, users and SSH keys of another provd in the cluster."""
-        await recovery.search.look()
+        await recovery.search.observe()
         return recovery_view(parts)
 
     @routes.delete("/api/recovery/others")

@@ -94,7 +94,7 @@ def blueprint(parts: Parts) -> Blueprint:
             problem = str(exc)
         await parts.monitoring.node_watch.check_everything()
         with suppress(ClusterFailed):  # The page Cluster shows that no node responds.
-            await search.look()
+            await search.observe()
         return Created(import_view(parts, skipped, problem))
 
     @routes.delete("/connection")

@@ -44,7 +44,7 @@ class NotYetKnown(Authority):
 
     refusal = ""
 
-    async def look(self):
+    async def observe(self):
         self.refusal = "another provd has taken over"
 
 
@@ -117,7 +117,8 @@ async def test_who_decides_that_provd_is_locked_out(autojump_clock, monkeypatch,
     known = [SimpleNamespace(name=f"pve{n}", answer=one) for n, one in enumerate(members, 1)]
     fleet = AsyncMock(store=Mock(read=lambda _: {"pve4"}))
     assert (
-        await Lockout(Mock(), Mock(remembered=lambda: known), Mock(), Mock(), fleet).look() is is_locked_out
+        await Lockout(Mock(), Mock(remembered=lambda: known), Mock(), Mock(), fleet).observe()
+        is is_locked_out
     )
     assert trio.current_time() <= lockout.SECONDS
 

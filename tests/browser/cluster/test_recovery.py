@@ -38,13 +38,13 @@ def test_a_single_node_gets_copies_and_a_new_provd_recovers(tmp_path, visit, scr
         page = visit(lab, motion="reduce")
         connect(page, world)
         page.get_by_label("To agree, name the new cluster").fill("home")
-        screenshots.look(page, "connect: a single node")
+        screenshots.observe(page, "connect: a single node")
         page.get_by_role("button", name="Connect", exact=True).click()
         page.wait_for_url("**/")
 
         open_page(page, "/recovery")
         expect(page.get_by_text("would not survive its machine")).to_be_visible()
-        screenshots.look(page, "recovery: off")
+        screenshots.observe(page, "recovery: off")
         with page.expect_download() as key:
             page.get_by_role("button", name="Turn on and download the key").click()
         expect(page.locator("#survives")).to_be_visible()
@@ -53,7 +53,7 @@ def test_a_single_node_gets_copies_and_a_new_provd_recovers(tmp_path, visit, scr
         with page.expect_download() as copy:
             page.get_by_role("link", name="Download a copy").click()
         copy.value.save_as(tmp_path / "copy")
-        screenshots.look(page, "recovery: on")
+        screenshots.observe(page, "recovery: on")
         with page.expect_response("**/api/recovery/copies"):
             page.get_by_role("button", name="Copy now").click()
 
@@ -66,12 +66,12 @@ def test_a_single_node_gets_copies_and_a_new_provd_recovers(tmp_path, visit, scr
         connect(page, world)
         page.locator("#restore-key").fill(text)
         page.get_by_label("Copy from a file").set_input_files(tmp_path / "copy")
-        screenshots.look(page, "recovery: a former provd")
+        screenshots.observe(page, "recovery: a former provd")
         witness.tolerate("net::ERR_")  # provd closes its connections for the takeover.
         page.get_by_role("button", name="Recover", exact=True).click()
         expect(page.locator("#recovered")).to_contain_text("What this provd had before")
         page.get_by_label("Give up the newer copies").check()
-        screenshots.look(page, "recovery: an older state")
+        screenshots.observe(page, "recovery: an older state")
         page.get_by_role("button", name="Keep this state").click()
         expect(page.locator("#survives")).to_be_visible()
-        screenshots.look(page, "recovery: done")
+        screenshots.observe(page, "recovery: done")

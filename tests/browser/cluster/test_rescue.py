@@ -47,7 +47,7 @@ def test_the_alarm_leads_to_a_plan_that_the_owner_changes_and_confirms(tmp_path,
         expect(page.locator("#outage-plan [data-guest='101']")).to_contain_text("Comes without usb0")
         for part in ("#outage-title", "#no-quorum", "#open-rescue", "#open-replace"):
             expect(page.locator(part)).to_be_in_viewport(ratio=1)
-        screenshots.look(page, "dead node")
+        screenshots.observe(page, "dead node")
         page.get_by_role("button", name="Restore on pve1… 102").click()
         dialog, go = page.get_by_role("dialog"), page.locator("#rescue-go")
         expect(go).to_have_text("Rescue 1 guest")
@@ -70,7 +70,7 @@ def test_the_alarm_leads_to_a_plan_that_the_owner_changes_and_confirms(tmp_path,
         dialog.get_by_label("Lower the expected votes").check()
         expect(go).to_be_enabled()
         expect(go).to_have_text("Rescue 2 guests, with these losses")
-        screenshots.look(page, "rescue")
+        screenshots.observe(page, "rescue")
         go.click()
         page.wait_for_url("**/ops/1")
         assert lab.until_over({"id": 1})["cause"].startswith("These guests are done: 10")

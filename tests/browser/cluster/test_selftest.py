@@ -23,7 +23,7 @@ def test_a_failed_test_keeps_its_machine_and_the_next_one_passes(tmp_path, visit
         open_page(page, "/hosts/1#rebuild")
         page.locator("[data-check='first use'] a").click()
         expect(page.locator("#selftest-verdict")).to_contain_text("as on pve3: UEFI, zfs raid1 on 2 disks")
-        screenshots.look(page, "selftest-dialog")
+        screenshots.observe(page, "selftest-dialog")
 
         page.get_by_text("Where it runs").click()
         page.get_by_label("Storage").fill("<b>none")
@@ -35,7 +35,7 @@ def test_a_failed_test_keeps_its_machine_and_the_next_one_passes(tmp_path, visit
         page.get_by_label("keep the machine").check()
         page.locator("#selftest-go").click()
         expect(page.locator("#failure")).to_contain_text("unable to partition")
-        screenshots.look(page, "selftest-failed")
+        screenshots.observe(page, "selftest-failed")
         page.get_by_role("button", name="Destroy the machine now").click()
         expect(page.locator("#selftest")).to_contain_text("Nothing is left")
         assert bench.guests == []
@@ -46,8 +46,8 @@ def test_a_failed_test_keeps_its_machine_and_the_next_one_passes(tmp_path, visit
         expect(page.locator("#outcome")).to_contain_text("done")
         compare(page)
         expect(page.locator("#selftest")).to_contain_text("Power control")
-        screenshots.look(page, "selftest-passed")
+        screenshots.observe(page, "selftest-passed")
         open_page(page, "/images")
         expect(page.locator("#images a")).to_have_attribute("href", "/ops/2")
         expect(page.locator("#selftests li")).to_have_count(2)
-        screenshots.look(page, "images-with-tests")
+        screenshots.observe(page, "images-with-tests")

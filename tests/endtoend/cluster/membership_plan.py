@@ -207,12 +207,12 @@ class Play:
                 for step in self.plan.steps:
                     print(f"--- {step}")
                     await self._play(step)
-                    self.look()
+                    self.observe()
                 print("--- mended")
                 await self._mend()
                 await self._settle()
                 nursery.cancel_scope.cancel()
-            self.look()
+            self.observe()
 
     async def _prepare(self) -> None:
         world, plan = self.world, self.plan
@@ -378,7 +378,7 @@ class Play:
                 async with self.daemon:
                     with suppress(httpx.HTTPError):
                         await self._obey_for(machine, host)
-            self.look()
+            self.observe()
             await trio.sleep(GLANCE)
 
     async def _obey_for(self, machine: Machine, host: Json) -> None:
@@ -445,7 +445,7 @@ class Play:
 
     # --- rules for every moment ---
 
-    def look(self) -> None:
+    def observe(self) -> None:
         """The cluster has no temporary key, and no two nodes with the same ID or address."""
         keys = {line.split()[1] for (line,) in self._rows(PUBLIC_KEYS)}
         leaked = [line for line in self.world.cluster.authorized_keys() if keys & set(line.split())]

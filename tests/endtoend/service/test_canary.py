@@ -67,7 +67,7 @@ class SecretScanner:
     evidence: Evidence = field(factory=Evidence)
     secrets: dict[str, bytes] = field(factory=dict)
 
-    async def look(self, client: httpx.AsyncClient) -> None:
+    async def observe(self, client: httpx.AsyncClient) -> None:
         """Record all pages and API responses, and the database while it is in use."""
         for path in SHOWN:
             await client.get(path)
@@ -137,7 +137,7 @@ class SecretScanner:
                 "session": browser.cookies["provd_session"].encode(),
             }
             browser.event_hooks["response"].append(self.write_down)
-            await self.look(browser)
+            await self.observe(browser)
 
     def open_seals(self) -> None:
         """Decrypt the secrets of the running operation, to search for them."""
@@ -210,7 +210,7 @@ async def scan_after_each_event(scanner: SecretScanner, events: EventReader) -> 
     with suppress(httpx.HTTPError):  # the daemon is killed in the end
         while True:
             await events.more()
-            await scanner.look(scanner.world.client)
+            await scanner.observe(scanner.world.client)
 
 
 async def rebuild_until_join(scanner: SecretScanner, machine: Machine, **password: str) -> Json:

@@ -56,7 +56,7 @@ async def test_notices_a_difference_between_installations(tmp_path: Path) -> Non
         watch = NodeHardware(lab.fleet, lab.connection)
         equip(lab, 32_000, {"nvme0n1": "S6B0"}, started=3600)
         await lab.fleet.change(register)
-        await watch.look()
+        await watch.observe()
         (host,) = lab.store.read(hosts.everyone)
         (entry,) = lab.store.read(lambda db: hardware.history(db, host.id))
         assert entry.hardware == INSTALLED
@@ -64,7 +64,7 @@ async def test_notices_a_difference_between_installations(tmp_path: Path) -> Non
 
         for started, entries in ((3600, 1), (0, 2), (0, 2)):
             equip(lab, 15_872, {"nvme0n1": "S6B0", "sda": "S6B1"}, started=started)
-            await watch.look()
+            await watch.observe()
             assert len(lab.store.read(lambda db: hardware.history(db, host.id))) == entries
         (line,) = [one for one in lab.activity() if one.event == Event.HOST_HARDWARE_CHANGED]
         assert line.message.endswith(": 16 GiB less memory; new disk /dev/sda (Samsung SSD 980, serial S6B1)")

@@ -280,7 +280,7 @@ async def test_only_an_answer_at_its_newest_address_is_a_sign_of_life(monkeypatc
         monkeypatch.setattr(
             power_check, "listening", AsyncMock(side_effect=lambda asked, *_, up=address: {up} & {*asked})
         )
-        assert (await machines.look(moved)).answers is (address == answers)
+        assert (await machines.observe(moved)).answers is (address == answers)
 
 
 def test_a_tag_in_the_profile_of_a_new_machine_counts():

@@ -19,7 +19,7 @@ NODES = ("pve1", "pve2", "pve3")
 
 
 async def lose(lab, stopped, dead):
-    await lab.look()
+    await lab.observe()
     with lab.cluster.edit() as state:
         for name in stopped.split():
             state.stop_corosync(name)
@@ -75,7 +75,7 @@ async def test_the_check_does_not_repeat_an_old_list(tmp_path, monkeypatch, chan
     monkeypatch.setattr(departures, "changing", lambda _: frozenset(changing))
     async with open_lab(tmp_path) as lab:
         await lose(lab, "pve1", "pve3")
-        look = await lab.look()
+        look = await lab.observe()
     [quorum], [nodes] = of(look, "quorum"), of(look, "members")
     assert (quorum.result, nodes.result) == (Result.BLOCKED, Result.UNKNOWN)
     assert cluster_report_view(look, ())["frozen"]

@@ -27,8 +27,8 @@ async def watched(directory):
         nodes = watch.NodeWatch(
             fleet=lab.watch._fleet, connection=lab.connection, admin=None, monitor=lab.watch
         )
-        await lab.look()
-        await nodes.look()
+        await lab.observe()
+        await nodes.observe()
         yield lab, nodes
 
 
@@ -40,17 +40,17 @@ async def requests_of(work):
 
 async def test_an_idle_hour(tmp_path, mock_clock):
     async with watched(tmp_path) as (lab, nodes):
-        whole, first = await requests_of(lab.look()), lab.watch.last.survey
+        whole, first = await requests_of(lab.observe()), lab.watch.last.survey
         mock_clock.jump(120)
-        poll = await requests_of(nodes.look(is_routine=True))
-        routine = await requests_of(lab.watch.look(is_routine=True))
+        poll = await requests_of(nodes.observe(is_routine=True))
+        routine = await requests_of(lab.watch.observe(is_routine=True))
         assert poll == {"/cluster/status": 1, "/cluster/ha/status/current": 1}
         surveys = whole.total() + (3600 / monitor.EVERY - 1) * routine.total()
         assert 3600 / watch.EVERY * poll.total() + surveys <= 560
         assert (OF_ONE_NODE in whole, OF_ONE_NODE in routine) == (True, False)
         assert evolve(lab.watch.last.survey, at=first.at) == first
         assert await requests_of(lab.connection.survey()) == whole, "an operation reads everything"
-        assert "/nodes" in await requests_of(nodes.look()), "and so does an operator"
+        assert "/nodes" in await requests_of(nodes.observe()), "and so does an operator"
 
         with lab.cluster.edit() as state:
             state.tokens.clear()
@@ -72,9 +72,9 @@ async def test_each_node_is_asked_again_after_a_change_or_in_time(tmp_path, mock
                 state.timings.cert_cache = 0
 
         for change in (lambda: mock_clock.jump(100), lab.watch.check_soon, renew, lose_a_node):
-            assert OF_ONE_NODE not in await requests_of(lab.watch.look(is_routine=True))
+            assert OF_ONE_NODE not in await requests_of(lab.watch.observe(is_routine=True))
             change()
-            assert OF_ONE_NODE in await requests_of(lab.watch.look(is_routine=True))
+            assert OF_ONE_NODE in await requests_of(lab.watch.observe(is_routine=True))
 
 
 async def test_a_routine_look_notices_maintenance_and_a_missing_node(tmp_path, mock_clock):
@@ -85,15 +85,15 @@ async def test_a_routine_look_notices_maintenance_and_a_missing_node(tmp_path, m
                 state.ha_maintenance = ["pve3"] * maintenance
                 state.nodes["pve3"].online = online
             if survey:
-                await lab.watch.look(is_routine=True)
-            await nodes.look(is_routine=True)
+                await lab.watch.observe(is_routine=True)
+            await nodes.observe(is_routine=True)
             reading = lab.store.read(node_readings.everyone)["pve3"]
             return reading.ha_maintenance, reading.contact is Contact.ONLINE
 
         assert await seen(maintenance=True, survey=True) == (True, True)
         assert await seen(maintenance=False, survey=True) == (False, True)
         await lab.connection.known.forget("pve2")
-        await nodes.look(is_routine=True)
+        await nodes.observe(is_routine=True)
         assert len(lab.connection.remembered()) == 3
         assert await seen(maintenance=True, online=False) == (True, False)
 

@@ -54,7 +54,7 @@ class Lab:
         self.parts, self.hosts, self.guests, self.obstacles = parts, {}, [], ()
         self.calls, self.error, self.gate = [], None, None
 
-    async def look(self, hosts):
+    async def observe(self, hosts):
         self.calls.append("forecast")
         if self.gate is not None:
             await self.gate.wait()
@@ -111,10 +111,10 @@ async def lab(clock, parts, monkeypatch):
 
     monkeypatch.setattr(ClusterMonitor, "can_check", True)
     monkeypatch.setattr(ClusterAdmin, "key", "a key")
-    monkeypatch.setattr(NodeWatch, "look", noting("nodes"))
-    monkeypatch.setattr(ClusterMonitor, "look", noting("survey"))
+    monkeypatch.setattr(NodeWatch, "observe", noting("nodes"))
+    monkeypatch.setattr(ClusterMonitor, "observe", noting("survey"))
     monkeypatch.setattr(InfrastructureRecorder, "read_now", noting("servers"))
-    parts.recovery.forecasts.look = lab.look
+    parts.recovery.forecasts.observe = lab.observe
     lab.hosts = {f"pve{one}": await register(parts, f"pve{one}", one) for one in (1, 2)}
     await lab.contacts()
     return lab

@@ -91,14 +91,14 @@ class ScriptedCluster:
         self.survey = evolve(self.survey, replication=tuple(self.replicas))
         self.nodes["pve2"].program("zfs", "; ".join(self.replicas.values()))
 
-    async def look(self):
+    async def observe(self):
         self._publish()
         with (
             patch.object(forecaster, "dead_node", self._dead),
             patch.object(forecaster, "read_own_facts", AsyncMock(return_value=self.own)),
             patch.object(obstacles, "of_replacement", lambda _, **__: ()),
         ):
-            [found] = await self.forecaster.look([host()])
+            [found] = await self.forecaster.observe([host()])
         return found
 
     def _publish(self):

@@ -38,7 +38,7 @@ async def test_no_rescue_is_promised_from_a_file_server_that_comes_without_its_d
     site.storages["inner"] = share(SERVER, export="/mnt/pool")
     site.guest(100, on="inner")
     site.back_up(100, "nas", 5)
-    found = await site.look()
+    found = await site.observe()
     assert ways(found) == ["replacement data_disk", "by_hand backup:5"]
     assert "when inner answers again" in message(found)
 
@@ -48,7 +48,7 @@ async def test_no_rescue_is_promised_from_a_ceph_that_may_stop(site):
     site.storages["pool"] = {"type": "rbd", "shared": 1, "content": "rootdir"}
     site.guest(100, on="pool")
     site.back_up(100, "nas", 5)
-    assert ways(await site.look()) == ["by_hand backup:5"] * 2
+    assert ways(await site.observe()) == ["by_hand backup:5"] * 2
 
 
 @pytest.mark.parametrize(("portal", "expected"), [(SERVER, "none unknown"), ("10.0.0.50", "rescue shared")])
@@ -57,7 +57,7 @@ async def test_a_volume_group_may_be_on_the_iscsi_target_of_a_guest(site, portal
     site.storages["target"] = {"type": "iscsi", "shared": 1, "portal": portal}
     site.storages["san"] = {"type": "lvm", "shared": 1, "vgname": "san", "content": "rootdir"}
     site.guest(100, on="san")
-    assert ways(await site.look()) == [expected] * 2
+    assert ways(await site.observe()) == [expected] * 2
 
 
 async def test_a_server_behind_a_router_is_unknown_until_the_owner_names_it(site):
@@ -66,35 +66,35 @@ async def test_a_server_behind_a_router_is_unknown_until_the_owner_names_it(site
     site.uses(Service(role=role, host="10.9.0.5", storage="pbs", node="pve3", via="10.0.0.1"))
     site.machine(139, "net0: virtio=BC:24:11:00:00:60,tag=9")
     site.back_up(139, "pbs", 5)
-    assert gaps(await site.look()) == [("hidden server", "", "unknown", (100, 139))]
+    assert gaps(await site.observe()) == [("hidden server", "", "unknown", (100, 139))]
     for answer, risk in (({"is_denied": True}, None), ({"address": "10.9.0.5"}, "loss")):
         servers = evolve(site.survey.servers, corrections=(Correction(vmid=139, role=role, **answer),))
         site.survey = evolve(site.survey, servers=servers)
-        assert risk_of(await site.look()) == risk
+        assert risk_of(await site.observe()) == risk
 
 
 async def test_a_backup_server_that_sleeps_is_no_missing_one(site):
     backup_server(site, "10.0.0.9", disable=1)
-    assert gaps(await site.look()) == [("storage_disabled", "pbs", "unknown", (100,))]
+    assert gaps(await site.observe()) == [("storage_disabled", "pbs", "unknown", (100,))]
     site.storages["pbs"]["disable"] = 0
-    assert gaps(await site.look()) == []
+    assert gaps(await site.observe()) == []
 
 
 async def test_no_step_saves_a_datastore_into_itself(site):
     backup_server(site, SERVER)
     site.guest(139, SERVES, DATA)
     site.back_up(139, "nas", 5)
-    found = await site.look()
+    found = await site.observe()
     [gap] = (one for one in gaps_of([found]) if 139 in one.guests)
     assert (gap.name, gap.commands) == ("holds_backups", ())
     assert message(found) == "provd assumes that guest 139 ct139 keeps pbs in mp0."
     site.jobs[0]["exclude"] = "139"
-    assert ("excluded", "", "loss", (139,)) in gaps(await site.look())
+    assert ("excluded", "", "loss", (139,)) in gaps(await site.observe())
 
 
 async def test_a_loss_with_a_backup_server_on_the_node_names_its_assumption(site):
     backup_server(site, "10.0.0.3")
-    assert message(await site.look()) == "provd assumes that pve3 keeps pbs on its own disks."
+    assert message(await site.observe()) == "provd assumes that pve3 keeps pbs on its own disks."
 
 
 async def test_a_share_that_does_not_answer_is_no_loss(site):
@@ -106,7 +106,7 @@ async def test_a_share_that_does_not_answer_is_no_loss(site):
     site.nodes["pve3"].program("findmnt", "exit 1")
     assert gaps(await look_at(site, "mp0: /srv,mp=/films")) == [("unread", "/srv", "unknown", (100, 101))]
     site.nodes["pve3"].program("findmnt", 'case "$*" in */srv) echo cifs;; *) echo ext4;; esac')
-    assert gaps(await site.look()) == []
+    assert gaps(await site.observe()) == []
 
 
 async def test_mounts_without_data_are_no_gap(site):
@@ -126,7 +126,7 @@ async def test_a_new_backup_does_not_hide_the_old_replica_that_ha_would_start(si
     site.back_up(100, "nas", 5)
     site.replicate(100, 500)
     site.survey = evolve(site.survey, ha_services=(HaService(sid="ct:100", node="pve3", state="started"),))
-    found = await site.look()
+    found = await site.observe()
     assert ways(found) == ["rescue replica:500"] * 2
     assert gaps(found) == [("replication", "100-0", "outdated", (100,))]
 
@@ -138,7 +138,7 @@ async def test_ha_is_not_trusted_to_choose_the_node_with_the_replica(site, rules
     site.replicate(100, 1)
     service = HaService(sid="ct:100", node="pve3", state="started")
     site.survey = evolve(site.survey, ha_services=(service,), ha_rules=rules)
-    found = {one[0] for one in gaps(await site.look())}
+    found = {one[0] for one in gaps(await site.observe())}
     assert found == (set() if rules else {"gateway", "ha replica"})
 
 
@@ -150,7 +150,7 @@ async def test_only_an_exclusion_within_its_datastore_costs_a_server_its_backups
     site.guest(139, SERVES, f"{DATA},backup=1")
     site.back_up(139, "nas", 2)
     site.jobs.append(JOB | {"id": "second", "exclude-path": [path]})
-    assert ways(await site.look())[1] == expected
+    assert ways(await site.observe())[1] == expected
 
 
 async def test_a_newer_backup_behind_a_server_is_restored_although_it_lacks_a_volume(site):
@@ -161,7 +161,7 @@ async def test_a_newer_backup_behind_a_server_is_restored_although_it_lacks_a_vo
     site.back_up(101, "nas", 7)
     site.configs[101] = site.configs[101].replace(",backup=1", "")
     site.back_up(101, "pbs", 1)
-    [guest] = (one for one in (await site.look()).scenarios[0].guests if one.vmid == 101)
+    [guest] = (one for one in (await site.observe()).scenarios[0].guests if one.vmid == 101)
     assert (guest.outcome, guest.backup[:4], guest.volumes[1].older_backup[:4]) == (
         "incomplete",
         "pbs:",
@@ -176,7 +176,7 @@ async def test_a_server_is_not_promised_the_newer_backup_for_which_it_does_not_w
         site.guest(vmid, card, f"mp0: tank:vm-{vmid}-disk-1,mp=/data")
         site.back_up(vmid, "nas", 100)
     site.back_up(101, "pbs", 1)
-    assert ways(await site.look(), 101)[0] == "replacement backup:100 data_disk"
+    assert ways(await site.observe(), 101)[0] == "replacement backup:100 data_disk"
 
 
 @pytest.mark.parametrize("has_the_root", [False, True])
@@ -187,7 +187,7 @@ async def test_no_rescue_is_promised_from_a_backup_that_the_dead_server_lacks(si
     if has_the_root:
         site.configs[101] = site.configs[101].replace(",backup=1", "")
         site.back_up(101, "pbs", 5)
-    for scenario in (await site.look()).scenarios:
+    for scenario in (await site.observe()).scenarios:
         [guest] = (one for one in scenario.guests if one.vmid == 101)
         assert (guest.way, guest.outcome) == ("replacement", "incomplete")
 
@@ -199,7 +199,7 @@ async def test_only_an_old_replica_gives_way_to_a_backup_that_lacks_the_same_bin
     site.guest(101, "mp0: /srv/media,mp=/media", on="tank")
     site.back_up(101, "pbs", 20)
     site.replicate(101, hours)
-    [guest] = (one for one in (await site.look()).scenarios[1].guests if one.vmid == 101)
+    [guest] = (one for one in (await site.observe()).scenarios[1].guests if one.vmid == 101)
     assert (guest.way, guest.volumes[0].origin) == ("rescue", origin)
 
 
@@ -211,7 +211,7 @@ async def test_an_old_replica_serves_if_the_awaited_backup_is_missing_or_older(s
     if hours:
         site.back_up(101, "pbs", hours)
     site.replicate(101, 500)
-    [guest] = (one for one in (await site.look()).scenarios[1].guests if one.vmid == 101)
+    [guest] = (one for one in (await site.observe()).scenarios[1].guests if one.vmid == 101)
     assert (guest.way, guest.volumes[0].origin, guest.target) == ("rescue", "replica", "pve2")
 
 
@@ -223,7 +223,7 @@ async def test_a_guest_of_ha_is_not_promised_the_backup_on_a_dead_server(site):
     site.back_up(101, "pbs", 20)
     site.replicate(101, 900)
     site.survey = evolve(site.survey, ha_services=(HaService(sid="ct:101", node="pve3", state="started"),))
-    [guest] = (one for one in (await site.look()).scenarios[1].guests if one.vmid == 101)
+    [guest] = (one for one in (await site.observe()).scenarios[1].guests if one.vmid == 101)
     assert guest.volumes[0].origin == "replica"
 
 
@@ -237,7 +237,7 @@ async def test_no_replica_is_promised_on_a_node_that_the_first_start_has_filled(
     site.back_up(102, "local", 1, node="pve2")
     if hours:
         site.back_up(101, "pbs", hours)
-    scenario = (await site.look()).scenarios[1]
+    scenario = (await site.observe()).scenarios[1]
     found = {one.vmid: (one.way, one.volumes[0].origin, one.target) for one in scenario.guests}
     assert found[102] == ("rescue", "backup", "pve2")
     assert (found[101], scenario.fits) == (
@@ -257,7 +257,7 @@ async def test_a_replica_serves_if_the_backup_server_waits_in_vain_itself(site):
     old_replica_without_backup(site, server_on="local-lvm")
     site.storages["inner"] = share("10.0.0.61")
     site.guest(140, SERVES.replace("60", "61"), on="nas")
-    assert ways(await site.look(), 101)[1] == "rescue replica:500 nothing"
+    assert ways(await site.observe(), 101)[1] == "rescue replica:500 nothing"
 
 
 async def test_a_replica_is_not_lost_with_a_backup_server_that_may_stay_down(site):
@@ -265,13 +265,13 @@ async def test_a_replica_is_not_lost_with_a_backup_server_that_may_stay_down(sit
     site.storages["pool"] = {"type": "rbd", "shared": 1, "content": "rootdir"}
     old_replica_without_backup(site, server_on="pool")
     site.back_up(139, "nas", 5)
-    assert ways(await site.look(), 101)[1] == "by_hand replica:500 nothing"
+    assert ways(await site.observe(), 101)[1] == "by_hand replica:500 nothing"
 
 
 async def test_a_guest_without_a_copy_takes_no_room_in_the_second_start(site):
     old_replica_without_backup(site, "memory: 4000")
     site.guest(102, "memory: 5000")
-    found = await site.look()
+    found = await site.observe()
     assert (ways(found, 101)[1], found.scenarios[1].fits) == ("rescue replica:500 nothing", True)
 
 
@@ -280,7 +280,7 @@ async def test_the_second_start_finds_the_share_of_a_server_that_is_back(site):
     site.uses(*(Service(role=Role.STORAGE, host=SERVER, path="/mnt/data", node=it) for it in site.nodes))
     for node in site.nodes.values():
         node.program("findmnt", 'case "$*" in */mnt/data) echo cifs;; *) echo ext4;; esac')
-    [guest] = (one for one in (await site.look()).scenarios[1].guests if one.vmid == 101)
+    [guest] = (one for one in (await site.observe()).scenarios[1].guests if one.vmid == 101)
     assert (guest.way, [one.key for one in guest.without]) == ("rescue", ["mp0"])
 
 
@@ -290,7 +290,7 @@ async def test_the_second_start_counts_a_guest_of_ha_on_the_node_of_its_replica(
     site.back_up(102, "local", 1, node="pve1")
     site.replicate(102, 500)
     site.survey = evolve(site.survey, ha_services=(HaService(sid="ct:102", node="pve3", state="started"),))
-    found = await site.look()
+    found = await site.observe()
     assert (ways(found, 101)[1], found.scenarios[1].fits) == ("by_hand replica:500 nothing", False)
 
 
@@ -300,14 +300,14 @@ async def test_no_guest_is_promised_the_room_that_ha_takes_beside_a_replica(site
         site.replicate(vmid, hours)
     site.back_up(102, "local", 1, node="pve1")
     site.survey = evolve(site.survey, ha_services=(HaService(sid="ct:102", node="pve3", state="started"),))
-    found = await site.look()
+    found = await site.observe()
     assert [ways(found, vmid)[1] for vmid in (101, 102)] == ["by_hand replica:1", "rescue replica:500"]
 
 
 async def test_an_export_in_the_fstab_of_another_node_survives_on_its_data_disk(site):
     site.uses(*services.of_node("pve1", "", [("me@10.0.0.3:/mnt/data/cloud", "/srv")]))
     site.guest(100, "mp0: /srv,mp=/data", on="nas", node="pve1")
-    scenarios = (await site.look()).scenarios
+    scenarios = (await site.observe()).scenarios
     assert [one.guests[0].volumes[1].origin for one in scenarios] == ["data_disk", "nothing"]
     assert site.survey.servers.services[0].source == "10.0.0.3:/mnt/data/cloud"
 

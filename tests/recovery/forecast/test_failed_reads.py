@@ -21,47 +21,47 @@ async def test_an_unread_replica_may_have_what_the_backup_leaves_out(lab, where)
     lab.nodes["pve2"].program("zfs", "exit 1")
     if where != "pve2":
         lab.survey = evolve(lab.survey, replication=None)
-    assert gaps(await lab.look()) == [("unread", f"the replicas on {where}", "unknown", (100,))]
+    assert gaps(await lab.observe()) == [("unread", f"the replicas on {where}", "unknown", (100,))]
 
 
 async def test_a_backup_on_a_node_that_is_off_is_not_lost(lab):
     lab.guest(100)
     lab.back_up(100, "local", 5, node="pve1")
-    assert gaps(await lab.look()) == []
+    assert gaps(await lab.observe()) == []
     lab.survey = evolve(lab.survey, cluster=lab.survey.cluster.with_off(["pve1"]))
-    assert gaps(await lab.look())[0] == ("unread", "local of pve1", "unknown", (100,))
+    assert gaps(await lab.observe())[0] == ("unread", "local of pve1", "unknown", (100,))
 
 
 async def test_a_node_that_does_not_list_its_ceph_daemons_may_have_all(lab):
     lab.survey = evolve(lab.survey, ceph_nodes=frozenset(), ceph_unread={"pve3": "no answer"})
     lab.storages["pool"] = {"type": "rbd", "shared": 1}
     lab.guest(100, on="pool")
-    assert ways(await lab.look()) == ["none unknown"] * 2
+    assert ways(await lab.observe()) == ["none unknown"] * 2
 
 
 async def test_a_backup_from_the_future_is_not_recent(lab):
     lab.guest(100)
     lab.back_up(100, "nas", -9000)
-    assert gaps(await lab.look()) == [("clock", "", "outdated", (100,))]
+    assert gaps(await lab.observe()) == [("clock", "", "outdated", (100,))]
 
 
 @pytest.mark.parametrize("field", ["guests", "ha_services"])
 async def test_a_list_that_is_refused_is_not_empty(lab, field):
     lab.survey = evolve(lab.survey, **{field: None})
     with pytest.raises(ClusterFailed, match="does not list"):
-        await lab.look()
+        await lab.observe()
 
 
 async def test_a_node_that_has_just_gone_offline_gets_no_result(lab):
     lab.survey = evolve(lab.survey, cluster=lab.survey.cluster.with_off(["pve3"]))
-    assert (await lab.look()).problem == "the node is offline"
+    assert (await lab.observe()).problem == "the node is offline"
 
 
 async def test_a_backup_on_an_unknown_disk_may_not_survive(lab):
     lab.guest(100)
     lab.back_up(100, "local", 5)
     lab.settings = None
-    assert ways(await lab.look()) == ["none unknown", "none nothing"]
+    assert ways(await lab.observe()) == ["none unknown", "none nothing"]
 
 
 async def test_backups_are_also_found_beyond_the_first_listing(lab, monkeypatch):
@@ -69,14 +69,14 @@ async def test_backups_are_also_found_beyond_the_first_listing(lab, monkeypatch)
     for vmid in (100, 101, 102):
         lab.guest(vmid)
         lab.back_up(vmid, "nas", 5)
-    assert gaps(await lab.look()) == []
+    assert gaps(await lab.observe()) == []
 
 
 async def test_a_real_plan_does_not_trust_a_mount_from_the_dead_node(lab):
     lab.uses(*(Service(role=Role.STORAGE, host="10.0.0.3", path="/srv", node=it) for it in ("pve1", "pve2")))
     lab.guest(100, "mp0: /srv,mp=/srv,shared=1", on="nas")
     lab.nodes["pve1"].program("findmnt", "echo nfs4")
-    await lab.look()
+    await lab.observe()
     view = ClusterView.of(evolve(lab.survey, cluster=lab.survey.cluster.with_off(["pve3"])))
     dead = DeadNode(lab.settings, None, frozenset({"10.0.0.3"}))
     [fate] = await read_recoveries(

@@ -18,7 +18,7 @@ NODES = [f"pve{one}" for one in range(1, 31)]
 @pytest.fixture
 def look(lab, monkeypatch):
     """One shell answers for all nodes. It blocks, so that the mock clock stands still meanwhile."""
-    answers, real_look = {}, Forecaster.look
+    answers, real_look = {}, Forecaster.observe
 
     async def run_process(command, *, cwd, env, **_):
         return subprocess.run(command, cwd=cwd, env=env, input=b"", capture_output=True, check=False)  # noqa: ASYNC221
@@ -36,10 +36,10 @@ def look(lab, monkeypatch):
 
         monkeypatch.setattr(lab, "_run", run)
         with trio.fail_after(ROUND_SECONDS):
-            return await lab.look()
+            return await lab.observe()
 
     monkeypatch.setattr(trio, "run_process", run_process)
-    monkeypatch.setattr(Forecaster, "look", look_at_all)
+    monkeypatch.setattr(Forecaster, "observe", look_at_all)
     lab.survey = evolve(lab.survey, cluster=cluster(30))
     for vmid, node in enumerate(NODES, 100):
         lab.guest(vmid, node=node)

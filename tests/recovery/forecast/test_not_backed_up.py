@@ -34,7 +34,7 @@ def home(lab):  # noqa: F811
 async def look_at(home, *lines):
     home.guest(100, *lines)
     home.back_up(100, "nas", 5)
-    return await home.look()
+    return await home.observe()
 
 
 def reads(home):
@@ -68,7 +68,7 @@ async def test_only_devices_with_disks_count(home):
 
 async def test_no_node_is_asked_without_need(home):
     home.guest(100, "usb0: spice", on="nas")
-    assert ways(await home.look()) == ["rescue shared"] * 2
+    assert ways(await home.observe()) == ["rescue shared"] * 2
     assert reads(home) == 0
 
 
@@ -96,4 +96,4 @@ async def test_excluded_paths_are_lost_until_the_next_steps_are_taken(home):
     assert of_job.commands[0].line == "pvesh set /cluster/backup/night --delete exclude-path"
     home.jobs[0] = JOB
     await node.run(of_file.commands[0].line.replace("/etc/vzdump.conf", str(conf)))
-    assert risk_of(await home.look()) is None
+    assert risk_of(await home.observe()) is None

@@ -15,7 +15,7 @@ from recovery.replace.test_checks import dead
 async def test_a_disabled_job_of_vzdump_cron_is_read(lab):  # noqa: F811
     lab.jobs = [{"id": "5245b9:1", "enabled": "", "vmid": "100", "storage": "nas", "exclude-path": ["/tmp"]}]
     lab.guest(100)
-    assert gaps(await lab.look()) == [("job_disabled", "5245b9:1", "loss", (100,))]
+    assert gaps(await lab.observe()) == [("job_disabled", "5245b9:1", "loss", (100,))]
 
 
 async def test_another_node_answers_for_the_one_that_provd_asks_today(lab):  # noqa: F811
@@ -26,7 +26,7 @@ async def test_another_node_answers_for_the_one_that_provd_asks_today(lab):  # n
     found, lab.forecaster.replacements.foresee = [], foresee
     for asked in ("pve1 (10.0.0.1)", "pve3 (10.0.0.3)"):
         lab.survey = evolve(lab.survey, asked=asked)
-        await lab.look()
+        await lab.observe()
     assert found[0] == found[1]
 
 
@@ -34,7 +34,7 @@ async def test_another_node_answers_for_the_one_that_provd_asks_today(lab):  # n
 async def test_the_protection_of_a_container_is_lifted_for_the_edit(lab, protection, expected):  # noqa: F811
     lab.guest(100, DATA, f"protection: {protection}")
     lab.back_up(100, "nas", 5)
-    [gap] = gaps_of([await lab.look()])
+    [gap] = gaps_of([await lab.observe()])
     assert [one.line[-1] for one in gap.commands if "--protection" in one.line] == expected
     assert ("Protection" in gap.advice) == bool(expected)
 
@@ -43,20 +43,20 @@ async def test_the_protection_of_a_container_is_lifted_for_the_edit(lab, protect
 async def test_a_backup_only_needs_an_efi_disk_that_is_used(lab, bios, is_gap):  # noqa: F811
     lab.guest(100, "efidisk0: local-lvm:vm-100-disk-1,size=4M", f"bios: {bios}")
     lab.back_up(100, "nas", 5)
-    assert bool(gaps(await lab.look())) == is_gap
+    assert bool(gaps(await lab.observe())) == is_gap
 
 
 async def test_the_place_of_backups_has_their_namespace(lab):  # noqa: F811
     lab.storages["nas"] |= {"type": "pbs", "datastore": "big", "namespace": "home"}
     lab.guest(100)
-    assert (await lab.look()).backup_places[-1].location == "10.0.0.50:big, namespace home"
+    assert (await lab.observe()).backup_places[-1].location == "10.0.0.50:big, namespace home"
 
 
 async def test_nobody_is_told_to_back_up_a_volume_that_is_gone(lab):  # noqa: F811
     for vmid in (100, 101):
         lab.guest(vmid, status="stopped")
     del lab.configs[100]  # Its storage then lists no volume of it.
-    assert gaps(await lab.look()) == [("missing", "", "loss", (100,)), ("no_job", "", "loss", (101,))]
+    assert gaps(await lab.observe()) == [("missing", "", "loss", (100,)), ("no_job", "", "loss", (101,))]
 
 
 @pytest.mark.parametrize("is_half", [False, True])
@@ -72,7 +72,7 @@ async def test_an_older_backup_of_an_excluded_volume_is_named_and_closes_no_gap(
     lab.back_up(100, storage, 5, node="pve2")
     lab.configs[100] = lab.configs[100].replace(DATA, f"{DATA},backup=1")
     lab.back_up(100, storage, 50, node="pve2")
-    found = await lab.look()
+    found = await lab.observe()
     [guest] = found.scenarios[-1].guests
     assert [words.exposure(one) for one in words.exposed(guest)] == ["only in an older backup"]
     assert "vzdump-lxc-100-50.tar.zst has mp0" in words.notes(guest)[-1]
@@ -83,13 +83,13 @@ async def test_an_older_backup_of_an_excluded_volume_is_named_and_closes_no_gap(
 async def test_a_replica_can_have_an_unused_disk(lab, disks, expected):  # noqa: F811
     lab.guest(100, "unused0: tank:vm-100-disk-1", on="tank")
     lab.replicate(100, 1, disks)
-    assert [one[0] for one in gaps(await lab.look())] == expected
+    assert [one[0] for one in gaps(await lab.observe())] == expected
 
 
 async def test_the_old_replica_of_an_unused_disk_does_not_age_a_backup(lab):  # noqa: F811
     lab.guest(100, "unused0: tank:vm-100-disk-1", on="tank")
     lab.replicate(100, 900, disks=2)
     lab.back_up(100, "nas", 5)
-    [guest] = (await lab.look()).scenarios[-1].guests
+    [guest] = (await lab.observe()).scenarios[-1].guests
     assert guest.data_at == guest.volumes[0].data_at > guest.volumes[1].data_at
     assert "unused0 is only left in the replica on pve2" in guest.message

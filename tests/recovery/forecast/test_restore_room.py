@@ -32,7 +32,7 @@ async def test_the_forecast_names_a_temporary_copy_that_is_needed_and_too_large(
     lab.backups.append(("nas", "pve3", {"ctime": test_guests.NOW - 60, "size": 4 << 40, "volid": volume}))
     lab._answer(f"vzdump/extractconfig{volume}", lab.configs[100])
     lab._answer("storagenas", STATUS)
-    gaps = [gap for gap in gaps_of([await lab.look()]) if gap.name == "restore room"]
+    gaps = [gap for gap in gaps_of([await lab.observe()]) if gap.name == "restore room"]
     assert [(gap.severity, SHORTAGE in gap.message) for gap in gaps] == [("obstacle", True)] * is_short
 
 
@@ -50,7 +50,7 @@ async def test_the_forecast_counts_the_files_of_a_container_that_leaves_zfs_unco
     lab._add(listed, "hostname: ct100\nrootfs: tank:subvol-100-disk-0,size=400G\n")
     lab.back_up(100, "nas", 1)
     lab.nodes["pve3"].program("zfs", f'case "$*" in *logicalreferenced) {zfs};; esac')
-    [*_, dead_machine] = (await lab.look()).scenarios
+    [*_, dead_machine] = (await lab.observe()).scenarios
     found = [effect for effect in dead_machine.obstacles if effect.name == "restore room"]
     assert [effect.severity for effect in found] == [severity for severity, _ in expected]
     assert all(words in effect.message for effect, (_, words) in zip(found, expected, strict=True))

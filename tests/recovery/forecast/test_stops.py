@@ -227,7 +227,7 @@ async def test_ha_needs_quorum_and_disks_to_restart_provd(lab, size, home, stora
     lab.back_up(PROVD, "nas", 5)
     lab.survey = evolve(lab.survey, ha_services=(HaService(sid=f"ct:{PROVD}", node=home, state="started"),))
     lab.own = evolve(lab.own, guest=evolve(OWN, node=home))
-    found = await lab.look()
+    found = await lab.observe()
     names = [
         [it.name for it in one.stops if it.name.startswith(("provd", "alarm"))] for one in found.scenarios
     ]
@@ -253,7 +253,7 @@ async def test_a_replica_that_ha_starts_while_provd_is_down_is_named(lab, home, 
     started = tuple(HaService(sid=f"ct:{vmid}", node="pve3", state="started") for vmid in services)
     lab.survey = evolve(lab.survey, ha_services=started)
     lab.own = evolve(lab.own, guest=home and evolve(OWN, node=home))
-    stops = (await lab.look()).scenarios[0].stops
+    stops = (await lab.observe()).scenarios[0].stops
     named = [(effect.guests, effect.severity) for effect in stops if "unwatched replica" in effect.name]
     assert named == [((NAS,), severity) for severity in severities]
 
@@ -270,7 +270,7 @@ async def test_more_replicas_are_only_advised_if_provd_can_protect_the_old_volum
     service = HaService(sid=f"ct:{NAS}", node="pve3", state="started")
     lab.survey = evolve(lab.survey, ha_services=(service,), ha_rules=())
     lab.own = evolve(lab.own, guest=evolve(OWN, vmid=vmid, node=home))
-    [effect] = [effect for effect in (await lab.look()).scenarios[0].stops if effect.name == "ha replica"]
+    [effect] = [effect for effect in (await lab.observe()).scenarios[0].stops if effect.name == "ha replica"]
     assert effect.advice.startswith(advice)
 
 

@@ -57,7 +57,7 @@ async def test_only_a_copy_that_survives_counts(lab, size, on, backup, expected)
     lab.guest(100, on=on)
     if backup:
         lab.back_up(100, backup, 5)
-    found = await lab.look()
+    found = await lab.observe()
     assert ways(found) == expected
     assert risk_of(found) == ("loss" if "none" in expected[1] else None)
 
@@ -78,7 +78,7 @@ async def test_a_job_explains_a_gap_and_never_closes_it(lab, job, reason, comman
         lab.guest(vmid)
     lab.back_up(101, "nas", 500)
     lab.back_up(102, "nas", 5)
-    [gap] = gaps_of([await lab.look()])
+    [gap] = gaps_of([await lab.observe()])
     assert (gap.name, gap.severity, gap.guests) == (reason, "loss", (100, 101))
     assert gap.commands[0].line.startswith(command)
 
@@ -86,7 +86,7 @@ async def test_a_job_explains_a_gap_and_never_closes_it(lab, job, reason, comman
 async def test_each_volume_and_directory_outside_the_backup_is_named(lab):
     lab.guest(100, DATA, "mp1: /srv,mp=/srv", "unused0: local-lvm:vm-100-disk-2")
     lab.back_up(100, "nas", 5)
-    found = await lab.look()
+    found = await lab.observe()
     assert ways(found) == [
         "replacement backup:5 data_disk nothing nothing",
         "rescue backup:5 nothing nothing nothing",
@@ -110,7 +110,7 @@ async def test_backups_on_a_guest_are_as_safe_and_as_new_as_its_data(lab, data, 
     lab.guest(100)
     for vmid, storage, hours in ((139, own_backup, 20), (100, "inner", 5), (100, "inner", 50)):
         lab.back_up(vmid, storage, hours)
-    found = await lab.look()
+    found = await lab.observe()
     assert ways(found) == expected
     assert any(one[:2] == ("storage_dies", "inner") for one in gaps(found)) == ("none" in expected[1])
 
@@ -121,7 +121,7 @@ async def test_a_guest_on_another_node_shares_the_fate_of_its_file_server(lab):
     lab.back_up(139, "nas", 5)
     lab.guest(100, on="inner", node="pve1")
     lab.guest(101, on="nas", node="pve1")
-    found = await lab.look()
+    found = await lab.observe()
     assert ways(found) == ["server data_disk", "none nothing"]
     assert [one.guests for one in found.scenarios[0].stops if one.name == "other guests"] == [(100,)]
 
@@ -135,7 +135,7 @@ async def test_a_share_that_another_node_passes_on_dies_with_its_origin(lab, ori
     lab.storages["second"] = share("10.0.0.2", export="/mnt/pve/first/more")
     lab.guest(139, SERVES)
     lab.guest(100, on="second")
-    assert ways(await lab.look()) == [expected] * 2
+    assert ways(await lab.observe()) == [expected] * 2
 
 
 @pytest.mark.parametrize("origin", ["10.0.0.3", SERVER])
@@ -144,7 +144,7 @@ async def test_a_guest_on_another_node_stops_with_the_origin_of_its_share(lab, o
     lab.storages["second"] = share("10.0.0.2", export="/mnt/pve/first/more")
     lab.guest(139, SERVES)
     lab.guest(100, on="second", node="pve1")
-    assert ways(await lab.look()) == ["none nothing"] * 2
+    assert ways(await lab.observe()) == ["none nothing"] * 2
 
 
 async def test_a_router_is_not_restored_from_behind_itself(lab):
@@ -152,7 +152,7 @@ async def test_a_router_is_not_restored_from_behind_itself(lab):
     lab.uses(nas, Service(role=Role.GATEWAY, host=SERVER, node="pve3"))
     lab.guest(100, SERVES)
     lab.back_up(100, "nas", 5)
-    found = await lab.look()
+    found = await lab.observe()
     assert (ways(found), risk_of(found)) == (["by_hand backup:5"] * 2, "obstacle")
 
 
@@ -160,7 +160,7 @@ async def test_a_router_is_not_restored_from_behind_itself(lab):
 async def test_a_storage_that_does_not_answer_is_neither_safe_nor_a_loss(lab, on):
     lab.guest(100, on=on)
     lab.silent = {"nas"}
-    found = await lab.look()
+    found = await lab.observe()
     assert ways(found) == ["none unknown"] * 2
     assert gaps(found) == [("unread", "nas", "unknown", (100,))]
 
@@ -168,7 +168,7 @@ async def test_a_storage_that_does_not_answer_is_neither_safe_nor_a_loss(lab, on
 async def test_without_saved_settings_no_disk_is_known_to_survive(lab):
     lab.guest(100, on="tank")
     lab.settings = None
-    assert ways(await lab.look()) == ["none unknown", "none nothing"]
+    assert ways(await lab.observe()) == ["none unknown", "none nothing"]
 
 
 async def test_ceph_on_the_only_node_is_no_shared_storage(lab):
@@ -176,7 +176,7 @@ async def test_ceph_on_the_only_node_is_no_shared_storage(lab):
     lab.survey = evolve(lab.survey, ceph_nodes=frozenset({"pve3"}))
     lab.storages["pool"] = {"type": "rbd", "shared": 1}
     lab.guest(100, on="pool")
-    assert ways(await lab.look()) == ["none unknown"] * 2
+    assert ways(await lab.observe()) == ["none unknown"] * 2
 
 
 @pytest.mark.parametrize(
@@ -185,7 +185,7 @@ async def test_ceph_on_the_only_node_is_no_shared_storage(lab):
 async def test_an_old_copy_is_a_gap_unless_its_guest_cannot_run(lab, template, expected):
     lab.guest(100, f"template: {template}", on="tank", status="stopped")
     lab.replicate(100, 500)
-    found = await lab.look()
+    found = await lab.observe()
     assert (ways(found), gaps(found)) == (["rescue replica:500"] * 2, expected)
 
 
@@ -195,7 +195,7 @@ async def test_an_old_copy_is_a_gap_unless_its_guest_cannot_run(lab, template, e
 async def test_a_guest_that_fits_nowhere_waits_for_its_node(lab, storage, way, severity):
     lab.guest(100, "memory: 65536")
     lab.back_up(100, storage, 5, node="pve1")
-    found = await lab.look()
+    found = await lab.observe()
     assert ways(found) == [f"{way} backup:5"] * 2
     assert (found.scenarios[0].fits, gaps(found)) == (False, [("room", "", severity, (100,))])
 
@@ -208,7 +208,7 @@ async def test_the_votes_are_counted_without_a_qdevice_that_dies_too(lab, qdevic
     lab.shrink(2, qdevice_votes=int(bool(qdevice)))
     lab.uses(Service(role=Role.QDEVICE, host=qdevice, node="pve3"))
     lab.guest(100, SERVES, on="nas")
-    found = await lab.look()
+    found = await lab.observe()
     assert [one[2] for one in gaps(found) if one[0] == "quorum"] == expected
     assert found.lowers_votes == (not qdevice)
 
@@ -216,7 +216,7 @@ async def test_the_votes_are_counted_without_a_qdevice_that_dies_too(lab, qdevic
 async def test_a_backup_is_opened_again_only_after_a_change_of_its_key(lab):
     async def opens():
         lab.commands.clear()
-        assert ways(await lab.look()) == ["rescue backup:5"] * 2
+        assert ways(await lab.observe()) == ["rescue backup:5"] * 2
         return any("extractconfig" in one for one in lab.commands)
 
     lab.guest(100)
@@ -225,4 +225,4 @@ async def test_a_backup_is_opened_again_only_after_a_change_of_its_key(lab):
     lab.storages["nas"]["encryption-key"] = "aa:bb"
     assert await opens()
     lab.backups.clear()
-    assert ways(await lab.look()) == ["none nothing"] * 2
+    assert ways(await lab.observe()) == ["none nothing"] * 2

@@ -18,7 +18,7 @@ async def test_two_checks_follow_a_recovery_of_guests(
     """Proxmox VE can still list a guest as stopped in the first one, and in one that is hurried."""
     looks, may_answer = [], trio.Event()
 
-    async def look(self, *, is_routine):
+    async def observe(self, *, is_routine):
         looks.append(trio.current_time())
         await may_answer.wait()
         return monitor.ClusterReport(at=None, survey=None, failure="", checks=())
@@ -30,7 +30,7 @@ async def test_two_checks_follow_a_recovery_of_guests(
 
     monkeypatch.setattr(monitor, "SOON", 0)
     monkeypatch.setattr(monitor.ClusterMonitor, "can_check", True)
-    monkeypatch.setattr(monitor.ClusterMonitor, "look", look)
+    monkeypatch.setattr(monitor.ClusterMonitor, "observe", look)
     host = await host_in(parts, State.READY)
     recovery = await parts.fleet.change(
         lambda it: operations.open_(it.db, host, Kind.GUESTS, "a test", it.at)
