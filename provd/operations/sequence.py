@@ -209,7 +209,7 @@ class Sequencer:
             options=options,
             joins=self.services.access.joins(host, db),
             pinned=config_backup.pinned(db, host.id) is not None,
-            owed=options.steps_to_finish(unfinished),
+            unfinished=options.steps_to_finish(unfinished),
             done=steps.done_since(db, host.id, *self.registry.installing_steps),
         )
 

@@ -19,7 +19,7 @@ class Situation:
     """Whether the host is to be a node of the cluster."""
     pinned: bool = False
     """Whether an earlier operation has pinned a configuration backup that is not restored yet."""
-    owed: frozenset[str] = frozenset()
+    unfinished: frozenset[str] = frozenset()
     """The names of the host's unfinished steps that this operation may take up."""
     done: frozenset[str] = frozenset()
     """The steps that have succeeded since the host's last installation was planned."""

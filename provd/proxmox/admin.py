@@ -139,7 +139,7 @@ class ClusterAdmin:
         """
         options = {"apiversion": "1", **options}
         if password is not None:
-            api = await self._connection.member(password, avoid={name})
+            api = await self._connection.api_client(password, avoid={name})
             if api.is_root:
                 return await api.add_node(name, options)
         done = await self.run(join_commands.addnode_command(name, options), avoid=name)
@@ -211,7 +211,7 @@ class ClusterAdmin:
     async def remove_node(self, name: str, password: Secret | None) -> None:
         """Run `pvecm delnode`. It fails if the node was removed before."""
         if password is not None:
-            api = await self._connection.member(password, avoid={name})
+            api = await self._connection.api_client(password, avoid={name})
             if api.is_root:
                 await api.delete_node(name)
                 return
@@ -240,7 +240,7 @@ class ClusterAdmin:
 
         Needs root's password or the SSH key.
         """
-        api = await self._connection.member(password, avoid={name})
+        api = await self._connection.api_client(password, avoid={name})
         rules = [rule for rule in await read_ha_rules(api) if name in rule.nodes]
         run = None if api.is_root or self.key is None else partial(self.run, avoid=name)
         return [await forget_node(api, rule, name, run) for rule in rules]
@@ -268,7 +268,7 @@ class ClusterAdmin:
         """
         if self.key is not None:
             return await self.run(command, avoid=avoid)
-        api = await self._connection.member(password, avoid={avoid})
+        api = await self._connection.api_client(password, avoid={avoid})
         if not api.is_root:
             raise ClusterFailed(NO_KEY)
         done = await run_as_root(api, command)

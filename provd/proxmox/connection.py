@@ -123,7 +123,7 @@ class ClusterConnection:
         known = (node.fingerprint for node in self.remembered() if node.address == str(section.existing_node))
         return evolve(section, join_fingerprint=next(known, section.join_fingerprint))
 
-    async def member(self, password: Secret | None = None, *, avoid: Collection[str] = ()) -> ApiClient:
+    async def api_client(self, password: Secret | None = None, *, avoid: Collection[str] = ()) -> ApiClient:
         """Return a logged-in API client for an online node that is not in `avoid`, if possible one with
         quorum.
 

@@ -50,7 +50,7 @@ class OperationContext:
         return self.operation.host_id
 
     @property
-    def snapshot(self) -> ConfigBackup | None:
+    def config_backup(self) -> ConfigBackup | None:
         """The configuration backup to restore, which is the pinned one, or None.
 
         An operation that installs nothing (a profile or a repair) uses the latest one if none is pinned.
@@ -66,7 +66,7 @@ class OperationContext:
 
         It comes from the configuration backup, and is empty without one.
         """
-        backup = self.snapshot
+        backup = self.config_backup
         return backup.facts.membership if backup is not None else Membership()
 
     @property

@@ -86,14 +86,14 @@ def all_alerts(parts: Parts) -> list[Alert]:
     return sorted(found, key=lambda alert: not alert.is_urgent)
 
 
-def as_check(concern: Alert) -> Check:
+def as_check(alert: Alert) -> Check:
     """Return an alert as the result of a check.
 
     Unless it has its own, that is a warning, because a blocked check would say that provd cannot work.
     """
-    if concern.check is not None:
-        return concern.check
-    return warning(concern.name, concern.message, advice=concern.action.in_words)
+    if alert.check is not None:
+        return alert.check
+    return warning(alert.name, alert.message, advice=alert.action.in_words)
 
 
 def _of_hosts(parts: Parts) -> Iterator[Finding]:

@@ -64,12 +64,12 @@ def _if_unfinished(step: Step) -> Step:
     The operation must also have the option `drain`, so a node that an operator has put into maintenance stays
     there.
     """
-    return evolve(step, when=lambda situation: situation.options.drain and step.name in situation.owed)
+    return evolve(step, when=lambda situation: situation.options.drain and step.name in situation.unfinished)
 
 
 def _always_if_unfinished(step: Step) -> Step:
     """Return a copy of the step that is planned if the host has it as unfinished, even in maintenance."""
-    return evolve(step, when=lambda situation: step.name in situation.owed)
+    return evolve(step, when=lambda situation: step.name in situation.unfinished)
 
 
 def _was_drained(situation: Situation) -> bool:
@@ -78,7 +78,7 @@ def _was_drained(situation: Situation) -> bool:
     It has to, unless it only calls off a move to new hardware that has left no such unfinished step: the move
     of the only node involves no HA maintenance.
     """
-    return guests.END_MAINTENANCE.name in situation.owed or not end_move.KEEP_OLD_DISK.when(situation)
+    return guests.END_MAINTENANCE.name in situation.unfinished or not end_move.KEEP_OLD_DISK.when(situation)
 
 
 _DRAINING = _if_restarted(shutdown.LEAVE_HA, restart.START_MAINTENANCE, prepare.MOVE_RUNNING_GUESTS)

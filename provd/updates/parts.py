@@ -63,6 +63,6 @@ class UpdateParts:
             restart_previews=RestartPreviews(checks.preview, fleet.page_signal.notify),
             rollouts=rollouts,
             scheduler=UpdateScheduler(
-                fleet=fleet, rollout_runner=rollouts, pending=pending, find_nodes=connection.member
+                fleet=fleet, rollout_runner=rollouts, pending=pending, find_nodes=connection.api_client
             ),
         )

@@ -41,7 +41,7 @@ class Lab:
     open_link: Callable[..., ClusterConnection]
 
     async def served_by(self, *, avoid: tuple[str, ...] = ()) -> str:
-        member = await self.connection.member(PASSWORD, avoid=avoid)
+        member = await self.connection.api_client(PASSWORD, avoid=avoid)
         return member.node_name
 
     def remembered(self) -> dict[str, tuple[str, str]]:
@@ -146,7 +146,7 @@ async def test_skips_a_member_that_hangs(simulation, tmp_path: Path) -> None:
 
         await nursery.start(partial(trio.serve_tcp, hang, lab.cluster.read().api_port, host=f"{NET}.9"))
         connection = lab.open_link(existing_node=ip_address(f"{NET}.9"))
-        member = await connection.member(PASSWORD)
+        member = await connection.api_client(PASSWORD)
         assert member.node_name == "pve1"  # under the address that was remembered
         assert asked.is_set()
         nursery.cancel_scope.cancel()
@@ -157,7 +157,7 @@ async def test_falls_back_to_a_member_without_quorum(tmp_path: Path) -> None:
     async with open_lab(tmp_path, size=1) as lab:
         with lab.cluster.edit() as state:
             state.faults.peer_no_quorum = True
-        member = await lab.connection.member(PASSWORD)
+        member = await lab.connection.api_client(PASSWORD)
         assert not (await member.status()).quorate
 
 
@@ -206,15 +206,15 @@ async def test_the_node_that_shares_its_clock_with_provd_does_not_confirm_it_alo
 async def test_uses_the_last_login(tmp_path: Path) -> None:
     """Until the member no longer accepts it. Another password is checked."""
     async with open_lab(tmp_path, size=1) as lab:
-        first = await lab.connection.member(PASSWORD)
-        assert await lab.connection.member(PASSWORD) is first
+        first = await lab.connection.api_client(PASSWORD)
+        assert await lab.connection.api_client(PASSWORD) is first
         with pytest.raises(LoginRefused):
-            await lab.connection.member(Secret("a guess"))
+            await lab.connection.api_client(Secret("a guess"))
 
         (lab.cluster.pve / "priv/authkey.key").write_bytes(b"replaced")
-        second = await lab.connection.member(PASSWORD)
+        second = await lab.connection.api_client(PASSWORD)
         assert second is not first
-        assert await lab.connection.member(PASSWORD) is second
+        assert await lab.connection.api_client(PASSWORD) is second
 
 
 async def test_uses_the_token_where_the_password_is_refused(tmp_path: Path) -> None:
@@ -247,7 +247,7 @@ async def test_without_credentials(tmp_path: Path) -> None:
     """The error names the settings."""
     async with open_lab(tmp_path, size=1) as lab:
         with pytest.raises(ClusterFailed, match="provd cluster connect"):
-            await lab.connection.member()
+            await lab.connection.api_client()
 
 
 async def test_tries_the_password_on_every_member(tmp_path: Path) -> None:
@@ -259,7 +259,7 @@ async def test_tries_the_password_on_every_member(tmp_path: Path) -> None:
         lab.connection = lab.open_link()
         assert await lab.served_by() in ("pve2", "pve3")
         with pytest.raises(LoginRefused, match="password"):
-            await lab.connection.member(Secret("a guess"))
+            await lab.connection.api_client(Secret("a guess"))
         other = lab.open_link(ApiToken.parse(Secret("provd@pve!other=6650a1b2-0000-4000-8000-000000000001")))
         with pytest.raises(LoginRefused, match=r"provd@pve!other.*cluster_token_file"):
             await other.member()
@@ -268,7 +268,7 @@ async def test_tries_the_password_on_every_member(tmp_path: Path) -> None:
 async def test_removes_a_member(tmp_path: Path) -> None:
     """With root's password, via any other member. It is forgotten afterwards."""
     async with open_lab(tmp_path) as lab:
-        member = await lab.connection.member(PASSWORD, avoid=["pve3"])
+        member = await lab.connection.api_client(PASSWORD, avoid=["pve3"])
         await member.delete_node("pve3")
         assert "pve3" not in lab.cluster.read().nodes
         await lab.served_by()
@@ -284,7 +284,7 @@ async def refused(member: ApiClient, name: str) -> str:
 async def test_cannot_remove_a_member(tmp_path: Path) -> None:
     """Itself, an unknown one, or any without quorum. The error has the message of the member."""
     async with open_lab(tmp_path) as lab:
-        member = await lab.connection.member(PASSWORD)
+        member = await lab.connection.api_client(PASSWORD)
         assert "Cannot delete myself" in await refused(member, "pve1")
         assert "not a known host" in await refused(member, "pve9")
         assert "answered 501" in await refused(member, "../pve2")
@@ -436,7 +436,7 @@ async def test_the_configured_member_was_removed(tmp_path: Path) -> None:
     """Other members are used. This happens in the middle of its rebuild."""
     async with open_lab(tmp_path) as lab:
         await lab.served_by()
-        member = await lab.connection.member(PASSWORD, avoid=["pve1"])
+        member = await lab.connection.api_client(PASSWORD, avoid=["pve1"])
         await member.delete_node("pve1")
         for _ in range(2):
             assert await lab.served_by(avoid=("pve1",)) in ("pve2", "pve3")

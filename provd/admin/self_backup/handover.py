@@ -96,7 +96,7 @@ class Handover:
         record that. Raises `ClusterFailed`, for example without quorum.
         """
         former = Former.open(self.fleet.store.read(self_backup.state).sealed_former, self.seal)
-        api = await self.connection.member()
+        api = await self.connection.api_client()
         status = await api.status()
         if status.name is None or not status.quorate:
             raise ClusterFailed("the cluster has no quorum, so it is read-only")

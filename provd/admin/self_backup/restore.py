@@ -144,7 +144,7 @@ class Restorer:
             raise Conflict("provd has no access to a cluster. Give the address of a node, or a file")
         if access.exists:
             try:
-                await self.copies.connection.member()  # It learns the other nodes.
+                await self.copies.connection.api_client()  # It learns the other nodes.
             except ClusterFailed:
                 if not state.is_outdated:  # Its API token may be outdated too, and SSH is enough.
                     raise

@@ -26,7 +26,7 @@ async def _services(context: Context) -> CephServices:
 
     Backups by earlier releases of provd have them only among their files.
     """
-    backup = context.snapshot
+    backup = context.config_backup
     if backup is not None and backup.facts.ceph.release:
         return backup.facts.ceph
     old = await context.services[SystemReader].settings(context, backup)
@@ -89,7 +89,7 @@ async def _undo_stop(context: Context) -> str | None:
         message = f"{context.node} has its Ceph services again: {', '.join(daemons)}"
         await context.report(Event.CLUSTER_UNDO, message)
     # The OSDs of a half-restored system did not run before this operation either.
-    backup = context.snapshot
+    backup = context.config_backup
     was_whole = backup is not None and backup.operation_id == context.operation.id
     if was_whole and await context.services[ClusterLeave].is_listed(context):
         await context.resolve(START_CEPH.name)
@@ -163,7 +163,7 @@ START_CEPH = Step(
     title="Start its Ceph services",
     do=_start,
     when=lambda situation: (
-        situation.joins and (situation.options.safeguards.ceph or "start_ceph" in situation.owed)
+        situation.joins and (situation.options.safeguards.ceph or "start_ceph" in situation.unfinished)
     ),
     restores=True,
 )
@@ -172,7 +172,7 @@ WAIT_FOR_CEPH = Step(
     title="Wait until Ceph is healthy",
     do=_wait,
     when=lambda situation: (
-        START_CEPH.when(situation) or (situation.joins and "wait_for_ceph" in situation.owed)
+        START_CEPH.when(situation) or (situation.joins and "wait_for_ceph" in situation.unfinished)
     ),
 )
 END_NOOUT = Step(name="end_noout", title="Clear noout in Ceph", do=_end_noout)

@@ -34,7 +34,7 @@ from provd.domain.guests.recovery_options import (
 )
 from provd.domain.text.untrusted_json import one_line
 from provd.host_os.restore.mounts import unescape
-from provd.proxmox.read import guests as remains
+from provd.proxmox.read import guests as guest_reader
 from provd.proxmox.read import services
 from provd.proxmox.read.guest_config import Volume, is_true
 from provd.proxmox.read.guests import StorageDefinition, StoredGuest
@@ -59,15 +59,15 @@ async def read_recoveries(
     """
     guests, reader = await RecoveryReader.open(run_on, view, node, others, dead=dead)
 
-    async def fate(guest: StoredGuest) -> GuestRecovery:
+    async def recovery(guest: StoredGuest) -> GuestRecovery:
         """Return the guest's recovery option. Another backup only counts if its final backup is of no use."""
         if (backed_up_guest := backed_up_guests.get(guest.vmid)) is not None and backed_up_guest.backup:
-            recovery = await reader.fate(guest, backed_up_guest.backup)
+            recovery = await reader.recovery(guest, backed_up_guest.backup)
             if recovery.guest.backup or backed_up_guest.backup.partition(":")[0] in recovery.guest.unsearched:
                 return recovery
-        return await reader.fate(guest)
+        return await reader.recovery(guest)
 
-    return await each(fate, guests)
+    return await each(recovery, guests)
 
 
 @frozen(kw_only=True, eq=False)
@@ -90,12 +90,12 @@ class RecoveryReader(GuestQuery):
         `defined` has the storages, if they were just read. Raises `ClusterFailed`.
         """
         probe = Probe(run_on)
-        guests = await probe.ask(view.online, remains.read_guests, node, tuple(others))
+        guests = await probe.ask(view.online, guest_reader.read_guests, node, tuple(others))
         if isinstance(guests, NoAnswer):
             raise ClusterFailed(guests.reason)
         storages: Mapping[str, StorageDefinition] | NoAnswer = defined or {}
         if guests and not defined:
-            storages = await probe.ask(view.online, remains.read_storages)
+            storages = await probe.ask(view.online, guest_reader.read_storages)
         if isinstance(storages, NoAnswer):
             raise ClusterFailed(storages.reason)
         vmids = tuple(guest.vmid for guest in guests)
@@ -113,7 +113,7 @@ class RecoveryReader(GuestQuery):
             down=await stopped_servers(probe, view, servers, guests),
         )
 
-    async def fate(self, guest: StoredGuest, backup: str = "") -> GuestRecovery:
+    async def recovery(self, guest: StoredGuest, backup: str = "") -> GuestRecovery:
         """Check the guest's volumes, replicas and backups, and return how it can be recovered.
 
         If `backup` is given, no other backup counts.
@@ -177,7 +177,7 @@ class RecoveryReader(GuestQuery):
 
     async def _runs(self, guest: StoredGuest) -> bool:
         """Ask the guest's node whether it runs. The cluster can still list the status from the old system."""
-        return await self.probe.ask([guest.node], remains.is_running, guest.kind, guest.vmid) is True
+        return await self.probe.ask([guest.node], guest_reader.is_running, guest.kind, guest.vmid) is True
 
     async def _disk(self, guest: StoredGuest, volume: Volume) -> VolumeCondition:
         """Return where one disk of the guest is, allowing for an unfinished restore.
@@ -229,7 +229,7 @@ class RecoveryReader(GuestQuery):
     async def _find_on_node(self, home: str, storage: StorageDefinition, volume: Volume) -> Located:
         """Ask the online node `home` whether this storage has the volume, and return its place."""
         is_remote = storage.is_shared and not storage.needs_shared_flag
-        listed = await self.probe.ask([home], remains.read_volumes, storage.storage)
+        listed = await self.probe.ask([home], guest_reader.read_volumes, storage.storage)
         if isinstance(listed, NoAnswer):
             return Place.UNREACHABLE if is_remote else Place.UNKNOWN, listed.reason
         if volume.name in listed:
@@ -247,12 +247,12 @@ class RecoveryReader(GuestQuery):
             place = Place.DATA_DISK if self.is_rescue else Place.UNREACHABLE  # A rescue leaves it there.
             return place, f"{self.node} was the server of {storage.storage}"
         nodes = [node for node in self.view.online if storage.is_on(node)]
-        listed = await self.probe.ask(nodes, remains.read_volumes, storage.storage)
+        listed = await self.probe.ask(nodes, guest_reader.read_volumes, storage.storage)
         if isinstance(listed, NoAnswer):
             return Place.UNREACHABLE, f"{storage.storage}: {listed.reason}"
         is_local = False
         if storage.is_directory:
-            directory = await self.probe.ask(nodes, remains.read_directory, storage.path)
+            directory = await self.probe.ask(nodes, guest_reader.read_directory, storage.path)
             if isinstance(directory, NoAnswer) and volume.name in listed:
                 return Place.UNREACHABLE, f"{storage.storage}: {directory.reason}"
             is_local = isinstance(directory, NoAnswer) or not directory.is_remote
@@ -278,7 +278,7 @@ class RecoveryReader(GuestQuery):
             return self.saved_place(volume.name, home), ""
         if problem := await self._why_not_there(home, volume.name):
             return Place.UNKNOWN, problem
-        directory = await self.probe.ask([home], remains.read_directory, volume.name)
+        directory = await self.probe.ask([home], guest_reader.read_directory, volume.name)
         if isinstance(directory, NoAnswer):
             return Place.UNKNOWN, directory.reason
         return Place.PRESENT, f"{volume.name} is empty" if directory.is_empty else ""
@@ -304,7 +304,7 @@ class RecoveryReader(GuestQuery):
 
     async def _mounted_shares(self, node: str, path: str) -> list[Service]:
         """Return the shares that have this path on the node now."""
-        mounts = await self.probe.ask([node], remains.read_mounts)
+        mounts = await self.probe.ask([node], guest_reader.read_mounts)
         if isinstance(mounts, NoAnswer):
             return []
         shares = services.of_node(node, "", [(source, unescape(target)) for source, target in mounts])
@@ -315,12 +315,12 @@ class RecoveryReader(GuestQuery):
 
         False without an answer.
         """
-        directory = await self.probe.ask(nodes, remains.read_directory, path)
+        directory = await self.probe.ask(nodes, guest_reader.read_directory, path)
         return not isinstance(directory, NoAnswer) and directory.is_remote
 
     async def _why_not_there(self, node: str, path: str) -> str:
         """Return why the path is not available on the node, or an empty string if it is."""
-        absent = await self.probe.ask([node], remains.read_absent, (path,))
+        absent = await self.probe.ask([node], guest_reader.read_absent, (path,))
         if isinstance(absent, NoAnswer):
             return absent.reason
         return f"{path} is missing or not mounted on {node}" if absent else ""
@@ -334,7 +334,7 @@ class RecoveryReader(GuestQuery):
             return evolve(condition, unsearched=["other nodes"])
         targets = self.view.replica_nodes(guest.vmid)
         nodes = [node for node in self.view.online if targets and node != guest.node]
-        answers = await each(lambda node: self.probe.ask([node], remains.read_replicas), nodes)
+        answers = await each(lambda node: self.probe.ask([node], guest_reader.read_replicas), nodes)
         replicas, unsearched = [], targets - {*nodes, guest.node, self.node}
         for node, datasets in zip(nodes, answers, strict=True):
             if isinstance(datasets, NoAnswer):

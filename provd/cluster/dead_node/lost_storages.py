@@ -11,7 +11,7 @@ from provd.domain.guests.infrastructure_guests import HOLD_DATA, Proof, Server, 
 from provd.domain.guests.recovery_options import GuestCondition, Place
 from provd.host_os.config_backup.saved_system import Settings
 from provd.host_os.restore.services import of_settings
-from provd.proxmox.read import guests as remains
+from provd.proxmox.read import guests as guest_reader
 from provd.proxmox.read import services as uses
 from provd.proxmox.read.guests import StorageDefinition, StoredGuest
 from provd.proxmox.read.probe import ClusterView, Probe, each
@@ -54,7 +54,7 @@ async def stopped_servers(
             return True
         if guest.status == "running":
             return False
-        return await probe.ask([guest.node], remains.is_running, guest.kind, guest.vmid) is False
+        return await probe.ask([guest.node], guest_reader.is_running, guest.kind, guest.vmid) is False
 
     every = {guest.vmid: guest for guest in (*view.guests, *map(_unlisted, stored))}
     asked = [guest for guest in every.values() if servers.of_guest(guest.vmid)]

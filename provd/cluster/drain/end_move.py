@@ -12,5 +12,8 @@ async def _end(context: Context) -> None:
 
 
 KEEP_OLD_DISK = Step(
-    name=move.WAITS, title="Keep its old disk", do=_end, when=lambda situation: move.WAITS in situation.owed
+    name=move.WAITS,
+    title="Keep its old disk",
+    do=_end,
+    when=lambda situation: move.WAITS in situation.unfinished,
 )

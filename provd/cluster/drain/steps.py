@@ -183,7 +183,9 @@ END_MAINTENANCE = Step(
     title="End HA maintenance",
     do=_end_maintenance_if_fit,
     keeps_login=True,
-    when=lambda situation: situation.joins and (_drains(situation) or "end_maintenance" in situation.owed),
+    when=lambda situation: (
+        situation.joins and (_drains(situation) or "end_maintenance" in situation.unfinished)
+    ),
 )
 END_MAINTENANCE_AND_WAIT = evolve(END_MAINTENANCE, do=_end_maintenance_and_wait)
 RETURN_GUESTS = Step(
@@ -192,6 +194,6 @@ RETURN_GUESTS = Step(
     do=_return,
     keeps_login=True,
     when=lambda situation: (
-        situation.joins and (_moves(situation) or unfinished_steps.RETURN_GUESTS in situation.owed)
+        situation.joins and (_moves(situation) or unfinished_steps.RETURN_GUESTS in situation.unfinished)
     ),
 )

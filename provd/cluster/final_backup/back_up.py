@@ -20,7 +20,7 @@ from provd.domain.guests.final_backup import BackedUpGuest, FinalBackupPlan, bac
 from provd.domain.hosts import OperationId
 from provd.operations.context import Context
 from provd.operations.step import Situation, Step, Undo
-from provd.proxmox.read import guests as remains
+from provd.proxmox.read import guests as guest_reader
 from provd.proxmox.read import resources
 from provd.proxmox.read.guests import Run, StoredGuest
 from provd.store import operations
@@ -99,7 +99,7 @@ async def _back_up(context: Context, backed_up_guest: BackedUpGuest) -> None:
     It makes no backup if nothing is erased, or if an earlier one is still current or cannot be made again.
     """
     plan = _plan(context)
-    runs = await remains.is_running(context.ask, backed_up_guest.kind, backed_up_guest.vmid)
+    runs = await guest_reader.is_running(context.ask, backed_up_guest.kind, backed_up_guest.vmid)
     if runs:
         backed_up_guest = evolve(backed_up_guest, ran=True, backup="")
     await _save(context, backed_up_guest)
@@ -160,7 +160,7 @@ async def _volumes(context: Context, backed_up_guest: BackedUpGuest, storage: st
     raises `ClusterFailed`.
     """
     try:
-        return await remains.read_volumes(context.ask, storage)
+        return await guest_reader.read_volumes(context.ask, storage)
     except ClusterFailed as exc:
         failure = exc
     first = OperationId(int((backed_up_guest.backed_up_in or backed_up_guest.since).partition("-")[0]))
@@ -187,7 +187,7 @@ async def _read_unchanged(context: Context, backed_up_guest: BackedUpGuest) -> S
 
     Raises `ClusterFailed` if its node or volumes changed since the checks.
     """
-    found = await remains.read_guests(context.ask, "", [backed_up_guest.vmid])
+    found = await guest_reader.read_guests(context.ask, "", [backed_up_guest.vmid])
     if [guest.node for guest in found] != [context.node]:
         raise ClusterFailed(f"it is no longer on {context.node}")
     if changed := sorted({*found[0].config.belongings} ^ {*backed_up_guest.uses}):
@@ -211,7 +211,7 @@ async def verify_final_backups(context: Context, *, opens_backups: bool = True) 
             if opens_backups:
                 await commands.require_complete(_reader(context), guest, record.erased, record.backup)
             has_started = await commands.read_last_start(context.ask, guest) not in ("", record.last_start)
-            if has_started or await remains.is_running(context.ask, record.kind, record.vmid):
+            if has_started or await guest_reader.is_running(context.ask, record.kind, record.vmid):
                 raise ClusterFailed("it was started after its backup")
         except (ClusterFailed, SshFailed) as exc:
             raise _abort_error(context, record, exc) from exc

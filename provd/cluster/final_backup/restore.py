@@ -65,12 +65,12 @@ BRING_BACK = Step(
     name=unfinished_steps.BRING_BACK,
     title="Bring back the guests that have stayed",
     do=_bring_back,
-    when=lambda situation: is_planned(situation) or unfinished_steps.BRING_BACK in situation.owed,
+    when=lambda situation: is_planned(situation) or unfinished_steps.BRING_BACK in situation.unfinished,
 )
 STEPS = (
     BRING_BACK,
     evolve(
         shutdown.RETURN_TO_HA,
-        when=lambda situation: is_planned(situation) or unfinished_steps.RETURN_TO_HA in situation.owed,
+        when=lambda situation: is_planned(situation) or unfinished_steps.RETURN_TO_HA in situation.unfinished,
     ),
 )

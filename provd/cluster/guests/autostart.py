@@ -18,7 +18,7 @@ from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import duration
 from provd.operations.context import Context
 from provd.operations.step import Step
-from provd.proxmox.read import guests as remains
+from provd.proxmox.read import guests as guest_reader
 from provd.proxmox.read.guests import StoredGuest, absent_command, needed_paths
 from provd.proxmox.ssh.shell import shell
 from provd.store import operations, unfinished_steps
@@ -103,7 +103,7 @@ def _is_replaced(context: Context) -> bool:
 
     That includes a retry, which restores the configuration backup that the replacement has pinned.
     """
-    backup = context.snapshot
+    backup = context.config_backup
     if backup is None or (taken_by := backup.operation_id) is None:
         return False
     return context.store.read(lambda db: operations.get(db, taken_by)).kind is Kind.REPLACE
@@ -153,7 +153,7 @@ async def _starting_at_boot(context: Context) -> Sequence[StoredGuest]:
     later = context.store.read(lambda db: final_backup.of(db, context.host_id))
     return [
         guest
-        for guest in await remains.read_guests(context.run, context.node)
+        for guest in await guest_reader.read_guests(context.run, context.node)
         if guest.config.settings.get("onboot") == "1"
         and guest.config.settings.get("template") != "1"
         and guest.vmid not in later
@@ -178,7 +178,7 @@ async def _guests_to_start(context: Context) -> Sequence[StoredGuest]:
 async def _stopped(context: Context, guests: Sequence[StoredGuest]) -> Sequence[StoredGuest]:
     """Ask the node which of these guests do not run, and return those."""
     words = (word for guest in guests for word in (program_of(guest.kind), str(guest.vmid)))
-    stopped = (await remains.output_of(context.run, shell(_STOPPED, *words))).split()
+    stopped = (await guest_reader.output_of(context.run, shell(_STOPPED, *words))).split()
     return [guest for guest in guests if str(guest.vmid) in stopped]
 
 

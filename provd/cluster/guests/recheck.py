@@ -19,7 +19,7 @@ from provd.domain.guests.recovery_options import GuestRecovery
 from provd.domain.text.wording import duration
 from provd.host_os.config_backup.read_node import SystemReader
 from provd.operations.context import Context
-from provd.proxmox.read import guests as remains
+from provd.proxmox.read import guests as guest_reader
 from provd.proxmox.read.guests import Run, StoredGuest
 from provd.proxmox.read.probe import AT_ONCE, ClusterView, NoAnswer, Probe, run_on
 from provd.system.ssh import Completed
@@ -87,7 +87,7 @@ class GuestObserver:
         context, vmids = self.context, (order.vmid,)
         view, probe = await ClusterView.read(context.services.admin), Probe(self._ask)
         nodes = sorted(view.online, key=lambda node: node != order.target)
-        guests = await probe.ask(nodes, remains.read_guests, "", vmids)
+        guests = await probe.ask(nodes, guest_reader.read_guests, "", vmids)
         if isinstance(guests, NoAnswer):
             raise ClusterFailed(guests.reason)
         if not guests:
@@ -102,14 +102,16 @@ class GuestObserver:
             is_rescue=bool(order.target),
             opened=context.services[RescueCache].of(context.host).opened if order.target else {},
         )
-        recovery = await reader.fate(guests[0], order.backup)
+        recovery = await reader.recovery(guests[0], order.backup)
         await context.fleet.change(lambda change: record(change, context.host_id, [recovery], adds=False))
         return GuestObservation(view, guests[0], recovery)
 
     async def is_running(self, observed: GuestObservation) -> bool:
         """Ask the guest's node whether it runs. The cluster's list of guests is some seconds behind."""
         guest = observed.found.guest
-        return guest.is_node_online and await remains.is_running(self.on(guest.node), guest.kind, guest.vmid)
+        return guest.is_node_online and await guest_reader.is_running(
+            self.on(guest.node), guest.kind, guest.vmid
+        )
 
     def on(self, node: str) -> Run:
         """Return a function that runs commands on this node. It is for those that take minutes at most."""

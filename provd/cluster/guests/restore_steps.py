@@ -19,7 +19,7 @@ from provd.domain.guests.guest_orders import GuestAction, GuestOrder
 from provd.domain.guests.recovery_options import GuestRecovery
 from provd.operations.context import Context
 from provd.operations.step import Step
-from provd.proxmox.read import guests as remains
+from provd.proxmox.read import guests as guest_reader
 from provd.proxmox.read.guest_config import Volume
 from provd.proxmox.read.guests import StoredGuest
 from provd.proxmox.read.probe import ClusterView
@@ -198,10 +198,10 @@ def _record(
 async def read_guests_and_volumes(context: Context) -> tuple[Sequence[StoredGuest], Volumes]:
     """Return the node's guests, and the volumes on the storages of their disks. Raises `ClusterFailed`."""
     with trio.move_on_after(READ_SECONDS):
-        guests, volumes = await remains.read_guests(context.run, context.node), {}
+        guests, volumes = await guest_reader.read_guests(context.run, context.node), {}
         for storage in {disk.storage for guest in guests for disk in guest.disks} - {""}:
             with suppress(ClusterFailed):
-                volumes[storage] = await remains.read_volumes(context.run, storage)
+                volumes[storage] = await guest_reader.read_volumes(context.run, storage)
         return guests, volumes
     raise ClusterFailed(f"no response within {READ_SECONDS:.0f} s")
 

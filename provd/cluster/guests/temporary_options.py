@@ -15,7 +15,7 @@ from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import listed
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.context import OperationContext
-from provd.proxmox.read import guests as remains
+from provd.proxmox.read import guests as guest_reader
 from provd.store.background_jobs.deferrals import cluster_deferral
 from provd.store.background_jobs.registry import ScheduledJob
 from provd.store.cluster import temporary_options
@@ -49,7 +49,7 @@ async def undo(fleet: Fleet, admin: ClusterAdmin, vmid: int) -> None:
     with trio.move_on_after(UNDO_SECONDS) as waiting:
         if any(option.key == UNRECORDED for option in options):
             options = [*await read_left_options(admin.run, vmid), *options]
-        for guest in await remains.read_guests(admin.run, "", [vmid]):
+        for guest in await guest_reader.read_guests(admin.run, "", [vmid]):
             if lines := await _undo_in(admin, guest, options):
                 restored = listed([f"{key}: {one_line(value)}" for key, value in lines])
                 message = f"undid a temporary change of guest {vmid}, which has {restored} again"
@@ -60,7 +60,7 @@ async def undo(fleet: Fleet, admin: ClusterAdmin, vmid: int) -> None:
 
 
 async def _undo_in(
-    admin: ClusterAdmin, guest: remains.StoredGuest, options: Sequence[TemporaryOption]
+    admin: ClusterAdmin, guest: guest_reader.StoredGuest, options: Sequence[TemporaryOption]
 ) -> list[tuple[str, str]]:
     """Undo the temporary options in the guest's configuration, and return the lines that have changed.
 

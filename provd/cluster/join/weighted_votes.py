@@ -81,7 +81,7 @@ RESTORE_VOTES = Step(
     name=NAME,
     title="Restore its votes",
     do=_restore,
-    when=lambda situation: situation.joins and NAME in situation.owed,
+    when=lambda situation: situation.joins and NAME in situation.unfinished,
     keeps_login=True,
     restores=True,
 )

@@ -168,7 +168,7 @@ class LastNode:
         if saved is None:
             cause = f"The cluster's files in the saved settings {self.revival.snapshot_id} cannot be read."
             raise JoinFailed(cause, advice=["Replace the host again."])
-        old = await context.services[SystemReader].settings(context, context.snapshot)
+        old = await context.services[SystemReader].settings(context, context.config_backup)
         if old is None:
             return saved, []
         own = {path.removeprefix(PVE): entry for path, entry in old.files.items() if path.startswith(PVE)}

@@ -135,7 +135,7 @@ async def _clean_up(context: OperationContext, admin: ClusterAdmin) -> None:
     if admin.key is None:
         return
     # The cluster's firewall applies within seconds of the join, and the node's own rules may let provd in.
-    backup = context.snapshot if context.operation.kind in BUILDS else None
+    backup = context.config_backup if context.operation.kind in BUILDS else None
     keep = backup is not None and backup.facts.restore is not Restore.CLEAN
     cleaned = await admin.clean_up(context.node, str(context.operation.id), keep_settings=keep)
     kept = ", except its own settings" if keep else ""

@@ -65,7 +65,7 @@ async def _take(context: Context) -> str:
     settings = await old_system.settings(context, own) or await _read(context)
     if settings is None:
         return "without its files"
-    pinned = context.snapshot or own
+    pinned = context.config_backup or own
     source = pinned if await _is_usable(context, pinned) else own
     # Ceph services that were added since the pinned backup must come back, too.
     ceph = pinned.facts.ceph | settings.ceph
@@ -122,7 +122,7 @@ async def _unpin(context: Context) -> None:
 
     Such a host needs a new backup next time.
     """
-    pinned = context.snapshot
+    pinned = context.config_backup
     if pinned is None or pinned.operation_id != context.operation.id:
         return
     if (
@@ -135,7 +135,7 @@ async def _unpin(context: Context) -> None:
         await context.fleet.change(lambda change: config_backup.unpin(change.db, context.host_id))
 
 
-SNAPSHOT = Step(
+SAVE_CONFIG = Step(
     name="snapshot",
     title="Save its settings",
     do=_take,

@@ -4,7 +4,7 @@ from collections.abc import Callable, Sequence
 
 from attrs import evolve
 
-from provd.cluster.final_backup import checks as sit_out
+from provd.cluster.final_backup import checks as final_backup
 from provd.cluster.ok_to_stop import ceph, guests, protected_volumes, quorum, replication, storage, tasks
 from provd.cluster.ok_to_stop.facts import Purpose, StopFacts, StopRequest
 from provd.domain.checks import Check, Result
@@ -21,14 +21,14 @@ CONDITIONS: tuple[Condition, ...] = (
     guests.guests,
     guests.stopped_guests,
     guests.shut_down_guests,
-    sit_out.final_backup,
-    sit_out.left_out,
+    final_backup.final_backup,
+    final_backup.left_out,
     guests.ha,
     storage.storage,
     storage.shares,
     tasks.tasks,
     replication.replication,
-    protected_volumes.set_aside,
+    protected_volumes.check_protected_volumes,
     ceph.ceph,
 )
 

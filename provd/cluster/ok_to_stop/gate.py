@@ -354,7 +354,7 @@ class Gate:
         """Return the other nodes that are in maintenance. Raises `ClusterFailed`."""
         read = partial(context.store.read, partial(Away.read, except_for=context.operation.id))
         before = read()
-        node = await self.connection.member(context.password, avoid={context.node})
+        node = await self.connection.api_client(context.password, avoid={context.node})
         listed_by_ha = await read_ha_maintenance(node)
         return without((before | read()).may_be_off(listed_by_ha), [context.node])
 

@@ -73,7 +73,7 @@ def copies_on(name: str, survey: Survey | str | None, away: Away) -> list[Copy]:
     ]
 
 
-def set_aside(stop_request: StopRequest, facts: StopFacts) -> Check | None:
+def check_protected_volumes(stop_request: StopRequest, facts: StopFacts) -> Check | None:
     """Check that stopping the node erases, removes or overwrites no protected copy. None without any."""
     if facts.node_survey is None or facts.only_removes_entry(stop_request):
         return None

@@ -20,7 +20,7 @@ from provd.domain.recovery.old_volume_names import dated, is_dated, is_template,
 from provd.domain.recovery.paused_replication import Dataset
 from provd.domain.text.wording import size
 from provd.proxmox.admin import ClusterAdmin
-from provd.proxmox.read import guests as remains
+from provd.proxmox.read import guests as guest_reader
 from provd.proxmox.read.guest_config import GuestConfig, Volume
 from provd.proxmox.read.guests import Run, StorageDefinition, StoredGuest
 from provd.proxmox.read.resources import read_free_space
@@ -92,7 +92,7 @@ class GuestVolumes:
         disks = [volume for volume in self._local_volumes if volume in guest.disks]
         present = set(await self._datasets(guest.node, {disk.storage for disk in disks}))
         for storage in sorted({disk.storage for disk in disks if without_base(disk.name) not in present}):
-            present |= await remains.read_volumes(self._on(guest.node), storage)
+            present |= await guest_reader.read_volumes(self._on(guest.node), storage)
         missing = [disk.name for disk in disks if present.isdisjoint([disk.name, without_base(disk.name)])]
         return f"{guest.node} lacks its disk {missing[0]}" if missing else ""
 
@@ -101,7 +101,7 @@ class GuestVolumes:
         host = self.fleet.store.read(partial(host_of, node=node))
         recorded = {without_base(spare.volume.name): spare for spare in self._recorded(host)}
         datasets, unique = await self._compare(node, recorded)
-        last_known_guests = await remains.read_guests(self._on(node), node)
+        last_known_guests = await guest_reader.read_guests(self._on(node), node)
         used = {
             without_base(volume.name) for guest in last_known_guests for volume in guest.config.all_volumes()
         }
@@ -255,9 +255,9 @@ class GuestVolumes:
                 continue
             # Under a new name and with its old snapshots, a job would delete it.
             if dataset and dataset.replication_snapshots:
-                await remains.output_of(self._on(node), rename_snapshots_command(dataset))
+                await guest_reader.output_of(self._on(node), rename_snapshots_command(dataset))
             if self._may_rename(host, spare, observed.home):
-                await remains.output_of(self._on(node), rename_command(self.vmid, old, new))
+                await guest_reader.output_of(self._on(node), rename_command(self.vmid, old, new))
                 names[old] = new
         if names:
             observed = await observe_home(self.admin, host, guests)

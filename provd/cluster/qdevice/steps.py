@@ -46,6 +46,6 @@ CONNECT_QDEVICE = Step(
     title="Connect to the QDevice",
     do=_connect,
     when=lambda situation: (
-        situation.joins and (situation.options.qdevice or "connect_qdevice" in situation.owed)
+        situation.joins and (situation.options.qdevice or "connect_qdevice" in situation.unfinished)
     ),
 )

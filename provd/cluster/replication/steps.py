@@ -147,8 +147,8 @@ RESUME_REPLICATION = Step(
         situation.joins
         and (
             situation.options.replication
-            or unfinished_steps.RESUME_REPLICATION in situation.owed
-            or any(map(unfinished_steps.is_paused_replication, situation.owed))
+            or unfinished_steps.RESUME_REPLICATION in situation.unfinished
+            or any(map(unfinished_steps.is_paused_replication, situation.unfinished))
         )
     ),
 )

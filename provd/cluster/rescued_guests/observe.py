@@ -16,7 +16,7 @@ from provd.domain.recovery.failback import RescuedGuest
 from provd.domain.recovery.old_volume_names import dated
 from provd.domain.recovery.paused_replication import MAY_STAY_OFF
 from provd.proxmox.admin import ClusterAdmin
-from provd.proxmox.read import guests as remains
+from provd.proxmox.read import guests as guest_reader
 from provd.proxmox.read.guest_config import GuestConfig
 from provd.proxmox.read.guests import StorageDefinition, StoredGuest
 from provd.proxmox.read.probe import ClusterView, NoAnswer, Probe, T, each, run_on
@@ -75,9 +75,9 @@ async def observe_home(admin: ClusterAdmin, host: Host, guests: Sequence[Rescued
     vmids = (*(guest.vmid for guest in guests), *(guest.vmid for guest in view.guests))
     configs = {
         stored.vmid: stored
-        for stored in _require_answer(await probe.ask([node], remains.read_guests, node, vmids))
+        for stored in _require_answer(await probe.ask([node], guest_reader.read_guests, node, vmids))
     }
-    storages = _require_answer(await probe.ask([node], remains.read_storages))
+    storages = _require_answer(await probe.ask([node], guest_reader.read_storages))
     named = {volume.partition(":")[0] for line in lines for volume in volumes_of(line)}
     named |= {volume.storage for guest in guests for volume in GuestConfig(guest.settings, False).volumes()}
     named |= {disk.storage for guest in guests if guest.vmid in configs for disk in configs[guest.vmid].disks}
@@ -107,7 +107,7 @@ async def observe_home(admin: ClusterAdmin, host: Host, guests: Sequence[Rescued
     )
     if paths := tuple(path for line in lines for path in paths_of(line)):
         home = evolve(
-            home, absent=frozenset(_require_answer(await probe.ask([node], remains.read_absent, paths)))
+            home, absent=frozenset(_require_answer(await probe.ask([node], guest_reader.read_absent, paths)))
         )
     if any(key.startswith("usb") for key, _ in lines):
         home = evolve(home, usb=_require_answer(await probe.ask([node], commands.read_usb)))
@@ -134,7 +134,7 @@ async def _is_share_of_both(probe: Probe, home: str, place: tuple[str, str]) -> 
     A container would also start on the empty mount point, and write to the disk of the node.
     """
     node, path = place
-    here, there = await each(lambda name: probe.ask([name], remains.read_directory, path), [home, node])
+    here, there = await each(lambda name: probe.ask([name], guest_reader.read_directory, path), [home, node])
     return not isinstance(here, NoAnswer) and here.is_remote and here == there
 
 

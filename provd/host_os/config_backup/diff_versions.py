@@ -84,7 +84,7 @@ def _inventory(system: Settings, facts: NodeFacts) -> Mapping[str, frozenset[str
             f"{disk.key} ({in_words(sorted(contents.get(disk.device, ()), key=str)) or 'empty'})"
             for disk in disks
         ),
-        "network cards": frozenset(f"{name} ({mac})" for mac, name in network.cards(system).items()),
+        "network cards": frozenset(f"{name} ({mac})" for mac, name in network.nic_names(system).items()),
         "ZFS pools": system.names("zfs-pools"),
         "volume groups": system.names("volume-groups"),
         "Ceph services": frozenset(filter(None, [facts.ceph.release, *facts.ceph.daemons])),

@@ -75,7 +75,7 @@ class SystemReader:
         The caller sets the deadline. Raises `ClusterFailed`, `SshFailed` and `ProfileFailed`.
         """
         if self.admin.key is None:
-            return await read_report(await self.connection.member(password), node)
+            return await read_report(await self.connection.api_client(password), node)
         async with self.admin.open_node(node) as session:
             return await read_settings(session.run, detail)
 

@@ -258,8 +258,8 @@ async def restore_network(run: Run, plan: Plan) -> str:
     await await_rename(run)  # provd may have been restarted during it.
     new = await read_settings(run, Detail.FILES)
     links = _missing(plan, new, lambda _, topic: topic is Topic.CARDS)
-    if names := network.renames(plan.card_names, new):
-        new = await rename_nics(run, new, plan.card_names, links)
+    if names := network.renames(plan.nic_mapping, new):
+        new = await rename_nics(run, new, plan.nic_mapping, links)
     else:
         await _write(run, plan, links)
     if files := _missing(plan, new, lambda _, topic: topic is Topic.INTERFACES):
@@ -282,7 +282,9 @@ async def check_network(run: Run, plan: Plan) -> str:
     Raises `ProfileFailed` instead if that would rename a NIC or change a network file.
     """
     new = await read_settings(run, Detail.FILES)
-    if network.renames(plan.card_names, new) or _missing(plan, new, lambda _, kind: kind is Topic.INTERFACES):
+    if network.renames(plan.nic_mapping, new) or _missing(
+        plan, new, lambda _, kind: kind is Topic.INTERFACES
+    ):
         raise ProfileFailed(NETWORK_IN_USE)
     return await restore_network(run, plan)
 

@@ -39,7 +39,9 @@ def differences(plan: Plan, new: Settings) -> Differences:
         "ZFS pools": _data_pools(old) - new.names("zfs-pools"),
         "volume groups": old.names("volume-groups") - new.names("volume-groups") - {"pve"},
         "storages": _active_storages(old) - _active_storages(new),
-        "names of network cards": {name for _, name in plan.card_names.items() - network.cards(new).items()},
+        "names of network cards": {
+            name for _, name in plan.nic_mapping.items() - network.nic_names(new).items()
+        },
         "interfaces": expected_interfaces(plan) - new.names("interfaces"),
         "addresses": _expected_addresses(plan, new) - _addresses(new),
         "mounts": _missing_mounts(plan, new),

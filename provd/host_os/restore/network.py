@@ -47,7 +47,7 @@ def addresses(system: Settings) -> Sequence[IPInterface]:
     return [address for stanza in stanzas(system) for address in stanza.addresses]
 
 
-def cards(system: Settings) -> Mapping[str, str]:
+def nic_names(system: Settings) -> Mapping[str, str]:
     """Return the names of a system's NICs by MAC address.
 
     An address that several NICs share is left out, because it cannot pin a name.
@@ -63,7 +63,7 @@ def with_nics(old: Settings, macs: Mapping[str, str]) -> Settings:
     The addresses in network, udev and link files are replaced. A link file that names a NIC without matching
     one of the replaced addresses is dropped.
     """
-    before = cards(old)
+    before = nic_names(old)
     replaced = {mac: macs[name] for mac, name in before.items() if name in macs}
     entries = dict(old.entries)
     for path, entry in old.files.items():
@@ -85,7 +85,7 @@ def used_nics(system: Settings) -> frozenset[str]:
     for stanza in stanzas(system):
         is_used = stanza.addresses or stanza.method == "dhcp"
         used.update(stanza.ports, stanza.values("vlan-raw-device"), [stanza.name] if is_used else [])
-    return frozenset(cards(system).values()) & {name.partition(".")[0] for name in used}
+    return frozenset(nic_names(system).values()) & {name.partition(".")[0] for name in used}
 
 
 def link_files(names: Mapping[str, str], own: Files) -> Files:
@@ -113,7 +113,7 @@ def link_files(names: Mapping[str, str], own: Files) -> Files:
 
 def renames(names: Mapping[str, str], new: Settings) -> Mapping[str, str]:
     """Map the current name of each NIC to rename to its wanted one. `names` has those by MAC address."""
-    return {name: names[mac] for mac, name in cards(new).items() if names.get(mac, name) != name}
+    return {name: names[mac] for mac, name in nic_names(new).items() if names.get(mac, name) != name}
 
 
 def renamed(text: str, names: Mapping[str, str]) -> str:
@@ -201,7 +201,7 @@ def uplinks_to(system: Settings, address: IPAddress) -> frozenset[Uplink]:
     exact = [stanza for stanza in near if any(address == own.ip for own in stanza.addresses)]
     found = frozenset(uplink for stanza in exact or near for uplink in uplinks(every, stanza.name))
     # Other ports of a bridge, such as a tunnel, do not lead to the switch.
-    return frozenset(uplink for uplink in found if uplink.card in cards(system).values()) or found
+    return frozenset(uplink for uplink in found if uplink.card in nic_names(system).values()) or found
 
 
 def management_uplinks(system: Settings, known: IPAddress | None) -> frozenset[Uplink]:

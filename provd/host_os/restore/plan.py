@@ -205,14 +205,14 @@ class Plan:
         }
 
     @property
-    def card_names(self) -> Mapping[str, str]:
+    def nic_mapping(self) -> Mapping[str, str]:
         """The old NIC names that the new system pins, by MAC address.
 
         With a network from the profile, only the names that it uses are pinned.
         """
         used = self.profile_names
         return {
-            mac: name for mac, name in network.cards(self.old).items() if self.has_network or name in used
+            mac: name for mac, name in network.nic_names(self.old).items() if self.has_network or name in used
         }
 
     @property
@@ -425,7 +425,7 @@ class Plan:
             for path in self._restored_paths(new)
         }
         own_links = {path: entry for path, entry in files.items() if self.topics.get(path) is Topic.CARDS}
-        files |= network.link_files(self.card_names, own_links)
+        files |= network.link_files(self.nic_mapping, own_links)
         for path, text in self._merged(old, new, files).items():
             files[path] = evolve(new.files.get(path) or old.files[path], content=encode(text), link="")
         if "etc/sysctl.conf" in files and old.release != new.release:

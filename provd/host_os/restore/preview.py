@@ -146,8 +146,8 @@ def _add_network(plan: Plan, preview: Forecast) -> None:
             "network settings",
             _lost_lines(plan, [stanza for stanza in stanzas if stanza.name in planned]),
         )
-    _add(preview.comes_back, "names of network cards", plan.card_names.values())
-    unpinned = [name for mac, name in network.cards(plan.old).items() if mac not in plan.card_names]
+    _add(preview.comes_back, "names of network cards", plan.nic_mapping.values())
+    unpinned = [name for mac, name in network.nic_names(plan.old).items() if mac not in plan.nic_mapping]
     _add(preview.changes, "network cards that get their names from the new system", unpinned)
     _add(preview.comes_back, "SDN", sorted(sdn))
 
@@ -403,7 +403,7 @@ def _add_unreadable(plan: Plan, preview: Forecast) -> None:
         sorted(mounts.used_by_guests(plan.old, r"local:snippets/[^,\s]+")),
         breaks=True,
     )
-    if plan.has_network and not plan.card_names:
+    if plan.has_network and not plan.nic_mapping:
         preview.lost.append(Item("the names of the network cards, which the network files need", breaks=True))
     named = [
         f"/{pattern}"

@@ -34,7 +34,7 @@ START_SECONDS = 300.0
 LONGEST_WAIT = timedelta(days=1)
 """A restart of provd begins each grace period anew, unless the alert has already waited this long."""
 
-JUDGE = BackgroundJob(
+ALERTING = BackgroundJob(
     name="judge",
     done="looked for problems to notify",
     every=timedelta(seconds=EVERY),
@@ -69,15 +69,15 @@ class Alerting:
         self._delayed = {key for key, since in self._waiting.items() if abs(now() - since) >= LONGEST_WAIT}
         self._started = trio.current_time()
         self._lock = trio.Lock()
-        fleet.background_jobs.add(ScheduledJob(JUDGE))
+        fleet.background_jobs.add(ScheduledJob(ALERTING))
 
     async def serve(self, find: Callable[[], Sequence[Finding]]) -> None:
         """Evaluate the alerts that `find` returns every `EVERY` seconds, until cancelled."""
         while True:
-            await self.judge(find)
+            await self.evaluate(find)
             await trio.sleep(EVERY)
 
-    async def judge(self, find: Callable[[], Sequence[Finding]]) -> None:
+    async def evaluate(self, find: Callable[[], Sequence[Finding]]) -> None:
         """Compare the current alerts with the recorded ones, and save each change that has outlasted its
         grace period.
 
@@ -86,7 +86,7 @@ class Alerting:
         async with self._lock:
             findings, at = find(), trio.current_time()
             alerts = {finding.id: finding for finding in findings if isinstance(finding, Alert)}
-            transitions = self._turns(
+            transitions = self._transitions(
                 alerts, [finding for finding in findings if isinstance(finding, Unseen)]
             )
             self._since = {pending: self._since.get(pending, at) for pending in transitions}
@@ -110,7 +110,7 @@ class Alerting:
                     notes.append(self._warning(key, alarms[key], event))
             await self._keep(alarms, notes)
             await self._save_waiting()
-        await self._fleet.background_jobs.report(JUDGE)
+        await self._fleet.background_jobs.report(ALERTING)
 
     async def _save_waiting(self) -> None:
         """Save since when each new or worse alert has been waiting for its grace period to end.
@@ -127,7 +127,7 @@ class Alerting:
             with suppress(StoreUnavailable):
                 await self._fleet.store.write(partial(notifications.replace_waiting, since=waiting))
 
-    def _turns(
+    def _transitions(
         self, alerts: Mapping[str, Alert], unseen: Sequence[Unseen]
     ) -> Iterator[tuple[str, Transition]]:
         """Yield the ID and transition of each alert that has begun, got worse, got better or ended since it

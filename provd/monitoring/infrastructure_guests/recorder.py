@@ -24,7 +24,7 @@ from provd.monitoring.infrastructure_guests import probe
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.connection import ClusterConnection
 from provd.proxmox.read import backups, services
-from provd.proxmox.read import guests as remains
+from provd.proxmox.read import guests as guest_reader
 from provd.proxmox.read.guest_config import GuestConfig
 from provd.proxmox.read.probe import ClusterView, NoAnswer, Probe, each, run_on
 from provd.store import operations
@@ -129,7 +129,7 @@ class InfrastructureRecorder:
             raise ClusterFailed("the cluster does not list its guests and storages")
         online, probe = ClusterView.of(survey).online, Probe(partial(run_on, self.admin))
         stored = await probe.ask(
-            online, remains.read_guests, "", tuple(guest.vmid for guest in survey.guests)
+            online, guest_reader.read_guests, "", tuple(guest.vmid for guest in survey.guests)
         )
         if isinstance(stored, NoAnswer):
             raise ClusterFailed(stored.reason)
@@ -211,7 +211,7 @@ class InfrastructureRecorder:
             for guest in guests
             if guest.status == "running" and guest.vmid in candidates and may_tell(guest)
         ]:
-            api = await self.connection.member()
+            api = await self.connection.api_client()
             await each(ask, asked)
         return evolve(record, candidates=candidates)
 

@@ -100,7 +100,7 @@ class NodeHardware:
         if not ready:
             return ""
         errors = []
-        client = await self._connection.member()
+        client = await self._connection.api_client()
         nodes = {node.node.lower(): node for node in await read_online_nodes(client)}
         for host in ready:
             node = nodes.get(host.hostname.lower())

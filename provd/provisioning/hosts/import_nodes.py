@@ -198,7 +198,7 @@ class NodeImporter:
             raise ClusterFailed("it is offline")
         if known is None or not known.machine.links:
             raise ClusterFailed(f"its network cards are unknown: {unread.get(node.name, 'it is changing')}")
-        client, running = await self.connection.member(), await self.admin.machine_of(node.name)
+        client, running = await self.connection.api_client(), await self.admin.machine_of(node.name)
         if running is None and self.admin.key is not None:
             raise ClusterFailed("provd could not log in with its SSH key")
         if running is not None and not running.identity.links:

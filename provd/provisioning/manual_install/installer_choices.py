@@ -68,7 +68,7 @@ def switch_port(facts: Facts, target: Target) -> Check | None:
         return (warning if same_tag else blocked)(name, message, advice=advice)
     old = facts.restoration.newest
     nics = {uplink.card for uplink in facts.uplinks}
-    if old is None or not nics or (same_tag and network.cards(old).get(str(target.mac)) in nics):
+    if old is None or not nics or (same_tag and network.nic_names(old).get(str(target.mac)) in nics):
         return None
     return warning(
         name,

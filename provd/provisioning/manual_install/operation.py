@@ -55,7 +55,9 @@ def _phases(kind: Definition, is_manual_install: When, adapt: list[Step]) -> lis
     """
     wait = evolve(
         offline_install.AWAIT,
-        when=lambda situation: is_manual_install(situation) or offline_install.AWAIT.name in situation.owed,
+        when=lambda situation: (
+            is_manual_install(situation) or offline_install.AWAIT.name in situation.unfinished
+        ),
     )
 
     def instead_of(step: Step) -> Iterator[Step]:

@@ -347,7 +347,7 @@ class Facts(StopFacts):
     def boot_nic(self) -> str | None:
         """Return the name that the old system has for the NIC that PXE boots, or None if it is unknown."""
         old = self.restoration.newest
-        return network.cards(old).get(str(self.host.mac)) if old is not None else None
+        return network.nic_names(old).get(str(self.host.mac)) if old is not None else None
 
     @property
     def switch_uplinks(self) -> list[Uplink]:
@@ -369,7 +369,7 @@ class Facts(StopFacts):
         """Return the VLAN tag and bond that the new system sets up at its first boot. None without either."""
         way = self.switch_uplinks
         if (old := self.restoration.newest) is not None:
-            return first_network(old, way, {name: mac for mac, name in network.cards(old).items()})
+            return first_network(old, way, {name: mac for mac, name in network.nic_names(old).items()})
         if (own := self.own_network) is not None:
             return first_network(own, way, {uplink.card: uplink.card for uplink in way})
         if self.peer is None or self.peer.system is None or self.host.options.address is None:

@@ -41,7 +41,7 @@ class NodeReader:
         path = f"/nodes/{quote(node, safe='')}/storage/local/content?content=backup"
         with trio.move_on_after(READ_SECONDS):
             try:
-                api = await self.connection.member(password)
+                api = await self.connection.api_client(password)
                 if not api.is_root:  # The API silently omits what a token may not restore.
                     return f"{api.user} may not see all backups"
                 return len(rows(await api.get(path), f"{api.name}{path}"))

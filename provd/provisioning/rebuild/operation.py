@@ -45,7 +45,7 @@ from provd.store.cluster import created_cluster, departures, node_machines, rejo
 from provd.store.host_changes import Change
 
 SAVE_AND_DRAIN = (
-    save_config.SNAPSHOT,
+    save_config.SAVE_CONFIG,
     archive_files.ARCHIVE,
     back_up.TAKE_FROM_HA,
     guests.START_MAINTENANCE,
@@ -291,7 +291,8 @@ def with_servers(some: Iterable[Step]) -> list[Step]:
 
 
 _LOST_GUESTS = evolve(
-    restore_steps.RESTORE_GUESTS, when=lambda situation: restore_steps.RESTORE_GUESTS.name in situation.owed
+    restore_steps.RESTORE_GUESTS,
+    when=lambda situation: restore_steps.RESTORE_GUESTS.name in situation.unfinished,
 )
 
 READY = Phase(State.READY, "Ready")

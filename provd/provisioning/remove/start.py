@@ -118,7 +118,7 @@ class DecommissionStarter:
         """Return the host's entry in the cluster, or None if it has none. Raises `ClusterFailed`."""
         if self._connection.section.existing_node is None:
             return None
-        client = await self._connection.member(password, avoid={host.hostname})
+        client = await self._connection.api_client(password, avoid={host.hostname})
         cluster = await read_cluster(client)
         return cluster.node(host.hostname) if cluster is not None else None
 

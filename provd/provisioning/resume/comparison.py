@@ -119,7 +119,7 @@ async def _require_not_joined(context: Context) -> None:
     """
     rows = context.store.read(lambda db: steps.of(db, context.operation.id))
     ahead = {row.name for row in rows if not row.started}
-    needs_key = REMOVE_KEY.name in ahead and context.snapshot is not None
+    needs_key = REMOVE_KEY.name in ahead and context.config_backup is not None
     if JOIN.name in ahead or (needs_key and await _refuses_temporary_key(context)):
         with suppress(ClusterFailed):
             if (entry := (await read_cluster(context)).node(context.node)) is not None and entry.online:

@@ -122,7 +122,7 @@ class NodeMachines:
         machine = await self.admin.machine_of(node.name)
         if machine is not None and machine.identity.links:
             return evolve(machine.identity, disks=())
-        api = await self.connection.member(password)
+        api = await self.connection.api_client(password)
         nics = await read_nics(api, node.name)
         if not nics and node.machine.links:
             return node.machine

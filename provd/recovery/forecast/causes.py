@@ -124,7 +124,7 @@ class Causes:
         """Return why a volume has no recent copy although it is included in the guest's backups."""
         cause = await self._why_no_backup(guest)
         if cause.reason is Reason.JOB_WITHOUT_RESULT:
-            is_shared = cause.storage in (await self.ends[Failure.MACHINE].fate(guest)).guest.shares_id_on
+            is_shared = cause.storage in (await self.ends[Failure.MACHINE].recovery(guest)).guest.shares_id_on
             return Cause(Reason.SHARED_ID, cause.storage, cause.storage) if is_shared else cause
         if cause.storage and await backup_capacity.has_oversized_disk(self.death, guest, cause.storage):
             return Cause(Reason.TOO_LARGE, cause.storage)

@@ -76,7 +76,7 @@ class RecoverySimulation:
             stored, guest = affected[row.vmid].stored, affected[row.vmid].guest
             row = after_ha(row, guest)
             if row.target and row.after:
-                guest = (await moment.fate(stored, row.backup)).guest
+                guest = (await moment.recovery(stored, row.backup)).guest
                 if row.source is Source.BACKUP and better_replica(guest, [loss.key for loss in row.losses]):
                     refused.append(stored)
                     if not is_last:
@@ -124,7 +124,7 @@ class RecoverySimulation:
                 found[vmid] = self._missing_in_rescue.get(vmid)
             elif guest.backup and guest.way is Way.REPLACEMENT:
                 found[vmid] = (
-                    await at_home.fate(self.death.affected_guests[vmid], guest.backup)
+                    await at_home.recovery(self.death.affected_guests[vmid], guest.backup)
                 ).guest.missing_room
         return {vmid: missing for vmid, missing in found.items() if missing is not None}
 
@@ -257,7 +257,7 @@ def _as_planned(forecast: GuestForecast, row: PlannedGuest, guest: GuestConditio
 
 async def _forecast_in_place(moment: SimulatedRecoveryReader, stored: StoredGuest) -> GuestForecast:
     """Return the forecast for bringing a guest back on the node that it is on, from its disks or backup."""
-    guest, way = (await moment.fate(stored)).guest, moment.way
+    guest, way = (await moment.recovery(stored)).guest, moment.way
     if guest.restore_obstacle or (guest.has_moved and guest.backup):
         way = Way.BY_HAND
     elif guest.has_moved and way is Way.REPLACEMENT:
@@ -370,7 +370,7 @@ async def _with_unread_nodes(moment: SimulatedRecoveryReader, forecast: GuestFor
         if is_listed and isinstance(await moment.backups_on(storage, nodes, stored), NoAnswer):
             doubts |= dict.fromkeys(backed_up(stored), f"{storage} of {backup.node}")
     targets = {job.target for job in moment.view.jobs_of(forecast.vmid)}
-    unread = sorted(targets.intersection((await moment.fate(stored)).guest.unsearched)) if targets else []
+    unread = sorted(targets.intersection((await moment.recovery(stored)).guest.unsearched)) if targets else []
     if unread or moment.view.jobs is None:
         pools = {name for name, storage in moment.storages.items() if storage.type == "zfspool"}
         keys = [disk.key for disk in stored.disks if disk.replicate and disk.storage in pools]
@@ -401,7 +401,7 @@ async def _with_older_backups(moment: SimulatedRecoveryReader, forecast: GuestFo
     """
     if all(volume.is_saved for volume in forecast.volumes):
         return forecast
-    guest = (await moment.fate(moment.death.affected_guests[forecast.vmid])).guest
+    guest = (await moment.recovery(moment.death.affected_guests[forecast.vmid])).guest
     return evolve(forecast, volumes=tuple(_with_older(forecast.volumes, guest)))
 
 
@@ -416,7 +416,7 @@ async def _with_doubts(moment: SimulatedRecoveryReader, forecast: GuestForecast)
     }
     if not open_keys:
         return forecast
-    if not ((guest := (await moment.fate(stored)).guest).unsearched or guest.passed_over):
+    if not ((guest := (await moment.recovery(stored)).guest).unsearched or guest.passed_over):
         backups, _ = await list_backups(moment.death.today, stored)
         notes = _assumptions(
             moment, sorted({backup.volume.partition(":")[0] for backup in backups}), stored.node

@@ -146,10 +146,10 @@ def _if_unfinished(step: Step) -> Step:
         return evolve(step, when=start_servers.has_unfinished_servers)
     if step is offline_install.AWAIT:  # The internet can fail again during the repair that has waited for it.
         return evolve(
-            step, when=lambda situation: step.name in situation.owed or _is_partial_repair(situation)
+            step, when=lambda situation: step.name in situation.unfinished or _is_partial_repair(situation)
         )
     causes = (step, *_CHANGE_THE_BOOT) if step is set_up.CHECK_RESTART else (step,)
-    return evolve(step, when=lambda situation: any(cause.name in situation.owed for cause in causes))
+    return evolve(step, when=lambda situation: any(cause.name in situation.unfinished for cause in causes))
 
 
 def _repair_steps() -> Iterator[Step]:
@@ -157,7 +157,7 @@ def _repair_steps() -> Iterator[Step]:
     returning = {guests.END_MAINTENANCE.name, guests.RETURN_GUESTS.name}
     for step in REPAIRS:
         if step.name == guests.END_MAINTENANCE.name:
-            yield evolve(verify.VERIFY_NODE, when=lambda situation: bool(returning & situation.owed))
+            yield evolve(verify.VERIFY_NODE, when=lambda situation: bool(returning & situation.unfinished))
         yield _if_unfinished(step)
 
 

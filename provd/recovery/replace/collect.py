@@ -120,7 +120,7 @@ class ReplacementReader:
         )
         dated = read(lambda db: config_backup.dated_history(db, host_id))
         times = {saved.id: at for at, saved in dated}
-        old_cards = [Link(name, Mac(mac)) for mac, name in network.cards(old).items()] if old else []
+        old_cards = [Link(name, Mac(mac)) for mac, name in network.nic_names(old).items()] if old else []
         if (target := await self.onto.read(request.onto) if request.onto else None) is None:
             candidate = read(lambda db: find_candidate(db, host, request.mac))
         else:
@@ -305,7 +305,7 @@ def _candidate_of(
     """
     machine = target.system.machine
     found = {link.mac: find_candidate(db, host, link.mac) for link in machine.links}
-    saved = {name: Mac(mac) for mac, name in network.cards(old).items()} if old else {}
+    saved = {name: Mac(mac) for mac, name in network.nic_names(old).items()} if old else {}
     used = [saved[name] for name in saved.keys() & network.used_nics(old)] if old else []
     is_other = compare(identities.get(db, host.id).known, machine) is Match.OTHER
     if all(map(machine.has, (host.mac, *used))) and not is_other and request.cards in (None, saved):

@@ -379,7 +379,7 @@ async def _forget_ceph(context: Context) -> str:
 
     If that fails, the step is reported as incomplete.
     """
-    backup, admin = context.snapshot, context.services.admin
+    backup, admin = context.config_backup, context.services.admin
     kinds = backup.facts.ceph.daemons if backup is not None else ()
     daemons = [kind if "." in kind else f"{kind}.{context.node}" for kind in kinds]
     if not daemons:

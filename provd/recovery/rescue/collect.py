@@ -22,7 +22,7 @@ from provd.domain.health import Reading
 from provd.domain.hosts import Host
 from provd.domain.recovery.rescue import RescueRequest
 from provd.host_os.config_backup.read_node import SystemReader
-from provd.proxmox.read import guests as remains
+from provd.proxmox.read import guests as guest_reader
 from provd.proxmox.read.backups import read_bound_jobs
 from provd.proxmox.read.capacity import read_capacities
 from provd.proxmox.read.guest_config import is_true
@@ -194,7 +194,7 @@ class RescueReader:
         return evolve(offers, members=members, unread={**offers.unread, **_unread(answers)})
 
 
-async def _room_if_active(run: remains.Run, storage: str) -> int | None:
+async def _room_if_active(run: guest_reader.Run, storage: str) -> int | None:
     """Return the free bytes of a storage, or None if it is inactive."""
     try:
         return await read_free_space(run, storage)
@@ -230,7 +230,7 @@ async def _affected_guests(
 
     async def examine(guest: StoredGuest) -> AffectedGuest:
         """Read what is left of one guest, list its backups if it needs one, and decide if it was off."""
-        found = await reader.fate(guest, request.choice(guest.vmid).backup)
+        found = await reader.recovery(guest, request.choice(guest.vmid).backup)
         listed, _ = (
             ([], []) if found.guest.is_whole or found.guest.runs else await list_backups(reader, guest)
         )
@@ -260,11 +260,11 @@ async def _present(
         if reader.has_died(name, node):
             return False
         if name.startswith("/"):
-            found = await reader.probe.ask([node], remains.read_directory, name)
+            found = await reader.probe.ask([node], guest_reader.read_directory, name)
             return found if isinstance(found, NoAnswer) else found.is_remote
         if (storage := reader.storages.get(name.partition(":")[0])) is None or not storage.is_on(node):
             return False
-        listed = await reader.probe.ask([node], remains.read_volumes, storage.storage)
+        listed = await reader.probe.ask([node], guest_reader.read_volumes, storage.storage)
         return listed if isinstance(listed, NoAnswer) else name in listed
 
     waiting = [guest for guest in guests if not guest.guest.runs]

@@ -53,7 +53,7 @@ async def run_background_job(fleet: Fleet, scheduled_job: ScheduledJob) -> None:
         running.remove(subject)
         waiting.cancel()
 
-    async def take_turn(subject: str) -> None:
+    async def run_attempt(subject: str) -> None:
         """Start an attempt when a slot is free, and hold the slot until it ends or `SLOT_SECONDS` pass."""
         async with slots:
             ended = trio.Event()
@@ -72,7 +72,7 @@ async def run_background_job(fleet: Fleet, scheduled_job: ScheduledJob) -> None:
                 remaining = due_in(job, status.record, now()).total_seconds()
                 if is_forced or not remaining or scheduled_job.is_wanted(status.subject, status.record):
                     running.add(status.subject)
-                    nursery.start_soon(take_turn, status.subject)
+                    nursery.start_soon(run_attempt, status.subject)
                 else:
                     sleep = min(sleep, remaining)
             is_forced = False

@@ -110,18 +110,18 @@ def accepted_views(parts: Parts) -> list[ConcernView]:
     ]
 
 
-def alert_view(concern: Alert, accepted: Acceptance | None = None) -> ConcernView:
+def alert_view(alert: Alert, accepted: Acceptance | None = None) -> ConcernView:
     """Return an alert as the API shows it."""
-    action, since = concern.action, concern.report.health.since if concern.report is not None else None
+    action, since = alert.action, alert.report.health.since if alert.report is not None else None
     return {
-        "id": concern.id,
-        "name": concern.name,
-        "subject": concern.subject,
-        "can_accept": concern.can_accept,
+        "id": alert.id,
+        "name": alert.name,
+        "subject": alert.subject,
+        "can_accept": alert.can_accept,
         "accepted": {"by": accepted.by, "at": rfc3339(accepted.at)} if accepted is not None else None,
-        "message": concern.message,
-        "urgent": concern.is_urgent,
-        "host_id": concern.host.id if concern.host is not None else None,
+        "message": alert.message,
+        "urgent": alert.is_urgent,
+        "host_id": alert.host.id if alert.host is not None else None,
         "since": rfc3339(since) if since is not None else None,
         "advice": action.advice,
         "action": {"label": action.label, "href": action.href, "command": action.command},

@@ -139,7 +139,7 @@ def blueprint(parts: Parts) -> Blueprint:
     @endpoint
     async def check_updates() -> PendingList:
         """Let all registered nodes download their package lists now. Installs nothing."""
-        await parts.proxmox.connection.member()  # This finds the nodes.
+        await parts.proxmox.connection.api_client()  # This finds the nodes.
         await pending.ask_all(pending.members())
         return {"hosts": pending_views(parts)}
 

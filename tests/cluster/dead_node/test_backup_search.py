@@ -39,7 +39,7 @@ def add_directory(site, **options):
 async def test_another_node_only_answers_for_a_directory_that_is_really_shared(site, file_system, fate):
     add_directory(site, shared=1)
     site.nodes["pve1"].program("findmnt", f"echo {file_system}")
-    found = await site.fate(VM)
+    found = await site.recovery(VM)
     assert (found.fate, "when it is back" in found.message) == (fate, fate == "unknown")
 
 
@@ -49,7 +49,7 @@ async def test_a_backup_in_another_node_is_only_offered_if_that_serves_it(site, 
     site.backup(1, SAVED, storage="saves")
     mount = Service(role=Role.STORAGE, host="10.0.0.1", node="pve3", path="/mnt/data")
     site.view = evolve(site.view, servers=Servers(services=(mount,) * was_mounted))
-    found = await site.fate(VM)
+    found = await site.recovery(VM)
     assert (bool(found.backup), "Only pve1 has it" in found.message) == (was_mounted, not was_mounted)
 
 
@@ -60,7 +60,7 @@ async def test_an_unmounted_backup_disk_is_not_an_empty_one(site, status, fate):
     site.has("local-lvm")
     site.put("etc/fstab", "UUID=1 /mnt/data ext4 nofail 0 2\n")
     site.nodes["pve3"].program("mountpoint", f"exit {status}")
-    assert (await site.fate(VM)).fate == fate
+    assert (await site.recovery(VM)).fate == fate
 
 
 @pytest.mark.parametrize("unfit", [FOREIGN, VM, None], ids=["foreign", "without disks", "another key"])
@@ -69,7 +69,7 @@ async def test_many_unfit_backups_do_not_hide_a_fit_one(site, unfit):
     for hours in range(1, 8):
         site.backup(hours, unfit)
     own = site.backup(96, SAVED)
-    found = await site.fate(VM)
+    found = await site.recovery(VM)
     assert (found.backup.volume, "likewise 6 more" in found.message) == (own, True)
 
 
@@ -78,14 +78,14 @@ async def test_a_failing_storage_does_not_hide_another_one(site):
         site.backup(hours, None)
     site.storages["second"], site.backups = site.storages["nas"], []
     own = site.backup(96, SAVED, storage="second")
-    assert (await site.fate(VM)).backup.volume == own
+    assert (await site.recovery(VM)).backup.volume == own
 
 
 async def test_a_search_that_gives_up_says_so(site, monkeypatch):
     monkeypatch.setattr(backup_search, "UNFIT_READ", 1)
     site.backup(1, FOREIGN)
     own = site.backup(2, SAVED)
-    found = await site.fate(VM)
+    found = await site.recovery(VM)
     assert (found.fate, f"{own}, because the search has stopped" in found.message) == ("unknown", True)
 
 
@@ -103,13 +103,13 @@ async def test_a_search_that_gives_up_says_so(site, monkeypatch):
 async def test_the_uid_tells_the_backups_of_a_container(site, saved, current, is_own):
     container = "hostname: web\nrootfs: local-lvm:vm-100-disk-0\n"
     site.backup(20, container + saved, "lxc")
-    assert bool((await site.fate(container + current, kind="lxc")).backup) == is_own
+    assert bool((await site.recovery(container + current, kind="lxc")).backup) == is_own
 
 
 async def test_a_vm_with_a_new_uid_keeps_only_its_earlier_backups(site):
     site.backup(1, SAVED + OTHER_UID)
     earlier = site.backup(20, SAVED + OTHER_UID)
-    assert (await site.fate(VM + UID)).backup.volume == earlier
+    assert (await site.recovery(VM + UID)).backup.volume == earlier
 
 
 def test_the_first_uid_keeps_the_marks_of_the_owner_valid():
@@ -125,7 +125,7 @@ async def test_an_old_backup_does_not_hide_an_unmounted_disk(site, status, unsea
     old = site.backup(900, SAVED)
     site.put("etc/fstab", "UUID=1 /mnt/data ext4 nofail 0 2\n")
     site.nodes["pve3"].program("mountpoint", f"exit {status}")
-    found = await site.fate(VM)
+    found = await site.recovery(VM)
     assert (found.backup.volume, found.guest.unsearched) == (old, unsearched)
 
 
@@ -134,13 +134,13 @@ async def test_a_rescue_names_the_unmounted_disk_of_a_survivor(site):
     site.backup(900, SAVED)
     site.put("etc/fstab", "UUID=1 /mnt/data ext4 nofail 0 2\n")
     site.nodes["pve2"].program("mountpoint", "exit 32")
-    await site.fate(VM)
+    await site.recovery(VM)
     assert (await look_again(site, is_rescue=True)).guest.unsearched == ["saves of pve2"]
 
 
 async def look_again(site, backup="", *, is_rescue=False):
     [guest], reader = await RecoveryReader.open(site.run, site.view, "pve3", [100])
-    return await evolve(reader, is_rescue=is_rescue).fate(guest, backup)
+    return await evolve(reader, is_rescue=is_rescue).recovery(guest, backup)
 
 
 async def with_new_uid(site, saved_card=CARD):
@@ -148,7 +148,7 @@ async def with_new_uid(site, saved_card=CARD):
     container = "hostname: web\nrootfs: local-lvm:vm-100-disk-0\n"
     site.has("local-lvm")
     backup = site.backup(20, container + OTHER_UID + saved_card, "lxc")
-    return backup, await site.fate(container + UID + CARD, kind="lxc")
+    return backup, await site.recovery(container + UID + CARD, kind="lxc")
 
 
 async def test_the_advised_command_chooses_a_backup_with_another_uid(site, monkeypatch):

@@ -88,7 +88,7 @@ class Lab:
         dead = DeadNode(OLD, None, frozenset({"10.0.0.3"}))
         return await read_recoveries(self.run, self.view, "pve3", [100], dead=dead, **more)
 
-    async def fate(self, config, **more):
+    async def recovery(self, config, **more):
         [found] = await self.fates(config, **more)
         return found
 
@@ -131,7 +131,7 @@ async def test_a_shared_disk_counts_only_if_a_survivor_finds_it(lab, storage, ha
     lab.put("var/lib/vz/file", "")
     for node, names in has.items():
         lab.has("it", *names, nodes=[node])
-    found = await lab.fate("scsi0: it:a\n")
+    found = await lab.recovery("scsi0: it:a\n")
     assert (found.fate, words in found.message) == (fate, True), found.message
 
 
@@ -142,7 +142,7 @@ async def test_a_directory_is_shared_if_its_file_system_is(lab, mount, file_syst
     lab.has("it", "a")
     lab.put("srv/share/file", "")
     lab.nodes["pve1"].program("findmnt", f"echo autofs; echo {file_system}")
-    assert (await lab.fate(f"rootfs: nas:vm-100-disk-0\nmp0: {mount}\n", kind="lxc")).fate == fate
+    assert (await lab.recovery(f"rootfs: nas:vm-100-disk-0\nmp0: {mount}\n", kind="lxc")).fate == fate
 
 
 async def test_a_storage_that_hangs_spoils_no_other_guest(lab, monkeypatch):
@@ -164,7 +164,7 @@ async def test_a_storage_that_hangs_spoils_no_other_guest(lab, monkeypatch):
     ],
 )
 async def test_a_device_is_where_the_snapshot_has_it(lab, device, place):
-    assert (await lab.fate(f"scsi0: {device}\n")).guest.volumes[0].place == place
+    assert (await lab.recovery(f"scsi0: {device}\n")).guest.volumes[0].place == place
 
 
 async def test_a_replica_names_what_it_lacks_and_beats_an_older_backup(lab):
@@ -173,26 +173,26 @@ async def test_a_replica_names_what_it_lacks_and_beats_an_older_backup(lab):
     )
     lab.replicate("fast/data/vm-100-disk-0", "fast/data/vm-100-disk-1", "other/vm-100-disk-2")
     lab.backup(144, SAVED)
-    found = await lab.fate(config)
+    found = await lab.recovery(config)
     assert (found.fate, found.replica.node, found.backup) == ("replica", "pve2", None)
     assert "5 min old. The replica lacks scsi1, scsi2." in found.message
 
 
 async def test_a_guest_on_a_data_disk_can_start_from_its_replica(lab):
     lab.replicate("tank/vm-100-disk-0")
-    found = await lab.fate("scsi0: tank:vm-100-disk-0\n")
+    found = await lab.recovery("scsi0: tank:vm-100-disk-0\n")
     assert (found.fate, finding_of(found).actions) == ("kept_disk", ("replica", "rescue"))
 
 
 async def test_firmware_settings_alone_are_no_replica(lab):
     lab.replicate("fast/data/vm-100-disk-0")
-    assert (await lab.fate("efidisk0: fast:vm-100-disk-0\nscsi0: fast:vm-100-disk-1\n")).fate == "lost"
+    assert (await lab.recovery("efidisk0: fast:vm-100-disk-0\nscsi0: fast:vm-100-disk-1\n")).fate == "lost"
 
 
 async def test_a_target_that_cannot_be_asked_may_have_a_replica(lab):
     lab.replicate("fast/data/vm-100-disk-0")
     lab.refuses = "pve2"
-    found = await lab.fate("scsi0: fast:vm-100-disk-0\n")
+    found = await lab.recovery("scsi0: fast:vm-100-disk-0\n")
     assert (found.fate, "copy on pve2" in found.message) == ("unknown", True)
 
 
@@ -210,10 +210,10 @@ async def test_a_target_that_cannot_be_asked_may_have_a_replica(lab):
 )
 async def test_an_unfit_backup_is_passed_over(lab, config, row, words):
     lab.backup(1, config, **row)
-    found = await lab.fate(VM)
+    found = await lab.recovery(VM)
     assert (found.fate, found.backup, words in found.message) == ("unknown", None, True)
     good = lab.backup(30, SAVED, verification={"state": "ok"})
-    found = await lab.fate(VM)
+    found = await lab.recovery(VM)
     assert (found.fate, found.backup.volume, words in found.message) == ("backup", good, True)
 
 
@@ -224,7 +224,7 @@ async def test_a_container_is_known_by_its_cards_and_its_backup_lacks_mount_poin
     )
     config = f"hostname: a\nnet0: name=eth0,hwaddr=BC:24:11:00:00:01\nrootfs: local-lvm:a\n{mounts}"
     lab.backup(1, config.replace(":01", f":{mac}"), "lxc")
-    found = await lab.fate(f"{config}mp4: local-lvm:later,mp=/f,backup=1\n", kind="lxc")
+    found = await lab.recovery(f"{config}mp4: local-lvm:later,mp=/f,backup=1\n", kind="lxc")
     assert found.fate == fate
     assert ("The backup lacks mp0, mp3, mp4." in found.message) == bool(found.backup) == (fate == "backup")
 
@@ -232,7 +232,7 @@ async def test_a_container_is_known_by_its_cards_and_its_backup_lacks_mount_poin
 @pytest.mark.parametrize("disk", ["nas:vm-100-disk-0", "tank:vm-100-disk-1"])
 async def test_a_guest_with_a_disk_left_keeps_it(lab, disk):
     lab.backup(1, SAVED)
-    found = await lab.fate(f"{VM}scsi1: {disk}\n")
+    found = await lab.recovery(f"{VM}scsi1: {disk}\n")
     assert (found.fate, found.backup.holds, found.guest.backup_lacks) == ("backup", {"scsi0"}, ())
     assert "restores scsi0 and keeps scsi1" in found.message
     assert split_volumes(found.guest, elsewhere=True).lacking == (("scsi1",) if "tank" in disk else ())
@@ -243,15 +243,15 @@ async def test_a_disk_that_may_have_survived_is_not_replaced_by_its_backup(lab):
     lab.backup(1, f"{config}{SAVED}#qmdump#map:scsi1:drive-scsi1:tank:raw:\n")
     lab.view = evolve(lab.view, cluster=cluster(3))
     lab.has("local-lvm")
-    assert (await lab.fate(config)).backup is None
+    assert (await lab.recovery(config)).backup is None
     lab.has("tank")
-    assert split_volumes((await lab.fate(config)).guest).restored == ("scsi0", "scsi1")
+    assert split_volumes((await lab.recovery(config)).guest).restored == ("scsi0", "scsi1")
 
 
 async def test_a_volume_with_its_name_on_the_target_of_a_restore_is_not_its_own(lab):
     lab.backup(1, SAVED)
     lab.has("local-lvm", "vm-100-disk-0")
-    found = await lab.fate(f"lock: create\n{VM}scsi1: nas:vm-100-disk-0\n", node="pve1")
+    found = await lab.recovery(f"lock: create\n{VM}scsi1: nas:vm-100-disk-0\n", node="pve1")
     split = split_volumes(found.guest, elsewhere=True)
     assert (found.guest.is_whole, split.restored, split.kept) == (False, ("scsi0",), ("scsi1",))
 
@@ -263,14 +263,14 @@ async def test_a_volume_with_its_name_on_the_target_of_a_restore_is_not_its_own(
 async def test_the_plan_says_if_next_id_refuses_a_restore(lab, option, refused):
     lab.backup(1, SAVED)
     lab.put("etc/pve/datacenter.cfg", f"keyboard: de\nnext-id: {option}\n")
-    found = await lab.fate(VM)
+    found = await lab.recovery(VM)
     assert (found.backup is None, "next-id" in found.message) == (refused, refused)
 
 
 async def test_backups_on_a_data_disk_of_the_dead_member_may_exist(lab):
     lab.storages["dump"] = {"type": "dir", "path": "/mnt/data/dump", "content": "backup"}
     lab.storages["local"] = {"type": "dir", "path": "/var/lib/vz", "content": "backup"}
-    found = await lab.fate(VM)
+    found = await lab.recovery(VM)
     assert (found.fate, found.guest.unsearched) == ("unknown", ["dump"])
 
 
@@ -278,7 +278,7 @@ async def test_backups_on_a_data_disk_of_the_dead_member_may_exist(lab):
 async def test_ha_can_move_a_configuration_without_its_disk(lab, storage, fate):
     lab.view = evolve(lab.view, services=[HaService(sid="vm:100", node="pve1", state="error")])
     lab.has(storage)
-    found = await lab.fate(f"scsi0: {storage}:a\n", node="pve1")
+    found = await lab.recovery(f"scsi0: {storage}:a\n", node="pve1")
     assert (found.fate, "Only its configuration" in found.message) == (fate, True)
 
 
@@ -287,7 +287,7 @@ async def test_a_guest_runs_only_if_its_node_confirms_that(lab, status):
     listed = Guest(vmid=100, kind="qemu", node="pve1", name="", status="running")
     lab.view = evolve(lab.view, guests=[listed])
     lab.nodes["pve1"].program("qm", f"echo status: {status}")
-    assert (await lab.fate("scsi0: nas:vm-100-disk-0\n", node="pve1")).guest.runs == (status == "running")
+    assert (await lab.recovery("scsi0: nas:vm-100-disk-0\n", node="pve1")).guest.runs == (status == "running")
 
 
 async def test_the_new_node_can_be_the_only_one_to_look_from(lab):
@@ -318,7 +318,7 @@ async def test_the_new_node_can_be_the_only_one_to_look_from(lab):
     ],
 )
 async def test_what_keeps_an_intact_guest_from_starting_is_named(lab, setting, advice):
-    found = await lab.fate(f"{UUID}scsi0: nas:vm-100-disk-0\n{setting}\n")
+    found = await lab.recovery(f"{UUID}scsi0: nas:vm-100-disk-0\n{setting}\n")
     assert (found.fate, advice in found.message) == ("shared", True)
 
 
@@ -329,7 +329,7 @@ async def test_a_container_keeps_its_bind_mounts(lab, in_backup):
     lab.view = evolve(lab.view, cluster=cluster(3))
     lab.has("local-lvm")
     lab.nodes["pve3"].put("tank/photos/a", "x")
-    found = await lab.fate(f"{container}mp0: /tank/photos,mp=/data\n", kind="lxc")
+    found = await lab.recovery(f"{container}mp0: /tank/photos,mp=/data\n", kind="lxc")
     assert split_volumes(found.guest).kept == ("mp0",)
 
 
@@ -338,7 +338,7 @@ async def test_a_container_keeps_its_bind_mounts(lab, in_backup):
 async def test_a_guest_with_a_disk_that_is_left_gets_a_warning(lab, left, has_backup):
     if has_backup:
         lab.backup(24, SAVED)
-    found = await lab.fate(f"{VM}scsi1: {left}\n")
+    found = await lab.recovery(f"{VM}scsi1: {left}\n")
     assert (found.backup is not None) == has_backup
     assert f"may be left: scsi1 ({left}). Do not restore over this guest" in found.message
 
@@ -349,7 +349,7 @@ async def test_a_container_on_several_storages_can_be_restored(lab):
     lab.view = evolve(lab.view, cluster=cluster(3))
     lab.has("local-lvm")
     lab.has("tank")
-    found = await lab.fate(container, kind="lxc")
+    found = await lab.recovery(container, kind="lxc")
     assert (found.fate, found.backup.holds) == ("backup", {"rootfs", "mp0"})
 
 
@@ -357,11 +357,11 @@ async def test_a_backup_on_the_own_storage_of_a_survivor_serves_only_a_rescue(la
     lab.storages["local"] = {"type": "dir", "path": "/var/lib/vz", "content": "backup"}
     volume = lab.backup(1, SAVED, storage="local")
     lab.answer("storage/local/contentbackup", [], ["pve1"])
-    found = await lab.fate(VM)
+    found = await lab.recovery(VM)
     assert (found.fate, found.backup, finding_of(found).actions) == ("backup", None, ("rescue",))
     assert "Only pve2 has it" in found.message
     [guest], reader = await RecoveryReader.open(lab.run, lab.view, "pve3", (), dead=DeadNode(OLD))
-    assert (await evolve(reader, is_rescue=True).fate(guest, volume)).backup.volume == volume
+    assert (await evolve(reader, is_rescue=True).recovery(guest, volume)).backup.volume == volume
 
 
 @pytest.mark.parametrize(("path", "is_shared"), [("mnt/pve/nas/photos", True), ("srv/photos", False)])
@@ -369,7 +369,7 @@ async def test_a_bind_mount_of_a_shared_storage_needs_no_mark(lab, path, is_shar
     lab.storages["nas"] = {**STORAGES["nas"], "path": "/mnt/pve/nas"}
     lab.put(f"{path}/file", "")
     lab.nodes["pve1"].program("findmnt", "echo nfs4")
-    found = await lab.fate(f"rootfs: nas:vm-100-disk-0\nmp0: /{path},mp=/a\n", kind="lxc")
+    found = await lab.recovery(f"rootfs: nas:vm-100-disk-0\nmp0: /{path},mp=/a\n", kind="lxc")
     assert found.guest.is_whole == is_shared
 
 
@@ -378,11 +378,11 @@ async def test_a_final_backup_does_not_hide_one_that_has_more_of_the_lost_disks(
     gone = VM + second.replace("tank", "local-lvm")
     final = lab.backup(1, SAVED + second, notes="provd final backup of web.")
     lab.backup(20, SAVED + second)
-    assert (await lab.fate(gone)).backup.volume == final
+    assert (await lab.recovery(gone)).backup.volume == final
     whole = lab.backup(30, f"{SAVED}{second}#qmdump#map:scsi1:drive-scsi1:tank:raw:\n")
-    found = await lab.fate(gone)
+    found = await lab.recovery(gone)
     assert (found.backup.volume, f"{final}, because it lacks scsi1" in found.message) == (whole, True)
-    assert (await lab.fate(VM + second)).backup.volume == final
+    assert (await lab.recovery(VM + second)).backup.volume == final
 
 
 @pytest.mark.parametrize(
@@ -393,7 +393,7 @@ async def test_a_guest_that_can_boot_learns_how_to_start_without_what_is_gone(la
     lab.view = evolve(lab.view, cluster=cluster(3))
     lab.storages["nas"] = STORAGES["nas"] | {"content": "rootdir,backup"}
     lab.has("nas", "a")
-    found = await lab.fate(f"rootfs: nas:{root}\nmp0: {mount},mp=/srv\n", kind="lxc")
+    found = await lab.recovery(f"rootfs: nas:{root}\nmp0: {mount},mp=/srv\n", kind="lxc")
     assert ("`pct set 100 --delete" in found.message) == is_advised, found.message
 
 
@@ -402,9 +402,9 @@ async def test_a_volume_that_was_excluded_lately_is_found_in_an_older_backup(lab
     newest = lab.backup(1, SAVED + second)
     lab.backup(20, SAVED + second)
     older = lab.backup(30, f"{SAVED}{second}#qmdump#map:scsi1:drive-scsi1:tank:raw:\n")
-    found = await lab.fate(VM + second)
+    found = await lab.recovery(VM + second)
     assert (found.backup.volume, f"{older} has scsi1" in found.message) == (newest, True)
-    only_the_second_is_lost = await lab.fate(VM.replace("local-lvm", "nas") + second)
+    only_the_second_is_lost = await lab.recovery(VM.replace("local-lvm", "nas") + second)
     assert (only_the_second_is_lost.fate, only_the_second_is_lost.backup) == ("unknown", None)
     assert f"{older} has scsi1" in only_the_second_is_lost.message
 
@@ -413,7 +413,7 @@ async def test_an_older_backup_that_does_not_open_may_have_the_lost_volume(lab):
     second = "scsi1: local-lvm:vm-100-disk-1\n"
     lab.backup(1, SAVED + second)
     unread = lab.backup(20, "")
-    found = await lab.fate(VM.replace("local-lvm", "nas") + second)
+    found = await lab.recovery(VM.replace("local-lvm", "nas") + second)
     assert (found.fate, f"{unread}, because it cannot be read" in found.message) == ("unknown", True)
 
 
@@ -422,7 +422,7 @@ async def test_an_older_backup_is_named_also_behind_a_final_backup(lab):
     maps = [f"#qmdump#map:scsi{slot}:drive-scsi{slot}:local-lvm:raw:\n" for slot in range(3)]
     final = lab.backup(1, both + maps[0] + maps[1], notes="provd final backup of web.")
     older = lab.backup(30, both + maps[0] + maps[2])
-    found = await lab.fate(both)
+    found = await lab.recovery(both)
     assert (found.backup.volume, f"{older} has scsi2" in found.message) == (final, True)
 
 
@@ -430,5 +430,5 @@ async def test_an_older_backup_does_not_beat_the_replica_with_a_disk_that_is_dro
     second = "scsi1: local-lvm:vm-100-disk-1,replicate=0\n"
     lab.backup(700, f"{SAVED}{second}#qmdump#map:scsi1:drive-scsi1:local-lvm:raw:\n")
     lab.replicate("fast/data/vm-100-disk-0")
-    guest = (await lab.fate(VM.replace("local-lvm", "fast") + second)).guest
+    guest = (await lab.recovery(VM.replace("local-lvm", "fast") + second)).guest
     assert (better_replica(guest), better_replica(guest, ["scsi1"]).node) == (None, "pve2")

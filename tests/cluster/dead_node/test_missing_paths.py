@@ -14,7 +14,7 @@ async def look(site, line):
     site.view = evolve(site.view, cluster=cluster(3))
     site.put("etc/fstab", "UUID=1 /mnt/data ext4 nofail 0 2\n")
     site.nodes["pve3"].program("mountpoint", "exit 32")
-    return finding_of(await site.fate(f"rootfs: nas:vm-100-disk-0\n{line}\n", kind="lxc"))
+    return finding_of(await site.recovery(f"rootfs: nas:vm-100-disk-0\n{line}\n", kind="lxc"))
 
 
 @pytest.mark.parametrize(

@@ -48,7 +48,7 @@ async def context(monkeypatch):
     it.answers.back_up.side_effect = ["nas:first", "nas:second"]
     it.answers.options_for = Mock()
     monkeypatch.setattr(back_up, "temporary_options", AsyncMock())
-    monkeypatch.setattr(back_up, "remains", it.answers)
+    monkeypatch.setattr(back_up, "guest_reader", it.answers)
     monkeypatch.setattr(back_up, "_save", AsyncMock(side_effect=lambda _, one: it.saved.update({100: one})))
     for module in (back_up, restore):
         monkeypatch.setattr(module, "commands", it.answers)

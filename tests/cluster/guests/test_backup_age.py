@@ -43,5 +43,5 @@ async def test_the_list_of_guests_offers_the_backup_within_reach(lab):
     lab.storages["silent"] = lab.storages["nas"]
     lab.has("local-lvm")
     older = lab.backup(30, SAVED)
-    found = await lab.fate(VM)
+    found = await lab.recovery(VM)
     assert (found.backup.volume, "restore" in finding_of(found).actions) == (older, True)

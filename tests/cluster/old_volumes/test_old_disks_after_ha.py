@@ -16,7 +16,7 @@ async def test_the_way_home_cannot_overwrite_what_a_silent_node_has(lab, jobs):
     lab.has("tank", "vm-100-disk-0")
     for file in (lab.nodes["pve2"].root / "api").glob("storage_tank_content*"):
         file.unlink()
-    found = await lab.fate("scsi0: tank:vm-100-disk-0\n", node="pve2")
+    found = await lab.recovery("scsi0: tank:vm-100-disk-0\n", node="pve2")
     assert "pve2 may have it too" in found.message
     assert ("mv " in found.message) == ("`pvesr disable 100-0 && mv " in found.message) == bool(jobs)
     assert ("could not read the replication jobs" in found.message) == (jobs is None)

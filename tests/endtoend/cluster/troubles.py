@@ -243,7 +243,7 @@ TROUBLES = {
         (WAITS, WAITS, GOES_ON, GOES_ON),
     ),
     "it has a copy that is set aside": Trouble(
-        protected_volumes.set_aside,
+        protected_volumes.check_protected_volumes,
         added(replication=[ReplicationJob(id="8-0", guest=8, source="pve1", target="pve3", disable=True)]),
         "copy of guest 8 on pve3",
         (REFUSED, REFUSED, WARNS, WARNS),

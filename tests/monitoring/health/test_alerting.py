@@ -40,7 +40,7 @@ class Lab:
         """The events that are notified meanwhile."""
         _, before = self.parts.store.read(activity.bounds)
         for _ in range(minutes):
-            await self.judge.judge(lambda: found)
+            await self.judge.evaluate(lambda: found)
             self.clock.jump(60)
         rows = self.parts.store.read(lambda db: activity.with_events(db, before, TOPICS, 10))
         return [one.event for one in rows]

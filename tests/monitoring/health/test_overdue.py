@@ -62,7 +62,7 @@ async def notified(parts, clock, concern_id):
     """The events that follow when the present state lasts."""
     _, seen = parts.store.read(activity.bounds)
     for _ in range(2):
-        await parts.monitoring.alerting.judge(partial(findings_of, parts))
+        await parts.monitoring.alerting.evaluate(partial(findings_of, parts))
         await clock.run(HOUR, 4)
     rows = parts.store.read(lambda db: activity.after(db, seen, 100))
     return [one.event for one in rows if one.concern == concern_id]
@@ -113,7 +113,7 @@ async def test_each_gap_reaches_the_owner_within_three_days(parts, registered, c
         for _ in range(2):
             await clock.run(5 * MINUTE)
             await background_jobs.report(job, "pve1")
-            await parts.monitoring.alerting.judge(partial(findings_of, parts))
+            await parts.monitoring.alerting.evaluate(partial(findings_of, parts))
         [last] = parts.store.read(lambda db: activity.latest(db, 1))
         assert (last.event, last.concern) == (Event.CONCERN_ENDED, f"{name}:pve1")
 

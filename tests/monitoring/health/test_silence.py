@@ -38,7 +38,7 @@ async def told(clock, parts):
     async def told(hours=3):
         _, seen = parts.store.read(activity.bounds)
         for _ in range(hours):
-            await parts.monitoring.alerting.judge(partial(rules.findings_of, parts))
+            await parts.monitoring.alerting.evaluate(partial(rules.findings_of, parts))
             await clock.run(HOUR)
         rows = parts.store.read(lambda db: activity.after(db, seen, 100))
         return [(one.event, one.concern) for one in rows if one.concern]

@@ -11,7 +11,7 @@ from provd.admin.self_backup.lockout import Lockout
 from provd.config.provisioning import describe, load_config
 from provd.domain.errors import Conflict, Invalid, NotificationFailed
 from provd.domain.text.secrets import Secret
-from provd.monitoring.health.alerting import JUDGE
+from provd.monitoring.health.alerting import ALERTING
 from provd.monitoring.notifications.heartbeat import HEARTBEAT, call
 from provd.monitoring.notifications.notifier import NOTIFY
 from provd.store.admin import settings
@@ -67,7 +67,7 @@ async def test_it_is_secret_and_stops_when_provd_cannot_raise_an_alarm(
             assert "t0ken" not in f"{describe(parts.config)} {parts.store.read(settings.everything)}"
             assert Secret(origin + PUSH) in list(known_secrets.configured(parts.config, None))
 
-            for job, subject in ((JUDGE, ""), (NOTIFY, "hook")):
+            for job, subject in ((ALERTING, ""), (NOTIFY, "hook")):
                 await background_jobs.report(job, subject, began=now() - timedelta(days=2))
                 with monkeypatch.context() as yesterday:
                     yesterday.setattr(

@@ -97,7 +97,7 @@ async def test_a_new_system_stays_away_from_a_failed_kernel(context, monkeypatch
 
 @pytest.mark.parametrize("owed", ["restore_packages", "restore_files", "match_versions", "check_restart"])
 def test_each_repair_that_can_change_the_boot_checks_it(owed):
-    assert REPAIR.steps["check_restart"].when(SimpleNamespace(owed={owed}))
+    assert REPAIR.steps["check_restart"].when(SimpleNamespace(unfinished={owed}))
 
 
 async def test_a_repair_advises_a_restart_only_if_the_node_would_come_back(context, monkeypatch):

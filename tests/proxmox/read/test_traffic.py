@@ -55,7 +55,7 @@ async def test_an_idle_hour(tmp_path, mock_clock):
         with lab.cluster.edit() as state:
             state.tokens.clear()
         with pytest.raises(LoginRefused):
-            await lab.connection.member()
+            await lab.connection.api_client()
 
 
 async def test_each_node_is_asked_again_after_a_change_or_in_time(tmp_path, mock_clock, monkeypatch):

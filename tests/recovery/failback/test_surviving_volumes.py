@@ -15,7 +15,7 @@ async def test_a_volume_that_its_storage_does_not_list_is_not_lost(lab):  # noqa
     lab.storages["tank"] = {"type": "zfspool", "pool": "tank", "content": "images"}
     lab.has("tank")
     lab.view = evolve(lab.view, cluster=cluster(3))
-    found = await lab.fate("rootfs: tank:subvol-100-disk-0\n", kind="lxc")
+    found = await lab.recovery("rootfs: tank:subvol-100-disk-0\n", kind="lxc")
     assert (found.fate, "content “Container”" in found.message) == ("unknown", True)
 
 

@@ -157,12 +157,12 @@ def test_disks_of_the_old_system_and_of_its_guests_are_spared(old, device, spare
 def test_old_names_move_to_the_cards_of_another_machine():
     assert network.used_nics(OLD) == {"lan", "san"}
     moved = network.with_nics(OLD, {"lan": NEW_ONE, "san": NEW_TWO})
-    assert network.cards(moved) == {NEW_ONE: "lan", NEW_TWO: "san"}
+    assert network.nic_names(moved) == {NEW_ONE: "lan", NEW_TWO: "san"}
     assert f"hwaddress {NEW_ONE}" in moved.read("etc/network/interfaces")
     own = {path: one for path, one in moved.files.items() if path.endswith(".link")}
     pinned = {
         one.text.split()[1]: one.text.split()[-1]
-        for one in network.link_files(network.cards(moved), own).values()
+        for one in network.link_files(network.nic_names(moved), own).values()
     }
     assert pinned == {f"MACAddress={NEW_ONE}": "Name=lan", f"MACAddress={NEW_TWO}": "Name=san"}
 

@@ -140,7 +140,7 @@ async def open_lab(directory: Path, monkeypatch: pytest.MonkeyPatch) -> AsyncIte
     ):
         with cluster.edit() as state:
             state.accounts[ANNA] = Account(password=ANNAS_PASSWORD)
-        await parts.proxmox.connection.member(PASSWORD)
+        await parts.proxmox.connection.api_client(PASSWORD)
         readings = {f"pve{number}": Reading(contact=Contact.ONLINE) for number in (1, 2, 3)}
         await parts.store.write(lambda db: node_readings.replace_all(db, readings))
         logins.clear()

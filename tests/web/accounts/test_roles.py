@@ -61,7 +61,7 @@ async def test_only_the_same_cluster_keeps_roles_and_sessions_after_a_restart(tm
     """The other cluster has the same address, and the nodes of the former one still run."""
     async with served_cluster(tmp_path) as cluster:
         async with started(tmp_path, cluster, cluster.fingerprint("pve1")) as parts:
-            await parts.proxmox.connection.member(PASSWORD)
+            await parts.proxmox.connection.api_client(PASSWORD)
             lab = Lab(cluster, parts, create_app(parts), [])
             await lab.give(ANNA, "view")
             root, link = lab.browser(), await lab.with_link()
@@ -73,7 +73,7 @@ async def test_only_the_same_cluster_keeps_roles_and_sessions_after_a_restart(tm
             lab = Lab(cluster, parts, create_app(parts), [])
             root.app = link.app = lab.app
             if named == "other":
-                await parts.proxmox.connection.member(PASSWORD)
+                await parts.proxmox.connection.api_client(PASSWORD)
             assert parts.store.read(accounts.roles).get(ANNA) is (Role.VIEW if is_same else None)
             assert (await root.status(), await link.status()) == (200 if is_same else 401, 200)
             assert await has_form(await lab.browser().send("GET", "/sign-in")) is is_same
@@ -94,9 +94,9 @@ async def test_works_after_an_upgrade_although_the_configured_certificate_is_out
     async with served_cluster(tmp_path) as cluster:
         old = cluster.fingerprint("pve1")
         async with started(tmp_path, cluster, old) as parts:
-            await parts.proxmox.connection.member(PASSWORD)
+            await parts.proxmox.connection.api_client(PASSWORD)
             cluster.renew_certificate("pve1", days=100)
-            await parts.proxmox.connection.member(PASSWORD)
+            await parts.proxmox.connection.api_client(PASSWORD)
             await parts.store.write(lambda db: db.execute("DELETE FROM cluster_certificates"))
         async with started(tmp_path, cluster, old) as parts:
             assert (await Lab(cluster, parts, create_app(parts), []).browser().sign_in()).status_code == 303

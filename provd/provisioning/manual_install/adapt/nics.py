@@ -50,11 +50,11 @@ async def name_nics(run: Run, plan: Plan) -> str:
     """
     await actions.await_rename(run)
     new = await read_settings(run, Detail.FILES)
-    present = network.cards(new)
+    present = network.nic_names(new)
     pins = {path: pin[1] for path in new.files if (pin := _PIN.fullmatch(path))}
     nics = [nic for nic in await read_nics(run) if str(nic.mac) in present]
-    others = other_names(nics, plan.card_names, plan.profile_names)
-    wanted = {**others, **plan.card_names}
+    others = other_names(nics, plan.nic_mapping, plan.profile_names)
+    wanted = {**others, **plan.nic_mapping}
     changed = network.renames(wanted, new)
     if changed:
         # udev takes the first file that matches a NIC, and ignores an empty one.

@@ -63,7 +63,7 @@ def _with_uplink(facts: SheetFacts, old: Settings, host: Host) -> SheetFacts:
     uplinks = simplest_uplinks(network.management_uplinks(old, host.ip))
     tag, lacp = (uplinks[0].tag, uplinks[0].lacp) if uplinks else ("", False)
     names = {uplink.card for uplink in uplinks}
-    macs = [mac for mac, name in network.cards(old).items() if name in names]
+    macs = [mac for mac, name in network.nic_names(old).items() if name in names]
     return evolve(facts, macs=macs, tag=one_line(tag), lacp=lacp)
 
 

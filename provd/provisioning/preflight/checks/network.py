@@ -81,7 +81,7 @@ def profile(facts: Facts) -> Check:
         return _unread("network", facts)
     used = {name.partition(".")[0] for interface in interfaces for name in (interface.name, *interface.lower)}
     needed = {name for name in used if not is_virtual(name)}
-    needed -= set(old.card_names.values() if old else ())
+    needed -= set(old.nic_mapping.values() if old else ())
     if cards is None and needed:
         message = f"The profile needs {listed(sorted(needed))}, which provd has not seen yet."
         return warning("network", message, _reported(facts))
@@ -192,7 +192,7 @@ def _has_management_port(facts: Facts) -> bool:
 
 def installer_nic(facts: Facts, system: Settings) -> str | None:
     """Return the name that the old `system` has for the NIC that the installer uses, or None if unknown."""
-    names = old_network.cards(system)
+    names = old_network.nic_names(system)
     configured = isinstance(facts.plan, InstallPlan) and facts.plan.management_nic
     if configured and configured in names.values():
         return configured

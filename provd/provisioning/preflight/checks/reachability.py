@@ -57,7 +57,7 @@ def vlan(facts: Facts) -> Check | None:
         message += ", as in its saved settings. provd could not read whether that is still right."
         return unknown("vlan", message, facts.restoration.unread, "Check again, or look at the node.")
     old = facts.restoration.newest
-    if old is not None and len(network.cards(old)) > 1 and not _first_boot_has_nics(facts):
+    if old is not None and len(network.nic_names(old)) > 1 and not _first_boot_has_nics(facts):
         message += f", on the network card that boots. provd cannot tell whether that is {_nic_names(way)}."
         advice = f"Go on only if the port of {facts.host.mac} on the switch carries VLAN {tag}."
         return unknown("vlan", message, f"the MAC address of {_nic_names(way)} is not known", advice)
@@ -82,7 +82,7 @@ def _unknown_tag(facts: Facts) -> Check | None:
     if _may_have_unread_tag(facts):
         return unknown("vlan", message, facts.restoration.unread, advice)
     if old is not None:
-        cards = network.cards(old).values()
+        cards = network.nic_names(old).values()
         if cards and way and not any(link.card in cards or _NIC_NAME.fullmatch(link.card) for link in way):
             return unknown("vlan", message, f"no network card is known beneath {_nic_names(way)}", advice)
         if not facts.uplinks and not network.addresses(old) and not network.management_uplinks(old, None):
@@ -185,7 +185,7 @@ def uplink(facts: Facts) -> Check | None:
     for own in network.addresses(old):
         if facts.plan.address and own.network == facts.plan.address.cidr.network:
             carriers |= {link.card for link in network.uplinks_to(old, own.ip) if not link.tag}
-    if facts.plan.address and card and card not in carriers and carriers & {*network.cards(old).values()}:
+    if facts.plan.address and card and card not in carriers and carriers & {*network.nic_names(old).values()}:
         return blocked(
             UPLINK,
             f"The installer would put {facts.plan.address.cidr.ip} on {card}, but {facts.name} reaches that "

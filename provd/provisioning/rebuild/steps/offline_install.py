@@ -58,7 +58,7 @@ CATCH_UP = Step(
     name=uplink.CATCH_UP,
     title="Plan the postponed downloads",
     do=_catch_up,
-    when=lambda situation: uplink.CATCH_UP in situation.owed,
+    when=lambda situation: uplink.CATCH_UP in situation.unfinished,
     restores=True,
 )
 AWAIT = Step(name=uplink.AWAIT_INTERNET, title="Finish what needs the internet", do=_defer_failed_downloads)

@@ -102,7 +102,7 @@ async def _compare(context: Context) -> str:
     It repeats the comparison while links, storages or units may still be starting. Raises `Incomplete` if
     differences remain.
     """
-    backup, plan = context.snapshot, await restore_plan(context)
+    backup, plan = context.config_backup, await restore_plan(context)
     if backup is None or plan is None:
         return NOTHING
     if not plan.old.source:

@@ -260,7 +260,7 @@ def has_servers(situation: Situation) -> bool:
     """Whether the operation has infrastructure guests of the host to start, such as a router."""
     if (backup_plan := situation.options.safeguards.sit_out) is not None:
         return any(guest.serves for guest in backup_plan.guests or ())
-    if unfinished_steps.BRING_BACK in situation.owed:
+    if unfinished_steps.BRING_BACK in situation.unfinished:
         return True
     if isinstance(situation.options, RebuildOptions) and situation.options.starts_servers is not None:
         return situation.options.starts_servers
@@ -269,7 +269,7 @@ def has_servers(situation: Situation) -> bool:
 
 def has_unfinished_servers(situation: Situation) -> bool:
     """Whether one of the steps that start the host's infrastructure guests is unfinished."""
-    return not situation.owed.isdisjoint(_names(*STEPS))
+    return not situation.unfinished.isdisjoint(_names(*STEPS))
 
 
 def _on_cancel(context: Context) -> Iterator[str]:
