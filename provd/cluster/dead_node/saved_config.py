@@ -17,7 +17,7 @@ from provd.store.host_os import config_backup
 async def dead_node(old_system: SystemReader, host: Host, node: Node | None) -> DeadNode:
     """Return what the best readable configuration backup of an offline node tells about it."""
     _, old, _ = await open_settings(old_system, host, None)
-    return DeadNode(old, None, _addresses(host, node, old))
+    return DeadNode(old, None, known_addresses(host, node, old))
 
 
 async def open_settings(
@@ -28,10 +28,12 @@ async def open_settings(
     Returns the backup, its contents, and why the first choice is unreadable. Raises `Invalid` if the host
     lacks the `wanted` one.
     """
-    return await _open(old_system, old_system.store.read(lambda db: _config_backups(db, host, wanted)))
+    return await open_first_readable(
+        old_system, old_system.store.read(lambda db: candidate_backups(db, host, wanted))
+    )
 
 
-def _addresses(host: Host, node: Node | None, old: Settings | None) -> frozenset[str]:
+def known_addresses(host: Host, node: Node | None, old: Settings | None) -> frozenset[str]:
     """Return a node's addresses: the host's, its corosync links, and those of its saved interfaces."""
     interfaces = old.read("etc/network/interfaces") if old is not None else ""
     configured = re.findall(r"(?m)^\s*address\s+([^\s/]+)", interfaces)
@@ -39,7 +41,7 @@ def _addresses(host: Host, node: Node | None, old: Settings | None) -> frozenset
     return frozenset(str(address).lower() for address in (host.ip, *links, *configured) if address)
 
 
-async def _open(
+async def open_first_readable(
     old_system: SystemReader, choices: Sequence[ConfigBackup]
 ) -> tuple[ConfigBackup | None, Settings | None, str]:
     """Return the first readable configuration backup, its contents, and why the very first is unreadable.
@@ -57,7 +59,7 @@ async def _open(
     return next(iter(choices), None), None, unread
 
 
-def _config_backups(db: Db, host: Host, wanted: int | None) -> Sequence[ConfigBackup]:
+def candidate_backups(db: Db, host: Host, wanted: int | None) -> Sequence[ConfigBackup]:
     """Return the host's configuration backups, best first, or only the `wanted` one. Raises `Invalid`.
 
     A pinned one is best, because an attempt that is not complete keeps its backup.

@@ -37,7 +37,7 @@ back_up() {
     is_stopped || fail "it has been started again"
     [ "$program" = qm ] || ! has_exclusions || fail "/etc/vzdump.conf has exclude-path"
     [ $# -eq 0 ] || { printf '%s\n' "$@" >"$changes" && switch there; } || return
-    # replace/backups.sh recognizes the first words.
+    # proxmox/read/backups.sh recognizes the first words.
     notes="provd final backup of {{guestname}}. It can lack volumes, and a restore in Proxmox VE can delete those."
     vzdump "$vmid" --storage "$storage" --mode stop --compress zstd --stdexcludes 0 --protected 0 \
         --prune-backups keep-all=1 --notes-template "$notes" 9>&- &

@@ -52,7 +52,7 @@ class Away:
     set_aside: frozenset[tuple[str, int]] = frozenset()
     """Hosts, each with one of its former or restored guests of which provd protects a copy."""
     without_copy: frozenset[tuple[str, int]] = frozenset()
-    """The entries of `check_protected_volumes` whose host only lists the step, because the node with the copy is no host.
+    """The entries of `set_aside` whose host only lists the step, because the node with the copy is no host.
     """
     paused_replicas: frozenset[tuple[str, int]] = frozenset()
     """Nodes, each with a guest whose job to it provd has removed for now."""

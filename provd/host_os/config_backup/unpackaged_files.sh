@@ -3,7 +3,7 @@
 # $1: the seconds for the data outside the system's directories; 0 leaves it out. $2: the packages that no source
 # offers. $3: lines with a depth and a directory, in which no sum is made above that depth, nor around it.
 # The others are patterns of directories that are not entered.
-# stock.py describes the records, and sets $large.
+# unpackaged_files.py describes the records, and sets $large.
 
 seconds="$1" orphans="$2"
 export apart="$3"

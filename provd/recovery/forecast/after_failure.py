@@ -110,7 +110,7 @@ class SimulatedRecoveryReader(RecoveryReader):
             return NoAnswer(f"provd cannot tell whether {storage} survives")
         return [backup for backup in listed if left.data_at is None or backup.at < left.data_at]
 
-    async def _locate_volume(self, home: str, volume: Volume) -> Located:
+    async def _find_volume(self, home: str, volume: Volume) -> Located:
         """Return where a volume would be after the failure, with a reason if it would be unreachable."""
         if reason := self.outage.why_dead(volume.name, home):
             return Place.UNREACHABLE, reason
@@ -119,7 +119,7 @@ class SimulatedRecoveryReader(RecoveryReader):
             return Place.SYSTEM_DISK, ""
         if left.origin is Origin.UNKNOWN:
             return Place.UNKNOWN, ""
-        return await super()._locate_volume(home, volume)
+        return await super()._find_volume(home, volume)
 
     async def _missing_paths(self, guest: StoredGuest) -> list[str]:
         """Return no missing paths, because today's system cannot tell what its replacement would lack."""

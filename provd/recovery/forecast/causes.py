@@ -112,10 +112,10 @@ class Causes:
             return await self._of_included(stored)
         if served := await self._saved_into(stored, volume):
             return Cause(Reason.HOLDS_BACKUPS, served)
-        for disk in backup_capacity.excluded(stored):
-            if disk.name == volume.name:
+        for excluded in backup_capacity.excluded(stored):
+            if excluded.name == volume.name:
                 storage = (await self._why_no_backup(stored)).storage
-                if small := await backup_capacity.too_small_to_include(self.death, stored, disk, storage):
+                if small := await backup_capacity.too_small_to_include(self.death, stored, excluded, storage):
                     return Cause(Reason.TOO_LARGE, small)
                 return Cause(Reason.EXCLUDED, storage=storage)
         return Cause(Reason.OUTSIDE)

@@ -13,7 +13,7 @@ from provd.cluster.dead_node.disks import DeadNode
 from provd.cluster.dead_node.guests import read_recoveries
 from provd.cluster.dead_node.last_forecast import with_last_forecast
 from provd.cluster.dead_node.power_check import OldMachines, SignsOfLife
-from provd.cluster.dead_node.saved_config import _addresses, _open, _snapshots
+from provd.cluster.dead_node.saved_config import candidate_backups, known_addresses, open_first_readable
 from provd.cluster.last_node.facts import read_last_node, saved_recoveries
 from provd.config.provisioning import Config
 from provd.domain.baremetal.hardware import Link
@@ -115,8 +115,8 @@ class ReplacementReader:
             request = evolve(request, old_system_is_off=True, lower_expected_votes=True)
         if read(partial(node_machines.is_member, host=host)):
             host = evolve(host, options=as_member(host.options))
-        backup, old, unread = await _open(
-            self.old_system, read(lambda db: _snapshots(db, host, request.snapshot))
+        backup, old, unread = await open_first_readable(
+            self.old_system, read(lambda db: candidate_backups(db, host, request.snapshot))
         )
         dated = read(lambda db: config_backup.dated_history(db, host_id))
         times = {saved.id: at for at, saved in dated}
@@ -186,7 +186,7 @@ class ReplacementReader:
         facts stay as they are.
         """
         request, newcomer = facts.request, facts.newcomer
-        newest = self.old_system.store.read(lambda db: _snapshots(db, facts.host, None))[0]
+        newest = self.old_system.store.read(lambda db: candidate_backups(db, facts.host, None))[0]
         chosen = request.snapshot if request.snapshot != newest.id else None
         last = await read_last_node(self.old_system, self.old_machines, facts.host, chosen)
         if last is None:
@@ -266,7 +266,7 @@ class ReplacementReader:
 
 def _old_node(facts: ReplacementFacts) -> DeadNode:
     """Return what the search for guests needs to know of the dead node: settings, disks and addresses."""
-    return DeadNode(facts.old, facts.new_disks, _addresses(facts.host, facts.member, facts.old))
+    return DeadNode(facts.old, facts.new_disks, known_addresses(facts.host, facts.member, facts.old))
 
 
 def find_candidate(db: Db, host: Host, mac: Mac | None) -> Candidate | None:

@@ -101,7 +101,7 @@ class DisksRequest:
     disks: tuple[str, ...]
     """The keys of the disks to erase. The others are kept."""
     erase_too: tuple[str, ...] = ()
-    """Only for a rebuild: the keys of disks in `conflicting_volumes` that provd erases too."""
+    """Only for a rebuild: the keys of disks in `in_the_way` that provd erases too."""
     keep: tuple[str, ...] = ()
     """Only for a rebuild: the keys of those that stay, although the new system may not boot then."""
 

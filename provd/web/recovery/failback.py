@@ -142,7 +142,7 @@ def _guest_view(planned_failback: PlannedFailback) -> ReturningGuestView:
 
 def _volume_view(spare: Spare, planner: Planner, *, is_spare: bool) -> OldVolumeView:
     """Return the API view of a rescued guest's old volume: what replaces it, and whether it can be used."""
-    guest, old, observation = spare.guest, spare.volume, planner.observe
+    guest, old, observation = spare.guest, spare.volume, planner.observation
     stored = observation.stored(guest)
     in_use = next((disk.name for disk in (stored.disks if stored else ()) if disk.key == old.key), None)
     can_use = (

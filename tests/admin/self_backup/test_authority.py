@@ -128,7 +128,7 @@ async def test_the_first_look_finds_newer_copies_although_a_place_hangs(autojump
         copies.state.is_outdated = True
         await trio.sleep_forever()
 
-    copies = Mock(lockout=AsyncMock(is_locked_out=False), state=Mock(is_outdated=False), look=look)
+    copies = Mock(lockout=AsyncMock(is_locked_out=False), state=Mock(is_outdated=False), observe=look)
     authority = CheckedAuthority(copies)
     with pytest.raises(Superseded, match="provd recovery keep"):
         await authority.require()

@@ -182,7 +182,7 @@ def found(stop_request, facts, name):
     return next(one for one in conditions.check(stop_request, facts) if one.name == name)
 
 
-def recovery(stop_request, facts):
+def fate(stop_request, facts):
     plan = plan_guests(stop_request, facts)
     return "blocks" if blocked(stop_request, facts) else "stays" if plan.staying else plan.moves[0].way
 

@@ -30,7 +30,7 @@ async def test_two_checks_follow_a_recovery_of_guests(
 
     monkeypatch.setattr(monitor, "SOON", 0)
     monkeypatch.setattr(monitor.ClusterMonitor, "can_check", True)
-    monkeypatch.setattr(monitor.ClusterMonitor, "observe", look)
+    monkeypatch.setattr(monitor.ClusterMonitor, "observe", observe)
     host = await host_in(parts, State.READY)
     recovery = await parts.fleet.change(
         lambda it: operations.open_(it.db, host, Kind.GUESTS, "a test", it.at)
