@@ -44,7 +44,7 @@ def complete_host(context: click.Context, _: click.Parameter, start: str) -> lis
 
 
 def output_option(command: Command) -> Command:
-    """Add the option `--output table|json` to a command, and the hidden `--json` for scripts of provd 0.1."""
+    """Add the option `--output table|json` to a command, and its hidden form for scripts of provd 0.1."""
     json = click.option("--json", "output", flag_value="json", hidden=True)
     choice = click.option(
         "-o",

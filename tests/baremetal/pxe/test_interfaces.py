@@ -37,7 +37,7 @@ def test_the_error_for_a_missing_interface_lists_the_available_ones() -> None:
 LOOK = """
 import os, socket
 assert not os.path.exists("/proc/net/dev")
-from provd.doctor import ports
+from provd.admin.doctor import ports
 from provd.baremetal.pxe.interfaces import find
 lo = find("lo")
 assert lo.up and lo.addresses, lo

@@ -134,8 +134,8 @@ async def test_a_node_that_could_still_start_its_guests_does_not_wait_for_the_in
 async def test_a_backup_that_is_not_restored_is_named_before_provd_forgets_it(context, monkeypatch, step):
     """The rebuild is cancelled, or the node comes back without the guest."""
     nothing = AsyncMock(return_value=[])
-    backups = Mock(settled_recoveries=nothing, carry_out_in_order=nothing, chosen=lambda _: [])
-    monkeypatch.setattr(restore, "backups", backups)
+    backups = Mock(settled_recoveries=nothing, carry_out_in_order=nothing, chosen_orders=lambda _: [])
+    monkeypatch.setattr(restore, "restore_steps", backups)
     context.store.read = lambda _: []
     context.answers.resume.return_value = {}
     context.report.reset_mock()

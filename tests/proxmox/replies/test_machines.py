@@ -16,7 +16,7 @@ from provd.host_os.config_backup.transfer import fetch
 from provd.host_os.config_backup.unpackaged_files import DiskFile, Kind, stock
 from provd.host_os.restore import coverage
 from provd.host_os.restore.kernel.drivers import drivers
-from provd.provisioning.callbacks.wipe_reports import _after
+from provd.provisioning.callbacks.wipe_reports import _with_progress
 from provd.proxmox.read.management_nic import find_management_nic
 from provd.store.database import now
 from provd.system.ssh import Completed
@@ -50,7 +50,7 @@ def test_a_driver_with_unknown_rivals_may_replace_any(rivals, replaces):
     ],
 )
 def test_only_a_whole_report_says_that_a_disk_is_erased(line, found):
-    disk = _after(WipedDisk(names=(), device="/dev/sda", state=DiskState.WAITING), line, now())
+    disk = _with_progress(WipedDisk(names=(), device="/dev/sda", state=DiskState.WAITING), line, now())
     assert (disk.state, disk.method, disk.detail) == found
 
 

@@ -111,7 +111,7 @@ async def test_a_missing_interface_or_address_is_a_problem(parts: Parts, tmp_pat
         gone = evolve(there.config, pxe=evolve(there.config.pxe, **changed))
         found = interface(evolve(there, config=gone))
         assert found.result == "blocked"
-    there.boot.trouble = "cannot open UDP port 69"
+    there.baremetal.boot.trouble = "cannot open UDP port 69"
     assert interface(there).message == "Network boot is off: cannot open UDP port 69."
 
 
@@ -158,7 +158,9 @@ async def test_missing_ipxe_builds_are_a_problem(parts: Parts, tmp_path: Path) -
     }
     known = Loaders(directory=tmp_path, by_name={}, usual=both)
     assert known.problems()
-    found = loaders(evolve(bare, boot=evolve(bare.boot, loaders=known)))
+    found = loaders(
+        evolve(bare, baremetal=evolve(bare.baremetal, boot=evolve(bare.baremetal.boot, loaders=known)))
+    )
     assert found == ok("iPXE", "Available for bios, x64.")
 
 
