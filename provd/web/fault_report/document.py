@@ -12,7 +12,7 @@ from provd.domain.errors import ProvdError
 from provd.domain.text.untrusted_json import one_line
 from provd.web.fault_report.redaction import Redaction
 
-log = logging.getLogger("provd.web.fault_report.document")
+log = logging.getLogger("provd.web.report.document")
 
 LONGEST_LINE = 4000
 PRIVACY = (
