@@ -43,7 +43,7 @@ class ClusterParts:
             proxmox.node_machines, power, lambda: (config.proxmox.api_port, config.ssh.port)
         )
         guard = ReplicationGuard(core.fleet, admin)
-        for scheduled_job in OldVolumeWatch(guard).scheduled_jobs:
+        for scheduled_job in OldVolumeWatch(core.fleet, guard).scheduled_jobs:
             core.fleet.background_jobs.add(scheduled_job)
         engine.services.add(
             lock,

@@ -140,7 +140,8 @@ class ProvisioningParts:
                 installer_access=installer_access,
             ),
             selftest_starter=SelftestStarter(
-                SelftestChecks(config, server_types, selftest_machines, installer_access), operations
+                SelftestChecks(config, fleet.store, server_types, selftest_machines, installer_access),
+                operations,
             ),
             selftest_machines=selftest_machines,
             usual_times=UsualTimes(core.store),

@@ -25,6 +25,7 @@ from provd.domain.hosts import Host, HostId
 from provd.domain.text.wording import duration
 from provd.store import activity, operations
 from provd.store.database import Db
+from provd.store.host_changes import Fleet
 
 CONTACT_SECONDS = 5 * 60.0
 """How long to wait for the first contact. The firmware of a server can take minutes until it boots."""
@@ -36,6 +37,7 @@ UNLOCK_SECONDS = (0.0, 3.0, 7.0)
 
 @frozen(eq=False)
 class NetworkStart:
+    fleet: Fleet
     power: PowerControl
     trail: BootTrail
 
@@ -44,7 +46,7 @@ class NetworkStart:
 
         Returns at its first contact, or when no power driver is left.
         """
-        starting = self.power.fleet.starting
+        starting = self.fleet.starting
         starting.add(host_id)
         try:
             await self._start(host_id)
@@ -57,7 +59,7 @@ class NetworkStart:
         If the operation has already rebooted or switched the host, it first waits for that boot. If no driver
         leads to a contact, it resets the machine once.
         """
-        began, host = trio.current_time(), self.power.fleet.host(host_id)
+        began, host = trio.current_time(), self.fleet.host(host_id)
         if self._was_logged(host, Event.HOST_RESTARTED, Event.HOST_POWER):  # also before a restart of provd
             with trio.move_on_after(CONTACT_SECONDS):
                 await self.trail.wait_for_contact(host.mac, began)
@@ -156,17 +158,16 @@ class NetworkStart:
 
         That happens at most once in an operation, and never after the installer has its answer file.
         """
-        fleet = self.power.fleet
         if not self.power.drivers(host) or self._was_logged(host, Event.HOST_RESET_AFTER_HANG):
             return
         # The installer gets no answer file meanwhile, so a reset cannot hit a disk that is being written.
-        fleet.resetting.add(host.id)
+        self.fleet.resetting.add(host.id)
         try:
             with suppress(NotFound):  # it was removed meanwhile
-                if fleet.offers_installer(fleet.host(host.id)):
+                if self.fleet.offers_installer(self.fleet.host(host.id)):
                     await self._reset(host)
         finally:
-            fleet.resetting.discard(host.id)
+            self.fleet.resetting.discard(host.id)
 
     def _was_logged(self, host: Host, *events: Event) -> bool:
         """Whether the host's running operation has logged one of these events."""
@@ -175,7 +176,7 @@ class NetworkStart:
             operation = operations.active_on(db, host.id)
             return operation is not None and activity.has_in(db, operation.id, events)
 
-        return self.power.fleet.store.read(read)
+        return self.fleet.store.read(read)
 
     async def _reset(self, host: Host) -> None:
         """Reset the machine for a PXE boot with the first working driver that does not report it off."""

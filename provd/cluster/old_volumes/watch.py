@@ -16,7 +16,7 @@ from provd.store import operations
 from provd.store.background_jobs.deferrals import cluster_deferral, host_deferral
 from provd.store.background_jobs.registry import ScheduledJob
 from provd.store.cluster import paused_replication
-from provd.store.database import Store
+from provd.store.host_changes import Fleet
 from provd.store.monitoring import node_readings
 
 COPY_SECONDS = 20.0
@@ -49,6 +49,7 @@ VOLUMES = _ON_THE_CLUSTER(
 class OldVolumeWatch:
     """Schedules the checks of replication jobs, and the protection of old volumes."""
 
+    fleet: Fleet
     guard: ReplicationGuard
     _tried_with: frozenset[str] | None = field(init=False, default=None)
     """The nodes that were online at the last check of the jobs."""
@@ -63,7 +64,7 @@ class OldVolumeWatch:
     @property
     def scheduled_jobs(self) -> list[ScheduledJob]:
         """The background jobs that pause risky replication jobs, and that protect volumes and resume them."""
-        no_cluster = partial(cluster_deferral, self._store)
+        no_cluster = partial(cluster_deferral, self.fleet.store)
         return [
             ScheduledJob(JOBS, self._check_jobs, self._clusters, no_cluster, self._are_jobs_due, pause=10),
             ScheduledJob(
@@ -71,13 +72,9 @@ class OldVolumeWatch:
             ),
         ]
 
-    @property
-    def _store(self) -> Store:
-        return self.guard.fleet.store
-
     def _nodes(self, *contacts: Contact) -> frozenset[str]:
         """Return the names of the nodes whose last reading has one of these contact states."""
-        readings = self._store.read_cached(node_readings.everyone)
+        readings = self.fleet.store.read_cached(node_readings.everyone)
         return frozenset(name for name, reading in readings.items() if reading.contact in contacts)
 
     def _clusters(self) -> list[str]:
@@ -108,23 +105,23 @@ class OldVolumeWatch:
             view = await ClusterView.read(self.guard.admin)
             if view.cluster is None or not view.cluster.quorate:  # No guest can move, and no job can run.
                 return ""
-            await self.guard.fleet.authority.require()
+            await self.fleet.authority.require()
             try:
                 await self.guard.check_jobs(view, to_online_nodes=online != self._checked_with, waits=False)
             except ClusterFailed as exc:
                 error = str(exc)
         if not error:
             self._checked_with = online
-        if (removed := self._store.read(paused_replication.replicas)) - self._copied:
+        if (removed := self.fleet.store.read(paused_replication.replicas)) - self._copied:
             # Only provd's database knows of these jobs now. The background job for backups repeats a failure.
             with trio.move_on_after(COPY_SECONDS):
-                await self.guard.fleet.authority.save_copy()
+                await self.fleet.authority.save_copy()
         self._copied = removed
         return error
 
     def _guests(self) -> list[str]:
         """Return the guests that may have unprotected old volumes, and forget the attempts for others."""
-        guests = list(map(str, self._store.read_cached(unprotected))) if self.guard.admin.key else []
+        guests = list(map(str, self.fleet.store.read_cached(unprotected))) if self.guard.admin.key else []
         self._visited = {guest: seen for guest, seen in self._visited.items() if guest in guests}
         return guests
 
@@ -134,13 +131,13 @@ class OldVolumeWatch:
         It waits while their nodes are offline or have an operation, which can still need a replica under its
         name.
         """
-        nodes = self._store.read_cached(unprotected).get(int(guest), set())
+        nodes = self.fleet.store.read_cached(unprotected).get(int(guest), set())
         paused = self.guard.admin.paused_replication.get(int(guest))
         ends = nodes.union(map(str.lower, paused.nodes if paused else ()))
-        if any(operation.hostname in ends for operation in self._store.read_cached(operations.active)):
+        if any(operation.hostname in ends for operation in self.fleet.store.read_cached(operations.active)):
             self._visited.pop(guest, None)
             return "an operation runs on a node that has its volumes"
-        is_offline = nodes and all(host_deferral(self._store, node) for node in nodes)
+        is_offline = nodes and all(host_deferral(self.fleet.store, node) for node in nodes)
         return "its volumes are on nodes that are not online" if is_offline else ""
 
     def _is_due(self, guest: str, _record: Record) -> bool:
@@ -154,5 +151,5 @@ class OldVolumeWatch:
     async def _protect(self, guest: str) -> str:
         """Protect the guest's old volumes and resume its replication, and return the errors as one text."""
         self._visited[guest] = self._situation(guest)
-        await self.guard.fleet.authority.require()
+        await self.fleet.authority.require()
         return "; ".join((await self.guard.resume(int(guest))).values())

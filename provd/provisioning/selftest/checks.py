@@ -44,7 +44,7 @@ from provd.proxmox.admin import NO_KEY
 from provd.proxmox.read.capacity import read_capacities
 from provd.store import hosts, images, operations
 from provd.store.baremetal import hardware, selftests
-from provd.store.database import Db
+from provd.store.database import Db, Store
 from provd.store.images import Image
 
 OTHER_IMAGE = "Name another one with `--image`, or change the default: `provd image default NAME`."
@@ -96,6 +96,7 @@ class CheckedSelftest:
 @frozen(eq=False)
 class SelftestChecks:
     config: Config
+    store: Store
     server_types: ServerTypes
     machines: SelftestMachines
     installer_access: InstallerAccess
@@ -106,7 +107,7 @@ class SelftestChecks:
         It changes nothing. Raises `Invalid` and `NotFound` for a wrong request.
         """
         _validate(request, self.config)
-        read = self.machines.fleet.store.read
+        read = self.store.read
         if isinstance(nodes := await self._nodes(), Check):
             return CheckedSelftest(checks=[nodes])
         host = read(lambda db: _model_host(db, request.like, nodes))
@@ -178,10 +179,7 @@ class SelftestChecks:
 
         That can happen after a restore.
         """
-        known = {
-            record.test.vm.vmid
-            for record in self.machines.fleet.store.read(partial(selftests.latest, limit=0))
-        }
+        known = {record.test.vm.vmid for record in self.store.read(partial(selftests.latest, limit=0))}
         with trio.move_on_after(ASK_SECONDS), suppress(ClusterFailed):
             guests = await self.machines.admin.guests(None, avoid="")
             if misplaced := [
@@ -219,7 +217,7 @@ class SelftestChecks:
             name: Candidate(
                 name=name,
                 address=addresses.get(name, ""),
-                busy=machines.fleet.store.read(partial(_why_busy, node=node)),
+                busy=self.store.read(partial(_why_busy, node=node)),
                 offer=offers[name],
                 memory=free.get(name, "it is offline"),
             )
@@ -246,7 +244,7 @@ class SelftestChecks:
         if isinstance(plan, str):
             return None, None, impossible("layout", f"{name} cannot be installed as configured: {plan}.")
         is_read = firmware is not None and node is not None
-        firmware = firmware or self.machines.fleet.store.read(lambda db: _last_firmware(db, host))
+        firmware = firmware or self.store.read(lambda db: _last_firmware(db, host))
         model = Model(
             host_id=host.id,
             name=name,
