@@ -143,13 +143,13 @@ def run_checks(config: Config, listening: float | None) -> list[Check]:
     return [*(check for check in checks if check.name != "credentials"), *readable]
 
 
-def fault_report(file: Path | None, operation: str | None, why_offline: str) -> str:
-    """Return the text of a fault report, made without the daemon.
+def fault_report(config_file: Path | None, operation: str | None, why_offline: str) -> str:
+    """Return a fault report that is made from the configuration file and the database, without the daemon.
 
     Raises `NotFound` for an unknown operation.
     """
     return write_offline(
-        file,
+        config_file,
         os.environ,
         operation,
         why_offline,

@@ -140,7 +140,7 @@ class ClusterConnection:
         avoid: Collection[str] = (),
         before: ClusterStatus | None = None,
     ) -> Reached:
-        """Connect to a node like `member`, and also return the cluster status that it reports.
+        """Connect to a node like `api_client`, and also return the cluster status that it reports.
 
         If that is still `before`, the certificates are not read again.
         """
@@ -159,7 +159,7 @@ class ClusterConnection:
     async def reader(
         self, password: Secret | None = None, *, avoid: Collection[str] = ()
     ) -> tuple[ApiClient, object]:
-        """Return an API client like `member`, and the node's current `ClusterStatus.ha_reply` or None.
+        """Return an API client like `api_client`, and the node's current `ClusterStatus.ha_reply` or None.
 
         The node of a recent search is only asked whether it still has quorum.
         """
@@ -233,7 +233,7 @@ class ClusterConnection:
         """Read the state of the whole cluster through a node that is not in `avoid`, once per dry run.
 
         With `earlier`, it may reuse old details of the nodes, so nothing may be decided on the result. Raises
-        `ClusterFailed` like `member`.
+        `ClusterFailed` like `api_client`.
         """
         node_details = node_details or is_dry_run()  # There, one survey serves all checks.
         reached = await (self.reach if node_details else self.reach_again)(password, avoid=avoid)

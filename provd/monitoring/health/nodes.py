@@ -144,7 +144,7 @@ def _report(db: Db, state: NodeState, host: Host | None) -> NodeReport:
 
 def _was_rescued(db: Db, host: Host, away_since: datetime | None) -> bool:
     """Whether the host's last operation is a rescue that ended after `away_since` and brought up each guest
-    that had a target.
+    that had a target. False without `away_since`.
     """
     if away_since is None or operations.last_kind(db, host.id) is not Kind.GUESTS:
         return False

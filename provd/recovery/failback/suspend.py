@@ -157,9 +157,10 @@ class GuestSuspension:
             raise ClusterFailed("; ".join(problems))
 
     async def _prepare_job(self, observation: HomeObservation) -> None:
-        """Before the migration, run the guest's replication jobs to its node, and remove disabled ones.
+        """Before the migration, run the guest's replication jobs to its home node, and remove disabled ones.
 
-        A migration runs even a disabled job, and fails while the first run of a job copies the disks.
+        A migration runs even a disabled job, and fails while the first run of a job copies the disks. The
+        replication guard puts the removed jobs back.
         """
         context, services = self.context, self.context.services
         for job in (

@@ -20,11 +20,11 @@ class Authority:
         return ""
 
     async def observe(self) -> None:
-        """Bring `refusal` up to date, within seconds."""
+        """Check within seconds whether another provd has superseded this one, and update `refusal`."""
         await trio.lowlevel.checkpoint()
 
     async def check_after_pause(self) -> None:
-        """Update `refusal` like `look`, for a state that may predate turning on backups of provd."""
+        """Update `refusal` like `observe`, for a state that may predate turning on backups of provd."""
         await self.observe()
 
     async def save_copy(self) -> str:
