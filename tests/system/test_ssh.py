@@ -111,12 +111,12 @@ def no_thread_left() -> Iterator[None]:
             assert not thread.is_alive(), thread
 
 
-@pytest.fixture(autouse=True)
-async def no_thread_limit_used() -> AsyncIterator[None]:
-    """Abandoned threads must also release the capacity limiter."""
+@pytest.fixture
+async def workers_released() -> AsyncIterator[None]:
+    """Abandoned threads must also release the capacity limiter. pytest-trio only runs this as an argument."""
     yield
     with trio.fail_after(TIMEOUT):
-        while ssh.WORKERS.borrowed_tokens:
+        while paramiko_session.WORKERS.borrowed_tokens:
             await trio.sleep(0.01)
 
 
@@ -326,7 +326,9 @@ async def test_connection_refused() -> None:
             raise AssertionError("not reached")
 
 
-async def test_cancelling_a_command_keeps_the_session(sshd: Sshd, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_cancelling_a_command_keeps_the_session(
+    sshd: Sshd, monkeypatch: pytest.MonkeyPatch, workers_released
+) -> None:
     """The next command uses the same connection, because the host has confirmed the start of this one."""
     read, confirmed = ParamikoSession.read, trio.Event()
 
@@ -345,7 +347,7 @@ async def test_cancelling_a_command_keeps_the_session(sshd: Sshd, monkeypatch: p
         assert (await session.run("echo still here")).stdout == "still here\n"
 
 
-async def test_cancelling_stdin_that_nobody_reads(sshd: Sshd, tmp_path: Path) -> None:
+async def test_cancelling_stdin_that_nobody_reads(sshd: Sshd, tmp_path: Path, workers_released) -> None:
     """This closes the connection. Later commands fail with an error."""
     async with sshd.connect() as session:
         marker = tmp_path / "started"
@@ -359,7 +361,7 @@ async def test_cancelling_stdin_that_nobody_reads(sshd: Sshd, tmp_path: Path) ->
 
 
 @pytest.mark.parametrize("sends", [(), (b"SSH-2.0-OpenSSH_9.2\r\n",)], ids=["no banner", "no key exchange"])
-async def test_cancelling_a_silent_peer(sends: tuple[bytes, ...]) -> None:
+async def test_cancelling_a_silent_peer(sends: tuple[bytes, ...], workers_released) -> None:
     """The call returns at once and leaves no thread, before and after the login."""
     async with peer(*sends) as (port, sent):
         with trio.fail_after(TIMEOUT), trio.CancelScope() as scope:
@@ -387,7 +389,7 @@ async def test_a_lost_connection_fails_the_command(sshd: Sshd) -> None:
             await session.run("echo secret")
 
 
-async def test_a_frozen_host_times_out(sshd: Sshd) -> None:
+async def test_a_frozen_host_times_out(sshd: Sshd, workers_released) -> None:
     """At the caller's deadline, without leaking a thread."""
     async with sshd.connect() as session:
         process = int((await session.run("echo $PPID")).stdout)
@@ -466,7 +468,7 @@ async def test_reading_a_host_key_fails_with_a_short_message() -> None:
 
 
 @pytest.mark.parametrize("sends", [(), (b"SSH-2.0-OpenSSH_9.2\r\n",)], ids=["no banner", "no key exchange"])
-async def test_reading_a_host_key_can_be_cancelled(sends: tuple[bytes, ...]) -> None:
+async def test_reading_a_host_key_can_be_cancelled(sends: tuple[bytes, ...], workers_released) -> None:
     """At once, without leaking a thread."""
     async with peer(*sends) as (port, sent):
         with trio.fail_after(TIMEOUT), trio.CancelScope() as scope:
@@ -497,7 +499,9 @@ async def test_an_endless_stream_waits_for_its_reader_and_ends_with_its_block(
         await eventually((tmp_path / "ended").exists)
 
 
-async def test_a_stream_can_be_cancelled_and_fails_if_the_command_is_killed(sshd: Sshd) -> None:
+async def test_a_stream_can_be_cancelled_and_fails_if_the_command_is_killed(
+    sshd: Sshd, workers_released
+) -> None:
     async with sshd.connect() as session:
         async with session.open_stream("kill -9 $$") as stream:
             assert await stream.receive() == b""

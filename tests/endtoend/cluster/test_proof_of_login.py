@@ -7,11 +7,12 @@ from attrs import evolve
 
 from endtoend.cluster.test_dry_run_traffic import connected
 from provd.cluster.ok_to_stop.gate import Gate
-from provd.domain.operations import Kind, OperationOptions
+from provd.domain.operations import Kind
 from provd.operation_registry import KINDS
 from provd.provisioning.rebuild.steps import restore, set_up
 from provd.store import operations
-from provd.updates.checks import GuestChoice
+from provd.updates.checks import GuestChoice, NodeChecks
+from provd.updates.options import UpdateOptions
 from provd.updates.steps.verify import VERIFY_NODE
 from proxmox.traffic import counting
 
@@ -27,7 +28,7 @@ async def parts(tmp_path, simulation):
 async def context_of_update(parts):
     """Open an update of the node, which nothing runs."""
     services, host = parts.sequencer.services, parts.fleet.host(HOST)
-    options = OperationOptions(member=(await services.admin.cluster(None)).node(NODE))
+    options = UpdateOptions(member=(await services.admin.cluster(None)).node(NODE))
 
     def begin(change):
         operation = operations.open_(change.db, host, Kind.UPDATE, "a test", change.at)
@@ -52,7 +53,7 @@ async def uses_kept_login(parts, work):
 async def test_the_checks_before_an_operation_log_in_again(parts):
     services = parts.sequencer.services
     assert await uses_kept_login(parts, services.admin.machine_of(NODE))
-    assert not await uses_kept_login(parts, services.node_checks.restart(HOST, GuestChoice()))
+    assert not await uses_kept_login(parts, services[NodeChecks].restart(HOST, GuestChoice()))
     assert not await uses_kept_login(parts, parts.provisioning.rebuild_starter.preflight.collect(HOST))
 
 

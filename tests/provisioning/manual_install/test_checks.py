@@ -128,8 +128,9 @@ def test_a_system_that_has_joined_is_not_to_be_installed_again():
 @pytest.mark.parametrize("found", [evolve(FRESH, uses=["guests (100)"]), ClusterFailed("no answer")])
 async def test_the_operation_looks_again_before_it_takes_the_system(monkeypatch, found):
     monkeypatch.setattr(steps, "read_system", AsyncMock(side_effect=[found]))
+    monkeypatch.setattr(steps, "manual_install_of", lambda _: target().system)
     with pytest.raises(CannotInstall):
-        await steps.TAKE_OVER.do(Mock(host=GOOD.host, onto=target().system, fleet=AsyncMock()))
+        await steps.TAKE_OVER.do(Mock(host=GOOD.host, fleet=AsyncMock()))
 
 
 def blockers(it, facts=GOOD):
