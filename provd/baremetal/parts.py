@@ -79,7 +79,7 @@ class BaremetalParts:
             trail=trail,
             power=power,
             power_passwords=power_passwords,
-            network_start=NetworkStart(power.fleet, power, trail),
+            network_start=NetworkStart(fleet, power, trail),
             tool_starter=ToolStarter(fleet, tool_access, power),
             installer_access=InstallerAccess(
                 config, fleet, core.seal, partial(_mode_file, config), live_system

@@ -49,8 +49,8 @@ def record(
 
 
 def known_guests(db: Db, host_id: HostId) -> Collection[int]:
-    """Return the IDs of the guests that provd lists for the host since its failure or rebuild, and of those in
-    its pinned, or else latest, configuration backup.
+    """Return the IDs of the guests that provd lists for the host since its failure or rebuild, and of those
+    in its pinned, or else latest, configuration backup.
     """
     backup = config_backup.pinned(db, host_id) or config_backup.latest(db, host_id)
     return {*(task.vmid for task in guest_orders.of(db, host_id)), *(backup.facts.guests if backup else ())}

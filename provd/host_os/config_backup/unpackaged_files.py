@@ -92,7 +92,7 @@ async def read_disk_files(run: Run, system: Settings, orphans: Collection[str], 
 
 
 def mount_points(system: Settings) -> Sequence[str]:
-    """Return a system's sorted mount points without the leading slash, except /, /etc/pve and the kernel's."""
+    """Return the sorted mount points without the leading slash, except /, /etc/pve and the kernel's."""
     targets = (target.lstrip("/") for target in mounts.mounted(system))
     return sorted(target for target in targets if target and target.isprintable() and _is_on_disk(target))
 

@@ -68,7 +68,7 @@ class World:
 
     async def start(self) -> None:
         with trio.fail_after(TIMEOUT):
-            await NetworkStart(self.power.fleet, self.power, self.trail).run((await self.host()).id)
+            await NetworkStart(self.fleet, self.power, self.trail).run((await self.host()).id)
 
     def messages(self) -> list[str]:
         """Without those of the test itself, and deprecated ones."""
@@ -144,7 +144,7 @@ async def test_resets_a_machine_that_hangs(
         world = World(store, tmp_path, None, json.dumps([driver]))
         host, start = (
             await world.host(Fact.SCRIPT_FETCHED),
-            NetworkStart(world.power.fleet, world.power, world.trail),
+            NetworkStart(world.fleet, world.power, world.trail),
         )
         assert world.fleet.boots(world.fleet.host(host.id)) is Boots.INSTALLER
         await start.recover(host)
@@ -165,7 +165,7 @@ async def test_a_host_is_removed_after_it_hung(store: Store, tmp_path: Path) -> 
     [operation] = store.read(operations.active)
     await store.write(lambda db: operations.close(db, operation.id, Outcome.CANCELLED, UNEXPLAINED, now()))
     await store.write(lambda db: hosts.remove(db, host.id))
-    await NetworkStart(world.power.fleet, world.power, world.trail)._reset_once(host)
+    await NetworkStart(world.fleet, world.power, world.trail)._reset_once(host)
     assert world.fleet.resetting == set()
 
 
@@ -175,7 +175,7 @@ async def test_switches_off_to_set_a_locked_boot_device(store, tmp_path, monkeyp
     with QuirkyBmc(state="On", in_firmware=True) as bmc:
         world = World(store, tmp_path, None, json.dumps([bmc.settings]))
         if has_hung:
-            await NetworkStart(world.power.fleet, world.power, world.trail).recover(
+            await NetworkStart(world.fleet, world.power, world.trail).recover(
                 await world.host(Fact.SCRIPT_FETCHED)
             )
         else:
