@@ -3,6 +3,8 @@
 from collections.abc import Iterable
 from datetime import datetime, timedelta
 
+from attrs import field, frozen
+
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.errors import ClusterFailed
 from provd.domain.lifecycle import ANSWERED
@@ -20,18 +22,18 @@ RELOADS_FOR = timedelta(minutes=1)
 measured."""
 
 
+@frozen(eq=False)
 class CertificateChanges:
     """Explains an unexpected API certificate of a node, and reports it in the activity log."""
 
-    def __init__(self, access: ClusterAccess, known: KnownNodes, store: Store, fleet: Fleet) -> None:
-        self._access = access
-        self._known = known
-        self._store = store
-        self._fleet = fleet
-        self._warned: dict[tuple[str, str], datetime] = {}
-        """When provd last warned about a certificate at an address."""
-        self._joined: dict[str, datetime] = {}
-        """When the node at an address joined."""
+    _access: ClusterAccess
+    _known: KnownNodes
+    _store: Store
+    _fleet: Fleet
+    _warned: dict[tuple[str, str], datetime] = field(init=False, factory=dict)
+    """When provd last warned about a certificate at an address."""
+    _joined: dict[str, datetime] = field(init=False, factory=dict)
+    """When the node at an address joined."""
 
     def has_joined(self, address: str) -> None:
         """Do not warn if the new node at `address` still serves its former certificate."""

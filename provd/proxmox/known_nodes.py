@@ -6,7 +6,7 @@ from datetime import timedelta
 from math import inf
 
 import trio
-from attrs import evolve, frozen
+from attrs import define, evolve, field, frozen
 
 from provd.config.provisioning import ProxmoxSection
 from provd.domain.errors import ClusterFailed, NotFound
@@ -41,14 +41,14 @@ class Candidate:
         return f"{self.name} ({self.address})" if self.name else self.address
 
 
+@define(eq=False)
 class KnownNodes:
     """The stored names, addresses and certificates of the cluster's nodes."""
 
-    def __init__(self, access: ClusterAccess, store: Store) -> None:
-        self._access = access
-        self._store = store
-        self._probed_at: dict[tuple[str, str, str], float] = {}
-        """When provd last probed for a move, by former address, listed address and certificate."""
+    _access: ClusterAccess
+    _store: Store
+    _probed_at: dict[tuple[str, str, str], float] = field(init=False, factory=dict)
+    """When provd last probed for a move, by former address, listed address and certificate."""
 
     def listed_last(self) -> list[KnownNode]:
         """Return the nodes that the cluster listed most recently.

@@ -2,6 +2,8 @@
 
 from collections.abc import Callable
 
+from attrs import field, frozen
+
 from provd.baremetal.images.signed_loaders import SHIM
 from provd.baremetal.pxe.boot_policy import Policy
 from provd.baremetal.pxe.dhcp.probe import PROBE_MAC
@@ -16,25 +18,19 @@ from provd.store.host_changes import Fleet
 from provd.system.rate_limit import RateLimit
 
 
+@frozen(eq=False)
 class HostBootPolicy:
     """The `BootPolicy` backed by the database."""
 
-    def __init__(
-        self,
-        fleet: Fleet,
-        unknown: Unknown,
-        tell: Callable[[Contact], None],
-        has_shim: Callable[[], bool] = lambda: False,
-    ) -> None:
-        """`has_shim`: whether provd has shim and GRUB for Secure Boot."""
-        self._fleet = fleet
-        self._has_shim = has_shim
-        self._unknown = unknown
-        self._tell = tell
-        self._loads = RateLimit(burst=3, seconds=120)
-        """Downloads of iPXE since the machine last ran it. DHCP requests do not count: they can be forged."""
-        self._not_started = RateLimit(burst=1, seconds=3600)
-        """Machines that have downloaded iPXE, but not run it. Secure Boot may have refused it."""
+    _fleet: Fleet
+    _unknown: Unknown
+    _tell: Callable[[Contact], None]
+    _has_shim: Callable[[], bool] = lambda: False
+    """Whether provd has shim and GRUB for Secure Boot."""
+    _loads: RateLimit = field(init=False, factory=lambda: RateLimit(burst=3, seconds=120))
+    """Downloads of iPXE since the machine last ran it. DHCP requests do not count: they can be forged."""
+    _not_started: RateLimit = field(init=False, factory=lambda: RateLimit(burst=1, seconds=3600))
+    """Machines that have downloaded iPXE, but not run it. Secure Boot may have refused it."""
 
     def policy(self, mac: Mac) -> Policy:
         """Return what the machine with this MAC may boot, and with which boot loader.

@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 import click
+from attrs import frozen
 
 from provd.baremetal.images.import_progress import Progress
 from provd.cli.client import Client, Json
@@ -268,12 +269,12 @@ def progress_bar(title: str) -> Iterator[Progress]:
         raise click.exceptions.Exit(EXIT_INTERRUPTED) from None
 
 
+@frozen(eq=False)
 class Bar:
     """A progress bar with size, rate and remaining time. Rich redraws it several times a second."""
 
-    def __init__(self, title: str, progress: Progress) -> None:
-        self.title = title
-        self.progress = progress
+    title: str
+    progress: Progress
 
     def __rich__(self) -> "Table":
         from rich.progress_bar import ProgressBar

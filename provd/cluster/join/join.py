@@ -13,6 +13,7 @@ from contextlib import suppress
 from functools import partial
 
 import trio
+from attrs import frozen
 
 from provd.cluster.join.addresses import add_names, read_addresses, resolve_names
 from provd.cluster.join.rules import (
@@ -64,13 +65,13 @@ MayBeOff = Callable[[OperationContext], Awaitable[Collection[str]]]
 """A function that returns the other nodes in maintenance, like `Gate.may_be_off`."""
 
 
+@frozen(eq=False)
 class ClusterJoin:
     """Adds the host of an operation to the cluster, and removes its entry again after a failure."""
 
-    def __init__(self, membership_lock: MembershipLock, admin: ClusterAdmin, may_be_off: MayBeOff) -> None:
-        self._may_be_off = may_be_off
-        self._membership_lock = membership_lock
-        self._admin = admin
+    _membership_lock: MembershipLock
+    _admin: ClusterAdmin
+    _may_be_off: MayBeOff
 
     async def acquire_lock(self, context: OperationContext) -> None:
         """Wait until the cluster can accept the host, then take the membership lock and mark it `joining`."""

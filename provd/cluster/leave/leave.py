@@ -14,6 +14,7 @@ from collections.abc import AsyncIterator
 from contextlib import AsyncExitStack, asynccontextmanager, suppress
 
 import trio
+from attrs import frozen
 
 from provd.cluster.leave.remove_node import remove_node
 from provd.cluster.membership_lock import MembershipLock
@@ -42,12 +43,12 @@ ENABLE_SERVICES = (
 )
 
 
+@frozen(eq=False)
 class ClusterLeave:
     """Drains a node and removes it from the cluster, or undoes that after a failure."""
 
-    def __init__(self, membership_lock: MembershipLock, admin: ClusterAdmin) -> None:
-        self._membership_lock = membership_lock
-        self._admin = admin
+    _membership_lock: MembershipLock
+    _admin: ClusterAdmin
 
     # --- while the node still works ---
 

@@ -6,7 +6,7 @@ the URL of the installer's files.
 
 from collections.abc import Callable
 
-from attrs import frozen
+from attrs import field, frozen
 
 from provd.baremetal.images.installer_access import InstallerAccess
 from provd.baremetal.pxe.boot_once import ToolStarter
@@ -41,28 +41,19 @@ class _Offer:
     """Whether it boots only the live system, to inspect the machine or erase disks. Nothing is installed."""
 
 
+@frozen(eq=False)
 class BootScripts:
     """Chooses the boot script for each machine that boots by PXE, and records the request."""
 
-    def __init__(
-        self,
-        config: Config,
-        server_types: ServerTypes,
-        fleet: Fleet,
-        tool_starter: ToolStarter,
-        installer_access: InstallerAccess,
-        heard: Callable[[Contact], None],
-        disks: DiskReports,
-    ) -> None:
-        self._config = config
-        self._server_types = server_types
-        self._fleet = fleet
-        self._tool_starter = tool_starter
-        self._installer_access = installer_access
-        self._heard = heard
-        self._disks = disks
-        self._scripts = RateLimit(burst=1, seconds=60)
-        """Limits the activity rows, because machines can cause any number of them."""
+    _config: Config
+    _server_types: ServerTypes
+    _fleet: Fleet
+    _tool_starter: ToolStarter
+    _installer_access: InstallerAccess
+    _heard: Callable[[Contact], None]
+    _disks: DiskReports
+    _scripts: RateLimit = field(init=False, factory=lambda: RateLimit(burst=1, seconds=60))
+    """Limits the activity rows, because machines can cause any number of them."""
 
     async def script(self, mac_text: str, address: str, user_agent: str | None, label: str = "") -> str:
         """Return the iPXE script that boots a tool, the live system, the installer or the local disk.

@@ -2,6 +2,8 @@
 
 from collections.abc import Callable, Collection
 
+from attrs import field, frozen
+
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.baremetal.identity import HostIdentity, Identity, Match, compare
 from provd.domain.cluster.recognition import recognize
@@ -17,23 +19,17 @@ from provd.system.own_machine import is_own_url
 from provd.system.rate_limit import RateLimit
 
 
+@frozen(eq=False)
 class MachineIdentity:
     """Refuses requests from machines that use a host's MAC address, but are not that host."""
 
-    def __init__(
-        self,
-        fleet: Fleet,
-        public_url: str,
-        other_sender: Callable[[str, Mac], Mac | None],
-        members: NodeMachines,
-    ) -> None:
-        """`other_sender` returns the MAC that uses an address, if that is certainly not the given one."""
-        self._fleet = fleet
-        self._public_url = public_url
-        self._other_sender = other_sender
-        self._members = members
-        self._alarms = RateLimit(burst=5, seconds=60)
-        """Limits the activity rows, because machines can cause any number of them."""
+    _fleet: Fleet
+    _public_url: str
+    _other_sender: Callable[[str, Mac], Mac | None]
+    """Returns the MAC that uses an address, if that is certainly not the given one."""
+    _members: NodeMachines
+    _alarms: RateLimit = field(init=False, factory=lambda: RateLimit(burst=5, seconds=60))
+    """Limits the activity rows, because machines can cause any number of them."""
 
     def foreign_sender(self, host: Host, links: Collection[Mac], address: str) -> Mac | None:
         """Return the MAC address that sent a request for `host` if it belongs to another machine, else None.

@@ -9,7 +9,7 @@ from datetime import timedelta
 from functools import partial
 
 import trio
-from attrs import evolve
+from attrs import evolve, field, frozen
 
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.background_jobs import BackgroundJob
@@ -69,14 +69,14 @@ def replace_hardware(change: Change, host_id: HostId, found: Hardware) -> None:
     record_hardware(change, host_id, lambda _: found)
 
 
+@frozen(eq=False)
 class NodeHardware:
     """The background job that reads the memory and disks of running nodes."""
 
-    def __init__(self, fleet: Fleet, connection: ClusterConnection) -> None:
-        self._fleet = fleet
-        self._connection = connection
-        self._asked: dict[HostId, float] = {}
-        """When each host was last queried, on Trio's clock."""
+    _fleet: Fleet
+    _connection: ClusterConnection
+    _asked: dict[HostId, float] = field(init=False, factory=dict)
+    """When each host was last queried, on Trio's clock."""
 
     @property
     def scheduled_job(self) -> ScheduledJob:

@@ -38,16 +38,14 @@ class HostDefinition:
     options: HostOptions = Factory(HostOptions)
 
 
+@frozen(eq=False)
 class HostRegistry:
     """Registers, configures, protects and removes hosts in provd's database."""
 
-    def __init__(
-        self, config: Config, server_types: ServerTypes, fleet: Fleet, power_passwords: PowerPasswords
-    ) -> None:
-        self._config = config
-        self._server_types = server_types
-        self._fleet = fleet
-        self._power_passwords = power_passwords
+    _config: Config
+    _server_types: ServerTypes
+    _fleet: Fleet
+    _power_passwords: PowerPasswords
 
     async def register(self, wanted: HostDefinition, by: str) -> Host:
         """Register a host as `add` does, in a transaction of its own."""

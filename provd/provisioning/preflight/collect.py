@@ -6,7 +6,7 @@ from functools import partial
 from typing import Protocol
 
 import trio
-from attrs import evolve
+from attrs import evolve, frozen
 
 from provd.baremetal.installer.plan import plan_or_reason
 from provd.baremetal.power.control import POWER_SECONDS, PowerControl
@@ -63,51 +63,30 @@ LastGuests = Callable[[str], Sequence[Guest] | None]
 """Returns the guests that a node was last seen with, as `ClusterConnection.last_guests` does."""
 
 
+@frozen(eq=False)
 class Preflight:
     """Collects the `Facts` about a host from the database, the configuration, the cluster and its node."""
 
-    def __init__(
-        self,
-        config: Config,
-        store: Store,
-        server_types: ServerTypes,
-        survey: Ask,
-        machine_of: MachineOf,
-        last_guests: LastGuests,
-        stop_facts_reader: StopFactsReader,
-        access: ClusterAccess,
-        protection: Protection,
-        power: PowerControl,
-        install_facts: InstallFactsReader,
-        restoration: RestorationReader,
-        members: NodeMachines,
-        reader: NodeReader,
-        boot_mode: Callable[[Image | None], BootMode] = lambda image: BootMode.PLAIN,
-        image_processor: Callable[[Image | None], Processor | None] = lambda image: None,
-        strangers: UnknownSystems | None = None,
-        refusal: Callable[[], str] = str,
-        address_conflicts: AddressConflicts | None = None,
-    ) -> None:
-        """Keep the sources of the facts. `refusal` returns why provd changes no machine at all, if so."""
-        self._refusal = refusal
-        self._config = config
-        self._store = store
-        self._server_types = server_types
-        self._survey = survey
-        self._machine_of = machine_of
-        self.last_guests = last_guests
-        self.stop_facts_reader = stop_facts_reader
-        self._access = access
-        self._protection = protection
-        self._power = power
-        self.install_facts = install_facts
-        self._node_machines = members
-        self._reader = reader
-        self._restoration = restoration
-        self._boot_mode = boot_mode
-        self._image_processor = image_processor
-        self._unknown_systems = strangers
-        self._address_conflicts = address_conflicts
+    _config: Config
+    _store: Store
+    _server_types: ServerTypes
+    _survey: Ask
+    _machine_of: MachineOf
+    last_guests: LastGuests
+    stop_facts_reader: StopFactsReader
+    _access: ClusterAccess
+    _protection: Protection
+    _power: PowerControl
+    install_facts: InstallFactsReader
+    _restoration: RestorationReader
+    _node_machines: NodeMachines
+    _reader: NodeReader
+    _boot_mode: Callable[[Image | None], BootMode] = lambda image: BootMode.PLAIN
+    _image_processor: Callable[[Image | None], Processor | None] = lambda image: None
+    _unknown_systems: UnknownSystems | None = None
+    _refusal: Callable[[], str] = str
+    """Returns why provd changes no machine at all, or an empty text."""
+    _address_conflicts: AddressConflicts | None = None
 
     async def collect(
         self,

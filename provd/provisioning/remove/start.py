@@ -8,7 +8,7 @@ sees it offline.
 from contextlib import suppress
 
 import trio
-from attrs import evolve
+from attrs import evolve, field, frozen
 
 from provd.cluster.ok_to_stop import conditions, protected_volumes
 from provd.cluster.ok_to_stop.facts import Purpose, StopRequest
@@ -31,25 +31,16 @@ from provd.store.host_changes import Fleet
 QUERY_SECONDS = 5.0
 
 
+@frozen(eq=False)
 class DecommissionStarter:
     """Starts the removal of a host, after checking that the cluster can do without it."""
 
-    def __init__(
-        self,
-        fleet: Fleet,
-        connection: ClusterConnection,
-        passwords: ClusterPasswords,
-        operations: Operations,
-        preflight: Preflight,
-        *,
-        drain: bool,
-    ) -> None:
-        self._fleet = fleet
-        self._connection = connection
-        self._passwords = passwords
-        self._operations = operations
-        self._preflight = preflight
-        self._drain = drain
+    _fleet: Fleet
+    _connection: ClusterConnection
+    _passwords: ClusterPasswords
+    _operations: Operations
+    _preflight: Preflight
+    _drain: bool = field(kw_only=True)
 
     async def is_member(self, host: Host) -> bool:
         """Whether the cluster lists the host; if it does not answer in time, whether it did last time."""

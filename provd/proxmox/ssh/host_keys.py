@@ -5,6 +5,8 @@ connection, which reveals only a public key and changes only that machine. After
 rejected.
 """
 
+from attrs import frozen
+
 from provd.config.provisioning import SshSection
 from provd.domain.activity import Event, NewActivity
 from provd.store import hosts
@@ -15,12 +17,12 @@ from provd.store.host_changes import Fleet
 from provd.system.ssh import learn_host_key
 
 
+@frozen(eq=False)
 class NodeKeys:
     """Looks up the SSH host keys that provd accepts from each node."""
 
-    def __init__(self, fleet: Fleet, ssh: SshSection) -> None:
-        self._fleet = fleet
-        self._ssh = ssh
+    _fleet: Fleet
+    _ssh: SshSection
 
     async def of(self, member: KnownNode) -> tuple[str, ...]:
         """Return a node's host keys as lines of `.pub` files.

@@ -4,6 +4,8 @@ from datetime import datetime, timedelta
 from functools import partial
 from importlib.resources import files
 
+from attrs import frozen
+
 from provd.config.provisioning import SshSection
 from provd.domain.activity import Event
 from provd.domain.errors import ConfigError, SshFailed, StoreError
@@ -30,12 +32,12 @@ KEY_IS_LOST = (
 """The advice for an operation whose key cannot be decrypted."""
 
 
+@frozen(eq=False)
 class TemporaryKeys:
     """The key of each operation, encrypted in the database while the operation runs."""
 
-    def __init__(self, section: SshSection, seal: Seal) -> None:
-        self._section = section
-        self._seal = seal
+    _section: SshSection
+    _seal: Seal
 
     def create(self, change: Change, operation: Operation, seed: bytes = b"") -> None:
         """Generate the operation's SSH key and store it encrypted.

@@ -13,7 +13,7 @@ from functools import partial, wraps
 from typing import cast
 
 import trio
-from attrs import frozen
+from attrs import field, frozen
 from quart import Quart, Response, g, request
 from werkzeug.datastructures import Headers
 from werkzeug.exceptions import HTTPException
@@ -62,14 +62,14 @@ def install(app: Quart, store: Store, seal: Seal) -> None:
             app.view_functions[rule.endpoint] = keys.once(view)
 
 
+@frozen(eq=False)
 class IdempotencyKeys:
     """Tracks idempotency keys: which are in progress, and the responses to replay for those that are done."""
 
-    def __init__(self, store: Store, seal: Seal) -> None:
-        self._store = store
-        self._seal = seal
-        self._answers: OrderedDict[str, SavedResponse] = OrderedDict()
-        self._busy: dict[str, trio.Event] = {}
+    _store: Store
+    _seal: Seal
+    _answers: OrderedDict[str, SavedResponse] = field(init=False, factory=OrderedDict)
+    _busy: dict[str, trio.Event] = field(init=False, factory=dict)
 
     def once(self, view: View) -> View:
         """Wrap `view` so that it runs only once for each user and `Idempotency-Key`.
