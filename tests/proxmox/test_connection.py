@@ -166,7 +166,7 @@ async def test_without_a_cluster(tmp_path: Path) -> None:
     async with open_lab(tmp_path, size=1) as lab:
         alone = lab.open_link(existing_node=None, join_fingerprint="")
         with pytest.raises(ClusterFailed, match=r"there is no cluster"):
-            await alone.member(PASSWORD)
+            await alone.api_client(PASSWORD)
 
 
 async def test_compares_the_clock_with_any_known_member(tmp_path: Path) -> None:
@@ -224,19 +224,19 @@ async def test_uses_the_token_where_the_password_is_refused(tmp_path: Path) -> N
         both = lab.open_link(token=TOKEN, password=PASSWORD)
         with lab.cluster.edit() as state:
             state.nodes["pve1"].root_password = "another"
-        member = await both.member()
+        member = await both.api_client()
         assert (member.node_name, member.is_root) == ("pve2", True)
         with lab.cluster.edit() as state:
             state.nodes["pve2"].root_password = "another"
         both = lab.open_link(token=TOKEN, password=PASSWORD)
-        member = await both.member()
+        member = await both.api_client()
         assert (member.node_name, member.is_root) == ("pve1", False)
 
 
 async def test_reads_with_the_token(tmp_path: Path) -> None:
     """Without a password. Requests that need root fail with their status."""
     async with open_lab(tmp_path) as lab:
-        member = await lab.open_link(TOKEN).member()
+        member = await lab.open_link(TOKEN).api_client()
         assert (await member.status()).quorate
         with pytest.raises(ClusterFailed, match="403"):
             await member.delete_node("pve3")
@@ -262,7 +262,7 @@ async def test_tries_the_password_on_every_member(tmp_path: Path) -> None:
             await lab.connection.api_client(Secret("a guess"))
         other = lab.open_link(ApiToken.parse(Secret("provd@pve!other=6650a1b2-0000-4000-8000-000000000001")))
         with pytest.raises(LoginRefused, match=r"provd@pve!other.*cluster_token_file"):
-            await other.member()
+            await other.api_client()
 
 
 async def test_removes_a_member(tmp_path: Path) -> None:
