@@ -59,7 +59,7 @@ class RecoveryParts:
             forecasts=Forecasts(
                 fleet=fleet,
                 watch=monitoring.node_watch,
-                snapshots=host_os.config_backups,
+                config_backups=host_os.config_backups,
                 observe=forecaster.observe,
             ),
             rescues=Rescues(fleet, rescue_reader, operations),

@@ -34,10 +34,10 @@ class CheckedAuthority(Authority):
     """Decides whether provd may change machines, by checking for a lockout and for newer backups."""
 
     copies: BackupWriter
-    _looked_at: float = field(init=False, default=-inf)
-    _looked_with: object = field(init=False, default=None)
+    _observed_at: float = field(init=False, default=-inf)
+    _observed_with: object = field(init=False, default=None)
     """The credentials of the last check. New ones can show more."""
-    _looking: trio.Lock = field(init=False, factory=trio.Lock)
+    _observing: trio.Lock = field(init=False, factory=trio.Lock)
 
     @property
     def refusal(self) -> str:
@@ -52,17 +52,17 @@ class CheckedAuthority(Authority):
         """Update `refusal`: check for a lockout and, the first time with these credentials, for newer
         backups. A result is reused for `FRESH_SECONDS`.
         """
-        async with self._looking:
+        async with self._observing:
             credentials = self.copies.lockout.access.credentials
-            is_first = credentials != self._looked_with
-            if not is_first and trio.current_time() < self._looked_at + FRESH_SECONDS:
+            is_first = credentials != self._observed_with
+            if not is_first and trio.current_time() < self._observed_at + FRESH_SECONDS:
                 return
             async with trio.open_nursery() as nursery:
                 nursery.start_soon(self.copies.lockout.observe)
                 # The first request can come before `BackupWriter` has searched by itself.
                 if is_first and self.copies.key is not None:
                     await self._search_copies()
-            self._looked_at, self._looked_with = trio.current_time(), credentials
+            self._observed_at, self._observed_with = trio.current_time(), credentials
 
     async def check_after_pause(self) -> None:
         """Update `refusal`, and search for newer backups even while backups are off.

@@ -34,11 +34,11 @@ def open_source(path: Path) -> Iterator[BinaryIO]:
 
 
 @contextmanager
-def locked(path: Path, *, patience: float = 0) -> Iterator[bool]:
-    """Lock a directory. Yields False if it is still locked by another process after `patience` seconds."""
+def locked(path: Path, *, wait_seconds: float = 0) -> Iterator[bool]:
+    """Lock a directory. Yields False if it is still locked by another process after `wait_seconds`."""
     descriptor = os.open(path, os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)
     try:
-        deadline = time.monotonic() + patience
+        deadline = time.monotonic() + wait_seconds
         while not (free := _lock(descriptor)) and time.monotonic() < deadline:
             time.sleep(0.01)
         yield free

@@ -104,7 +104,7 @@ class ImageFiles:
         """
         path = self.directory / f"{IMPORT}{parse_name(name)}"
         path.mkdir(mode=0o700, parents=True, exist_ok=True)
-        with locked(path, patience=LOCK_WAIT_SECONDS) as free:
+        with locked(path, wait_seconds=LOCK_WAIT_SECONDS) as free:
             # Another import may have renamed it before we locked it.
             if not free or not path.exists():
                 raise Conflict(f"{name} is already being imported")

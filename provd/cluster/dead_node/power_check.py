@@ -44,7 +44,7 @@ class OldMachines:
     ports: Callable[[], tuple[int, ...]]
     """Returns the ports of the API and of SSH."""
     _seen: dict[HostId, tuple[float, SignsOfLife]] = Factory(dict)
-    _looking: trio.Lock = Factory(trio.Lock)
+    _observing: trio.Lock = Factory(trio.Lock)
 
     async def observe(self, host: Host, new: ManualInstall | None = None) -> SignsOfLife:
         """Probe the host's API, ports and power state, and return the signs that it still runs.
@@ -98,7 +98,7 @@ class OldMachines:
 
         It is for a rescue, which has probed for its plan, and checks again before each guest.
         """
-        async with self._looking:
+        async with self._observing:
             if (seen := self._seen.get(host.id)) and trio.current_time() < seen[0] + RECENT_SECONDS:
                 return seen[1]
             return await self.observe(host)

@@ -18,7 +18,7 @@ class Topic(StrEnum):
     INSTALLATION = "files of the old installation"
     MERGED = "files of which only some lines come back"
     INTERFACES = "network files"
-    CARDS = "link files"
+    NIC_NAMES = "link files"
     NETWORK = "network services and scripts"
     NAMES = "name resolution"
     TIME = "time servers"
@@ -62,7 +62,7 @@ _PATTERNS: Mapping[Topic, str] = {
         etc/(fstab|crypttab|passwd|group|g?shadow|kernel/cmdline|default/grub(\.d/.*)?)
         | {_UNITS}[^/]+\.(auto)?mount
     """,
-    Topic.CARDS: r"(etc|usr/local/lib)/systemd/network/[^/]+\.link",
+    Topic.NIC_NAMES: r"(etc|usr/local/lib)/systemd/network/[^/]+\.link",
     Topic.NETWORK: rf"""
         etc/(network|frr|wireguard|iproute2|wpa_supplicant|dhcp)/.*
         | etc/default/(openvswitch-switch|pveproxy)

@@ -55,12 +55,12 @@ class SavedFiles:
     backups of earlier releases can also raise `ProfileFailed`.
     """
 
-    _snapshots: ConfigBackupFiles
+    _backup_files: ConfigBackupFiles
     _archives: Archives
 
     def snapshots(self, host: Host) -> list[ConfigBackup]:
         """Return the configuration backups of a host, newest first."""
-        return self._snapshots.store.read(lambda db: snapshots.history(db, host.id))
+        return self._backup_files.store.read(lambda db: snapshots.history(db, host.id))
 
     def archives(self, host: Host) -> list[Archive]:
         """Return the archives of a host, newest first. Their IDs are separate from those of backups."""
@@ -125,7 +125,7 @@ class SavedFiles:
         found = (
             self._archives.entries(saved, seen)
             if isinstance(saved, Archive)
-            else self._snapshots.entries(saved, seen)
+            else self._backup_files.entries(saved, seen)
         )
         for path, entry in found:
             trio.from_thread.check_cancelled()

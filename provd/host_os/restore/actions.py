@@ -193,7 +193,7 @@ async def restore_files(run: Run, plan: Plan) -> str:
     changed. Raises `ProfileFailed` also if a driver cannot be built, or a NIC would lose its driver.
     """
     new = await read_settings(run, Detail.FILES)
-    others = (Topic.SOURCES, Topic.INTERFACES, Topic.CARDS, Topic.NODE)
+    others = (Topic.SOURCES, Topic.INTERFACES, Topic.NIC_NAMES, Topic.NODE)
     files = _missing(plan, new, lambda path, topic: topic not in others and not _is_late(plan, path))
     if marks := _marks(plan, files):
         await run_script(run, _MARK, *marks)
@@ -257,7 +257,7 @@ async def restore_network(run: Run, plan: Plan) -> str:
     """
     await await_rename(run)  # provd may have been restarted during it.
     new = await read_settings(run, Detail.FILES)
-    links = _missing(plan, new, lambda _, topic: topic is Topic.CARDS)
+    links = _missing(plan, new, lambda _, topic: topic is Topic.NIC_NAMES)
     if names := network.renames(plan.nic_mapping, new):
         new = await rename_nics(run, new, plan.nic_mapping, links)
     else:

@@ -22,9 +22,9 @@ FUNCTIONS = f"tunnelled() {{\n{files(__package__).joinpath('tunnelled.sh').read_
 
 _TAILSCALE = re.compile(r"100\.100\.100\.100|fd7a:115c:a1e0::53")
 _OWN_SERVER = re.compile(rf"127\.0\.[01]\.\d+|::1|{_TAILSCALE.pattern}")
-_CARD = re.compile(r"^(\w[\w.-]{0,14}) ((?:[0-9a-f]{2}:){5}[0-9a-f]{2})$", re.MULTILINE | re.ASCII)
+_NIC = re.compile(r"^(\w[\w.-]{0,14}) ((?:[0-9a-f]{2}:){5}[0-9a-f]{2})$", re.MULTILINE | re.ASCII)
 _MAC = re.compile(r"(?<![\w:])(?:[0-9a-f]{2}:){5}[0-9a-f]{2}(?![\w:])", re.IGNORECASE)
-_NAMES_CARDS = re.compile(r"(etc|usr/local/lib)/systemd/network/.*|etc/(network|udev/rules\.d)/.*")
+_NAMES_NICS = re.compile(r"(etc|usr/local/lib)/systemd/network/.*|etc/(network|udev/rules\.d)/.*")
 
 
 def stanzas(system: Settings) -> Sequence[interfaces.Stanza]:
@@ -52,7 +52,7 @@ def nic_names(system: Settings) -> Mapping[str, str]:
 
     An address that several NICs share is left out, because it cannot pin a name.
     """
-    nics = _CARD.findall(system.read("provd/cards"))
+    nics = _NIC.findall(system.read("provd/cards"))
     macs = [mac for _, mac in nics]
     return {mac: name for name, mac in nics if macs.count(mac) == 1}
 
@@ -67,7 +67,7 @@ def with_nics(old: Settings, macs: Mapping[str, str]) -> Settings:
     replaced = {mac: macs[name] for mac, name in before.items() if name in macs}
     entries = dict(old.entries)
     for path, entry in old.files.items():
-        if not _NAMES_CARDS.fullmatch(path) or entry.link:
+        if not _NAMES_NICS.fullmatch(path) or entry.link:
             continue
         named = {mac for mac, name in before.items() if f"Name={name}" in entry.text.split()}
         if named and not named & replaced.keys() & {mac.lower() for mac in _MAC.findall(entry.text)}:

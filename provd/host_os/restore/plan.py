@@ -273,7 +273,7 @@ class Plan:
 
         The preview then says how they differ.
         """
-        return self.obstacle(path, release) == CONFIGURED or self.topics[path] is Topic.CARDS
+        return self.obstacle(path, release) == CONFIGURED or self.topics[path] is Topic.NIC_NAMES
 
     def _missing_dependency(self, path: str, release: str) -> str:
         """Return why a file is not restored because something that belongs to it is not, or an empty text.
@@ -351,7 +351,7 @@ class Plan:
         profile = self.profile
         named: Mapping[str, object] = {
             Topic.INTERFACES: profile.network,
-            Topic.CARDS: profile.network,
+            Topic.NIC_NAMES: profile.network,
             Topic.TIME: profile.ntp,
             "etc/resolv.conf": profile.dns,
             "etc/modprobe.d/provd-passthrough.conf": profile.pci_passthrough,
@@ -424,7 +424,7 @@ class Plan:
             path + (OLD_SUFFIX if self._is_conflict(path, new) else ""): old.files[path]
             for path in self._restored_paths(new)
         }
-        own_links = {path: entry for path, entry in files.items() if self.topics.get(path) is Topic.CARDS}
+        own_links = {path: entry for path, entry in files.items() if self.topics.get(path) is Topic.NIC_NAMES}
         files |= network.link_files(self.nic_mapping, own_links)
         for path, text in self._merged(old, new, files).items():
             files[path] = evolve(new.files.get(path) or old.files[path], content=encode(text), link="")

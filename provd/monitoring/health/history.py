@@ -29,7 +29,7 @@ class NodeHistory:
         self._store = store
         self._open: dict[str, Span] = {}
         self._unsaved: dict[tuple[str, datetime], Span] = {}
-        self._looked_at: datetime | None = None
+        self._observed_at: datetime | None = None
         self._saved_at: datetime | None = None
 
     def is_watching(self, at: datetime) -> bool:
@@ -37,7 +37,7 @@ class NodeHistory:
 
         Otherwise their stored health is old, as after a start of provd.
         """
-        return self._looked_at is not None and timedelta() <= at - self._looked_at <= LONGEST_PAUSE
+        return self._observed_at is not None and timedelta() <= at - self._observed_at <= LONGEST_PAUSE
 
     def after(self, start: datetime) -> list[Span]:
         """Return the saved and unsaved spans that end after `start`, the oldest first."""
@@ -51,7 +51,7 @@ class NodeHistory:
         """
         at = at.replace(microsecond=at.microsecond // 1000 * 1000)  # The database keeps milliseconds.
         before = self._open if self.is_watching(at) else {}
-        self._open, self._looked_at = {}, at
+        self._open, self._observed_at = {}, at
         for name, reading in readings.items():
             if (presence := _presence(reading)) is None:
                 continue

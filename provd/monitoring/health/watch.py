@@ -68,7 +68,7 @@ class NodeWatch:
     connection: ClusterConnection
     admin: ClusterAdmin
     monitor: ClusterMonitor
-    _looking: trio.Lock = field(init=False, factory=trio.Lock)
+    _observing: trio.Lock = field(init=False, factory=trio.Lock)
     _last_status: ClusterStatus | None = field(init=False, default=None)
     visits: SshChecks = field(init=False)
     servers: InfrastructureRecorder = field(init=False)
@@ -217,7 +217,7 @@ class NodeWatch:
         Return whether a node has gone or come back unexpectedly, or only the quorum has changed. A routine
         poll asks for less while nothing is going on.
         """
-        async with self._looking:
+        async with self._observing:
             read = self.fleet.store.read
             if not self.monitor.can_check:
                 await self._record(lambda _db, _old: ({}, []))

@@ -27,7 +27,7 @@ class MachineIdentity:
     _public_url: str
     _other_sender: Callable[[str, Mac], Mac | None]
     """Returns the MAC that uses an address, if that is certainly not the given one."""
-    _members: NodeMachines
+    _node_machines: NodeMachines
     _alarms: RateLimit = field(init=False, factory=lambda: RateLimit(burst=5, seconds=60))
     """Limits the activity rows, because machines can cause any number of them."""
 
@@ -57,7 +57,7 @@ class MachineIdentity:
             expected = read(lambda db: node_machines.of_host(db, host))
             if expected is not None and expected.member == node:
                 return
-        elif node.is_called(host.hostname) or await self._members.is_running(node):
+        elif node.is_called(host.hostname) or await self._node_machines.is_running(node):
             return
         problem = f"is {node}: both have {recognized.evidence}"
         if self._alarms.allows(host.id):

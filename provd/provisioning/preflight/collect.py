@@ -114,9 +114,9 @@ class Preflight:
         before = self._store.read(Away.read)
         lookup = await self.look_up(host, password)
         survey = lookup.survey
-        still_member = False
+        is_still_node = False
         if self._server_types.is_standalone(host):
-            still_member = lookup.node(host.hostname) is not None or self._access.joins(host)
+            is_still_node = lookup.node(host.hostname) is not None or self._access.joins(host)
             survey = None
         # Read the database last, so that none of its facts is older than the cluster's response.
         facts = self._store.read(
@@ -144,7 +144,7 @@ class Preflight:
             disks_unread=machine.unread if machine is not None else "",
             backups=machine.backups if machine is not None else 0,
             lookup=lookup,
-            still_member=still_member,
+            is_still_node=is_still_node,
             install_facts=await self.install_facts.read(host, facts.cluster, default, password),
             power=await self._find_power(host),
             restart_guests=restart_guests,
@@ -153,7 +153,7 @@ class Preflight:
             is_move=is_move,
             away=before | facts.away,
             new_cluster=new_cluster,
-            stranger=await self._find_unknown_system(facts, lookup),
+            unknown_system_address=await self._find_unknown_system(facts, lookup),
         )
         facts = await self.stop_facts_reader.add_to(facts, facts.stop_request)
         return await self._with_address_conflicts(await self._restoration.add_to(facts, restore, password))

@@ -190,9 +190,9 @@ class Facts(StopFacts):
     """The conflicts over the addresses that are new to the host."""
     lookup: Lookup = Factory(Lookup)
     """Which node the host's machine is, whatever the host is called."""
-    still_member: bool = False
+    is_still_node: bool = False
     """Whether the cluster lists the host, although its options keep it out."""
-    stranger: str = ""
+    unknown_system_address: str = ""
     """The address at which the host runs a Proxmox system that provd does not know."""
     backups: int = 0
     """How many backups of guests are on its system disk."""

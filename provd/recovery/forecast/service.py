@@ -63,9 +63,9 @@ class Forecasts:
 
     fleet: Fleet
     watch: NodeWatch
-    snapshots: DailyConfigBackups
+    config_backups: DailyConfigBackups
     observe: Callable[[Sequence[Host]], Awaitable[list[NodeForecast]]]
-    _looking: trio.Lock = field(init=False, factory=trio.Lock)
+    _observing: trio.Lock = field(init=False, factory=trio.Lock)
     _asked: int = field(init=False, default=0)
     _answered: int = field(init=False, default=0)
     """The number of requests that had been made when the last complete run began."""
@@ -137,7 +137,7 @@ class Forecasts:
 
         The nodes are imported one by one. It also requires that configuration backups are on.
         """
-        if not self.snapshots.is_on or self.fleet.store.read_cached(forecasts.everyone):
+        if not self.config_backups.is_on or self.fleet.store.read_cached(forecasts.everyone):
             return False
         online = [report for report in self._nodes().values() if report.reading.contact is Contact.ONLINE]
         since = now() - timedelta(seconds=PAUSE_SECONDS)
@@ -201,7 +201,7 @@ class Forecasts:
         All who ask during a run share the next one, because they may just have closed a gap.
         """
         self._asked = request = self._asked + 1
-        async with self._looking:
+        async with self._observing:
             if self._answered < request:
                 asked = self._asked
                 self._error, self._answered = await self._round(), asked
@@ -275,7 +275,7 @@ class Forecasts:
             await self.watch.monitor.observe(is_routine=True)
             with trio.move_on_after(SAVING_SECONDS):
                 for host in hosts:
-                    await self.snapshots.catch_up(host)
+                    await self.config_backups.catch_up(host)
         return hosts
 
 

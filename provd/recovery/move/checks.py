@@ -70,7 +70,7 @@ def _can_begin(facts: Facts, earlier: Move | None, *, is_half_restored: bool) ->
     if earlier is not None and facts.busy is None:
         advice = f"Go on with `provd host replace {name}`, or go back with `provd host move {name} --back`."
         return impossible("move", f"The move of {name} is already prepared.", advice=advice)
-    if facts.still_member:
+    if facts.is_still_node:
         return cluster.reached(facts)
     if not (check := check_running_node(facts)).blocks and is_half_restored:
         advice = f"See `provd host unfinished {name}`, and repair or dismiss those steps."

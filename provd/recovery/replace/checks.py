@@ -83,7 +83,7 @@ def move(facts: ReplacementFacts) -> Check | None:
 
 def access(facts: ReplacementFacts) -> Check | None:
     """Block the replacement unless provd knows the node's cluster and has an SSH key for it. Else None."""
-    if facts.newcomer.still_member:
+    if facts.newcomer.is_still_node:
         return None  # The check `cluster` names the option that is in the way.
     if facts.survey is None:
         return impossible("member", f"{facts.name} is not in a cluster.", advice="Rebuild it instead.")
@@ -289,7 +289,7 @@ def nic_mapping(facts: ReplacementFacts) -> Check | None:
         else "Inspect the machine first, or enter the addresses of its network cards."
     )
     configured = None if isinstance(newcomer.plan, str) or newcomer.onto else newcomer.plan.management_nic
-    ports = sorted(network.management_nics(facts.old) & {nic.name for nic in facts.old_cards})
+    ports = sorted(network.management_nics(facts.old) & {nic.name for nic in facts.old_nics})
     carriers = [facts.cards[name] for name in ports if name in facts.cards]
     if ports and not configured and newcomer.host.mac not in carriers:
         if newcomer.onto is not None:

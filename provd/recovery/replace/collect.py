@@ -120,12 +120,12 @@ class ReplacementReader:
         )
         dated = read(lambda db: config_backup.dated_history(db, host_id))
         times = {saved.id: at for at, saved in dated}
-        old_cards = [Link(name, Mac(mac)) for mac, name in network.nic_names(old).items()] if old else []
+        old_nics = [Link(name, Mac(mac)) for mac, name in network.nic_names(old).items()] if old else []
         if (target := await self.onto.read(request.onto) if request.onto else None) is None:
             candidate = read(lambda db: find_candidate(db, host, request.mac))
         else:
             candidate = read(partial(_candidate_of, target, host, request, old))
-        cards = _cards(request, candidate, old, old_cards)
+        cards = _cards(request, candidate, old, old_nics)
         if assumed is None:
             facts = await self.preflight.collect(host_id, request.cluster_password, drain=False, future=host)
         else:
@@ -169,7 +169,7 @@ class ReplacementReader:
             old=old,
             unread=unread,
             candidate=candidate,
-            old_cards=old_cards,
+            old_nics=old_nics,
             cards=cards,
             guests="the cluster does not respond",
             servers=self.old_system.admin.servers,
@@ -315,21 +315,21 @@ def _candidate_of(
 
 
 def _cards(
-    request: ReplaceRequest, candidate: Candidate | None, old: Settings | None, old_cards: Sequence[Link]
+    request: ReplaceRequest, candidate: Candidate | None, old: Settings | None, old_nics: Sequence[Link]
 ) -> Mapping[str, Mac]:
     """Return the MAC address that takes each old NIC name: unchanged, as requested, or as provd proposes."""
     if candidate is None:
-        return {nic.name: nic.mac for nic in old_cards}
+        return {nic.name: nic.mac for nic in old_nics}
     seen = candidate.inspected.links if candidate.inspected is not None else None
     if request.cards is not None:
-        check_nic_mapping(request.cards, old_cards, seen)
+        check_nic_mapping(request.cards, old_nics, seen)
         return request.cards
     if old is None:
         return {}
     # The installer sets the address up on the boot NIC, so that takes the name that had the address.
     used = network.used_nics(old)
     boot = Link(min(network.management_nics(old) & used or used, default=""), candidate.mac)
-    return propose_nic_mapping(old_cards, used, seen or [boot], boot)
+    return propose_nic_mapping(old_nics, used, seen or [boot], boot)
 
 
 def as_member(options: HostOptions) -> HostOptions:

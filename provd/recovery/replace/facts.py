@@ -103,7 +103,7 @@ class ReplacementFacts:
     unread: str = ""
     """Why a configuration backup could not be read. If `old` is set, it was a newer one."""
     candidate: Candidate | None
-    old_cards: Sequence[Link]
+    old_nics: Sequence[Link]
     cards: Mapping[str, Mac]
     """The MAC address for each old NIC name: as requested, else as proposed."""
     guests: Sequence[GuestRecovery] | str

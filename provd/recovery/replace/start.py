@@ -48,7 +48,7 @@ class ReplaceStarter:
         """
         report, facts = await self.check(host_id, request)
         report.raise_unless_named(request.force)
-        if facts.candidate is not None and facts.old_cards and request.cards is None:
+        if facts.candidate is not None and facts.old_nics and request.cards is None:
             proposal = ", ".join(f"{name}={mac}" for name, mac in facts.cards.items())
             raise Invalid(
                 f"confirm which network card takes which old name. provd proposes {proposal}", "cards"

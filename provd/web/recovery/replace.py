@@ -131,7 +131,7 @@ def replacement_view(parts: Parts, report: PreflightReport, facts: ReplacementFa
                 "mac": str(facts.cards[nic.name]) if nic.name in facts.cards else None,
                 "used": nic.name in used,
             }
-            for nic in (facts.old_cards if facts.candidate is not None else ())
+            for nic in (facts.old_nics if facts.candidate is not None else ())
         ],
         "new_cards": {str(link.mac): link.name for link in (seen.links if seen is not None else ())},
         "new_disks": {

@@ -240,7 +240,7 @@ CASES: list[tuple[str, Facts, Result | str, str]] = [
     ("image", GOOD, OK, "Proxmox VE 9.2-1"),
     ("image", evolve(GOOD, image=ExternalInstaller("http://x/")), WARNING, "http://x/"),
     ("image", evolve(GOOD, image=None), FINAL, "provd image import"),
-    ("cluster", evolve(GOOD, survey=None, still_member=True), FINAL, "provd apply"),
+    ("cluster", evolve(GOOD, survey=None, is_still_node=True), FINAL, "provd apply"),
     ("memory", GOOD, OK, "32000 MiB"),
     ("memory", evolve(GOOD, host=host(memory_mib=4000)), BLOCKED, "needs 8192 MiB"),
     ("memory", evolve(GOOD, host=host(memory_mib=None)), OK, "9.1"),

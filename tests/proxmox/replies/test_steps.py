@@ -136,5 +136,9 @@ async def test_files_that_were_not_compared_are_not_unchanged(tmp_path):
 
 async def test_cards_that_cannot_be_read_are_a_fact_for_the_dry_run():
     it = answering(KILLED)
-    it._resolve_names, it._samples, it._read_node = AsyncMock(), it.open, partial(InstallFactsReader._read_node, it)
+    it._resolve_names, it._samples, it._read_node = (
+        AsyncMock(),
+        it.open,
+        partial(InstallFactsReader._read_node, it),
+    )
     assert "cards could not be read" in (await InstallFactsReader.read(it, Mock(), Mock(), None, None)).unread

@@ -62,7 +62,7 @@ def dead(members=None, life=None, candidate=None, **request):
         snapshot=None,
         old=OLD,
         candidate=candidate,
-        old_cards=(),
+        old_nics=(),
         cards={},
         guests=(),
     )

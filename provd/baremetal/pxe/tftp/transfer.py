@@ -120,7 +120,7 @@ class Transfer:
         """Retransmissions of this window after timeouts."""
         self._backoff = 0
         """Exponent of the timeout's backoff. Reset only by an unambiguous round-trip measurement."""
-        self._first_patience = float(terms.timeout or FIRST_TIMEOUT)
+        self._first_timeout = float(terms.timeout or FIRST_TIMEOUT)
         self._measured = False
         self._round_trip = 0.0
         """Smoothed, as is its deviation (RFC 6298 §2)."""
@@ -134,10 +134,10 @@ class Transfer:
     @property
     def due(self) -> float:
         """The time on Trio's clock at which unacknowledged packets count as lost."""
-        timeout = self._first_patience
+        timeout = self._first_timeout
         if self._measured:
             timeout = max(SHORTEST_TIMEOUT, self._round_trip + 4 * self._deviation)
-        longest = max(LONGEST_TIMEOUT, self._first_patience)
+        longest = max(LONGEST_TIMEOUT, self._first_timeout)
         return self._sent_at + min(longest, timeout * (1 << self._backoff))
 
     @property

@@ -138,7 +138,7 @@ async def pin_nic_names(run: Run) -> None:
     if len(set((await run_script(run, drivers.FUNCTIONS + _KERNELS)).split())) < 2:
         return
     new = await read_settings(run, Detail.FILES)
-    own = {path: entry for path, entry in new.files.items() if paths.topic_of(path) is Topic.CARDS}
+    own = {path: entry for path, entry in new.files.items() if paths.topic_of(path) is Topic.NIC_NAMES}
     used = {mac: name for mac, name in network.nic_names(new).items() if name in network.used_nics(new)}
     if links := {
         path: entry for path, entry in network.link_files(used, own).items() if own.get(path) != entry

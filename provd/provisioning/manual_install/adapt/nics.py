@@ -61,7 +61,7 @@ async def name_nics(run: Run, plan: Plan) -> str:
         stale = {path: Entry.of("") for path, name in pins.items() if name in changed}
         rest = Settings({path: entry for path, entry in new.entries.items() if path not in stale})
         missing = plan.missing_files(rest)
-        old = {path: entry for path, entry in missing.items() if paths.topic_of(path) is Topic.CARDS}
+        old = {path: entry for path, entry in missing.items() if paths.topic_of(path) is Topic.NIC_NAMES}
         moved = network.link_files({mac: name for mac, name in others.items() if name != present[mac]}, {})
         await actions.rename_nics(run, new, wanted, {**stale, **moved, **old})
     await run_script(run, _FINISH)

@@ -17,7 +17,7 @@ def reached(facts: Facts) -> Check:
     A standalone host passes, unless the cluster still lists it.
     """
     match facts.survey:
-        case None if facts.still_member:
+        case None if facts.is_still_node:
             return impossible(
                 "cluster",
                 f"{facts.name} is in the cluster, but is configured as a standalone host.",

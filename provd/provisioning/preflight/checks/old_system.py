@@ -36,12 +36,12 @@ def system(facts: Facts) -> Check | None:
 
 def unknown_system(facts: Facts) -> Check | None:
     """Block the rebuild if the host runs a Proxmox system that provd does not know."""
-    if not facts.stranger:
+    if not facts.unknown_system_address:
         return None
     return blocked(
         "unknown system",
         f"{facts.name} runs a Proxmox system that provd does not know. It would be erased with its guests.",
-        f"its web interface answers at {facts.stranger}",
+        f"its web interface answers at {facts.unknown_system_address}",
         "To keep it, remove this host. If provd has no cluster yet, run `provd cluster connect` with its "
         "address. To erase it, back up its guests to another machine, and override this check.",
     )
