@@ -38,8 +38,8 @@ def build_preflight(
         power=baremetal.power,
         install_facts=InstallFactsReader(config, admin, baremetal.image_samples),
         restoration=RestorationReader(config, host_os.system_reader),
-        members=proxmox.node_machines,
+        node_machines=proxmox.node_machines,
         reader=NodeReader(admin, connection),
         address_conflicts=AddressConflicts(config, admin, neighbours.by_arp),
-        strangers=UnknownSystems(config, neighbours.addresses_of),
+        unknown_systems=UnknownSystems(config, neighbours.addresses_of),
     )
