@@ -10,8 +10,7 @@ from provd.domain.hosts import Host, HostId
 from provd.operations.unfinished import dismiss
 from provd.parts import Parts
 from provd.recovery.repair.operation import why_no_repair
-from provd.store import operations
-from provd.store import unfinished_steps as leftovers
+from provd.store import operations, unfinished_steps
 from provd.store.cluster import maintenance
 from provd.web.http.endpoints import endpoint
 
@@ -36,7 +35,7 @@ def unfinished_steps_view(parts: Parts, host: Host) -> LeftoverList:
     in_maintenance = parts.store.read(lambda db: maintenance.is_on(db, host.id))
     if busy := parts.store.read(lambda db: operations.busy(db, host)):
         return {"leftovers": [], "cannot_repair": busy, "in_maintenance": in_maintenance}
-    steps = parts.store.read(lambda db: leftovers.of(db, host.id))
+    steps = parts.store.read(lambda db: unfinished_steps.of(db, host.id))
     return {
         "leftovers": [{"step": step.step, "message": step.message} for step in steps],
         "cannot_repair": why_no_repair(parts.proxmox.access, host, frozenset(step.step for step in steps))
@@ -59,6 +58,8 @@ def blueprint(parts: Parts) -> Blueprint:
     @endpoint
     async def dismiss_leftover(host_id: HostId, step: str) -> None:
         """Forget an unfinished step that you have resolved or accept. This changes nothing in the cluster."""
-        await parts.fleet.change(partial(dismiss, host_id=host_id, step=step, by=g.actor))
+        await parts.fleet.change(
+            partial(dismiss, parts.sequencer.registry, host_id=host_id, step=step, by=g.actor)
+        )
 
     return api
