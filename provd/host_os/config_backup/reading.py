@@ -16,7 +16,7 @@ from provd.domain.text.untrusted_json import one_line
 from provd.host_os.config_backup.archives import Archives
 from provd.host_os.config_backup.stored_files import ConfigBackupFiles
 from provd.host_os.config_backup.tar import Entry, as_tar, buffered, gzipped, is_below
-from provd.store.host_os import config_backup as snapshots
+from provd.store.host_os import config_backup
 
 T = TypeVar("T")
 
@@ -60,7 +60,7 @@ class SavedFiles:
 
     def snapshots(self, host: Host) -> list[ConfigBackup]:
         """Return the configuration backups of a host, newest first."""
-        return self._backup_files.store.read(lambda db: snapshots.history(db, host.id))
+        return self._backup_files.store.read(lambda db: config_backup.history(db, host.id))
 
     def archives(self, host: Host) -> list[Archive]:
         """Return the archives of a host, newest first. Their IDs are separate from those of backups."""

@@ -33,7 +33,7 @@ from provd.proxmox.ssh import certificate
 from provd.proxmox.ssh.host_keys import reported_keys
 from provd.store import operations
 from provd.store.admin import accounts
-from provd.store.cluster import nodes as members
+from provd.store.cluster import nodes as stored_nodes
 from provd.store.cluster import signs_of_life
 from provd.store.cluster.nodes import KnownNode
 from provd.store.database import Db, now
@@ -273,7 +273,7 @@ class NodeWatch:
                     fingerprint = certificate.parse_fingerprint(await session.run(certificate.COMMAND))
 
         def write(change: Change) -> None:
-            members.remember(change.db, [evolve(node, fingerprint=fingerprint)])
+            stored_nodes.remember(change.db, [evolve(node, fingerprint=fingerprint)])
             accounts.renew_certificate(change.db, node.fingerprint, fingerprint)
             message = f"{node.name} has a new certificate, which it confirms over SSH: {fingerprint}"
             change.note(NewActivity(event=Event.CLUSTER_CERTIFICATE_CHANGED, message=message))

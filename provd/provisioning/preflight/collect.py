@@ -39,7 +39,7 @@ from provd.proxmox.read.machine import Machine
 from provd.proxmox.read.node_machines import NodeMachines
 from provd.store import hosts, images, operations
 from provd.store.baremetal import boot_consents, hardware
-from provd.store.cluster import nodes as members
+from provd.store.cluster import nodes as stored_nodes
 from provd.store.database import Db, Store, now
 from provd.store.host_os import config_backup
 from provd.store.images import Image
@@ -277,7 +277,7 @@ class Preflight:
         if self._unknown_systems is None or is_known:
             return ""
         known = {str(address) for other in facts.others for address in other.addresses}
-        known |= {node.address for node in self._store.read(members.everyone)}
+        known |= {node.address for node in self._store.read(stored_nodes.everyone)}
         return await self._unknown_systems.find(facts.host, known)
 
     async def _with_address_conflicts(self, facts: Facts) -> Facts:

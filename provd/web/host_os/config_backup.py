@@ -10,7 +10,7 @@ from provd.domain.errors import Conflict
 from provd.domain.hosts import Host, HostId, OperationId
 from provd.parts import Parts
 from provd.proxmox.admin import NO_KEY
-from provd.store.host_os import config_backup as snapshots
+from provd.store.host_os import config_backup
 from provd.web.host_os.saved_file_views import FileSourceView, sources_view
 from provd.web.http.endpoints import endpoint
 from provd.web.json_views import Time, rfc3339
@@ -67,7 +67,7 @@ def config_backups_view(parts: Parts, host: Host) -> SavedSnapshotList:
                 "damaged": backup.damaged,
                 "half_restored": backup.facts.half_restored,
             }
-            for backup in read(lambda db: snapshots.history(db, host.id))
+            for backup in read(lambda db: config_backup.history(db, host.id))
         ],
         "archives": [
             source
