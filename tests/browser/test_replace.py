@@ -19,7 +19,9 @@ def test_a_discovered_machine_replaces_one_of_two_nodes(tmp_path, visit, screens
         host = lab.do(lab.world.register_member, old)
         lab.do(lab.world.power_on_member, old)
         with lab.world.cluster.edit() as state:
-            nas = Storage(storage="nas", content="backup", shared=True, backups={BACKUP: time.time()})
+            nas = Storage(
+                storage="nas", type="nfs", content="backup", shared=True, backups={BACKUP: time.time()}
+            )
             state.storages += [nas, Storage(storage="local-lvm", type="lvmthin")]
             state.guests.append(Guest(vmid=102, node="pve2", name="photos", config={"scsi0": "local-lvm:a"}))
         lab.call("POST", "/api/cluster")
