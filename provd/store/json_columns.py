@@ -28,7 +28,7 @@ from provd.store.database import parse_timestamp, timestamp
 T = TypeVar("T")
 
 PARSER = new_parser(strict=False, stored=True)
-"""Checks the types of stored values, and the length of lists."""
+"""Checks the types of stored values."""
 PARSER.register_structure_hook(Content, parse_content)
 PARSER.register_structure_hook(datetime, lambda text, _: parse_timestamp(text))
 

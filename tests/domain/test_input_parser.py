@@ -87,3 +87,9 @@ def test_errors_are_bounded(parser: Converter) -> None:
     with pytest.raises(InputErrors) as caught:
         parse(Outer, {"name": "a", "inner": [7] * MAX_ITEMS}, parser)
     assert len(caught.value.found) == MAX_ERRORS
+
+
+def test_a_stored_list_or_mapping_of_any_length_can_be_read_back() -> None:
+    parser, names = new_parser(strict=False, stored=True), [str(number) for number in range(MAX_ITEMS + 1)]
+    assert parser.structure(names, tuple[str, ...]) == tuple(names)
+    assert list(parser.structure(dict.fromkeys(names, 1), Mapping[str, int])) == names

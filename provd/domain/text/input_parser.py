@@ -7,6 +7,7 @@ returns a T or raises `Invalid`; the function's parameter type says what it acce
 
 import difflib
 import re
+import sys
 from collections.abc import Callable, Iterator, Mapping
 from enum import StrEnum
 from functools import partial
@@ -79,12 +80,13 @@ def new_parser(*, strict: bool, not_given: Values = (), stored: bool = False) ->
     """Return a cattrs converter that validates plain values and builds provd's types from them.
 
     With `strict`, unknown keys and empty texts are errors. Machines may send more than provd knows. A key
-    whose value is one of `not_given` counts as absent. With `stored`, a text may have any length, and an
-    IPv6 address any zone, because provd has saved them unchecked.
+    whose value is one of `not_given` counts as absent. With `stored`, a text or list may have any length,
+    and an IPv6 address any zone, because provd has saved them unchecked.
     """
     parser = cattrs.Converter(forbid_extra_keys=strict, detailed_validation=True)
     text = written_text if strict else any_text if stored else sent_text
     check: Callable[[Any], Any] = (lambda value: value) if stored else check_zone
+    most = sys.maxsize if stored else MAX_ITEMS
 
     def parse_text(value: object, kind: type[str]) -> str:
         """Validate a text, and convert it to a member if `kind` is a string enumeration."""
@@ -105,8 +107,8 @@ def new_parser(*, strict: bool, not_given: Values = (), stored: bool = False) ->
     parser.register_structure_hook_func(lambda kind: kind is object, lambda value, _: value)
     parser.register_structure_hook_factory(attrs.has, partial(class_hook, not_given=not_given))
     parser.register_structure_hook_factory(has_origin(Annotated), partial(annotated_hook, check=check))
-    parser.register_structure_hook_factory(has_origin(Mapping), mapping_hook)
-    parser.register_structure_hook_factory(is_list, list_hook)
+    parser.register_structure_hook_factory(has_origin(Mapping), partial(mapping_hook, most=most))
+    parser.register_structure_hook_factory(is_list, partial(list_hook, most=most))
     parser.register_structure_hook_factory(is_choice, choice_hook)
     parser.register_structure_hook_factory(has_origin(Literal), literal_hook)
     return parser
@@ -233,14 +235,14 @@ def annotated_hook(kind: Any, parser: cattrs.Converter, *, check: Callable[[Any]
     return lambda value, _: check(function(structure(value, accepted)))
 
 
-def list_hook(kind: Any, parser: cattrs.Converter) -> Any:
-    """Return the cattrs hook that builds a tuple from a list of at most `MAX_ITEMS` items."""
-    return limited(list, "must be a list", homogenous_tuple_structure_factory(kind, parser))
+def list_hook(kind: Any, parser: cattrs.Converter, *, most: int = MAX_ITEMS) -> Any:
+    """Return the cattrs hook that builds a tuple from a list of at most `most` items."""
+    return limited(list, "must be a list", homogenous_tuple_structure_factory(kind, parser), most)
 
 
-def mapping_hook(kind: Any, parser: cattrs.Converter) -> Any:
-    """Return the cattrs hook for a mapping of at most `MAX_ITEMS` items."""
-    return limited(dict, NO_MAPPING, mapping_structure_factory(kind, parser))
+def mapping_hook(kind: Any, parser: cattrs.Converter, *, most: int = MAX_ITEMS) -> Any:
+    """Return the cattrs hook for a mapping of at most `most` items."""
+    return limited(dict, NO_MAPPING, mapping_structure_factory(kind, parser), most)
 
 
 def is_choice(kind: object) -> bool:
@@ -283,15 +285,15 @@ def literal_hook(kind: Any) -> Any:
     return hook
 
 
-def limited(accepted: type[list[Any]] | type[dict[Any, Any]], problem: str, structure: Any) -> Any:
-    """Wrap a cattrs hook so that it rejects values of another type, or with more than `MAX_ITEMS` items."""
+def limited(accepted: type[list[Any]] | type[dict[Any, Any]], problem: str, structure: Any, most: int) -> Any:
+    """Wrap a cattrs hook so that it rejects values of another type, or with more than `most` items."""
 
     def hook(value: Any, kind: object) -> Any:
         """Convert the list or mapping. Raises `Invalid` if it has the wrong type or too many items."""
         if not isinstance(value, accepted):
             raise Invalid(problem)
-        if len(value) > MAX_ITEMS:
-            raise Invalid(f"has {len(value)} items; at most {MAX_ITEMS} are allowed")
+        if len(value) > most:
+            raise Invalid(f"has {len(value)} items; at most {most} are allowed")
         return structure(value, kind)
 
     return hook
