@@ -17,7 +17,11 @@ flock -w 30 9 || refuse "an earlier restore of it still runs"
 [ "$old" = "$new" ] || [ ! -e "$new" ] || refuse "$new exists"
 # A node starts its guests as soon as it has quorum, and provd's last look is one login old.
 if [ -n "$dead" ]; then
-    members=$(cat "$pve/.members") || refuse "it is unknown whether $dead is online again"
+    members=$(cat "$pve/.members") || members=
+    case $members in
+        *'"nodelist"'*) ;;
+        *) refuse "it is unknown whether $dead is online again" ;;
+    esac
     ! echo "$members" | grep -q "\"$dead\": {.*\"online\": 1" || refuse "$dead is online again"
 fi
 mkdir -p "${new%/*}" || exit

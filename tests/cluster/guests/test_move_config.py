@@ -30,7 +30,7 @@ async def move(node, *dropped, **more):
 )
 async def test_only_a_harmless_lock_of_a_dead_node_is_removed(node, lock, is_dead, stays):
     node.put(OLD, f"lock: {lock}\n{TEXT}")
-    node.put("etc/pve/.members", '  "pve3": { "id": 3, "online": 0}\n')
+    node.put("etc/pve/.members", '"nodelist": {\n  "pve3": { "id": 3, "online": 0}\n')
     await move(node, is_dead=is_dead)
     assert node.read(NEW) == (f"lock: {lock}\n{TEXT}" if stays else TEXT)
 
@@ -38,11 +38,14 @@ async def test_only_a_harmless_lock_of_a_dead_node_is_removed(node, lock, is_dea
 @pytest.mark.parametrize(("online", "place"), [(0, NEW), (1, OLD)])
 async def test_a_guest_stays_if_its_node_has_just_returned(node, online, place):
     rows = f'  "pve3": {{ "id": 3, "online": {online}}},\n  "pve33": {{ "id": 4, "online": 1}}\n'
-    node.put("etc/pve/.members", rows)
+    node.put("etc/pve/.members", f'"nodelist": {{\n{rows}')
     assert ((await move(node, is_dead=True)).exit_status, node.read(place)) == (online, TEXT)
 
 
-async def test_a_guest_stays_if_it_is_unknown_whether_its_node_has_returned(node):
+@pytest.mark.parametrize("members", [None, "", '{\n"nodename": "pve1",\n"version": 0\n}\n'])
+async def test_a_guest_stays_if_it_is_unknown_whether_its_node_has_returned(node, members):
+    if members is not None:
+        node.put("etc/pve/.members", members)
     done = await move(node, is_dead=True)
     assert (done.exit_status, node.read(OLD)) == (1, TEXT)
     assert "it is unknown whether pve3 is online again" in done.stderr
