@@ -21,10 +21,12 @@ from pathlib import Path
 import trio
 from attrs import frozen
 
+from provd.domain.disks.file_systems import mount_of
 from provd.domain.hosts import CLOCK_TOLERANCE
 from provd.domain.lifecycle import ALL_STATES, ANSWERED, State
+from provd.domain.operations import Kind
 from provd.domain.text.wording import duration
-from provd.store import activity
+from provd.store import activity, operations
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import Store, now, timestamp
 from provd.store.deprecated.running_operations import RECENT, UPDATED, last_activity_before_update
@@ -36,11 +38,16 @@ log = logging.getLogger("provd.store")
 
 LONGEST_DOWNTIME = 300.0
 """The seconds of downtime after which provd does not continue without an operator."""
+FASTEST_FAILOVER = 100.0
+"""HA waits longer than these seconds before it starts the replica of a failed node's guest."""
 SAVE_SECONDS = 10.0
 NOTE_SECONDS = 60.0
 
 CONTAINER = Path("/run/systemd/container")
 """systemd writes the kind of a container, for example `lxc`, to this file."""
+
+MOUNTS = Path("/proc/self/mounts")
+_ERASING = (Kind.REBUILD, Kind.REPLACE, Kind.DECOMMISSION, Kind.WIPE)
 
 SHARED_MEMORY = Path("/dev/shm")  # noqa: S108  # `runtime_dir` checks who owns the directory in it
 
@@ -106,15 +113,23 @@ class RunMarker:
             sync_path(self._note.parent)
             absent, stopped = clock.time() - last["time"], last["stopped"]
             recent = -CLOCK_TOLERANCE.total_seconds() <= absent <= LONGEST_DOWNTIME
-            trusted = CONTAINER.exists() and recent and self._has(last["row"], last["at"])
-        except (OSError, ValueError, LookupError, TypeError):
-            trusted = stopped = False
-        if not trusted:
-            return Doubt("provd's machine was restarted, or the database was copied from elsewhere")
-        if stopped:
-            return None
-        # It may be a replica that lacks the last minutes.
-        return Doubt("provd's container was restarted without a shutdown", ALL_STATES - ANSWERED)
+            if CONTAINER.exists() and recent and self._has(last["row"], last["at"]):
+                if not stopped:  # It may be a replica that lacks the last minutes.
+                    return Doubt("provd's container was restarted without a shutdown", ALL_STATES - ANSWERED)
+                if absent > FASTEST_FAILOVER and self._may_erase_from_replica():
+                    return Doubt("provd's container may have started from a replica", ALL_STATES - ANSWERED)
+                return None
+        except (OSError, ValueError, LookupError, TypeError) as exc:
+            log.debug("no usable note of the last run: %s", exc)
+        return Doubt("provd's machine was restarted, or the database was copied from elsewhere")
+
+    def _may_erase_from_replica(self) -> bool:
+        """Whether an operation that erases disks is active, and the database is on ZFS. Raises `OSError`.
+
+        The migration of a replicated container leaves a replica with the note of a clean shutdown.
+        """
+        erases = any(operation.kind in _ERASING for operation in self._store.read(operations.active))
+        return erases and mount_of(self._note.resolve(), MOUNTS.read_text(errors="replace"))[2] == "zfs"
 
     def _has(self, row: int, at: str) -> bool:
         """Whether the activity log has the row with this id and time. True for the id 0 of an empty log."""

@@ -13,7 +13,7 @@ import trio
 
 from provd.admin.self_backup.contents import require_free_space
 from provd.admin.self_backup.file_format import is_backup_name, owner_of
-from provd.domain.disks.file_systems import is_on_network
+from provd.domain.disks.file_systems import is_on_network, mount_of
 from provd.domain.errors import StoreError
 from provd.proxmox.read.services import server_of
 from provd.system.files import sync_path
@@ -92,7 +92,7 @@ def is_remote(directory: Path, mounts: str) -> bool:
 
     A second disk, or a directory that a container gets from its node, dies with the machine.
     """
-    return is_on_network(_mount_of(directory, mounts)[2])
+    return is_on_network(mount_of(directory, mounts)[2])
 
 
 async def read_server(directory: Path) -> str:
@@ -103,22 +103,11 @@ async def read_server(directory: Path) -> str:
 
     def read() -> str:
         _require_mounted(directory)
-        source, _, _, *options = _mount_of(directory.resolve(), MOUNTS.read_text(errors="replace"))
+        source, _, _, *options = mount_of(directory.resolve(), MOUNTS.read_text(errors="replace"))
         address = re.search(r"(?:^|,)addr=([^,%]+)", ",".join(options))
         return address[1] if address else server_of(source)
 
     return await _in_thread(directory, read, FIRST_SECONDS)
-
-
-def _mount_of(directory: Path, mounts: str) -> list[str]:
-    """Return the fields of the line in `mounts` for the file system that holds the directory, or three empty
-    texts.
-    """
-    rows = [line.split(" ") for line in mounts.splitlines()]
-    by_target = {Path(row[1].replace(r"\040", " ")): row for row in rows}
-    return next(
-        (by_target[path] for path in (directory, *directory.parents) if path in by_target), ["", "", ""]
-    )
 
 
 def _require_mounted(directory: Path) -> None:

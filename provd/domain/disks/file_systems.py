@@ -1,6 +1,7 @@
 """Which file systems keep their data on other machines, by their type in /proc/mounts or /etc/fstab."""
 
 import re
+from pathlib import PurePath
 
 _DISTRIBUTED = re.compile(
     r"ocfs2|gfs2|ceph|lustre|beegfs|glusterfs|fuse\.(ceph.*|glusterfs|mfs|moosefs|juicefs|seaweedfs)"
@@ -28,3 +29,14 @@ def is_shared_without_server(kind: str) -> bool:
     Such a server may run on the node itself.
     """
     return is_shared(kind) and not _OF_A_SERVER.fullmatch(kind)
+
+
+def mount_of(directory: PurePath, mounts: str) -> list[str]:
+    """Return the fields of the line in `mounts` for the file system that holds the directory, or three empty
+    texts.
+    """
+    rows = [line.split(" ") for line in mounts.splitlines()]
+    by_target = {PurePath(row[1].replace(r"\040", " ")): row for row in rows}
+    return next(
+        (by_target[path] for path in (directory, *directory.parents) if path in by_target), ["", "", ""]
+    )

@@ -138,15 +138,17 @@ async def test_an_old_copy_installs_nothing(tmp_path: Path, state: State, troubl
 
 
 @pytest.mark.parametrize(
-    ("state", "stopped", "minutes", "continues"),
+    ("state", "stopped", "minutes", "file_system", "continues"),
     [
-        (State.PXE_READY, True, 2, True),
-        (State.PXE_READY, False, 2, False),
-        (State.INSTALLING, False, 2, True),
-        (State.INSTALLING, False, 10, False),
-        (State.INSTALLING, True, 10, False),
+        pytest.param(State.PXE_READY, True, 2, "ext4", True, id="migrated"),
+        pytest.param(State.PXE_READY, True, 1, "zfs", True, id="migrated faster than a failover"),
+        pytest.param(State.PXE_READY, True, 2, "zfs", False, id="the replica that a migration has left"),
+        pytest.param(State.INSTALLING, True, 2, "zfs", True, id="that replica, installing"),
+        pytest.param(State.PXE_READY, False, 2, "zfs", False, id="failed over"),
+        pytest.param(State.INSTALLING, False, 2, "zfs", True, id="failed over, installing"),
+        pytest.param(State.INSTALLING, False, 10, "zfs", False, id="old replica"),
+        pytest.param(State.INSTALLING, True, 10, "ext4", False, id="long off"),
     ],
-    ids=["migrated", "failed over", "failed over, installing", "old replica", "long off"],
 )
 async def test_a_container_on_another_node(
     tmp_path: Path,
@@ -154,10 +156,13 @@ async def test_a_container_on_another_node(
     state: State,
     stopped: bool,
     minutes: float,
+    file_system: str,
     continues: bool,
 ) -> None:
     """It continues if its data is current. After a failure, it may be a replica, so nothing is erased."""
     monkeypatch.setattr(run_marker, "CONTAINER", tmp_path)
+    monkeypatch.setattr(run_marker, "MOUNTS", tmp_path / "mounts")
+    run_marker.MOUNTS.write_text(f"volume / {file_system} rw 0 0\n")
     config, run = example_config(tmp_path, server_types=SERVER_TYPES), tmp_path / "run"
     note = config.paths.database.with_name("last-run.json")
     async with open_parts(config, {}) as parts, trio.open_nursery() as nursery:
