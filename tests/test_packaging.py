@@ -1,6 +1,7 @@
 """Each way of installing brings what provd needs. Scripts stand in for apt and the programs of Proxmox VE."""
 
 import ast
+import json
 import os
 import re
 import subprocess
@@ -132,7 +133,6 @@ def test_a_failure_says_how_to_remove_the_container(tmp_path):
 
 
 ADD = "ha-manager add ct:100 --state started --comment provd"
-RULE = "ha-manager rules add node-affinity provd-100 --resources ct:100 --nodes pve1,pve2 --strict 1"
 REPLICATE = ("--storage", "tank", "--replicate", "pve2")
 
 
@@ -148,7 +148,7 @@ Quorum:           {quorum}
 {members}'"""
 
 
-def create_in_cluster(directory, status, *options, groupconfig="exit 255", change="true"):
+def create_in_cluster(directory, status, *options, change="true", **other_programs):
     """Returns the result, and the commands that changed HA. Without options, the storage is shared."""
     (directory / "changes").touch()
     programs = {
@@ -157,12 +157,9 @@ def create_in_cluster(directory, status, *options, groupconfig="exit 255", chang
         "pct": 'case $* in *"address show"*) echo 2: eth0 inet 192.0.2.1/24 ;; esac',
         "pvecm": status,
         "pvesr": "touch replicated",
-        "ha-manager": f"""case $1 in
-            groupconfig) {groupconfig} ;;
-            *) echo "ha-manager $*" >>changes; {change} ;;
-        esac""",
+        "ha-manager": f'echo "ha-manager $*" >>changes; {change}',
     }
-    done = create_container(directory, "amd64", "amd64", *options, **programs)
+    done = create_container(directory, "amd64", "amd64", *options, **programs | other_programs)
     return done, (directory / "changes").read_text().splitlines()
 
 
@@ -193,30 +190,34 @@ def test_ha_stays_off_with_a_reason_if_the_cluster_cannot_lose_a_node(tmp_path, 
     assert "Proxmox HA restarts provd" not in done.stderr
 
 
-def test_the_container_is_replicated_without_ha_in_a_cluster_of_two(tmp_path):
-    done, changes = create_in_cluster(tmp_path, pvecm(1, 1, quorum=2), *REPLICATE)
+def test_a_replicated_container_is_not_added_to_ha(tmp_path):
+    """tests/endtoend/recovery/test_own_replica.py follows the printed commands."""
+    done, changes = create_in_cluster(tmp_path, pvecm(1, 1, 1, quorum=2), *REPLICATE)
     assert (done.returncode, changes) == (0, [])
     assert (tmp_path / "replicated").exists()
-    assert RULE in done.stderr
+    assert "pvesr delete 100-0 --force" in done.stderr
 
 
-def test_a_rule_keeps_a_replicated_container_on_its_nodes(tmp_path):
-    done, changes = create_in_cluster(tmp_path, pvecm(1, 1, 1, quorum=2), *REPLICATE)
-    assert (done.returncode, changes) == (0, [ADD, RULE])
+@pytest.mark.parametrize(
+    ("service", "guest", "removes"),
+    [
+        pytest.param({"sid": "ct:100", "comment": "provd"}, 100, True, id="as 0.7.0 has left it"),
+        pytest.param({"sid": "ct:100", "comment": "provd"}, 1000, False, id="shared storage"),
+        pytest.param({"sid": "ct:100"}, 100, False, id="the owner's own service"),
+        pytest.param({"sid": "ct:1000", "comment": "provd"}, 100, False, id="another container"),
+    ],
+)
+def test_an_update_takes_a_replicated_container_out_of_ha(tmp_path, service, guest, removes):
+    jobs = [{"id": f"{guest}-{number}", "guest": guest} for number in (0, 1)]
+    pvesh = f"case $2 in */resources) echo '{json.dumps([service])}' ;; *) echo '{json.dumps(jobs)}' ;; esac"
+    done, changes = create_in_cluster(tmp_path, "true", "--update", "100", pvesh=pvesh)
+    assert (done.returncode, changes) == (0, ["ha-manager remove ct:100"] * removes)
+    assert done.stderr.count("pvesr delete 100-") == 2 * removes
 
 
-@pytest.mark.parametrize(("existing", "verb"), [("provd-1000", "groupadd"), ("provd-100", "groupset")])
-def test_a_group_keeps_a_replicated_container_on_its_nodes_on_release_8(tmp_path, existing, verb):
-    status = pvecm(1, 1, 1, quorum=2)
-    done, changes = create_in_cluster(tmp_path, status, *REPLICATE, groupconfig=f"echo group: {existing}")
-    group = f"ha-manager {verb} provd-100 --nodes pve1,pve2 --restricted 1"
-    assert (done.returncode, changes) == (0, [group, f"{ADD} --group provd-100"])
-
-
-def test_ha_stays_off_if_the_group_cannot_be_created(tmp_path):
-    status = pvecm(1, 1, 1, quorum=2)
-    done, changes = create_in_cluster(tmp_path, status, *REPLICATE, groupconfig="true", change="exit 255")
-    assert (done.returncode, len(changes)) == (255, 1)
+def test_a_failure_of_ha_says_how_to_remove_the_container(tmp_path):
+    done, changes = create_in_cluster(tmp_path, pvecm(1, 1, 1, quorum=2), change="exit 255")
+    assert (done.returncode, changes) == (255, [ADD])
     assert "pct destroy 100" in done.stderr
 
 

@@ -258,18 +258,25 @@ async def test_a_replica_that_ha_starts_while_provd_is_down_is_named(lab, home, 
     assert named == [((NAS,), severity) for severity in severities]
 
 
-@pytest.mark.parametrize(
-    ("home", "vmid", "advice"),
-    [("pve1", PROVD, "Replicate it"), ("pve3", PROVD, "Run provd outside"), ("pve3", NAS, "Replicate it")],
-)
-async def test_more_replicas_are_only_advised_if_provd_can_protect_the_old_volume(lab, home, vmid, advice):  # noqa: F811
-    """If provd runs in the replicated guest itself, more replicas are what keeps it running."""
+async def test_ha_for_a_replica_of_provd_itself_is_a_gap(lab):  # noqa: F811
+    lab.guest(PROVD, "net0: name=eth0,hwaddr=BC:24:11:00:00:99", on="tank")
+    lab.replicate(PROVD, 1)
+    service = HaService(sid=f"ct:{PROVD}", node="pve3", state="started")
+    lab.survey = evolve(lab.survey, ha_services=(service,), ha_rules=())
+    lab.own = evolve(lab.own, guest=evolve(OWN, node="pve3"))
+    [effect] = [effect for effect in (await lab.observe()).scenarios[0].stops if "replica" in effect.name]
+    assert (effect.name, effect.severity) == ("own replica", Severity.OBSTACLE)
+    assert f"`ha-manager remove {service.sid}`" in effect.advice
+
+
+@pytest.mark.parametrize(("home", "advice"), [("pve1", "Replicate it"), ("pve3", "Run provd outside")])
+async def test_more_replicas_are_only_advised_if_provd_can_protect_the_old_volume(lab, home, advice):  # noqa: F811
     lab.guest(NAS, on="tank")
     lab.replicate(NAS, 1)
     lab.guest(PROVD, "net0: name=eth0,hwaddr=BC:24:11:00:00:99", on="nas", node=home)
     service = HaService(sid=f"ct:{NAS}", node="pve3", state="started")
     lab.survey = evolve(lab.survey, ha_services=(service,), ha_rules=())
-    lab.own = evolve(lab.own, guest=evolve(OWN, vmid=vmid, node=home))
+    lab.own = evolve(lab.own, guest=evolve(OWN, node=home))
     [effect] = [effect for effect in (await lab.observe()).scenarios[0].stops if effect.name == "ha replica"]
     assert effect.advice.startswith(advice)
 

@@ -12,7 +12,12 @@ from provd.recovery.forecast.side_effects.alert_delivery import of_alarm
 from provd.recovery.forecast.side_effects.downtime import Downtime
 from provd.recovery.forecast.side_effects.network import of_download, of_network
 from provd.recovery.forecast.side_effects.own_facts import OwnFacts
-from provd.recovery.forecast.side_effects.own_service import OUTLIVE_THE_NODE, of_provd, of_unwatched_replicas
+from provd.recovery.forecast.side_effects.own_service import (
+    OUTLIVE_THE_NODE,
+    of_own_replica,
+    of_provd,
+    of_unwatched_replicas,
+)
 from provd.recovery.forecast.side_effects.unknown_servers import of_hidden_servers
 
 
@@ -36,13 +41,15 @@ def what_else_stops(
         saved=frozenset(vmid for vmid, guest in guests.items() if guest.way is not Way.NONE),
         runs_provd=runs_provd(host),
     )
-    if astray:
-        yield _of_missed_replicas(own, downtime, [guests[vmid] for vmid in astray])
+    others = {vmid for vmid in from_replicas if own.guest is None or vmid != own.guest.vmid}
+    if missed := [guests[vmid] for vmid in astray if vmid in others]:
+        yield _of_missed_replicas(own, downtime, missed)
     yield from of_network(downtime)
     yield from _of_downloads(death, downtime, guests)
     yield from of_hidden_servers(downtime, guests.values())
     yield from of_provd(own, downtime)
-    yield from of_unwatched_replicas(own, downtime, from_replicas)
+    yield from of_own_replica(own, downtime, from_replicas)
+    yield from of_unwatched_replicas(own, downtime, others)
     yield from of_alarm(own, downtime)
 
 
@@ -57,13 +64,12 @@ def _of_missed_replicas(own: OwnFacts, downtime: Downtime, guests: Sequence[Gues
         "Datacenter > HA in Proxmox VE."
     )
     vmids = tuple(guest.vmid for guest in guests)
-    would_restart_provd = own.guest is not None and own.guest.vmid in vmids and not downtime.runs_provd
     return Effect(
         name="ha replica",
         severity=Severity.NOTE,
         message=f"HA can choose a node without a replica for {listed([guest.label for guest in guests])}. "
         "Such a guest stays off until a rescue.",
-        advice=advice if would_restart_provd or not own.stops_in(downtime) else OUTLIVE_THE_NODE,
+        advice=OUTLIVE_THE_NODE if own.stops_in(downtime) else advice,
         guests=vmids,
     )
 

@@ -11,7 +11,8 @@ from provd.store.admin.self_backup import Kind, Place
 
 _effect = partial(Effect, name="provd")
 UNWATCHED = "unwatched replica"
-OUTLIVE_THE_NODE = "Run provd outside the cluster, or in a guest that HA restarts."
+OWN_REPLICA = "own replica"
+OUTLIVE_THE_NODE = "Run provd outside the cluster, or in a guest on shared storage that HA restarts."
 _DOWNLOAD = "Download a copy to another machine each month, on the page Recovery."
 
 
@@ -50,6 +51,23 @@ def of_unwatched_replicas(own: OwnFacts, downtime: Downtime, replicas: Collectio
             f"returned in that moment, replication would overwrite the newer data on {node}.",
             advice="To rule that out, run provd outside the cluster.",
             guests=tuple(sorted(replicas)),
+        )
+
+
+def of_own_replica(own: OwnFacts, downtime: Downtime, replicas: Collection[int]) -> Iterator[Effect]:
+    """Yield a warning if provd's own guest is among the `replicas` that HA would start.
+
+    provd cannot pause that job before HA turns it around.
+    """
+    if (guest := own.guest) is not None and guest.vmid in replicas:
+        sid = f"{'ct' if guest.kind == 'lxc' else 'vm'}:{guest.vmid}"
+        yield Effect(
+            name=OWN_REPLICA,
+            severity=Severity.OBSTACLE,
+            message=f"HA starts provd from a replica of guest {guest.label}. If {downtime.node} returned "
+            "before provd runs again, replication would overwrite provd's newest data.",
+            advice=f"Take the guest out of HA with `ha-manager remove {sid}`; it keeps running. "
+            "`provd manual install` shows how to start its replica by hand.",
         )
 
 
