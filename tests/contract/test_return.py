@@ -6,12 +6,13 @@ from datetime import UTC, datetime
 from contract.backends import ROOT
 from contract.scratch import SIZE
 from provd.cluster.guests.move_config import take_over_command
+from provd.cluster.old_volumes import undo_files
 from provd.cluster.old_volumes.datasets import read_datasets, rename_snapshots_command
 from provd.cluster.old_volumes.rename_command import rename_command
 from provd.cluster.replication.commands import switch_command
 from provd.cluster.rescued_guests import commands
 from provd.domain.recovery.old_volume_names import dated
-from provd.domain.recovery.paused_replication import PausedJob
+from provd.domain.recovery.paused_replication import PausedJob, PausedReplication
 from provd.proxmox.commands.leave import migrate_command
 from provd.proxmox.read.guests import read_storages
 from provd.proxmox.read.survey import read_jobs_without_run
@@ -51,6 +52,15 @@ async def test_a_renamed_volume_outlives_each_job_and_migration(pve, scratch):
     assert [await scratch.read(one, name) for name in (kept, disk)] == ["newer", "replicated"]
     times = await commands.read_times(one.run, one.name, pool)
     assert times[kept] <= times[disk] < time.time() + 3600
+
+
+async def test_the_undo_of_a_paused_job_is_written_on_one_node_and_read_on_another(pve, scratch):
+    (one, two, _), vmid = pve.nodes, scratch.vmid
+    job = PausedJob(id=f"{vmid}-0", target=two.name, was_enabled=True, options=(("--comment", "Ö \\n $x"),))
+    undo = undo_files.Undo(PausedReplication(vmid=vmid, settings={"name": "a\nb"}, jobs=(job,)), ("pve1",))
+    for written, removed in (([], []), ([undo], []), ([undo], []), ([], [job.id]), ([], [job.id])):
+        assert (await one.run(*undo_files.save_command(written, removed))).exit_status == 0
+        assert undo_files.parse_undos(await two.output(undo_files.LIST_COMMAND)) == written
 
 
 async def test_a_taken_name_survives_a_failed_migration_and_a_good_one(pve, scratch):

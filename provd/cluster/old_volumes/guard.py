@@ -2,6 +2,7 @@
 
 from collections import defaultdict
 from collections.abc import Awaitable, Callable, Collection, Sequence
+from contextlib import suppress
 from functools import partial
 
 import trio
@@ -15,6 +16,7 @@ from provd.cluster.old_volumes.risky_jobs import (
     removal_can_reverse,
     will_reverse,
 )
+from provd.cluster.old_volumes.undo_files import UndoFiles
 from provd.cluster.old_volumes.volumes import (
     AnyNode,
     GuestVolumes,
@@ -38,6 +40,8 @@ from provd.store.cluster import paused_replication
 from provd.store.host_changes import Change, Fleet
 
 AT_ONCE = 4
+UNDO_SECONDS = 10.0
+"""How long the pause of a job waits for its undo to be written to /etc/pve."""
 _MOVES = (*FENCED, "migrate", "relocate")
 
 
@@ -51,6 +55,7 @@ class ReplicationGuard:
     fleet: Fleet
     admin: ClusterAdmin
     _any_node: AnyNode = Factory(lambda self: AnyNode(self.admin), takes_self=True)
+    _undo_files: UndoFiles = Factory(lambda self: UndoFiles(self.fleet.store), takes_self=True)
     _locks: defaultdict[int, trio.Lock] = Factory(lambda: defaultdict(trio.Lock))
     _resumed: set[tuple[str, str, str]] = Factory(set)
     """The ID, source and target of each job that is back. It has no run yet, but its target is protected."""
@@ -63,12 +68,14 @@ class ReplicationGuard:
         Unless it `only_lists` that step, the host may have newer data of the guest.
         """
         async with self._locks[guest.vmid]:
-            existing = (await ClusterView.read(self.admin)).jobs_of(guest.vmid)
+            view = await ClusterView.read(self.admin)
+            existing = view.jobs_of(guest.vmid)
             await self._update_record(guest, existing)
             if jobs := [job for job in existing if job.id in job_ids]:
                 await self.fleet.change(
                     partial(records.record_pause, host, guest, jobs, only_lists=only_lists)
                 )
+                await self._try_to_write_undo(view, guest.vmid)
                 staying = [job.id for job in jobs if not job.removing]
                 await replication.set_enabled(self.admin, staying, enabled=False, avoid="")
 
@@ -136,10 +143,41 @@ class ReplicationGuard:
                 [before] = (record for record in paused.jobs if record.id == job.id)
                 paused = paused.with_job(evolve(before, is_removed=True, options=options))
                 await self.fleet.change(partial(records.save, paused))
+                await self._try_to_write_undo(view, vmid)
                 await guests.output_of(run, commands.remove_job_command(job.id))
                 await self._note(
                     job.target, f"the replication job {job.id} to {job.target} is removed for now"
                 )
+
+    async def adopt_undo_files(self) -> bool:
+        """Add the paused jobs that only /etc/pve knows to the database. Return False if that needs quorum."""
+        found = await self._undo_files.read(self.admin)
+        if found and not (await ClusterView.read(self.admin)).is_quorate:
+            return False
+        for vmid in sorted({undo.paused.vmid for undo in found}):
+            async with self._locks[vmid]:
+                # Read again, because the guest's jobs may have come back meanwhile.
+                for undo in await self._undo_files.read(self.admin):
+                    if undo.paused.vmid == vmid and not self._undo_files.is_known(undo):
+                        await self.fleet.change(partial(records.adopt, undo.paused, undo.hosts))
+                        self._undo_files.remember(undo)
+        return True
+
+    async def update_undo_files(self) -> None:
+        """Make the files in /etc/pve agree with the database, for each guest that provd is not busy with."""
+        vmids = self._undo_files.outdated_guests()
+        if vmids and (view := await ClusterView.read(self.admin)).is_quorate:
+            for vmid in (vmid for vmid in vmids if not self._locks[vmid].locked()):
+                async with self._locks[vmid]:
+                    await self._undo_files.update(vmid, partial(self._any_node.run, view.online))
+
+    async def _try_to_write_undo(self, view: ClusterView, vmid: int) -> None:
+        """Write the undo of a guest's jobs to /etc/pve. A failure must not keep a job running.
+
+        The database has the undo already, and `update_undo_files` reports the failure.
+        """
+        with trio.move_on_after(UNDO_SECONDS), suppress(ClusterFailed, SshFailed):
+            await self._undo_files.update(vmid, partial(self._any_node.run, view.online))
 
     async def take_over(self, host: Host, guest: StoredGuest, job: PausedJob, former_node: str) -> None:
         """Add a job that a return of 0.7.0 has removed to those that `resume` puts back."""
@@ -219,6 +257,7 @@ class ReplicationGuard:
                     reasons.append(await self._put_back(view, volumes, node))
             except (ClusterFailed, SshFailed, Conflict) as exc:
                 errors[node] = str(exc)
+        await self._try_to_write_undo(view, volumes.vmid)
         await self.fleet.change(
             partial(records.describe, volumes.vmid, [*reasons, *errors.values()], protected)
         )
@@ -318,7 +357,7 @@ class ReplicationGuard:
 
     async def _guest(self, view: ClusterView, vmid: int) -> StoredGuest | None:
         """Read the guest's configuration on any online node. None if it is gone. Raises without quorum."""
-        if view.cluster is None or not view.cluster.quorate:
+        if not view.is_quorate:
             raise ClusterFailed("the cluster has no quorum")
         return next(
             iter(await guests.read_guests(partial(self._any_node.run, view.online), "", [vmid])), None

@@ -81,6 +81,25 @@ def record_pause(
         )
 
 
+def adopt(found: PausedReplication, hostnames: Collection[str], change: Change) -> None:
+    """Add jobs that another state of provd has paused to the record of their guest, and list them.
+
+    They are left out if this state has recorded another guest with the same ID.
+    """
+    db, vmid = change.db, found.vmid
+    paused = before = paused_replication.by_guest(db).get(vmid) or evolve(found, jobs=())
+    if GuestConfig(paused.settings, False).is_of(GuestConfig(found.settings, False)) is False:
+        return
+    for job in found.jobs:
+        if (known := paused.job(job.id)) is None or (job.is_removed and not known.is_removed):
+            paused = evolve(paused.with_job(job), nodes=tuple(sorted({*paused.nodes, *found.nodes})))
+    if paused != before:
+        paused_replication.put(db, paused)
+        for host in (host for host in hosts.everyone(db) if host.hostname in hostnames):
+            job_ids, message = [job.id for job in found.jobs], _message(paused, host, ())
+            unfinished_steps.list_paused_replication(db, host.id, vmid, job_ids, message)
+
+
 def save(paused: PausedReplication, change: Change) -> None:
     """Store the record of a guest's paused replication jobs."""
     paused_replication.put(change.db, paused)

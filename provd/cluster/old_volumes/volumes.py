@@ -57,17 +57,17 @@ class AnyNode:
     _answered: str = ""
     """The node that ran the last one. It is asked first, so that a node that hangs delays only one."""
 
-    async def run(self, nodes: Sequence[str], command: str) -> Completed:
+    async def run(self, nodes: Sequence[str], command: str, stdin: bytes = b"") -> Completed:
         """Run a command on the first of these nodes that answers, trying the last one to answer first."""
         *others, last = sorted(nodes, key=lambda node: node != self._answered)
         for node in others:
             with suppress(ClusterFailed, SshFailed):
-                return await self._ask(node, command, NEXT_NODE_SECONDS)
-        return await self._ask(last, command, COMMAND_SECONDS)
+                return await self._ask(node, command, stdin, NEXT_NODE_SECONDS)
+        return await self._ask(last, command, stdin, COMMAND_SECONDS)
 
-    async def _ask(self, node: str, command: str, seconds: float) -> Completed:
+    async def _ask(self, node: str, command: str, stdin: bytes, seconds: float) -> Completed:
         """Run a command on a node within the time limit, and remember that this node has answered."""
-        done = await self.admin.ask(node, command, seconds=seconds)
+        done = await self.admin.ask(node, command, stdin, seconds=seconds)
         self._answered = node
         return done
 

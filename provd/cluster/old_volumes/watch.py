@@ -3,7 +3,6 @@
 from datetime import timedelta
 from functools import partial
 
-import trio
 from attrs import define, field
 
 from provd.cluster.old_volumes.guard import ReplicationGuard
@@ -15,11 +14,8 @@ from provd.proxmox.read.probe import ClusterView
 from provd.store import operations
 from provd.store.background_jobs.deferrals import cluster_deferral, host_deferral
 from provd.store.background_jobs.registry import ScheduledJob
-from provd.store.cluster import paused_replication
 from provd.store.host_changes import Fleet
 from provd.store.monitoring import node_readings
-
-COPY_SECONDS = 20.0
 
 _ON_THE_CLUSTER = partial(
     BackgroundJob,
@@ -56,8 +52,8 @@ class OldVolumeWatch:
     _checked_with: frozenset[str] | None = field(init=False, default=None)
     """The nodes that were online at the last check that succeeded."""
     _has_jobs: bool = field(init=False, default=False)
-    _copied: frozenset[tuple[str, int]] = field(init=False, default=frozenset())
-    """The removed jobs that the newest backup of provd has."""
+    _has_adopted: bool = field(init=False, default=False)
+    """Whether the database has all paused jobs that /etc/pve had at the start of provd."""
     _visited: dict[str, tuple[frozenset[str], object]] = field(init=False, factory=dict)
     """For each guest, the online nodes and its paused jobs at the last attempt."""
 
@@ -96,27 +92,23 @@ class OldVolumeWatch:
     async def _check_jobs(self, _subject: str) -> str:
         """Pause the replication jobs that may overwrite newer data, and return the error or an empty string.
 
-        It backs up provd if further jobs were removed. A node can have returned before provd has seen that
-        its guests were taken.
+        It does so even if provd's state is outdated, because a pause destroys nothing and leaves its undo in
+        /etc/pve. A node can have returned before provd has seen that its guests were taken.
         """
         online = self._tried_with = self._nodes(Contact.ONLINE)
         self._has_jobs, error = bool(await self.guard.admin.replication_jobs(None, avoid="")), ""
         if self._has_jobs:
             view = await ClusterView.read(self.guard.admin)
-            if view.cluster is None or not view.cluster.quorate:  # No guest can move, and no job can run.
+            if not view.is_quorate:  # No guest can move, and no job can run.
                 return ""
-            await self.fleet.authority.require()
             try:
                 await self.guard.check_jobs(view, to_online_nodes=online != self._checked_with, waits=False)
             except ClusterFailed as exc:
                 error = str(exc)
         if not error:
             self._checked_with = online
-        if (removed := self.fleet.store.read(paused_replication.replicas)) - self._copied:
-            # Only provd's database knows of these jobs now. The background job for backups repeats a failure.
-            with trio.move_on_after(COPY_SECONDS):
-                await self.fleet.authority.save_copy()
-        self._copied = removed
+        self._has_adopted = self._has_adopted or await self.guard.adopt_undo_files()
+        await self.guard.update_undo_files()
         return error
 
     def _guests(self) -> list[str]:

@@ -79,6 +79,10 @@ class ClusterView:
         )
 
     @property
+    def is_quorate(self) -> bool:
+        return self.cluster is not None and self.cluster.quorate
+
+    @property
     def online(self) -> list[str]:
         """The names of the online nodes."""
         return [node.name for node in self.cluster.nodes if node.online] if self.cluster is not None else []

@@ -50,9 +50,9 @@ class Replicated:
         with self.world.cluster.edit() as state:
             contents.write(state, self.guest.node, contents.named(self.guest)["scsi0"], data)
 
-    def type(self, line):
-        """Run a command on the node of the guest, and return its exit status."""
-        return run_program(self.world.cluster.machine_root(self.guest.node), *line.split())
+    def type(self, line, node=""):
+        """Run a command on a node, by default that of the guest, and return its exit status."""
+        return run_program(self.world.cluster.machine_root(node or self.guest.node), *line.split())
 
     def run_jobs(self):
         """The owner enables and runs each job."""

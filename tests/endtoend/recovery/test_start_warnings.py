@@ -2,7 +2,6 @@
 
 import re
 from functools import partial
-from unittest.mock import PropertyMock
 
 import pytest
 import trio
@@ -12,7 +11,7 @@ from deploy.lab.cluster.state import HaResource
 from endtoend.command import provd
 from endtoend.recovery.test_old_volumes import DISK, replicated
 from endtoend.world import patch_daemons
-from provd.admin.self_backup.authority import OUTDATED, CheckedAuthority
+from provd.cluster.old_volumes.guard import ReplicationGuard
 from provd.domain.errors import ClusterFailed
 from provd.domain.recovery.paused_replication import MAY_STAY_OFF, WITHOUT_PROVD
 from provd.proxmox.admin import ClusterAdmin
@@ -27,6 +26,19 @@ async def check_that_the_newest_data_outlives_the_start(lab):
     await lab.world.power_on_member(lab.machine)
     lab.run_jobs()
     assert "newest" in [volume.data for volume in contents.owned_by(lab.world.cluster.read(), "pve3", 100)]
+
+
+def break_the_pause(monkeypatch):
+    """provd pauses no job while the returned list has an error."""
+    faults, check_jobs = [], ReplicationGuard.check_jobs
+
+    async def unless_broken(guard, view, **options):
+        if faults:
+            raise ClusterFailed(faults[0])
+        await check_jobs(guard, view, **options)
+
+    monkeypatch.setattr(ReplicationGuard, "check_jobs", unless_broken)
+    return faults
 
 
 async def take_over_without_provd(lab):
@@ -53,14 +65,13 @@ async def test_without_provd_the_advised_removal_of_the_job_keeps_the_newer_data
 async def test_a_provd_that_cannot_pause_a_job_says_to_leave_the_node_off(
     tmp_path, monkeypatch, is_corrected
 ):
-    refusal = PropertyMock(return_value="")
-    patch_daemons(monkeypatch, lambda patch: patch.setattr(CheckedAuthority, "refusal", refusal))
+    faults = break_the_pause(monkeypatch)
     async with replicated(tmp_path) as lab:
         world = lab.world
         with world.cluster.edit() as state:
             state.ha_resources.append(HaResource(sid="vm:100", node="pve3"))
         await lab.provd("cluster check")
-        refusal.return_value = OUTDATED
+        faults.append("the test broke the pause")
         await lab.die()
         notification = await lab.until_notified()
         status, page = await lab.provd("status"), (await world.client.get("/hosts/1")).text
@@ -75,7 +86,7 @@ async def test_a_provd_that_cannot_pause_a_job_says_to_leave_the_node_off(
         assert "Start pve3" not in await lab.provd("status")
         await world.member_up("pve1")
         if is_corrected:
-            refusal.return_value = ""
+            faults.clear()
             await lab.until_targets(pve1=True)
         else:
             for command in set(re.findall("`(pvesr .*?)`", advice)):
@@ -163,12 +174,11 @@ async def test_jobs_that_provd_cannot_check_are_left_to_the_owner(tmp_path, monk
 
 @pytest.mark.simulated
 async def test_a_node_whose_guests_ha_has_not_moved_may_be_started_after_five_minutes(tmp_path, monkeypatch):
-    refusal = PropertyMock(return_value="")
-    patch_daemons(monkeypatch, lambda patch: patch.setattr(CheckedAuthority, "refusal", refusal))
+    faults = break_the_pause(monkeypatch)
     async with replicated(tmp_path) as lab:
         with lab.world.cluster.edit() as state:
             state.ha_resources.append(HaResource(sid="vm:100", node="pve3"))
-        refusal.return_value = OUTDATED
+        faults.append("the test broke the pause")
         await lab.die()
         assert "after five minutes" in await lab.until_notified()
         await trio.sleep(300)

@@ -1,0 +1,115 @@
+"""Keeps the undo of each paused replication job in /etc/pve too.
+
+A removed job leaves no trace in the cluster. With these files, it also comes back if provd loses its
+database, or starts from a replica or backup of it.
+"""
+
+import logging
+import re
+from collections.abc import Awaitable, Callable, Iterable
+from importlib.resources import files
+
+from attrs import define, evolve, field, frozen
+from cattrs import BaseValidationError
+
+from provd.cluster.old_volumes import records
+from provd.domain.errors import ClusterFailed, Invalid
+from provd.domain.recovery.paused_replication import PausedReplication
+from provd.domain.text.untrusted_json import one_line
+from provd.proxmox.admin import ClusterAdmin
+from provd.proxmox.ssh.shell import shell
+from provd.store.cluster import paused_replication
+from provd.store.database import Db, Store
+from provd.store.json_columns import from_json, to_ascii_json
+from provd.system.ssh import Completed
+
+log = logging.getLogger("provd.cluster")
+
+_SCRIPT = files(__package__).joinpath("undo_files.sh").read_text()
+LIST_COMMAND = shell(_SCRIPT, "list")
+
+
+@frozen
+class Undo:
+    """The content of one file."""
+
+    paused: PausedReplication
+    """The record of the guest, with only this job."""
+    hosts: tuple[str, ...]
+    """The names of the hosts that list it as an unfinished step."""
+
+    @property
+    def job_id(self) -> str:
+        return self.paused.jobs[0].id
+
+
+def save_command(undos: Iterable[Undo], removed: Iterable[str]) -> tuple[str, bytes]:
+    """Return the command and its input that write these files, and remove those of the `removed` jobs."""
+    lines = "".join(f"{undo.job_id} {to_ascii_json(undo)}\n" for undo in undos)
+    return shell(_SCRIPT, "save", *sorted(removed)), lines.encode()
+
+
+def parse_undos(output: str) -> list[Undo]:
+    """Parse the output of `LIST_COMMAND`."""
+    return [undo for line in output.splitlines() if (undo := _parse_undo(line))]
+
+
+def _parse_undo(line: str) -> Undo | None:
+    """Parse the content of a file. If provd has not written it, log that and return None."""
+    try:
+        undo = from_json(line, Undo)
+    except (ValueError, Invalid, BaseValidationError):
+        undo = None
+    if undo and len(undo.paused.jobs) == 1 and re.fullmatch(rf"{undo.paused.vmid}-[0-9]+", undo.job_id):
+        return undo
+    log.warning("ignoring a damaged file in /etc/pve/priv/provd-paused-replication")
+    return None
+
+
+@define(eq=False)
+class UndoFiles:
+    """Reads and writes the files. It only removes those that this provd has written or adopted."""
+
+    store: Store
+    _known: dict[int, dict[str, Undo]] = field(init=False, factory=dict)
+    """What the files have, by guest and job."""
+
+    async def read(self, admin: ClusterAdmin) -> list[Undo]:
+        """Return the content of all files. Raises `ClusterFailed`."""
+        return parse_undos((await admin.run(LIST_COMMAND)).stdout)
+
+    def is_known(self, undo: Undo) -> bool:
+        return undo.job_id in self._known.get(undo.paused.vmid, {})
+
+    def remember(self, undo: Undo) -> None:
+        """Note that the database has adopted this file, so that it goes with its job's record."""
+        self._known.setdefault(undo.paused.vmid, {})[undo.job_id] = undo
+
+    def outdated_guests(self) -> list[int]:
+        """Return the guests whose files differ from the database."""
+        guests = {*self._known, *self.store.read(paused_replication.by_guest)}
+        return [vmid for vmid in sorted(guests) if self._wanted(vmid) != self._known.get(vmid, {})]
+
+    async def update(self, vmid: int, run: Callable[[str, bytes], Awaitable[Completed]]) -> None:
+        """Make the files of a guest agree with the database. Raises `ClusterFailed` and `SshFailed`."""
+        wanted, known = self._wanted(vmid), self._known.setdefault(vmid, {})
+        if wanted == known:
+            return
+        # A command that fails may have written them, so they have to be removed in the end.
+        for job_id, undo in wanted.items():
+            known.setdefault(job_id, evolve(undo, paused=evolve(undo.paused, jobs=())))
+        done = await run(*save_command(wanted.values(), known.keys() - wanted.keys()))
+        if done.exit_status != 0:
+            raise ClusterFailed(f"cannot note its paused jobs in /etc/pve: {one_line(done.stderr.strip())}")
+        self._known[vmid] = wanted
+
+    def _wanted(self, vmid: int) -> dict[str, Undo]:
+        """Return what the files of a guest should have, by job."""
+
+        def read(db: Db) -> dict[str, Undo]:
+            if (paused := paused_replication.by_guest(db).get(vmid)) is None:
+                return {}
+            hosts = tuple(host.hostname for host in records.listed_on(db, vmid))
+            return {job.id: Undo(evolve(paused, jobs=(job,)), hosts) for job in paused.jobs}
+
+        return self.store.read(read)

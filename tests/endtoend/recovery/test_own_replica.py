@@ -1,0 +1,144 @@
+"""provd starts from an older state, such as the replica of its own container, and no data or job is lost."""
+
+import re
+import shutil
+
+import pytest
+import trio
+
+from deploy.lab.cluster import contents, transfers
+from deploy.lab.cluster.state import Guest, HaResource, ReplicationJob
+from deploy.lab.runtime import true_time, wait_for_change
+from endtoend.recovery.faulty_programs import faulty
+from endtoend.recovery.test_copies import turn_on, until
+from endtoend.recovery.test_old_volumes import replicated
+from test_packaging import CHECKOUT, REPLICATE, create_in_cluster, pvecm
+
+pytestmark = pytest.mark.simulated
+
+UNTIL_ADOPTED = ["I5"]
+"""The judge also looks between the start with another database and the first reading of /etc/pve."""
+
+
+async def replicate_provd(world):
+    """Return a function that starts provd from the database that it has now."""
+    await world.stop()
+    replica = shutil.copy(world.database, world.lab.directory / "replica.db")
+    await world.start()
+
+    async def start_replica():
+        if world.daemon.poll() is None:
+            await world.kill()
+        for file in world.database.parent.glob("provd.db*"):
+            file.unlink()
+        shutil.copy(replica, world.database)
+        await world.start()
+
+    return start_replica
+
+
+def undo_files(lab):
+    return sorted(file.name for file in lab.world.cluster.pve.glob("priv/provd-paused-replication/*"))
+
+
+@pytest.mark.parametrize("decision", ["keep", "restore"])
+async def test_an_outdated_provd_pauses_the_jobs_and_they_come_back_after_the_decision(tmp_path, decision):
+    async with replicated(tmp_path) as lab:
+        world, key = lab.world, tmp_path / "key"
+        key.write_text(await turn_on(world))
+        start_replica = await replicate_provd(world)
+        await world.call("POST", "/api/recovery/copies")
+        await world.kill()
+        with world.cluster.edit() as state:
+            state.ha_resources.append(HaResource(sid="vm:100", node="pve3"))
+        lab.write("newest")
+        await world.power_off(lab.machine)
+        lab.take_over("pve2")
+        await start_replica()
+        await until(world, lambda now: now["outdated"])
+        await lab.until_targets()
+        with world.cluster.edit() as state:
+            state.ha_resources.clear()
+        await world.power_on_member(lab.machine)
+        lab.run_jobs()
+        lab.migrate("pve3")
+        options = {"keep": "-y", "restore": f"--replace --key-file {key}"}[decision]
+        world.expected_violations = UNTIL_ADOPTED if decision == "restore" else []
+        await lab.provd(f"recovery {decision} {options}")
+        await lab.until_targets(pve1=True, pve2=True)
+        await lab.until_nothing_is_left()
+        assert undo_files(lab) == []
+        await lab.use_old()
+
+
+async def test_jobs_come_back_although_provd_has_lost_their_record(tmp_path):
+    async with replicated(tmp_path) as lab:
+        with lab.world.cluster.edit() as state:
+            state.ha_resources.append(HaResource(sid="vm:100", node="pve3"))
+        start_replica = await replicate_provd(lab.world)
+        await lab.die()
+        await lab.until_targets()
+        assert undo_files(lab) == ["100-0.json", "100-1.json"]
+        (lab.world.cluster.pve / "priv/provd-paused-replication/100-7.json").write_text('{"paused": 7}\n')
+        lab.world.expected_violations = UNTIL_ADOPTED
+        await start_replica()
+        await lab.until_unfinished("paused the replication of guest 100")
+        lab.take_over("pve2")
+        await lab.world.power_on_member(lab.machine)
+        await lab.until_targets(pve1=True, pve3=True)
+        await lab.until_nothing_is_left()
+        assert undo_files(lab) == ["100-7.json"]
+        with lab.world.cluster.edit() as state:
+            state.ha_resources.clear()
+        lab.migrate("pve3")
+        await lab.use_old()
+
+
+async def test_a_job_is_removed_although_its_undo_cannot_be_written(tmp_path):
+    async with replicated(tmp_path) as lab:
+        with lab.world.cluster.edit() as state:
+            state.ha_resources.append(HaResource(sid="vm:100", node="pve3"))
+        first, second = (lab.world.members[name].root for name in ("pve1", "pve2"))
+        with (
+            faulty(first, "mkdir", "*provd-paused*", "exit 1"),
+            faulty(second, "mkdir", "*provd-paused*", "exit 1"),
+        ):
+            await lab.die()
+            await lab.until_targets()
+            with trio.fail_after(lab.world.patience):
+                while "cannot note its paused jobs" not in str(lab.world.rows("SELECT * FROM duties")):
+                    await wait_for_change(0.2)
+        with trio.fail_after(lab.world.patience):
+            while undo_files(lab) != ["100-0.json", "100-1.json"]:
+                await wait_for_change(0.2)
+
+
+async def test_the_printed_commands_start_the_replica_of_provd_and_keep_its_newest_data(tmp_path):
+    printed = create_in_cluster(tmp_path, pvecm(1, 1, 1, quorum=2), *REPLICATE)[0].stderr
+    commands = "".join(re.findall(r"(?m)^    (.*\n)", printed))
+    assert commands in (CHECKOUT / "deploy/docs/install.md").read_text()
+    async with replicated(tmp_path / "lab") as lab:
+        cluster, volume = lab.world.cluster, "tank:subvol-100-disk-0"
+        await lab.world.kill()
+        with cluster.edit() as state:
+            state.guests[:] = [Guest(vmid=100, node="pve3", type="lxc", config={"rootfs": volume})]
+            state.replication[:] = [ReplicationJob(id="100-0", guest=100, source="pve3", target="pve2")]
+        with cluster.edit() as state:
+            contents.write(state, "pve3", volume, "replicated")
+            transfers.replicate(state, state.guests[0], state.replication[0], true_time())
+            contents.describe(state)
+            contents.write(state, "pve3", volume, "newest")
+        await lab.world.power_off(lab.machine)
+        with cluster.edit() as state:
+            state.guests[0].status = "stopped"
+        root = cluster.machine_root("pve2")
+        (root / "etc/pve/local/lxc").mkdir(exist_ok=True)
+        for command in commands.replace("/etc/pve", f"{root}/etc/pve").split("&&\n"):
+            if command.startswith("mv"):
+                await trio.run_process(["sh", "-c", command])
+            else:
+                assert lab.type(command, "pve2") == 0
+        assert (lab.guest.node, lab.guest.status) == ("pve2", "running")
+        await lab.world.power_on_member(lab.machine)
+        assert lab.type("pct migrate 100 pve3 --restart 1") == 0
+        assert contents.read(cluster.read(), "pve3", volume) == "newest"
