@@ -39,7 +39,8 @@ log = logging.getLogger("provd.store")
 LONGEST_DOWNTIME = 300.0
 """The seconds of downtime after which provd does not continue without an operator."""
 FASTEST_FAILOVER = 100.0
-"""HA waits longer than these seconds before it starts the replica of a failed node's guest."""
+"""The seconds before which no replica of a failed node's guest starts. HA waits longer, and an owner has to
+notice the failure and switch the node off."""
 SAVE_SECONDS = 10.0
 NOTE_SECONDS = 60.0
 

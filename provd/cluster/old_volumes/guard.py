@@ -111,8 +111,11 @@ class ReplicationGuard:
             is_urgent = any(job.target not in view.online or will_reverse(view, job) for job in own)
             if (active := self._not_yet_paused(vmid, own)) and (to_online_nodes or is_urgent):
                 await attempt(vmid, partial(self._pause_suspects, view, active))
-            if self._to_remove(view, vmid):
-                await attempt(vmid, partial(self.remove_jobs, vmid))
+            # An outdated record can have a job that is back. One that runs then has to be a suspect.
+            running = {job.id for job in view.jobs_of(vmid) if job.is_active and job not in own}
+            spared = running if self.fleet.authority.refusal else set()
+            if any(job.id not in spared for job in self._to_remove(view, vmid)):
+                await attempt(vmid, partial(self.remove_jobs, vmid, spared=spared))
 
         async with trio.open_nursery() as nursery:
             for vmid in sorted({job.guest for job in view.jobs or ()}):
@@ -120,11 +123,11 @@ class ReplicationGuard:
         if errors:
             raise ClusterFailed("; ".join(sorted(errors)))
 
-    async def remove_jobs(self, vmid: int, *, is_leaving: bool = False) -> None:
+    async def remove_jobs(self, vmid: int, *, is_leaving: bool = False, spared: Collection[str] = ()) -> None:
         """Remove the paused jobs of a guest that can migrate, because that also runs a disabled job.
 
         If it `is_leaving` its offline node, it can migrate from then on. Only the entries of the jobs go.
-        All volumes and snapshots stay.
+        All volumes and snapshots stay, and so do the jobs whose IDs are `spared`.
         """
         async with self._locks[vmid]:
             if self._paused(vmid) is None:
@@ -139,6 +142,8 @@ class ReplicationGuard:
             paused = await self._update_record(guest, view.jobs_of(vmid))
             assert paused is not None
             for job in self._to_remove(view, vmid, is_leaving=is_leaving):
+                if job.id in spared:
+                    continue
                 options = await commands.read_job_options(run, job.id)
                 [before] = (record for record in paused.jobs if record.id == job.id)
                 paused = paused.with_job(evolve(before, is_removed=True, options=options))
@@ -150,18 +155,25 @@ class ReplicationGuard:
                 )
 
     async def adopt_undo_files(self) -> bool:
-        """Add the paused jobs that only /etc/pve knows to the database. Return False if that needs quorum."""
+        """Add the paused jobs that only /etc/pve knows to the database.
+
+        Returns False if that has to be repeated, because there is no quorum or provd is busy with a guest.
+        """
         found = await self._undo_files.read(self.admin)
         if found and not (await ClusterView.read(self.admin)).is_quorate:
             return False
-        for vmid in sorted({undo.paused.vmid for undo in found}):
+        is_complete = True
+        for vmid in sorted({undo.paused.vmid for undo in found if not self._undo_files.is_known(undo)}):
+            if self._locks[vmid].locked():
+                is_complete = False
+                continue
             async with self._locks[vmid]:
                 # Read again, because the guest's jobs may have come back meanwhile.
                 for undo in await self._undo_files.read(self.admin):
-                    if undo.paused.vmid == vmid and not self._undo_files.is_known(undo):
-                        await self.fleet.change(partial(records.adopt, undo.paused, undo.hosts))
+                    is_new = undo.paused.vmid == vmid and not self._undo_files.is_known(undo)
+                    if is_new and await self.fleet.change(partial(records.adopt, undo.paused, undo.hosts)):
                         self._undo_files.remember(undo)
-        return True
+        return is_complete
 
     async def update_undo_files(self) -> None:
         """Make the files in /etc/pve agree with the database, for each guest that provd is not busy with."""

@@ -81,23 +81,44 @@ def record_pause(
         )
 
 
-def adopt(found: PausedReplication, hostnames: Collection[str], change: Change) -> None:
+def adopt(found: PausedReplication, hostnames: Collection[str], change: Change) -> bool:
     """Add jobs that another state of provd has paused to the record of their guest, and list them.
 
-    They are left out if this state has recorded another guest with the same ID.
+    Returns False, and changes nothing, if this state has recorded another guest with the same ID.
     """
     db, vmid = change.db, found.vmid
     paused = before = paused_replication.by_guest(db).get(vmid) or evolve(found, jobs=())
     if GuestConfig(paused.settings, False).is_of(GuestConfig(found.settings, False)) is False:
-        return
+        return False
     for job in found.jobs:
         if (known := paused.job(job.id)) is None or (job.is_removed and not known.is_removed):
             paused = evolve(paused.with_job(job), nodes=tuple(sorted({*paused.nodes, *found.nodes})))
     if paused != before:
-        paused_replication.put(db, paused)
-        for host in (host for host in hosts.everyone(db) if host.hostname in hostnames):
-            job_ids, message = [job.id for job in found.jobs], _message(paused, host, ())
-            unfinished_steps.list_paused_replication(db, host.id, vmid, job_ids, message)
+        listed = {host.hostname for host in listed_on(db, vmid)}
+        unlisted = {*paused.unlisted_hosts, *hostnames} - listed
+        paused_replication.put(db, evolve(paused, unlisted_hosts=tuple(sorted(unlisted))))
+        list_adopted(db)
+    return True
+
+
+def list_adopted(db: Db) -> None:
+    """List adopted jobs as an unfinished step of each of their hosts that is registered by now.
+
+    That step protects the host's volumes. Until one is registered, another host only lists the jobs.
+    """
+    waiting = [paused for paused in paused_replication.by_guest(db).values() if paused.unlisted_hosts]
+    for paused in waiting:
+        everyone = hosts.everyone(db)
+        own = [host for host in everyone if host.hostname in paused.unlisted_hosts]
+        stand_in = [] if own or listed_on(db, paused.vmid) else everyone[:1]
+        unlisted = set(paused.unlisted_hosts).difference(host.hostname for host in own)
+        listed_by = stand_in[0].hostname if stand_in else paused.listed_by
+        paused_replication.put(
+            db, evolve(paused, unlisted_hosts=tuple(sorted(unlisted)), listed_by=listed_by)
+        )
+        for host in (*own, *stand_in):
+            job_ids, message = [job.id for job in paused.jobs], _message(paused, host, ())
+            unfinished_steps.list_paused_replication(db, host.id, paused.vmid, job_ids, message)
 
 
 def save(paused: PausedReplication, change: Change) -> None:

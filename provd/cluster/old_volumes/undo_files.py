@@ -109,7 +109,8 @@ class UndoFiles:
         def read(db: Db) -> dict[str, Undo]:
             if (paused := paused_replication.by_guest(db).get(vmid)) is None:
                 return {}
-            hosts = tuple(host.hostname for host in records.listed_on(db, vmid))
+            listed = (host.hostname for host in records.listed_on(db, vmid))
+            hosts = tuple(sorted({*listed, *paused.unlisted_hosts}))
             return {job.id: Undo(evolve(paused, jobs=(job,)), hosts) for job in paused.jobs}
 
         return self.store.read(read)

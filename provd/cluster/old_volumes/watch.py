@@ -1,8 +1,10 @@
 """The background jobs that protect old volumes, also after HA or the owner has moved a guest."""
 
+from contextlib import suppress
 from datetime import timedelta
 from functools import partial
 
+import trio
 from attrs import define, field
 
 from provd.cluster.old_volumes.guard import ReplicationGuard
@@ -16,6 +18,9 @@ from provd.store.background_jobs.deferrals import cluster_deferral, host_deferra
 from provd.store.background_jobs.registry import ScheduledJob
 from provd.store.host_changes import Fleet
 from provd.store.monitoring import node_readings
+
+FIRST_ADOPTION_SECONDS, ADOPTION_SECONDS = 10.0, 45.0
+"""The time limits for reading the undo of paused jobs: before the check of the jobs, and after it."""
 
 _ON_THE_CLUSTER = partial(
     BackgroundJob,
@@ -77,17 +82,19 @@ class OldVolumeWatch:
         """Return the one empty subject of the check of jobs, or none without an SSH key or a second node."""
         return [""] if self.guard.admin.key is not None and len(self._nodes(*Contact)) > 1 else []
 
-    def _are_jobs_due(self, _subject: str, _record: Record) -> bool:
+    def _are_jobs_due(self, _subject: str, record: Record) -> bool:
         """Whether to check the replication jobs ahead of their schedule.
 
-        That is so if the online nodes have changed, or if there are jobs while a node is not online or a
-        paused one is only disabled.
+        That is so if the online nodes have changed, until the jobs in /etc/pve are adopted, or if there are
+        jobs while a node is not online or a paused one is only disabled.
         """
         online = self._nodes(Contact.ONLINE)
         is_whole = self._nodes(Contact.ONLINE, Contact.UNLISTED) == self._nodes(*Contact)
         paused = self.guard.admin.paused_replication
         is_any_only_disabled = any(not job.is_removed for record in paused.values() for job in record.jobs)
-        return online != self._tried_with or (self._has_jobs and (is_any_only_disabled or not is_whole))
+        if online != self._tried_with or not (self._has_adopted or record.failures):
+            return True
+        return self._has_jobs and (is_any_only_disabled or not is_whole)
 
     async def _check_jobs(self, _subject: str) -> str:
         """Pause the replication jobs that may overwrite newer data, and return the error or an empty string.
@@ -96,20 +103,33 @@ class OldVolumeWatch:
         /etc/pve. A node can have returned before provd has seen that its guests were taken.
         """
         online = self._tried_with = self._nodes(Contact.ONLINE)
+        with suppress(ClusterFailed):  # A pause must not wait for it.
+            await self._adopt(FIRST_ADOPTION_SECONDS)
         self._has_jobs, error = bool(await self.guard.admin.replication_jobs(None, avoid="")), ""
         if self._has_jobs:
             view = await ClusterView.read(self.guard.admin)
             if not view.is_quorate:  # No guest can move, and no job can run.
                 return ""
+            await self.fleet.authority.observe()
             try:
                 await self.guard.check_jobs(view, to_online_nodes=online != self._checked_with, waits=False)
             except ClusterFailed as exc:
                 error = str(exc)
         if not error:
             self._checked_with = online
-        self._has_adopted = self._has_adopted or await self.guard.adopt_undo_files()
-        await self.guard.update_undo_files()
+        await self._adopt(ADOPTION_SECONDS)
+        if self._has_adopted:
+            with trio.move_on_after(ADOPTION_SECONDS):
+                await self.guard.update_undo_files()
         return error
+
+    async def _adopt(self, seconds: float) -> None:
+        """Adopt the paused jobs in /etc/pve, unless that is done. Raises `ClusterFailed`."""
+        if not self._has_adopted:
+            with trio.move_on_after(seconds) as limit:
+                self._has_adopted = await self.guard.adopt_undo_files()
+            if limit.cancelled_caught:
+                raise ClusterFailed("no node has listed the paused jobs in /etc/pve in time")
 
     def _guests(self) -> list[str]:
         """Return the guests that may have unprotected old volumes, and forget the attempts for others."""

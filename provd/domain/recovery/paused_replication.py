@@ -91,6 +91,8 @@ class PausedReplication:
     jobs: tuple[PausedJob, ...] = ()
     listed_by: str = ""
     """A host that has the unfinished step but no copy, because neither end of a job is a host."""
+    unlisted_hosts: tuple[str, ...] = ()
+    """The hosts that had the unfinished step in another state of provd, and are not registered yet."""
 
     @property
     def warning(self) -> str:

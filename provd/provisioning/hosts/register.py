@@ -6,6 +6,7 @@ from attrs import Factory, evolve, frozen
 
 from provd.baremetal.installer.plan import make_plan
 from provd.baremetal.power.passwords import PowerPasswords, without_passwords
+from provd.cluster.old_volumes.records import list_adopted
 from provd.config.provisioning import Config
 from provd.config.server_types import ServerType, ServerTypes
 from provd.domain.activity import Event, Level, NewActivity
@@ -68,6 +69,7 @@ class HostRegistry:
         if options.address is None and server_type.addresses is not None:
             options = evolve(options, address=allocator.address(server_type.addresses))
         host = hosts.register(change.db, name, wanted.mac, wanted.server_type, options, change.at)
+        list_adopted(change.db)
         self._power_passwords.save(change.db, host, wanted.options)
         make_plan(self._config, server_type, host)
         if wanted.serial is not None:

@@ -2,6 +2,8 @@
 
 import re
 import shutil
+from functools import partial
+from operator import ne
 
 import pytest
 import trio
@@ -10,7 +12,7 @@ from deploy.lab.cluster import contents, transfers
 from deploy.lab.cluster.state import Guest, HaResource, ReplicationJob
 from deploy.lab.runtime import true_time, wait_for_change
 from endtoend.recovery.faulty_programs import faulty
-from endtoend.recovery.test_copies import turn_on, until
+from endtoend.recovery.test_copies import lose_provd, turn_on, until
 from endtoend.recovery.test_old_volumes import replicated
 from test_packaging import CHECKOUT, REPLICATE, create_in_cluster, pvecm
 
@@ -94,6 +96,53 @@ async def test_jobs_come_back_although_provd_has_lost_their_record(tmp_path):
         await lab.use_old()
 
 
+async def test_an_outdated_record_removes_no_job_that_is_back(tmp_path):
+    async with replicated(tmp_path) as lab:
+        await turn_on(world := lab.world)
+        with world.cluster.edit() as state:
+            state.ha_resources.append(HaResource(sid="vm:100", node="pve3"))
+        await lab.die()
+        await lab.until_targets()
+        start_replica = await replicate_provd(world)
+        lab.take_over("pve2")
+        await world.power_on_member(lab.machine)
+        await lab.until_nothing_is_left()
+        lab.run_jobs()
+        await world.call("POST", "/api/recovery/copies")
+        await start_replica()
+        await world.when(partial(checks_of_jobs, world), partial(ne, await checks_of_jobs(world)))
+        assert (await world.call("GET", "/api/recovery"))["outdated"]
+        assert lab.targets == {"pve1": True, "pve3": True}
+
+
+async def checks_of_jobs(world):
+    await trio.lowlevel.checkpoint()
+    return world.rows("SELECT succeeded_at FROM duties WHERE duty = 'replication_jobs'")
+
+
+async def test_a_new_provd_lists_the_jobs_on_the_dead_node_once_that_is_registered(tmp_path):
+    async with replicated(tmp_path) as lab:
+        world, listed = (
+            lab.world,
+            "SELECT hostname FROM leftovers JOIN hosts ON hosts.id = host_id ORDER BY 1",
+        )
+        await lab.die()
+        await lab.rescue()
+        world.expected_violations = UNTIL_ADOPTED
+        await lose_provd(world)
+        with trio.fail_after(world.patience):
+            while not world.rows("SELECT 1 FROM paused_replication"):
+                await wait_for_change(0.2)
+        await world.register(world.machine(11), hostname="pve1")
+        assert world.rows(listed) == [("pve1",)]
+        await world.register_member(lab.machine)
+        assert world.rows(listed) == [("pve1",), ("pve3",)]
+        await world.register(world.machine(12), hostname="pve2")
+        await world.power_on_member(lab.machine)
+        await lab.until_targets(pve1=True, pve3=True)
+        lab.run_jobs()
+
+
 async def test_a_job_is_removed_although_its_undo_cannot_be_written(tmp_path):
     async with replicated(tmp_path) as lab:
         with lab.world.cluster.edit() as state:
@@ -140,5 +189,5 @@ async def test_the_printed_commands_start_the_replica_of_provd_and_keep_its_newe
                 assert lab.type(command, "pve2") == 0
         assert (lab.guest.node, lab.guest.status) == ("pve2", "running")
         await lab.world.power_on_member(lab.machine)
-        assert lab.type("pct migrate 100 pve3 --restart 1") == 0
+        assert [lab.type(line) for line in ("pct shutdown 100", "pct migrate 100 pve3")] == [0, 0]
         assert contents.read(cluster.read(), "pve3", volume) == "newest"
