@@ -22,7 +22,7 @@ from provd.recovery.forecast.side_effects.alert_delivery import of_alarm
 from provd.recovery.forecast.side_effects.downtime import Downtime
 from provd.recovery.forecast.side_effects.network import of_network
 from provd.recovery.forecast.side_effects.own_facts import OwnFacts, read_own_facts
-from provd.recovery.forecast.side_effects.own_service import of_provd
+from provd.recovery.forecast.side_effects.own_service import of_own_replica, of_provd
 from provd.store.admin.self_backup import Kind, Place
 from provd.store.database import now
 from recovery.forecast.scripted_cluster import SERVER, SERVES, share
@@ -267,6 +267,11 @@ async def test_ha_for_a_replica_of_provd_itself_is_a_gap(lab):  # noqa: F811
     [effect] = [effect for effect in (await lab.observe()).scenarios[0].stops if "replica" in effect.name]
     assert (effect.name, effect.severity) == ("own replica", Severity.OBSTACLE)
     assert f"`ha-manager remove {service.sid}`" in effect.advice
+
+
+def test_provd_is_not_taken_out_of_ha_if_it_has_to_pause_the_job_of_another_guest():
+    [effect] = of_own_replica(OwnFacts(guest=OWN), downtime(restarted={PROVD, NAS}), [PROVD, NAS])
+    assert effect.advice.startswith("Run provd outside")
 
 
 @pytest.mark.parametrize(("home", "advice"), [("pve1", "Replicate it"), ("pve3", "Run provd outside")])

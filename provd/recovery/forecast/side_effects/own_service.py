@@ -57,17 +57,20 @@ def of_unwatched_replicas(own: OwnFacts, downtime: Downtime, replicas: Collectio
 def of_own_replica(own: OwnFacts, downtime: Downtime, replicas: Collection[int]) -> Iterator[Effect]:
     """Yield a warning if provd's own guest is among the `replicas` that HA would start.
 
-    provd cannot pause that job before HA turns it around.
+    provd cannot pause that job before HA turns it around. Without HA, it could not pause those of the others.
     """
     if (guest := own.guest) is not None and guest.vmid in replicas:
         sid = f"{'ct' if guest.kind == 'lxc' else 'vm'}:{guest.vmid}"
+        leave_ha = (
+            f"Take the guest out of HA with `ha-manager remove {sid}`; it keeps running. "
+            "`provd manual install` shows how to start its replica by hand."
+        )
         yield Effect(
             name=OWN_REPLICA,
             severity=Severity.OBSTACLE,
             message=f"HA starts provd from a replica of guest {guest.label}. If {downtime.node} returned "
             "before provd runs again, replication would overwrite provd's newest data.",
-            advice=f"Take the guest out of HA with `ha-manager remove {sid}`; it keeps running. "
-            "`provd manual install` shows how to start its replica by hand.",
+            advice=OUTLIVE_THE_NODE if len(replicas) > 1 else leave_ha,
         )
 
 
