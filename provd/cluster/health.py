@@ -7,7 +7,7 @@ from attrs import frozen
 
 from provd.config.provisioning import ProxmoxSection
 from provd.domain.checks import Check, blocked, ok, unknown, warning
-from provd.domain.cluster.cluster import FIELDS, Cluster, Node, Survey
+from provd.domain.cluster.cluster import FIELDS, NOT_IN_CLUSTER, Cluster, Node, Survey, cluster_label
 from provd.domain.cluster.quorum import WITHOUT_QDEVICE, reboot_warning
 from provd.domain.errors import HostKeyMismatch, SshFailed
 from provd.domain.health import QDevice, Vote
@@ -80,15 +80,13 @@ def check_cluster(
         return
     cluster = survey.cluster
     if cluster is None:
-        yield blocked(
-            "cluster",
-            f"{survey.asked} is not in a cluster.",
-            advice="Run `pvecm create NAME` there, after which it has to keep its name and address. Or "
-            "remove proxmox.existing_node and join_fingerprint to install hosts without a cluster.",
-        )
+        yield blocked("cluster", f"{survey.asked} is not in the cluster.", advice=NOT_IN_CLUSTER)
         return
-    yield from check_quorum(cluster)
-    yield from check_nodes_online(cluster)
+    if cluster.is_standalone:
+        yield ok("members", f"{cluster.nodes[0].name} is a standalone node, so it needs no quorum.")
+    else:
+        yield from check_quorum(cluster)
+        yield from check_nodes_online(cluster)
     yield from check_configured_node(section, survey, cluster)
     yield from check_certificate_expiry(survey, now)
     yield from check_releases(survey)
@@ -239,7 +237,7 @@ def check_configured_node(section: ProxmoxSection, survey: Survey, cluster: Clus
             return  # the configured node may be the one that is being rebuilt
         yield warning(
             "proxmox.existing_node",
-            f"{address} does not seem to be in {cluster.name}.",
+            f"{address} does not seem to belong to {cluster_label(cluster.name)}.",
             advice="Set it and proxmox.join_fingerprint to a permanent node. Until then, provd uses the "
             "nodes it remembers.",
         )

@@ -357,6 +357,8 @@ class SnapshotView(TypedDict):
     failure: str
     healthy: bool | None
     name: str | None
+    standalone: bool
+    """The only node is in no cluster. Then `name` is null, and the node counts as quorate."""
     quorate: bool | None
     frozen: bool
     """The node that answered has probably lost corosync. Then `votes` and `online` are what it saw last."""
@@ -385,7 +387,8 @@ def cluster_report_view(report: ClusterReport | None, remembered: Sequence[Known
         "asked": survey.asked if survey is not None else None,
         "failure": report.failure if report is not None else "",
         "healthy": healthy(report.checks) if report is not None else None,
-        "name": cluster.name if cluster is not None else None,
+        "name": cluster.name or None if cluster is not None else None,
+        "standalone": cluster is not None and cluster.is_standalone,
         "quorate": cluster.quorate if cluster is not None else None,
         "frozen": cluster is not None and cluster.is_frozen,
         "votes": cluster.votes_without() if cluster is not None else None,

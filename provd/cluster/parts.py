@@ -58,6 +58,7 @@ class ClusterParts:
             config=config,
             access=proxmox.access,
             connection=proxmox.connection,
+            admin=admin,
             node_keys=proxmox.node_keys,
             fleet=core.fleet,
             settings=settings,

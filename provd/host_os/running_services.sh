@@ -5,6 +5,7 @@ boot="$(cat "$r/proc/sys/kernel/random/boot_id")" || exit
 echo "boot $boot"
 
 set -- pve-cluster corosync pvedaemon pveproxy pvestatd
+! is_standalone || set -- pve-cluster pvedaemon pveproxy pvestatd
 ! has_qdevice /etc/corosync/corosync.conf || set -- "$@" corosync-qdevice
 for state in $(systemctl is-active "$@"); do
     [ "$state" = active ] || echo "stopped $1"
@@ -19,7 +20,8 @@ else
 fi
 
 # It can also fail because a link is down.
-links="$(corosync-cfgtool -s 2>/dev/null)" || case "$links" in *LINK*) ;; *) echo "unread its corosync links" ;; esac
+links="$(corosync-cfgtool -s 2>/dev/null)" || is_standalone ||
+    case "$links" in *LINK*) ;; *) echo "unread its corosync links" ;; esac
 printf '%s\n' "$links" |
     awk '$1 == "LINK" { link = $3 } $NF == "connected" { print "working corosync link " link }' | sort -u
 ! voters 2>/dev/null | grep -qF '(local)' || echo "working the vote of the QDevice"

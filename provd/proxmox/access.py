@@ -112,6 +112,13 @@ class ClusterAccess:
         return row if not self.is_set_by_files and self.is_configured(row.fingerprint or "") else None
 
     @property
+    def cluster_name(self) -> str:
+        """The name of the cluster. Empty for a standalone node, and until provd has reached a cluster."""
+        if (created := self.created) is not None:
+            return created.name if created.exists else ""
+        return next((machine.cluster for machine in self._store.read(node_machines.current)), "")
+
+    @property
     def is_set_by_files(self) -> bool:
         """Whether the configuration has the cluster, its token and its key."""
         return self._config.proxmox.existing_node is not None and self.from_files.has_own_access

@@ -14,7 +14,7 @@ from attrs import define, frozen
 
 from provd.config.provisioning import SshSection
 from provd.domain.cluster.baseline import Baseline
-from provd.domain.cluster.cluster import Cluster, Guest, HaService, Node, ReplicationJob
+from provd.domain.cluster.cluster import NOT_IN_CLUSTER, Cluster, Guest, HaService, Node, ReplicationJob
 from provd.domain.errors import ClusterFailed, HostKeyMismatch, SshFailed
 from provd.domain.guests.infrastructure_guests import Servers
 from provd.domain.guests.migration import Affinity, Migrations
@@ -430,10 +430,7 @@ async def _cluster_of(reached: Reached) -> Cluster:
     """Read the nodes and votes through a reached node. Raises `ClusterFailed` if it is in no cluster."""
     cluster = await read_cluster(reached.member, reached.status)
     if cluster is None:
-        raise ClusterFailed(
-            "the node at proxmox.existing_node is not in a cluster: run `pvecm create NAME` there first. "
-            "It then has to keep its name and address"
-        )
+        raise ClusterFailed(f"{reached.member.node_name} is not in the cluster", advice=[NOT_IN_CLUSTER])
     return cluster
 
 

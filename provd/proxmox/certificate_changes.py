@@ -15,6 +15,12 @@ from provd.store import hosts
 from provd.store.database import Db, Store, now
 from provd.store.host_changes import Fleet
 
+AFTER_JOIN = (
+    "That has replaced its certificate, and provd's token and key. Run `provd cluster disconnect --force`, "
+    "and connect that cluster"
+)
+"""The advice for a standalone node that its owner has joined to a cluster."""
+
 WARN_AGAIN = timedelta(days=1)
 
 RELOADS_FOR = timedelta(minutes=1)
@@ -47,9 +53,11 @@ class CertificateChanges:
             return exc
         if self._access.created is None:
             return _outdated(str(candidate), exc)
+        joined = "" if self._access.cluster_name else f"Has it joined a cluster? {AFTER_JOIN}. "
         return ClusterFailed(
-            f"{exc}. If Proxmox VE was installed there again, stay connected and replace that node. If only "
-            "the certificate is new and no other node confirms it, disconnect and connect the cluster again"
+            f"{exc}. {joined}If Proxmox VE was installed there again, stay connected and replace that node. "
+            "If only the certificate is new and no other node confirms it, disconnect and connect the "
+            "cluster again"
         )
 
     async def warn(

@@ -115,6 +115,10 @@ class ClusterConnection:
         return self._access.section
 
     @property
+    def cluster_name(self) -> str:
+        return self._access.cluster_name
+
+    @property
     def confirmed_section(self) -> ProxmoxSection:
         """The `proxmox` settings with the certificate that the cluster has last listed for the configured
         node.
@@ -147,7 +151,7 @@ class ClusterConnection:
         found = await self._find(self._logins_for(password), avoid, before)
         if _is_in_quorate_cluster(found.status):
             return found
-        return Reached(found.member, await found.member.status())  # Trying the others took time.
+        return Reached(found.member, await self._status(found.member))  # Trying the others took time.
 
     async def reach_again(self, password: Secret | None = None, *, avoid: Collection[str] = ()) -> Reached:
         """Connect to a node like `reach`, but skip the certificates if the status is still that of a recent
@@ -424,15 +428,25 @@ class ClusterConnection:
         place = (candidate.address, self.section.api_port, candidate.fingerprint)
         if (api := self._logins.last(*place, login)) is not None:
             with suppress(ClusterFailed), trio.move_on_after(LAST_LOGIN_SECONDS):
-                return api, await api.status()
+                return api, await self._status(api)
             self._logins.forget(api)
         api = await self._logins.log_in(*place, login)
-        return api, await api.status()
+        return api, await self._status(api)
+
+    async def _status(self, api: ApiClient) -> ClusterStatus:
+        """Read the cluster status from a node, and find out whether that node is standalone.
+
+        A node whose corosync does not run still has a configuration. One that has left is not the only one.
+        """
+        status = await api.status()
+        if status.name is None and self.known.has_only(api.node_name) and not await api.config_nodes():
+            return evolve(status, is_standalone=True)
+        return status
 
 
 def _is_in_quorate_cluster(status: ClusterStatus) -> bool:
     """Whether the node that reported this status is in a cluster and has quorum."""
-    return status.name is not None and status.quorate
+    return status.is_of_cluster and status.quorate
 
 
 def _no_node_error(failures: Sequence[ClusterFailed], avoid: Collection[str]) -> ClusterFailed:

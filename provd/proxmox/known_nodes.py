@@ -15,7 +15,7 @@ from provd.proxmox.access import ClusterAccess
 from provd.proxmox.api.client import ApiClient, ClusterStatus, NodeStatus, read_clock
 from provd.store import hosts
 from provd.store.admin import accounts
-from provd.store.cluster import departures, node_machines, nodes
+from provd.store.cluster import created_cluster, departures, node_machines, nodes
 from provd.store.cluster.nodes import KnownNode
 from provd.store.database import Db, Store, now
 
@@ -58,6 +58,10 @@ class KnownNodes:
         known = self.remembered()
         newest = max((node.seen_at for node in known), default=None)
         return [node for node in known if node.seen_at == newest]
+
+    def has_only(self, name: str) -> bool:
+        """Whether the cluster had no other node than this one when it was last listed."""
+        return all(node.name.lower() == name.lower() for node in self.listed_last())
 
     def has_all(self, status: ClusterStatus) -> bool:
         """Whether the nodes in `status` are exactly those that were stored most recently."""
@@ -153,6 +157,9 @@ class KnownNodes:
         gone = [node.name for node in self._store.read(nodes.everyone) if node.name.lower() not in kept]
         identity = self._new_identity(seen, member)
         certificates = self._new_certificates(candidate, seen)
+        created, name = self._access.created, status.name or ""
+        # A standalone node has become a cluster, or the other way around.
+        is_renamed = created is not None and created.exists and bool(created.name) != bool(name)
 
         def write(db: Db) -> None:
             nodes.forget(db, gone)
@@ -160,8 +167,10 @@ class KnownNodes:
             accounts.add_certificates(db, certificates)
             if identity is not None:
                 self._access.identify_by(db, identity)
+            if is_renamed:
+                created_cluster.rename(db, name)
 
-        is_changed = any(_is_changed(node, known.get(node.name.lower())) for node in seen)
+        is_changed = is_renamed or any(_is_changed(node, known.get(node.name.lower())) for node in seen)
         if gone or identity is not None or is_changed or certificates or len(self.listed_last()) != len(seen):
             await self._store.write(write)
 

@@ -9,7 +9,7 @@ import { byId, setText } from "../common/view.js";
 
 const PATH = "/api/cluster/connection";
 // The parts of the dialog that appear when provd asks for their field.
-const QUESTIONS = { second_factor: "connect-second", create_cluster: "connect-single", recovery_key: "connect-recover" };
+const QUESTIONS = { second_factor: "connect-second", recovery_key: "connect-recover" };
 let member = null;
 
 wireForm("find-form", async ({ address }) => {
@@ -22,8 +22,8 @@ wireForm("find-form", async ({ address }) => {
   openDialog(byId("connect-dialog"));
 });
 
-wireForm("connect-form", async ({ password, second_factor: code, create_cluster: name, recovery_key }) => {
-  const login = { ...member, password, second_factor: code || undefined, create_cluster: name || undefined };
+wireForm("connect-form", async ({ password, second_factor: code, recovery_key }) => {
+  const login = { ...member, password, second_factor: code || undefined };
   try {
     if (recovery_key) {
       await takeOver({ recovery_key, login });
@@ -54,6 +54,13 @@ byId("main").addEventListener("refreshing", ({ detail: next }) => {
 wireForm("import-form", async ({ server_type }) => {
   await post("/api/cluster/import", { server_type });
   await refresh();
+});
+
+wireForm("convert-form", async ({ name }) => {
+  await post(`${PATH}/convert`, { name });
+  byId("convert-dialog")?.close();
+  await refresh();
+  say(`Created the cluster ${name}. You can add a machine now.`);
 });
 
 wireForm("disconnect-form", async ({ force }) => {

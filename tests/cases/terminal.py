@@ -55,11 +55,10 @@ class Terminal:
         return status, output
 
     async def connect(self) -> None:
-        world, (first, *others) = self.site.world, self.site.home.nodes
+        world, (first, *_) = self.site.world, self.site.home.nodes
         (password := world.lab.directory / "password").write_text(world.password)
         login = f"--fingerprint {world.cluster.fingerprint(first)} --password-file {password}"
-        create = "" if others else "--create-cluster home"
-        status, output = await self.run(f"cluster connect {self.site.machines[first].ip} {login} {create}")
+        status, output = await self.run(f"cluster connect {self.site.machines[first].ip} {login}")
         assert status == 0, output
         for node in self.site.home.nodes:
             await self.run(f"host saved-settings {node} --take")

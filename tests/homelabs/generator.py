@@ -78,6 +78,8 @@ class Homelab:
     """Storages, each with a node on which it has almost no room."""
     has_umlauts: bool = False
     """In the name of the NAS's share."""
+    is_cluster_of_one: bool = False
+    """The owner lets provd make the only node a cluster. Otherwise it stays standalone."""
 
     def guest(self, name: str) -> Guest | None:
         return next((one for one in self.guests if one.name == name), None)
@@ -111,6 +113,7 @@ def draw(seed: int) -> Homelab:
         failure=dice.choice(["system_disk", "machine"]),
         prepares=dice.chance(0.35),
         prefers_stick=dice.chance(0.3),
+        is_cluster_of_one=len(nodes) == 1 and _Dice(f"cluster {seed}").chance(0.3),
     )
     servers = {
         "router": dice.chance(0.25),

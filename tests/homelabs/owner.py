@@ -65,7 +65,7 @@ class Owner:
 
     async def connect(self) -> None:
         login = {"address": self.site.machines["pve1"].ip, "password": self.world.password}
-        login |= {} if self.survivors else {"create_cluster": "home"}
+        login |= {"create_cluster": "home"} if self.site.home.is_cluster_of_one else {}
         await self.post(
             "/api/cluster/connection", fingerprint=self.world.cluster.fingerprint("pve1"), **login
         )

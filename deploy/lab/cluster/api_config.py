@@ -48,7 +48,7 @@ def nodes(request: Request) -> Any:
 
 
 def totem(request: Request) -> Any:
-    return _totem(request.state) if request.state.name is not None else {}
+    return _totem(request.state) if request.state.name is not None else None
 
 
 def qdevice(request: Request) -> Any:

@@ -29,6 +29,7 @@ from deploy.lab.cluster.services import (
     kill_node,
     meet_members,
     remove_node,
+    revive_standalone_node,
     stop_corosync,
 )
 from deploy.lab.cluster.status import Partition, cluster_information, membership, quorum_information
@@ -204,6 +205,7 @@ def remove_qdevice(machine: Machine, cluster: Cluster, call: Call) -> int:
 
 
 def updatecerts(machine: Machine, cluster: Cluster, call: Call) -> int:
+    revive_standalone_node(machine)
     me = machine.read()
     state = cluster.read()
     sleep(max(0, state.read_only_until - true_time()))

@@ -62,6 +62,8 @@ def halt(machine: Machine) -> None:
     stop_corosync(machine)
     if (own := machine.read()).joined:
         with cluster_of(machine).edit() as state:
+            if state.name is None:
+                go_offline(machine, state)
             state.faults.cut_off = [name for name in state.faults.cut_off if name != own.hostname]
             if node := entry_of(machine, state):
                 node.powered = False
@@ -199,10 +201,11 @@ def start_pve_cluster(machine: Machine) -> None:
     in_cluster = conf.exists()
     if in_cluster:
         machine.write_back(conf.read_bytes())
-    if in_cluster and entry_of(machine, cluster.read()) is not None:
+    if (in_cluster or cluster.read().name is None) and entry_of(machine, cluster.read()) is not None:
         machine.mount_cluster(cluster.pve)
-        with cluster.edit():
-            pass  # whether it has quorum
+        with cluster.edit() as state:  # It also shows whether the node has quorum.
+            if state.name is None and (node := entry_of(machine, state)):
+                node.online = node.powered = True
     else:
         machine.mount()
 
@@ -248,15 +251,9 @@ def stop_pve_cluster(machine: Machine) -> None:
 def create_cluster(machine: Machine, name: str, links: dict[str, str], nodeid: int, votes: int) -> None:
     """Its own /etc/pve becomes that of the cluster."""
     cluster, own = cluster_of(machine), machine.read()
-    if cluster.read().name is not None:
-        _forget_dead_cluster(cluster, machine)
+    if not own.joined or cluster.read().name is not None:  # A standalone node has the lab's files already.
+        _take_over_lab(cluster, machine)
     shutil.copyfile(cluster.directory / "authkey", machine.path("/etc/corosync/authkey"))
-    if not own.joined:  # A single node that a test starts with uses that directory already.
-        shutil.copytree(machine.pve, cluster.pve, symlinks=True, dirs_exist_ok=True)
-        if (cluster.pve / CLUSTER_ID).is_dir():
-            (cluster.pve / CLUSTER_ID).rmdir()
-        (cluster.pve / "local").unlink()
-        machine.mount_cluster(cluster.pve)
     if cluster.read().release_of(own.hostname).has_cluster_id:
         replace_file(cluster.pve / CLUSTER_ID, b32encode(secrets.token_bytes(15)).lower()[:20] + b"\n")
         (machine.pve / CLUSTER_ID).unlink(missing_ok=True)
@@ -276,6 +273,38 @@ def create_cluster(machine: Machine, name: str, links: dict[str, str], nodeid: i
             root_password=own.root_password,
         )
         state.expected_votes = state.configured_votes
+
+
+def revive_standalone_node(machine: Machine) -> None:
+    """A new system that has got the saved /etc/pve of the lab's dead standalone node takes its place."""
+    cluster, own = cluster_of(machine), machine.read()
+    state, authority = cluster.read(), "pve-root-ca.pem"
+    if own.joined or state.name is not None or own.hostname not in state.nodes:
+        return
+    if (machine.pve / authority).read_bytes() == (cluster.pve / authority).read_bytes():
+        _take_over_lab(cluster, machine)
+        with cluster.edit() as state:
+            state.nodes[own.hostname] = ClusterNode(
+                nodeid=0,
+                links={"0": own.ip},
+                online=True,
+                seen=True,
+                powered=True,
+                root=str(machine.root),
+                root_password=own.root_password,
+            )
+
+
+def _take_over_lab(cluster: Cluster, machine: Machine) -> None:
+    """The machine's own /etc/pve becomes that of the lab."""
+    if cluster.read().nodes:
+        _forget_dead_cluster(cluster, machine)
+    if not machine.read().joined:
+        shutil.copytree(machine.pve, cluster.pve, symlinks=True, dirs_exist_ok=True)
+        if (cluster.pve / CLUSTER_ID).is_dir():
+            (cluster.pve / CLUSTER_ID).rmdir()
+        (cluster.pve / "local").unlink()
+        machine.mount_cluster(cluster.pve)
 
 
 def _forget_dead_cluster(cluster: Cluster, machine: Machine) -> None:

@@ -23,7 +23,6 @@ from provd.monitoring.notifications.notifier import Notifier
 from provd.proxmox.access import ClusterAccess
 from provd.proxmox.credentials.files import credentials_dir
 from provd.store.backup import back_up
-from provd.store.cluster import node_machines
 from provd.store.database import Store, connect
 from provd.system.keys import CREDENTIAL_NAME, STATE_FILE_NAME, Seal
 from provd.system.small_files import error_reason, read_file
@@ -54,13 +53,6 @@ class Contents:
     seal: Seal
 
     @property
-    def cluster_name(self) -> str:
-        """The name of the cluster, or an empty text if there is none or provd has not reached it yet."""
-        if (created := self.access.created) is not None:
-            return created.name if created.exists else ""
-        return next((machine.cluster for machine in self.store.read(node_machines.current)), "")
-
-    @property
     def version(self) -> str:
         """A text that changes whenever a YAML file does: their modification times."""
         paths = (self.config.source, self.server_types.path)
@@ -72,7 +64,9 @@ class Contents:
         It uses the directory of `target` for its work. Raises `StoreError`.
         """
         ssh_key = self.access.credentials.key
-        summary = Summary(taken_at=at, cluster=self.cluster_name, ssh_key=ssh_key.seed if ssh_key else b"")
+        summary = Summary(
+            taken_at=at, cluster=self.access.cluster_name, ssh_key=ssh_key.seed if ssh_key else b""
+        )
         database = target.with_name(DATABASE)
 
         def write(manifest: bytes) -> None:

@@ -96,9 +96,9 @@ class Handover:
         record that. Raises `ClusterFailed`, for example without quorum.
         """
         former = Former.open(self.fleet.store.read(self_backup.state).sealed_former, self.seal)
-        api = await self.connection.api_client()
-        status = await api.status()
-        if status.name is None or not status.quorate:
+        reached = await self.connection.reach()
+        api, status = reached.member, reached.status
+        if not status.is_of_cluster or not status.quorate:
             raise ClusterFailed("the cluster has no quorum, so it is read-only")
         online = {node.name for node in status.nodes if node.online}
         nodes = {node.name: node for node in self.connection.remembered() if node.name in online}

@@ -138,7 +138,7 @@ class Restorer:
                     sources = await sources_without_quorum(login, key, self.contents.config.ssh)
                     return _Found(sources=sources, cluster=name, contact=contact)
         if request.uploaded:
-            return _Found(cluster=self.contents.cluster_name)
+            return _Found(cluster=access.cluster_name)
         state = self.copies.state
         if not state.is_outdated and (not access.exists or access.credentials.key is None):
             raise Conflict("provd has no access to a cluster. Give the address of a node, or a file")
@@ -149,7 +149,7 @@ class Restorer:
                 if not state.is_outdated:  # Its API token may be outdated too, and SSH is enough.
                     raise
         sources = Sources(self.copies.admin.open_node, self.copies.members, state.directory)
-        return _Found(sources=sources, cluster=self.contents.cluster_name)
+        return _Found(sources=sources, cluster=access.cluster_name)
 
     async def _choose(self, found: _Found, key: CopyKey, work: Path, by: str) -> UnpackedBackup:
         """Unpack the backup to restore: the uploaded file, or else the newest usable one.

@@ -31,7 +31,7 @@ def cluster() -> None:
 
 @cluster.command()
 @click.argument("name")
-@click.argument("hosts", nargs=-1, required=True, shell_complete=complete_host)
+@click.argument("hosts", nargs=-1, shell_complete=complete_host)
 @subscription_option
 @test_option
 @verbose_option
@@ -52,8 +52,12 @@ def create(
 ) -> None:
     """Erase hosts, and install them as a new cluster.
 
-    The first of HOSTS creates the cluster, then the others join it one at a time.
+    The first of HOSTS creates the cluster, then the others join it one at a time. Without HOSTS, the
+    connected standalone node becomes a cluster of one. That erases nothing, and its guests keep running.
     """
+    if not hosts:
+        _convert_standalone_node(client, name, yes, output)
+        return
     ids = [client.host(host)["id"] for host in hosts]
     request = {"name": name, "hosts": ids, "test_minutes": test_minutes}
     checked = check_hosts(client, "/api/cluster/create", request, verbose)
@@ -68,6 +72,25 @@ def create(
         return
     for operation in started:
         finish(client, operation, waits, output)
+
+
+def _convert_standalone_node(client: Client, name: str, yes: bool, output: str) -> None:
+    """Make the connected standalone node a cluster of one, after a confirmation."""
+    found = client.post("/api/cluster")
+    if not found.get("standalone"):
+        raise click.UsageError("Missing argument 'HOSTS...': provd has no standalone node that answers.")
+    node = found["members"][0]["name"]
+    click.echo(
+        f"provd runs `pvecm create` on {node}. This cannot be undone: {node} then has to keep its name and "
+        "its address, and cannot join another cluster.",
+        err=True,
+    )
+    confirm(f"Create the cluster {name}?", yes)
+    created = client.post("/api/cluster/connection/convert", {"name": name})
+    if output == "json":
+        print_json(created)
+    else:
+        click.echo(f"{node} is the only node of the cluster {name}. Other hosts can join it now")
 
 
 @cluster.command("rebuild")

@@ -14,7 +14,7 @@ from provd.cli.output import confirm, output_option, print_json, print_table, ye
 @click.command()
 @click.argument("address", default="")
 @login_options
-@click.option("--create-cluster", metavar="NAME", help="Make a single node a cluster of one with this name.")
+@click.option("--create-cluster", metavar="NAME", help="Make a standalone node a cluster of one.")
 @output_option
 @click.pass_obj
 def connect(
@@ -26,7 +26,7 @@ def connect(
     create_cluster: str | None,
     output: str,
 ) -> None:
-    """Connect your cluster, and import its nodes.
+    """Connect your cluster or standalone node, and import its nodes.
 
     ADDRESS is any node. The default is proxmox.existing_node. provd logs in as root@pam once, creates its own
     API token and SSH key, and does not keep the password.
@@ -35,16 +35,13 @@ def connect(
     try:
         imported = retry_login(login, lambda: client.post(PATH, {**login, "create_cluster": create_cluster}))
     except Unanswered as exc:
-        if not sys.stdin.isatty():
+        if not sys.stdin.isatty() or exc.field != "recovery_key":
             raise
-        if exc.field == "recovery_key":
-            click.echo(f"{exc.cause} To recover it, give its recovery key", err=True)
-            restore_from_backup(client, {"recovery_key": read_key(None)}, login)
-            return
-        click.confirm(f"{exc.cause} Continue?", abort=True, err=True)
-        name = click.prompt("Name of the cluster", "homelab", err=True)
-        imported = retry_login(login, lambda: client.post(PATH, {**login, "create_cluster": name}))
-    click.echo(f"Connected to the cluster {imported['cluster']}", err=True)
+        click.echo(f"{exc.cause} To recover it, give its recovery key", err=True)
+        restore_from_backup(client, {"recovery_key": read_key(None)}, login)
+        return
+    name = imported["cluster"]
+    click.echo(f"Connected to the cluster {name}" if name else "Connected to the standalone node", err=True)
     print_nodes(imported, output)
     if not print_other_instances(imported):
         return

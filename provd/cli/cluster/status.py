@@ -67,6 +67,7 @@ def read_status(client: Client) -> Json:
     return {
         "known": bool(nodes or cluster["failure"]),
         "name": cluster["name"],
+        "standalone": cluster.get("standalone", False),
         "healthy": bool(cluster["quorate"] and are_nodes_ok and not (is_outdated or is_urgent or problems)),
         "checked_at": cluster["asked_at"],
         "checked_via": cluster["asked"],
@@ -117,8 +118,8 @@ def _print_status(found: Json) -> None:
     )
     print_fields(
         {
-            "cluster": found["name"] or "unknown",
-            "quorum": _quorum(found),
+            "cluster": found["name"] or ("none: a standalone node" if found["standalone"] else "unknown"),
+            "quorum": None if found["standalone"] else _quorum(found),
             "checked": age(found["checked_at"])
             + via
             + (f"; updates {age(updates_checked_at)}" if updates_checked_at else ""),

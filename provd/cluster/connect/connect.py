@@ -16,16 +16,17 @@ from provd.cluster.connect.forget import forget_cluster, not_undone, require_no_
 from provd.cluster.connect.grant import Grant, Granted
 from provd.cluster.connect.login import log_in
 from provd.cluster.connect.revoke import Verifier, key_remains, revoke, user_remains
-from provd.cluster.connect.single_node import ClusterOfOne
+from provd.cluster.connect.single_node import ClusterOfOne, require_standalone
 from provd.config import fields
 from provd.config.provisioning import Config
 from provd.domain.activity import Event, Level, NewActivity
-from provd.domain.cluster.cluster import parse_cluster_name
+from provd.domain.cluster.cluster import cluster_label, parse_cluster_name
 from provd.domain.cluster.quorum import WITHOUT_QDEVICE
 from provd.domain.errors import ClusterFailed, Conflict, Invalid, SshFailed, StoreError
 from provd.domain.hosts import IPAddress
 from provd.domain.text.secrets import Secret
 from provd.proxmox.access import ClusterAccess
+from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.api.client import ApiClient, ClusterStatus
 from provd.proxmox.connection import ClusterConnection
 from provd.proxmox.credentials.api_token import ApiToken
@@ -64,7 +65,8 @@ class ConnectRequest:
     second_factor: Secret | None = None
     """A TOTP code, a recovery key of Proxmox VE, or a Yubico OTP."""
     create_cluster: Annotated[str, parse_cluster_name] | None = None
-    """If the node is in no cluster, provd makes it a cluster of one with this name."""
+    """If the node is in no cluster, provd makes it a cluster of one with this name. Default: it stays
+    standalone."""
 
 
 @frozen(eq=False)
@@ -89,6 +91,7 @@ class ClusterConnector:
     config: Config
     access: ClusterAccess
     connection: ClusterConnection
+    admin: ClusterAdmin
     node_keys: NodeKeys
     fleet: Fleet
     settings: SshPortSetting
@@ -172,8 +175,9 @@ class ClusterConnector:
     async def connect(self, login: RootLogin, by: str) -> None:
         """Create provd's SSH key and API token in the cluster, and store the connection.
 
-        Call it within `log_in`. A single node first becomes a cluster of one. After a failure, key and token
-        are removed again. Raises `Conflict` before anything has changed, and `ClusterFailed`.
+        Call it within `log_in`. A single node first becomes a cluster of one if the request names one. After
+        a failure, key and token are removed again. Raises `Conflict` before anything has changed, and
+        `ClusterFailed`.
         """
         root, address = login.root, login.address
         name, new = await _cluster_of(root, login.status, login.request.create_cluster)
@@ -189,7 +193,7 @@ class ClusterConnector:
         # If provd is killed, this says what it may have left. The next attempt replaces both.
         await self._note(
             Event.CLUSTER_CONNECTING,
-            f"{by} connects the cluster {name}: provd adds a user and an SSH key called {user}"
+            f"{by} connects {cluster_label(name)}: provd adds a user and an SSH key called {user}"
             + (f", and runs `pvecm create` on {root.node_name}" if new else ""),
         )
         failure: Exception | None = None
@@ -232,8 +236,27 @@ class ClusterConnector:
         nodes.forget(change.db, [known.name for known in nodes.everyone(change.db)])
         nodes.remember(change.db, [login.member(change.at)])
         nodes.pin_host_keys(change.db, node, granted.host_keys)
-        message = f"connected to the cluster {name} via {node}, with the API token {granted.token.name}"
+        message = f"connected to {cluster_label(name)} via {node}, with the API token {granted.token.name}"
         change.note(NewActivity(event=Event.CLUSTER_CONNECTED, message=message))
+
+    async def create_cluster(self, name: str, by: str) -> None:
+        """Make the standalone node a cluster of one, so that others can join it. Its guests keep running.
+
+        Raises `Conflict` before anything has changed, `ClusterFailed` and `SshFailed`.
+        """
+        async with self._lock:
+            if not self.access.exists:
+                raise Conflict("provd is not connected to a node", advice=["Run `provd cluster connect`"])
+            await self.fleet.authority.require()
+            reached = await self.connection.reach()
+            if not reached.status.is_standalone:
+                raise Conflict(f"{reached.member.node_name} is not a standalone node")
+            self.fleet.store.read(require_no_operations)
+            new, node = ClusterOfOne.plan(reached.status, name), reached.member.node_name
+            async with self.admin.open_node(node) as session:
+                await self._note(Event.CLUSTER_PLANNED, f"{by} runs `pvecm create {name}` on {node}")
+                await new.create(reached.member, session)
+            await self._note(Event.CLUSTER_CREATED, f"created the cluster {name} with {node}")
 
     async def disconnect(self, by: str, *, force: bool) -> Sequence[str]:
         """Remove token and key from the cluster, and forget it. Returns what may remain there.
@@ -277,7 +300,7 @@ class ClusterConnector:
                 change.note(
                     NewActivity(
                         event=Event.CLUSTER_FORGOTTEN,
-                        message=f"{by} disconnected the cluster {row.name}. {result}",
+                        message=f"{by} disconnected {cluster_label(row.name)}. {result}",
                         level=Level.WARNING if left else Level.INFO,
                     )
                 )
@@ -312,7 +335,12 @@ class ClusterConnector:
                 "`provd cluster check` tests them"
             )
         if (row := self.access.created) is not None and row.exists and not self.access.is_lost:
-            raise Conflict(f"provd is connected to the cluster {row.name}. Disconnect it first")
+            raise Conflict(
+                f"provd is connected to {cluster_label(row.name)}. Disconnect it first",
+                advice=[
+                    "provd manages one cluster or one standalone node. Each other one needs its own provd"
+                ],
+            )
 
     async def _note(self, event: Event, message: str, level: Level = Level.INFO) -> None:
         """Add an entry to the activity log."""
@@ -330,11 +358,12 @@ async def _cluster_of(
 ) -> tuple[str, ClusterOfOne | None]:
     """Return the name of the node's cluster, and the plan to create it if the node is in none.
 
-    Raises `Conflict` if provd cannot use it, for example without quorum.
+    The name is empty for a node that stays standalone. Raises `Conflict` if provd cannot use it, for example
+    without quorum.
     """
     if status.name is None:
-        new = await ClusterOfOne.plan(root, status, new_name)
-        return new.name, new
+        await require_standalone(root)
+        return (new_name, ClusterOfOne.plan(status, new_name)) if new_name else ("", None)
     if not status.quorate:
         raise Conflict(
             f"the node {root.node_name} has no quorum, so {status.name} is read-only. Start the other "

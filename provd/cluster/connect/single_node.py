@@ -1,11 +1,11 @@
-"""Makes a single node a cluster of one, so that provd has no second mode. Its guests keep running."""
+"""Makes a standalone node a cluster of one, which other nodes can join. Its guests keep running."""
 
 from importlib.resources import files
 
 import trio
 from attrs import frozen
 
-from provd.domain.errors import ClusterFailed, Conflict, NeedsAnswer
+from provd.domain.errors import ClusterFailed, Conflict
 from provd.domain.hosts import IPAddress
 from provd.proxmox.api.client import ApiClient, ClusterStatus
 from provd.proxmox.ssh.shell import shell
@@ -20,6 +20,15 @@ NOT_BEGUN, UNDONE = 3, 4
 _SCRIPT = files(__package__).joinpath("single_node.sh").read_text()
 
 
+async def require_standalone(root: ApiClient) -> None:
+    """Raise `Conflict` if a node reports no cluster only because its corosync does not run."""
+    if await root.config_nodes():
+        raise Conflict(
+            f"the node {root.node_name} has a cluster configuration, but corosync does not run. Run "
+            "`systemctl restart corosync pve-cluster` there, and connect again"
+        )
+
+
 @frozen(kw_only=True)
 class ClusterOfOne:
     """The plan to turn a standalone node into a cluster of one."""
@@ -32,29 +41,12 @@ class ClusterOfOne:
     """
 
     @classmethod
-    async def plan(cls, root: ApiClient, status: ClusterStatus, name: str | None) -> "ClusterOfOne":
-        """Check that a standalone node can become a cluster, and return the plan. It changes nothing.
-
-        Raises `Conflict` if it cannot. `name` is the owner's consent: without it, this raises `NeedsAnswer`.
-        """
-        # A node of a cluster whose corosync does not run reports the same status as a single node.
-        if await root.config_nodes():
-            raise Conflict(
-                f"the node {root.node_name} has a cluster configuration, but corosync does not run. Run "
-                "`systemctl restart corosync pve-cluster` there, and connect again"
-            )
-        link = status.nodes[0].ip
-        if link is None:
-            raise Conflict(f"the host name {root.node_name} has no address. Add it to /etc/hosts there")
-        if name is None:
-            raise NeedsAnswer(
-                f"the node {root.node_name} is not in a cluster. provd can make it a cluster of one with "
-                f"`pvecm create`. Its guests keep running. Afterwards it has to keep its name and the "
-                f"address {link}, and it cannot join another cluster.",
-                "create_cluster",
-                ["To agree, give the cluster a name (--create-cluster NAME, or create_cluster in the API)"],
-            )
-        return cls(name=name, link=link)
+    def plan(cls, status: ClusterStatus, name: str) -> "ClusterOfOne":
+        """Return the plan for the standalone node with this status. Raises `Conflict` without an address."""
+        [node] = status.nodes
+        if node.ip is None:
+            raise Conflict(f"the host name {node.name} has no address. Add it to /etc/hosts there")
+        return cls(name=name, link=node.ip)
 
     async def create(self, root: ApiClient, session: Session) -> None:
         """Run `pvecm create` on the node, and wait until the API reports the cluster with quorum.
@@ -69,7 +61,7 @@ class ClusterOfOne:
         if done.exit_status == UNDONE:
             raise ClusterFailed(
                 f"`pvecm create` failed, and {root.node_name} is a single node again: {done.last_lines}",
-                advice=["Remove the cause, which `journalctl -u corosync` may show there, and connect again"],
+                advice=["Remove the cause, which `journalctl -u corosync` may show there, and try again"],
             )
         if done.exit_status != 0:
             raise ClusterFailed(

@@ -24,6 +24,8 @@ def obstacle(
     `away` are nodes that other operations are changing: they may be offline, and will be back or gone. `off`
     are nodes in maintenance.
     """
+    if cluster.is_standalone:
+        return "a standalone node accepts no other: run `pvecm create NAME` there, or cancel"
     entry = cluster.node(hostname)
     if entry is not None and entry.online:
         return (

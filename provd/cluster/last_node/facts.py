@@ -79,10 +79,12 @@ async def read_last_node(
         addresses = {other.hostname: str(other.ip) for other in others if other.ip is not None}
         addresses |= {node.name.lower(): node.address for node in old_system.connection.remembered()}
         addresses.pop(host.hostname, None)
+        # The files of a standalone node can be from before it became a cluster.
+        cluster = files.name or old_system.connection.cluster_name
         return LastNode(
             files=files,
             saved_at=saved_at,
-            revival=Revival(cluster=files.name, snapshot_id=backup.id, others=addresses),
+            revival=Revival(cluster=cluster, snapshot_id=backup.id, others=addresses),
             running=await machines.running(addresses),
             powered=[
                 other.hostname for other in others if (await machines.power_of(other))[0] is PowerState.ON
@@ -135,7 +137,9 @@ async def open_cluster_files(old_system: SystemReader, backup: ConfigBackup) -> 
         raise
     except (StoreError, ProfileFailed):
         return None
-    return ClusterFiles(files) if files is not None else None
+    if files is None:
+        return None
+    return ClusterFiles(files, old_system.store.read(lambda db: config_backup.saved_by(db, backup.id)))
 
 
 def _candidates(db: Db, wanted: int | None) -> list[tuple[datetime, ConfigBackup]]:
@@ -178,14 +182,16 @@ def check_others_off(last: LastNode, name: str, *, is_confirmed: bool) -> Check:
     """
     if last.running:
         return still_running(last.running)
-    others = [node for node in last.files.nodes if node.lower() != name]
+    others, cluster = [node for node in last.files.nodes if node.lower() != name], last.revival.cluster
     if not is_confirmed:
         danger = (
             f" If {listed(others)} still ran, two clusters would write to the same disks." if others else ""
         )
         return impossible(
             NAME,
-            f"No node of {last.files.name} answers, so {name} would come back as its only node.{danger}",
+            f"No node of {cluster} answers, so {name} would come back as its only node.{danger}"
+            if cluster
+            else f"{name} does not answer, so it would come back with its saved configuration.",
             advice="Make sure that all old nodes are off, and stay off. Then confirm that: in the dialog, "
             "with `--all-nodes-are-off`, or with `all_nodes_are_off` in the API.",
         )
@@ -193,11 +199,9 @@ def check_others_off(last: LastNode, name: str, *, is_confirmed: bool) -> Check:
         advice = "Switch it off. Override this check only if it has no old system any more."
         return blocked(NAME, f"A power driver reports that {listed(last.powered)} is on.", advice=advice)
     if others:
-        message = (
-            f"{name} comes back as the only node of {last.files.name}. Replace {listed(others)} afterwards."
-        )
+        message = f"{name} comes back as the only node of {cluster}. Replace {listed(others)} afterwards."
         return warning(NAME, message, advice="Never start their old systems again on this network.")
-    return ok(NAME, f"You have confirmed that the only node of {last.files.name} is off.")
+    return ok(NAME, f"You have confirmed that {f'the only node of {cluster}' if cluster else name} is off.")
 
 
 def check_saved_configuration(last: LastNode, at: datetime) -> Check:
@@ -205,8 +209,9 @@ def check_saved_configuration(last: LastNode, at: datetime) -> Check:
 
     It blocks if a newer one was passed over or has more, and warns if HA, jobs or storages stay disabled.
     """
+    who = "The cluster" if last.revival.cluster else "The node"
     old = duration(max(0, (at - last.saved_at).total_seconds()))
-    message = f"The cluster gets its configuration of {old} ago: guests, storages, users, jobs and firewall."
+    message = f"{who} gets its configuration of {old} ago: guests, storages, users, jobs and firewall."
     if CLUSTER_ID in last.files.files:
         message += f" {NEW_ID}"
     if last.passed_over:

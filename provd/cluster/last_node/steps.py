@@ -17,6 +17,7 @@ from provd.cluster.last_node.facts import NEW_ID, held_back, open_cluster_files,
 from provd.cluster.last_node.revival import revival_of
 from provd.cluster.membership_lock import MembershipLock
 from provd.domain.activity import Event, Level
+from provd.domain.cluster.cluster import cluster_label
 from provd.domain.cluster.recognition import NodeMachine
 from provd.domain.errors import CannotInstall, ClusterFailed, JoinFailed, ProfileFailed, ProvdError
 from provd.domain.hosts import IPAddress
@@ -125,7 +126,7 @@ class LastNode:
 
     async def acquire_lock(self, context: Context) -> None:
         """Take the membership lock, and mark the host `joining`."""
-        message = f"restoring the cluster {self.revival.cluster}"
+        message = f"restoring {cluster_label(self.revival.cluster)}"
         await begin_first_node(context.services[MembershipLock], context, message)
 
     async def run(self, context: Context, ssh: HostSsh, links: Sequence[IPAddress] = ()) -> None:
@@ -151,7 +152,8 @@ class LastNode:
         await context.fleet.change(partial(_remember_node, context, node))
         await self._verify(context, ssh, node)
         await ssh.run(context, partial(_remove_former_provds, context))
-        message = f"{context.node} is the only node of {self.revival.cluster}, with its saved configuration"
+        role = f"the only node of {self.revival.cluster}" if self.revival.cluster else "standalone again"
+        message = f"{context.node} is {role}, with its saved configuration"
         await context.report(Event.CLUSTER_CREATED, message)
         if CLUSTER_ID in saved.files:
             await context.report(Event.CLUSTER_CREATED, NEW_ID)
@@ -173,7 +175,7 @@ class LastNode:
             return saved, []
         own = {path.removeprefix(PVE): entry for path, entry in old.files.items() if path.startswith(PVE)}
         own.pop(f"nodes/{context.node}/lrm_status", None)
-        return ClusterFiles({**saved.files, **own}), old.read(ROOT_KEY).split()[1:2]
+        return evolve(saved, files={**saved.files, **own}), old.read(ROOT_KEY).split()[1:2]
 
     async def _write(
         self, context: Context, saved: ClusterFiles, revoked: Sequence[str], links: Sequence[IPAddress]
@@ -195,7 +197,8 @@ class LastNode:
             raise JoinFailed(f"{context.node} did not get the cluster's configuration: {exc}") from exc
         options = ["--nodeid", str(entry.nodeid or 1), "--votes", str(max(1, entry.votes))]
         options += [word for number, link in enumerate(links) for word in (f"--link{number}", str(link))]
-        done = await context.run(shell(WRITE, context.node, key.public_line, self.revival.cluster, *options))
+        create = [self.revival.cluster, *options] if self.revival.cluster else []
+        done = await context.run(shell(WRITE, context.node, key.public_line, *create))
         if done.exit_status != 0:
             raise JoinFailed(f"{context.node} could not restore the cluster: {done.last_lines}")
         return sorted(map(one_line, re.findall(r"(?m)^refused (.+)", done.stdout)))

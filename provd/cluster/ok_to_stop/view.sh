@@ -26,7 +26,7 @@ directory_of() {
     esac 2>/dev/null
 }
 
-[ -r "$r/etc/pve/corosync.conf" ] || fail "/etc/pve cannot be read"
+[ -r "$r/etc/pve/corosync.conf" ] || is_standalone || fail "/etc/pve cannot be read"
 ! runs_ceph || echo ceph
 
 number=0

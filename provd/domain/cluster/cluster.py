@@ -18,6 +18,17 @@ from provd.domain.guests.infrastructure_guests import Servers
 from provd.domain.hosts import IPAddress
 from provd.domain.text.wording import guest_label
 
+NOT_IN_CLUSTER = (
+    "If its corosync does not run, run `systemctl restart corosync pve-cluster` there. If it has left the "
+    "cluster, start another node. If it is standalone for good, run `provd cluster forget NAME` for each "
+    "other node."
+)
+"""The advice for a node that reports no cluster, and is not standalone."""
+CREATE_CLUSTER_FIRST = (
+    "Run `provd cluster create NAME`, which makes it a cluster of one. Its guests keep running."
+)
+"""The advice for a second node beside a standalone one."""
+
 
 @frozen(kw_only=True)
 class Node:
@@ -40,6 +51,8 @@ class Node:
 
 @frozen(kw_only=True)
 class Cluster:
+    """The nodes that share /etc/pve. A standalone node is the simplest cluster: it has no name."""
+
     name: str
     version: int
     """The config_version in corosync.conf, which grows with every change of nodes."""
@@ -49,6 +62,11 @@ class Cluster:
     qdevice_votes: int = 0
     qdevice_online: bool = True
     """Whether its votes are present. They are always expected."""
+
+    @property
+    def is_standalone(self) -> bool:
+        """Whether its only node runs without corosync. That node always has quorum, and none can join it."""
+        return not self.name
 
     def node(self, name: str) -> Node | None:
         """Return the node with this name, ignoring case, or None."""
@@ -319,7 +337,7 @@ class Survey:
     release: str
     """The release of the node that answered, like `9.1.4`."""
     cluster: Cluster | None
-    """None: the node is not in a cluster."""
+    """None: the node has left provd's cluster, or its corosync does not run."""
     guests: tuple[Guest, ...] | None
     ha_services: tuple[HaService, ...] | None
     ha_maintenance: frozenset[str] | None
@@ -364,6 +382,11 @@ class Survey:
         if self.cluster is None:
             return self
         return evolve(self, cluster=self.cluster.with_back(names), expected_back=frozenset(names))
+
+
+def cluster_label(name: str) -> str:
+    """Return how a message refers to the cluster with this name, like `the cluster home`."""
+    return f"the cluster {name}" if name else "the standalone node"
 
 
 def parse_cluster_name(text: str) -> str:

@@ -17,7 +17,7 @@ class NodeMachine:
 
     name: str
     cluster: str = ""
-    """Empty until the cluster has listed it."""
+    """Empty for a standalone node, and until the cluster has listed it."""
     addresses: tuple[str, ...] = ()
     machine: Identity = Factory(Identity)
     """It has no NICs until provd has read them."""
@@ -30,7 +30,7 @@ class NodeMachine:
         return self.name.lower() == name.lower()
 
     def __str__(self) -> str:
-        return f"the node {self.name} of the cluster {self.cluster}".rstrip()
+        return f"the node {self.name}" + (f" of the cluster {self.cluster}" if self.cluster else "")
 
 
 @frozen

@@ -8,6 +8,7 @@ class Revival:
     """No node is left, so a host comes back as the only one of its cluster."""
 
     cluster: str
+    """Its name. Empty: the node comes back standalone."""
     snapshot_id: int
     """The configuration backup with the newest /etc/pve. It can be of another host."""
     others: dict[str, str]

@@ -42,7 +42,7 @@ with_others() {
     own "$1"
     for service in $others; do [ "${service%%.*}" != "$1" ] || echo "${service#*.}"; done
 }
-[ -e "$r/etc/pve/corosync.conf" ] || fail "/etc/pve cannot be read"
+[ -e "$r/etc/pve/corosync.conf" ] || [ -e "$r/etc/pve/pve-root-ca.pem" ] || fail "/etc/pve cannot be read"
 [ -e "$r/etc/pve/ceph.conf" ] || exit 0
 find_osds "$(hostname)"
 osds="$(printf '%s\\n' $osds $(own osd) | sort -nu)"

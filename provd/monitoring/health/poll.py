@@ -111,7 +111,7 @@ async def poll(connection: ClusterConnection, before: ClusterStatus | None = Non
         """
         reached = await connection.reach(avoid=avoid, before=before)
         api, status, name = reached.member, reached.status, reached.member.node_name.lower()
-        if status.name is None:
+        if not status.is_of_cluster:
             raise ClusterFailed(f"{api.node_name} is not in a cluster")
         result.running.add(name)
         result.answers[name] = Answer(name=name, status=status)

@@ -28,6 +28,7 @@ from provd.monitoring.health.start_warnings import StartWarnings
 from provd.monitoring.infrastructure_guests.recorder import InfrastructureRecorder
 from provd.proxmox.admin import LOGIN_SECONDS, ClusterAdmin
 from provd.proxmox.api.client import ClusterStatus
+from provd.proxmox.certificate_changes import AFTER_JOIN
 from provd.proxmox.connection import ClusterConnection
 from provd.proxmox.ssh import certificate
 from provd.proxmox.ssh.host_keys import reported_keys
@@ -39,6 +40,7 @@ from provd.store.cluster.nodes import KnownNode
 from provd.store.database import Db, now
 from provd.store.host_changes import Change, Fleet
 from provd.store.monitoring import node_readings
+from provd.system.ssh import AuthRefused
 
 SOON, EVERY = 3.0, 20.0
 """Seconds until the first poll, and between two. A poll takes up to 20 s, and a notification needs two."""
@@ -229,7 +231,9 @@ class NodeWatch:
             moving = self.fleet.store.read_cached(waiting_for_hardware)
             watched = self.fleet.store.read_cached(signs_of_life.watched)
             found = await poll(self.connection, self._last_status if is_routine and self._is_calm() else None)
-            if found.best is None and any([await self._accept_certificate(node) for node in found.renewed]):
+            if found.best is None and any(
+                [await self._accept_certificate(node, found) for node in found.renewed]
+            ):
                 found = await poll(self.connection)
             for note in running_again(moving, found):
                 self.fleet.note_soon(note)
@@ -261,16 +265,21 @@ class NodeWatch:
         if await self._warnings.update(self._current(), self._survey):
             self.fleet.page_signal.notify()
 
-    async def _accept_certificate(self, node: KnownNode) -> bool:
+    async def _accept_certificate(self, node: KnownNode, found: Poll) -> bool:
         """Read the node's certificate fingerprint over SSH, and pin it if it is new. Return whether it was.
 
-        A single node has no other one that could confirm its new certificate.
+        A single node has no other one that could confirm its new certificate. If a standalone node still has
+        its host key but refuses provd's key, it has got another /etc/pve, which `found` then says.
         """
         fingerprint = node.fingerprint
         if node.ssh_host_keys or self.fleet.store.read(lambda db: reported_keys(db, node)):
             with trio.move_on_after(LOGIN_SECONDS), suppress(ClusterFailed, SshFailed):
-                async with self.admin.open_node(node.name) as session:
-                    fingerprint = certificate.parse_fingerprint(await session.run(certificate.COMMAND))
+                try:
+                    async with self.admin.open_node(node.name) as session:
+                        fingerprint = certificate.parse_fingerprint(await session.run(certificate.COMMAND))
+                except AuthRefused:
+                    if not self.connection.cluster_name:
+                        found.refusals[node.name.lower()] = f"it seems to have joined a cluster. {AFTER_JOIN}"
 
         def write(change: Change) -> None:
             stored_nodes.remember(change.db, [evolve(node, fingerprint=fingerprint)])

@@ -9,7 +9,7 @@ from provd.cluster.connect.forget import forget_cluster, not_undone, require_no_
 from provd.cluster.connect.revoke import key_remains, user_remains
 from provd.config.server_types import ServerTypes
 from provd.domain.activity import Event, Level, NewActivity
-from provd.domain.cluster.cluster import parse_cluster_name
+from provd.domain.cluster.cluster import CREATE_CLUSTER_FIRST, parse_cluster_name
 from provd.domain.errors import Conflict, Invalid, ProvdError
 from provd.domain.hosts import HostId
 from provd.domain.operations import Operation
@@ -118,6 +118,8 @@ class ClusterCreator:
             row = created_cluster.get(change.db)
             if row is None:
                 raise Conflict("provd has not created a cluster")
+            if row.exists and not row.name:
+                raise Conflict("provd has not created this node. Run `provd cluster disconnect`")
             if row.exists and name != row.name:
                 raise Invalid(f"must be the name of the cluster, {row.name}", "name")
             require_no_operations(change.db)
@@ -135,7 +137,10 @@ class ClusterCreator:
         A failed plan can be replaced.
         """
         if self.access.exists:
-            raise Conflict("provd already has a cluster. To add hosts to it, rebuild them")
+            advice = (
+                [] if self.access.cluster_name else [f"If its node is standalone: {CREATE_CLUSTER_FIRST}"]
+            )
+            raise Conflict("provd already has a cluster. To add hosts to it, rebuild them", advice=advice)
         planned = self.access.created
         if planned is not None and planned.first_host is not None:
             first = self.fleet.host(planned.first_host)

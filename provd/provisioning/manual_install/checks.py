@@ -21,7 +21,7 @@ def check_unused(facts: Facts, target: Target) -> Check:
     """
     system = target.system
     subject = f"The system at {system.address} ({one_line(target.fresh.name)})"
-    why = target.fresh.why_used(continues_revival=system.is_resumed and bool(facts.new_cluster))
+    why = target.fresh.why_used(continues_revival=system.is_resumed and facts.revives)
     if target.known_as:
         why = f"it has the SSH host key of {target.known_as}"
     if system.is_resumed and (node := facts.lookup.node(facts.name)) is not None and node.online and why:

@@ -70,7 +70,7 @@ class SystemAdder:
         It changes and registers nothing. Raises `Invalid` and `Conflict`.
         """
         if not self.access.exists:
-            advice = "To begin with this system, run `provd cluster connect ADDRESS --create-cluster NAME`."
+            advice = "To begin with this system, run `provd cluster connect ADDRESS`."
             raise Conflict("provd has no cluster that a node could join.", advice=[advice])
         target = await self.reader.read(request.onto)
         host = self.store.read(partial(self._host, request, target))

@@ -203,6 +203,8 @@ class Facts(StopFacts):
 
     None if it is offline, or provd has no SSH key.
     """
+    revives: bool = False
+    """Whether the host comes back as the last node, with the saved /etc/pve."""
     new_cluster: str = ""
     """The name of the cluster that provd creates, until it exists."""
     power: PowerDriver | str | None = None

@@ -86,6 +86,16 @@ class ClusterStatus:
     nodes: tuple[NodeStatus, ...]
     ha_reply: object = field(default=None, eq=False, repr=False)
     """The response to `HA_STATUS` that `quorate` is from. None without a cluster."""
+    is_standalone: bool = False
+    """Whether the node has no cluster configuration, and is the only one that provd knows.
+
+    Only `ClusterConnection` sets it. A node that has left its cluster reports the same status.
+    """
+
+    @property
+    def is_of_cluster(self) -> bool:
+        """Whether the node speaks for provd's cluster, with or without quorum."""
+        return self.name is not None or self.is_standalone
 
     def is_like(self, other: "ClusterStatus | None") -> bool:
         """Whether both are the same status from the same node.

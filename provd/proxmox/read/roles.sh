@@ -1,6 +1,9 @@
 # shellcheck shell=sh
 # Functions that tell what a member runs. Checks, updates and snapshots all use these.
 
+# Whether /etc/pve is mounted, and has no cluster configuration.
+is_standalone() { [ -r "${PROVD_ROOT:-}/etc/pve/pve-root-ca.pem" ] && [ ! -e "${PROVD_ROOT:-}/etc/pve/corosync.conf" ]; }
+
 # has_qdevice [FILE]: whether the configuration of corosync has a QDevice.
 has_qdevice() { grep -qs '^[[:space:]]*device[[:space:]]*{' "${PROVD_ROOT:-}${1:-/etc/pve/corosync.conf}"; }
 

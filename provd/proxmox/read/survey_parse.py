@@ -233,9 +233,9 @@ def parse_cluster(
     status: ClusterStatus, configured: Sequence[ConfigNode], qdevice: tuple[int, bool]
 ) -> Cluster | None:
     """Combine the online status with the configured votes and links. Returns None without a cluster."""
-    if status.name is None:
+    if not status.is_of_cluster:
         return None
-    if not configured:
+    if not configured and not status.is_standalone:
         raise ClusterFailed(f"the cluster {status.name} did not report the votes of its nodes")
     by_name = {node.name: node for node in configured}
     nodes = []
@@ -246,7 +246,7 @@ def parse_cluster(
     nodes += [_node(config, False, None) for config in by_name.values()]
     votes, online = qdevice
     return Cluster(
-        name=status.name,
+        name=status.name or "",
         version=status.version,
         quorate=status.quorate,
         nodes=tuple(sorted(nodes, key=lambda node: node.nodeid)),

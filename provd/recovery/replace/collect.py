@@ -197,7 +197,9 @@ class ReplacementReader:
         return evolve(
             facts,
             last_node=last,
-            newcomer=evolve(newcomer, survey=None, new_cluster=last.files.name, lookup=lookup),
+            newcomer=evolve(
+                newcomer, survey=None, revives=True, new_cluster=last.revival.cluster, lookup=lookup
+            ),
             guests=saved_recoveries(
                 last.files,
                 facts.node,

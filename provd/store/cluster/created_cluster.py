@@ -9,6 +9,7 @@ from provd.store.database import Db
 @frozen(kw_only=True)
 class CreatedCluster:
     name: str
+    """Empty for a standalone node."""
     first_host: HostId | None
     """The host that creates it. None: it has done so, or was removed."""
     sealed_key: bytes
@@ -49,6 +50,10 @@ def put(db: Db, cluster: CreatedCluster) -> None:
             cluster.no_subscription,
         ),
     )
+
+
+def rename(db: Db, name: str) -> None:
+    db.execute("UPDATE created_cluster SET name = ?", (name,))
 
 
 def set_subscription(db: Db, has_one: bool) -> None:

@@ -78,7 +78,8 @@ def as_listed(db: Db, cluster: Cluster) -> list[NodeMachine]:
     ours = {
         machine.name.lower(): machine
         for machine in known
-        if not machine.former and machine.cluster in ("", cluster.name)
+        if not machine.former
+        and (machine.cluster in ("", cluster.name) or (cluster.is_standalone and cluster.node(machine.name)))
     }
     machines = [evolve(machine, former=True) for machine in known if machine not in ours.values()]
     for node in cluster.nodes:

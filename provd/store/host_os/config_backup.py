@@ -143,6 +143,12 @@ def find(db: Db, snapshot_id: int) -> ConfigBackup | None:
     return _newest(db, "snapshots.id = ?", snapshot_id)
 
 
+def saved_by(db: Db, snapshot_id: int) -> str:
+    """Return the name of the host that a backup is of, or an empty text if the backup is gone."""
+    query = "SELECT hostname FROM snapshots JOIN hosts ON hosts.id = host_id WHERE snapshots.id = ?"
+    return next((str(row["hostname"]) for row in db.execute(query, (snapshot_id,))), "")
+
+
 def pinned(db: Db, host_id: HostId) -> ConfigBackup | None:
     """Return the backup from which the host is being restored, or None."""
     return _newest(db, "host_id = ? AND pinned", host_id)

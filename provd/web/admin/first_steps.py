@@ -208,7 +208,8 @@ def guide_context(parts: Parts, *, creates: bool) -> Mapping[str, object]:
     view, access = first_steps_view(parts), parts.proxmox.access
     steps = _shown_steps(view["steps"], view["guide"], complete=view["complete"])
     waiting = [step["step"] for step in _remaining_steps(parts, steps, view["guide"], creates=creates)]
-    installs = view["guide"] is Guide.OPEN
+    installs, last = view["guide"] is Guide.OPEN, parts.monitoring.cluster_monitor.last
+    cluster = last.survey.cluster if last is not None and last.survey is not None else None
     downloads = (job for job in parts.baremetal.image_jobs.everything() if job.kind is JobKind.DOWNLOAD)
     return {
         "steps": steps,
@@ -216,6 +217,7 @@ def guide_context(parts: Parts, *, creates: bool) -> Mapping[str, object]:
         "is_postponed": view["postponed"],
         "next": next(iter(waiting), None),
         "has_cluster": access.exists,
+        "standalone_node": cluster.nodes[0].name if cluster is not None and cluster.is_standalone else "",
         "has_access": access.credentials.has_own_access,
         "joins": access.exists or access.created is not None,
         "network": {} if parts.config.network_confirmed else parts.admin.settings.proposed_network(),

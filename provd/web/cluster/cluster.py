@@ -6,6 +6,7 @@ from typing import Annotated, TypedDict
 from quart import Blueprint, Response, abort, g
 
 from provd.cluster.monitor import SnapshotView, cluster_report_view
+from provd.domain.cluster.cluster import cluster_label
 from provd.domain.hosts import HostId, OperationId
 from provd.domain.roles import Role
 from provd.parts import Parts
@@ -126,7 +127,9 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             cluster=cluster_view(parts),
             configured=parts.proxmox.access.exists,
             planned=planned_view(parts),
-            created=created.name if (created := parts.proxmox.access.created) and created.exists else "",
+            created=cluster_label(created.name)
+            if (created := parts.proxmox.access.created) and created.exists
+            else "",
             renewal=rollout_view(parts),
             steps=parts.store.read_cached(current_steps),
             renewable=rebuildable_node_views(parts),

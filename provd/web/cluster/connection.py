@@ -8,6 +8,7 @@ from attrs import frozen
 from quart import Blueprint, g
 
 from provd.cluster.connect.connect import ConnectRequest
+from provd.domain.cluster.cluster import parse_cluster_name
 from provd.domain.errors import ClusterFailed, Conflict
 from provd.domain.hosts import HostId
 from provd.domain.lifecycle import State
@@ -28,6 +29,12 @@ class AddressRequest:
 class MembersRequest:
     server_type: str | None = None
     """For the new hosts. Default: `default`, the only one, or else `imported`, which provd adds."""
+
+
+@frozen(kw_only=True)
+class ConvertRequest:
+    name: Annotated[str, parse_cluster_name]
+    """Of the new cluster."""
 
 
 class _Known(TypedDict, total=False):
@@ -52,6 +59,7 @@ class ImportedView(TypedDict):
 
 class ImportView(TypedDict):
     cluster: str
+    """Empty for a standalone node."""
     members: Sequence[ImportedView]
     problem: str
     """Why provd could not list the nodes. It tries again by itself."""
@@ -97,6 +105,14 @@ def blueprint(parts: Parts) -> Blueprint:
             await search.observe()
         return Created(import_view(parts, skipped, problem))
 
+    @routes.post("/connection/convert")
+    @endpoint
+    async def convert_standalone_node(body: ConvertRequest) -> ImportView:
+        """Make the standalone node a cluster of one, so that others can join it. This cannot be undone."""
+        await parts.cluster.connector.create_cluster(body.name, g.actor)
+        await parts.monitoring.node_watch.check_everything()
+        return import_view(parts, {})
+
     @routes.delete("/connection")
     @endpoint
     async def disconnect_cluster(
@@ -129,9 +145,8 @@ def import_view(parts: Parts, skipped: Mapping[str, str], problem: str = "") -> 
         if host.state is not State.REGISTERED
     }
     nodes = sorted(parts.store.read(node_machines.current), key=lambda node: node.name)
-    created = parts.proxmox.access.created
     return {
-        "cluster": next((node.cluster for node in nodes), created.name if created else ""),
+        "cluster": parts.proxmox.access.cluster_name,
         "members": [
             {
                 "name": node.name,

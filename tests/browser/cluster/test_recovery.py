@@ -33,14 +33,18 @@ def test_a_single_node_gets_copies_and_a_new_provd_recovers(tmp_path, visit, scr
         with world.cluster.edit() as state:
             state.name = None
         (world.cluster.pve / "corosync.conf").unlink()
-        witness.announce("status of 409")
         start_anew(lab)
         page = visit(lab, motion="reduce")
         connect(page, world)
-        page.get_by_label("To agree, name the new cluster").fill("home")
-        screenshots.observe(page, "connect: a single node")
-        page.get_by_role("button", name="Connect", exact=True).click()
         page.wait_for_url("**/")
+        screenshots.observe(page, "overview: a standalone node")
+        open_page(page, "/cluster")
+        screenshots.observe(page, "cluster: a standalone node")
+        page.get_by_role("button", name="Create a cluster…").click()
+        page.get_by_label("Name of the cluster").fill("home")
+        screenshots.observe(page, "cluster: create one for a second node")
+        page.get_by_role("button", name="Create the cluster").click()
+        expect(page.get_by_role("heading", name="Cluster home")).to_be_visible()
 
         open_page(page, "/recovery")
         expect(page.get_by_text("would not survive its machine")).to_be_visible()

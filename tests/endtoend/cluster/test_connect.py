@@ -155,17 +155,16 @@ async def test_it_finds_the_ssh_port_unless_the_file_names_another(unconnected):
     assert await world.call("DELETE", CONNECTION) == {"left": []}
 
 
-async def test_a_single_node_becomes_a_cluster_only_with_consent(unconnected, tmp_path):
+async def test_a_single_node_becomes_a_cluster_if_the_request_names_one(unconnected, tmp_path):
     world = unconnected
     with world.cluster.edit() as state:
         state.name = None
         state.guests.append(Guest(vmid=100, node="pve1"))
-    assert "corosync does not run" in (await connect(world, 409, create_cluster="home"))["detail"]
+    for more in ({}, {"create_cluster": "home"}):
+        assert "corosync does not run" in (await connect(world, 409, **more))["detail"]
     (world.cluster.pve / "corosync.conf").unlink()
     before = access_in(world)
 
-    refused = await connect(world, 409)
-    assert (refused["field"], "--create-cluster NAME" in refused["detail"]) == ("create_cluster", True)
     assert (await connect(world, 422, create_cluster="-a b"))["field"] == "create_cluster"
     ip = world.members["pve1"].root / "usr/local/bin/ip"
     working = ip.read_text()

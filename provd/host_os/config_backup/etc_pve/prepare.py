@@ -39,6 +39,8 @@ class ClusterFiles:
     """The saved files of /etc/pve. All names and contents are untrusted."""
 
     files: Files = field(repr=False)
+    saved_by: str = ""
+    """The name of the host that has saved them."""
 
     def read(self, path: str) -> str:
         """Return the text of a file, like storage.cfg, or an empty text if it is not there."""
@@ -51,7 +53,13 @@ class ClusterFiles:
 
     @property
     def nodes(self) -> list[str]:
-        """The names of the nodes in corosync.conf."""
+        """The names of the nodes in corosync.conf, or that of the standalone node that has saved the files.
+
+        /etc/pve/nodes also keeps the directories of former names.
+        """
+        if "corosync.conf" not in self.files:
+            names = {path.split("/")[1] for path in self.files if path.startswith("nodes/")}
+            return [name for name in sorted(names) if name.lower() == self.saved_by][:1]
         return re.findall(r"(?m)^\s*name: *(\S+)", self.read("corosync.conf"))
 
     @property

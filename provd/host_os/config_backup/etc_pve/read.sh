@@ -2,7 +2,7 @@
 # Copies /etc/pve into $d. It reads the files, because a copy of config.db would miss the write-ahead log.
 # Left out: links, and what Proxmox VE changes by itself and creates again.
 cd etc/pve || exit
-[ -e corosync.conf ] || { echo "/etc/pve has no corosync.conf: is pve-cluster running?" >&2; exit 1; }
+[ -e corosync.conf ] || [ -e pve-root-ca.pem ] || { echo "/etc/pve is empty: is pve-cluster running?" >&2; exit 1; }
 list() {
     find -L . -mindepth 1 \( -path './.*' -o -path ./local -o -path ./lxc -o -path ./qemu-server -o -path ./openvz \
         -o -path ./priv/lock -o -path ./priv/authkey.key -o -path './authkey.pub*' -o -path ./pve-www.key \

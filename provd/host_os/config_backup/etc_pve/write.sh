@@ -1,6 +1,7 @@
 # shellcheck shell=sh
 # Makes a new system the only node of a cluster that has a saved /etc/pve. It can run again at any point.
 # Arguments: the node's name, provd's public SSH key, then those of `pvecm create`. The files are in $source.
+# Without those of `pvecm create`, the node stays standalone.
 # It prints a line "refused PATH" for each file that /etc/pve did not take, and keeps those in $refused.
 r="${PROVD_ROOT:-}" node="$1" key="$2"
 shift 2
@@ -20,8 +21,8 @@ if [ ! -e "$mark" ]; then
     : >"$mark" || exit
 fi
 
-# Once it is a cluster, nothing is written again: the owner may have begun to work with it.
-if [ ! -e "$pve/corosync.conf" ]; then
+# Once it is complete, nothing is written again: the owner may have begun to work with it.
+if [ ! -e "$pve/corosync.conf" ] && [ ! -e "$mark.standalone" ]; then
     cd "$source" || exit
     rm -rf "$refused" && mkdir -m 700 "$refused" || exit
     # A file that is cut off is removed, because the rest can have another meaning.
@@ -38,14 +39,18 @@ if [ ! -e "$pve/corosync.conf" ]; then
         [ ! -e "$file" ] || fail "/etc/pve did not take $file, which the cluster needs"
     done
     cd / || exit
-    # Its output is collected, so that a lost connection cannot end it halfway.
-    said="$(pvecm create "$@" 2>&1 9>&-)" || fail "$said"
+    if [ $# -eq 0 ]; then
+        : >"$mark.standalone" || exit
+    else
+        # Its output is collected, so that a lost connection cannot end it halfway.
+        said="$(pvecm create "$@" 2>&1 9>&-)" || fail "$said"
+    fi
 fi
 rm -rf "$source"
 [ ! -d "$refused" ] || find "$refused" -type f -printf 'refused %P\n'
 
 # /etc/pve stays read-only for some seconds after corosync has quorum. `pvecm updatecerts` waits for that.
-systemctl start corosync 9>&- || exit
+[ $# -eq 0 ] || systemctl start corosync 9>&- || exit
 if [ ! -s "$mark" ]; then
     pvecm updatecerts --force >&2 9>&- && systemctl reload-or-restart pvedaemon pveproxy 9>&- || exit
     echo "certified" >"$mark"

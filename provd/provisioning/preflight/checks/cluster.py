@@ -7,7 +7,7 @@ from provd.cluster.health import EXPIRES_SOON
 from provd.cluster.ok_to_stop.facts import AUDITOR
 from provd.cluster.ok_to_stop.quorum import reinstall_only_node
 from provd.domain.checks import Check, blocked, impossible, ok, unknown, warning
-from provd.domain.cluster.cluster import FIELDS, Survey
+from provd.domain.cluster.cluster import CREATE_CLUSTER_FIRST, FIELDS, NOT_IN_CLUSTER, Survey
 from provd.provisioning.preflight.facts import Facts, listed
 
 
@@ -23,6 +23,8 @@ def reached(facts: Facts) -> Check:
                 f"{facts.name} is in the cluster, but is configured as a standalone host.",
                 advice=_standalone_advice(facts),
             )
+        case None if facts.revives and not facts.new_cluster:
+            return ok("cluster", f"{facts.name} comes back as a standalone node.")
         case None if facts.new_cluster:
             return ok("cluster", f"{facts.name} will be in the new cluster {facts.new_cluster}.")
         case None:
@@ -43,14 +45,10 @@ def reached(facts: Facts) -> Check:
         case survey:
             pass
     if survey.cluster is None:
-        return impossible(
-            "cluster",
-            f"{survey.asked} is not in a cluster.",
-            f"Proxmox VE {survey.release}",
-            "Run `provd cluster connect --create-cluster NAME`, or `pvecm create NAME` there. The node "
-            "then has to keep its name and address. To install hosts without a cluster, remove "
-            "proxmox.existing_node and join_fingerprint.",
-        )
+        message = f"{survey.asked} is not in the cluster."
+        return impossible("cluster", message, f"Proxmox VE {survey.release}", NOT_IN_CLUSTER)
+    if survey.cluster.is_standalone:
+        return _of_standalone_node(facts, survey.asked.partition(" ")[0])
     online = sum(node.online for node in survey.cluster.nodes)
     evidence = f"checked via {survey.asked}; {online} of {len(survey.cluster.nodes)} nodes online"
     if facts.is_this_host(survey.asked.partition(" ")[0]) and len(survey.cluster.nodes) > 1:
@@ -61,6 +59,18 @@ def reached(facts: Facts) -> Check:
             "Make the API of another node reachable (port 8006).",
         )
     return ok("cluster", f"The cluster {survey.cluster.name} responds.", evidence)
+
+
+def _of_standalone_node(facts: Facts, node: str) -> Check:
+    """Pass for the standalone node itself, and refuse any other host, which has no cluster to join."""
+    if facts.is_this_host(node):
+        return ok("cluster", f"{node} is a standalone node, and stays one.")
+    return impossible(
+        "cluster",
+        f"{facts.name} cannot join {node}, which is a standalone node.",
+        advice=f"{CREATE_CLUSTER_FIRST} provd manages only one standalone node, so a second one needs a "
+        "provd of its own.",
+    )
 
 
 def _standalone_advice(facts: Facts) -> str:

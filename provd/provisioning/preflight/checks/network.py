@@ -263,7 +263,7 @@ def node_address(facts: Facts) -> Check | None:
 
 def links(facts: Facts) -> Check | None:
     """Check that the new system has an address for each corosync link that reaches the other nodes."""
-    if facts.rest is None or not facts.rest.nodes:
+    if facts.rest is None or not facts.rest.nodes or facts.rest.is_standalone:
         return None
     names = facts.install_facts.names
     if isinstance(names, str):

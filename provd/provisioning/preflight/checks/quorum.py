@@ -11,7 +11,7 @@ from provd.provisioning.preflight.facts import Facts, listed
 def joining(facts: Facts) -> Check | None:
     """Check that quorum holds from the moment the cluster lists the joining host until it votes."""
     cluster, rest, node = facts.cluster, facts.rest, facts.member
-    if cluster is None or rest is None or not rest.nodes:
+    if cluster is None or rest is None or not rest.nodes or cluster.is_standalone:
         return None
     name, offline = facts.name, listed(rest.offline)
     new_votes = Membership(votes=node.votes if node else 1, keep_entry=facts.keep_entry).votes_to_join
