@@ -25,6 +25,7 @@ from provd.store.parts import CoreParts
 class RecoveryParts:
     """The long-lived objects that the API uses for forecasts, rescues, replacements and moves."""
 
+    forecaster: Forecaster
     forecasts: Forecasts
     rescues: Rescues
     replace_starter: ReplaceStarter
@@ -56,6 +57,7 @@ class RecoveryParts:
         )
         forecaster = Forecaster(replacement_reader, rescue_reader, admin.self_backup.copies)
         return cls(
+            forecaster=forecaster,
             forecasts=Forecasts(
                 fleet=fleet,
                 watch=monitoring.node_watch,

@@ -39,11 +39,13 @@ from provd.system.http_connections import Connections
 __all__ = [
     "DROPPED",
     "URL",
+    "AsyncBaseTransport",
     "AsyncClient",
     "CertificateMismatch",
     "DigestAuth",
     "HTTPError",
     "InvalidURL",
+    "Request",
     "Response",
     "describe_failure",
     "find_mismatch",

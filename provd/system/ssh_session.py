@@ -84,6 +84,8 @@ class Session(ABC):
 
     peer: str
     """`user@address:port`, for messages."""
+    is_worth_keeping = True
+    """Whether a new login would cost more than the test of this one."""
 
     @abstractmethod
     async def run(self, command: str, stdin: bytes = b"") -> Completed:

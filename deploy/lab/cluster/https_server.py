@@ -21,14 +21,14 @@ from urllib.parse import parse_qsl, unquote
 
 import h11
 import trio
-from attrs import evolve, frozen
+from attrs import frozen
 
 from deploy.lab.cluster import served_certificate
 from deploy.lab.cluster.cluster import Cluster
 from deploy.lab.cluster.locked_file import read_file
 from deploy.lab.cluster.machine import Machine
 from deploy.lab.cluster.network import management_address
-from deploy.lab.cluster.request import PMXCFS_DOWN, View, fail_parameters
+from deploy.lab.cluster.request import PMXCFS_DOWN, View, fail_parameters, view_of_member
 from deploy.lab.cluster.routes import answer
 from deploy.lab.cluster.state import ClusterNode, ClusterState
 from deploy.lab.cluster.tickets import ApiError
@@ -132,7 +132,7 @@ class Server:
         """Raises `ApiError` while the node has no /etc/pve."""
         state = self._cluster.read()
         if self.is_member():
-            return self._view_of_member(state)
+            return view_of_member(self._cluster, state, self._node, self._root)
         assert self._root is not None  # otherwise it is a member
         machine = Machine(self._root)
         own = machine.read()
@@ -143,28 +143,6 @@ class Server:
             nodeid=0, links={"0": own.ip}, online=True, seen=True, root_password=own.root_password
         )
         return View(alone, machine.pve, self._node, machine, self._cluster)
-
-    def _view_of_member(self, state: ClusterState) -> View:
-        """Only online members see the others. A removed node does not know it (pmxcfs)."""
-        node = state.nodes.get(self._node)
-        root = self._root or (Path(node.root) if node and node.root else None)
-        if root is None:
-            raise ApiError(500, PMXCFS_DOWN)
-        machine = Machine(root)
-        own = machine.read()
-        if not own.pve_cluster:
-            raise ApiError(500, PMXCFS_DOWN)
-        if node is not None and node.online and node.root == str(root):
-            return View(state, self._cluster.pve, self._node, machine, self._cluster)
-        for other in state.nodes.values():
-            other.online = False
-        if node is None:
-            free = max((other.nodeid for other in state.nodes.values()), default=0) + 1
-            node = ClusterNode(nodeid=free, links={"0": own.ip}, root_password=own.root_password)
-        alone_in_it = evolve(node, online=True, seen=True)
-        state.nodes[self._node] = alone_in_it
-        state.expected_votes = state.configured_votes
-        return View(state, machine.pve, self._node, machine, self._cluster)
 
     def certificate(self) -> bytes:
         """Return the certificate for a new connection; without /etc/pve the last one, like pveproxy.

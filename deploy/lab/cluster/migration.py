@@ -68,7 +68,9 @@ def storage_rows(state: ClusterState) -> list[dict[str, Any]]:
             "content": one.content,
             "shared": int(one.shared),
             "status": "available"
-            if state.nodes[node].online and not state.is_silent(one.options.get("server", ""))
+            if state.nodes[node].online
+            and not state.is_silent(one.options.get("server", ""))
+            and one.storage not in state.faults.inactive_storages
             else "unknown",
             "maxdisk": one.size,
             "disk": one.size - space.free(state, node, one),

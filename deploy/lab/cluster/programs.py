@@ -4,7 +4,7 @@ import sys
 from collections.abc import Callable
 from pathlib import Path
 
-from deploy.lab.cluster import backup_jobs, backups, ceph, guests, pvecm, volumes
+from deploy.lab.cluster import backup_jobs, backups, ceph, guests, pvecm, pvesh_api, volumes
 from deploy.lab.cluster.guest_command import Refused
 from deploy.lab.cluster.ha_manager import ha_manager
 from deploy.lab.cluster.locked_file import replace_file
@@ -86,6 +86,8 @@ def perl(machine: Machine, words: list[str]) -> int:
 
 
 def pvesh(machine: Machine, words: list[str]) -> int:
+    if pvesh_api.is_asked(words):
+        return pvesh_api.get(machine, words)
     return (backup_jobs.pvesh if words[1].startswith(backup_jobs.PATH) else guests.pvesh)(machine, words)
 
 

@@ -4,12 +4,12 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import NoReturn
 
-from attrs import define, frozen
+from attrs import define, evolve, frozen
 
 from deploy.lab.cluster.cluster import Cluster
 from deploy.lab.cluster.machine import Machine
 from deploy.lab.cluster.options import Check, Value
-from deploy.lab.cluster.state import ClusterState
+from deploy.lab.cluster.state import ClusterNode, ClusterState
 from deploy.lab.cluster.tickets import ApiError, Authority, Caller
 
 PMXCFS_DOWN = "ipcc_send_rec[1] failed: Connection refused"
@@ -34,6 +34,29 @@ class View:
             return Authority(self.pve, self.state)
         except FileNotFoundError as exc:
             raise ApiError(500, PMXCFS_DOWN) from exc
+
+
+def view_of_member(cluster: Cluster, state: ClusterState, name: str, root: Path | None) -> View:
+    """Only online members see the others. A removed node does not know it (pmxcfs)."""
+    node = state.nodes.get(name)
+    root = root or (Path(node.root) if node and node.root else None)
+    if root is None:
+        raise ApiError(500, PMXCFS_DOWN)
+    machine = Machine(root)
+    own = machine.read()
+    if not own.pve_cluster:
+        raise ApiError(500, PMXCFS_DOWN)
+    if node is not None and node.online and node.root == str(root):
+        return View(state, cluster.pve, name, machine, cluster)
+    for other in state.nodes.values():
+        other.online = False
+    if node is None:
+        free = max((other.nodeid for other in state.nodes.values()), default=0) + 1
+        node = ClusterNode(nodeid=free, links={"0": own.ip}, root_password=own.root_password)
+    alone_in_it = evolve(node, online=True, seen=True)
+    state.nodes[name] = alone_in_it
+    state.expected_votes = state.configured_votes
+    return View(state, machine.pve, name, machine, cluster)
 
 
 @define(kw_only=True)

@@ -96,6 +96,10 @@ ROUTES = (
 )
 
 
+def find_route(method: str, path: str) -> tuple[Route, re.Match[str]] | None:
+    return next(((r, m) for r in ROUTES if r.method == method and (m := r.pattern.fullmatch(path))), None)
+
+
 async def answer(
     view: View,
     *,
@@ -108,7 +112,7 @@ async def answer(
     if not path.startswith(f"{BASE}/"):
         raise ApiError(501, "no such uri")
     path = path.removeprefix(BASE).rstrip("/")
-    found = next(((r, m) for r in ROUTES if r.method == method and (m := r.pattern.fullmatch(path))), None)
+    found = find_route(method, path)
     if found and found[0].access == "world":
         if token_in(headers) is not None:
             raise ApiError(

@@ -26,6 +26,7 @@ class Faults:
     frozen_lists: dict[str, list[str]] = Factory(dict)  # by node: see `ClusterState.stop_corosync`
     firewall_on_after_join: bool = False  # a new node drops connections from unlisted addresses
     config_bump_between: bool = False  # once: config_version changes between addnode and corosync's start
+    inactive_storages: list[str] = Factory(list)  # pvestatd has not mounted them; any use would
     qm_warns: bool = False  # before each reply, as with a role that has a privilege of release 8
     volumes_busy: bool = False  # `qm destroy` cannot remove the disks, and only warns
     addnode_errors: dict[str, str] = Factory(dict)  # "invalid corosync.conf", with these details

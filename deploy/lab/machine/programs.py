@@ -125,7 +125,7 @@ case "$*" in *lv_name,lv_size,lv_metadata_size*)
 esac
 """
 _LSBLK = """\
-[ "$1" != --output-all ] || exit 0
+case "$1" in --output-all | --json) exit 0;; esac
 [ "$1" != -nrs ] || { echo dm-1 lvm; exit; }
 for last; do :; done
 slot="$(cat "$PROVD_ROOT/run/slots/${last#/dev/}")"

@@ -3,6 +3,7 @@
 import shutil
 from collections.abc import Callable, Collection, Iterator, Sequence
 from itertools import groupby
+from pathlib import Path
 from typing import TypeVar
 
 import click
@@ -21,6 +22,7 @@ from provd.cli.output import (
     print_table,
     wrapped_text,
 )
+from provd.cli.output_file import FILE
 from provd.domain.recovery.forecast import words
 from provd.domain.recovery.forecast.result import Failure, GuestForecast, NodeForecast, Scenario
 from provd.domain.text import wording
@@ -36,26 +38,50 @@ _PARTS = {Failure.SYSTEM_DISK: "system disk", Failure.MACHINE: "whole machine"}
 @click.command()
 @click.argument("host", required=False, shell_complete=complete_host)
 @click.option("--last", is_flag=True, help="Show the stored result, and ask no node.")
+@click.option(
+    "--ssh",
+    "destination",
+    metavar="root@NODE",
+    help="Look through your own ssh login on any node. It needs no installed provd.",
+)
+@click.option("--html", type=FILE, metavar="FILE", help="With --ssh: also write the result as one web page.")
+@click.option("--verbose", "-v", is_flag=True, help="With --ssh: print each command before it runs.")
 @output_option
 @click.pass_obj
-def check(client: Client, host: str | None, last: bool, output: str) -> None:
+def check(
+    client: Client,
+    host: str | None,
+    last: bool,
+    destination: str | None,
+    html: Path | None,
+    verbose: bool,
+    output: str,
+) -> None:
     """Say what would happen if a node died tonight. It changes nothing.
 
     The exit code is 3 if a node is at risk, also by something unknown. Otherwise it is 1 if a node could
     not be checked.
     """
-    name = _node_name(client, host) if host else None
-    if not last and output != "json":
-        click.echo("Looking at the nodes, their guests and the backups...", err=True)
-    found = (
-        client.get(f"{PATH}/forecast", host=name) if last else client.post(f"{PATH}/check", {"host": name})
-    )
+    if destination is not None and last:
+        raise WrongUse("--ssh stores no result, so it cannot be used with --last")
+    if destination is None and (html or verbose):
+        raise WrongUse("--html and --verbose need --ssh")
+    if destination is not None:
+        from provd.cli.recovery.first_look import INSTALLING_ADDS, look_over_ssh
+
+        found, last_line = look_over_ssh(destination, host, html, verbose=verbose), INSTALLING_ADDS
+    else:
+        found = _ask_daemon(client, host, last=last, is_quiet=output == "json")
+        has_loss = any(gap["guests"] and gap["severity"] == "loss" for gap in found["gaps"])
+        last_line = "To accept a loss: provd recovery expendable VMID [VOLUME]" if has_loss else ""
     if output == "json":
         print_json(found)
     else:
         for node in found["nodes"]:
             _print_node(node, with_age=last)
         _print_gaps(found["gaps"])
+        if last_line:
+            click.echo(f"\n{last_line}" if found["gaps"] else last_line)
     if not found["nodes"]:
         raise Failed("provd knows no node yet. Run `provd cluster connect`, and then `provd recovery check`")
     if found["risk"]:
@@ -94,6 +120,17 @@ def expendable(client: Client, vmid: int | None, volume: str | None, undo: bool,
         for mark in found["expendable"]
     ]
     print_table(("guest", "expendable", "marked by", "at"), rows, none="Nothing is marked as expendable")
+
+
+def _ask_daemon(client: Client, host: str | None, *, last: bool, is_quiet: bool) -> Json:
+    """Return the daemon's forecast for all nodes or for `host`: a new one, or the `last` one."""
+    name = _node_name(client, host) if host else None
+    if not last and not is_quiet:
+        click.echo("Looking at the nodes, their guests and the backups...", err=True)
+    found: Json = (
+        client.get(f"{PATH}/forecast", host=name) if last else client.post(f"{PATH}/check", {"host": name})
+    )
+    return found
 
 
 def _node_name(client: Client, host: str) -> str:
@@ -181,8 +218,6 @@ def _print_gaps(gaps: Sequence[Json]) -> None:
         for index, (node, commands) in enumerate(groupby(gap["commands"], lambda command: command["node"])):
             click.secho(f"    {'Then' if index else 'Or'} as root on {node}:", dim=True)
             click.echo("\n".join(f"      {command['line']}" for command in commands))
-    if any(gap["guests"] and gap["severity"] == "loss" for gap in gaps):
-        click.echo("\nTo accept a loss: provd recovery expendable VMID [VOLUME]")
 
 
 def _symbol(severity: str | None) -> str:

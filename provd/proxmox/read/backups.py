@@ -14,12 +14,13 @@ from attrs import frozen
 
 from provd.domain.errors import ClusterFailed
 from provd.proxmox.read.guest_config import GuestConfig, is_true
-from provd.proxmox.read.guests import CONTENT, Run, StoredGuest, output_of
+from provd.proxmox.read.guests import CONTENT, MAY_USE, Run, StoredGuest, output_of
 from provd.proxmox.read.migrations import GET_ALL, Answers
 from provd.proxmox.ssh.shell import shell
 
 _LIST = CONTENT + files(__package__).joinpath("backups.sh").read_text()
-_CONFIG = """\
+_CONFIG = f"""{MAY_USE}\
+may_use "${{1%%:*}}" || exit
 node="$(hostname | cut -d . -f 1)"
 timeout 40 pvesh get "/nodes/$node/vzdump/extractconfig" --volume "$1" --output-format json
 """

@@ -24,7 +24,8 @@ from provd.system.ssh import Completed
 Run = Callable[[str], Awaitable[Completed]]
 """Runs a shell command on a node."""
 
-CONTENT = files(__package__).joinpath("content.sh").read_text()
+MAY_USE = files(__package__).joinpath("active_storage.sh").read_text()
+CONTENT = MAY_USE + files(__package__).joinpath("content.sh").read_text()
 PLACEHOLDER = files(__package__).joinpath("placeholder.sh").read_text()
 
 # Prints the guests of one node, and those with the other IDs wherever they are, without their notes, which

@@ -66,7 +66,7 @@ _RESOURCES, _STORAGES = "/cluster/resources", "/storage"
 _REPLICATION = "/cluster/replication"
 _HA_RULES = ("/cluster/ha/rules", "/cluster/ha/groups")
 """A release may have only one of them."""
-_NO_SUCH_PATH = "No 'get' handler defined"
+NO_SUCH_PATH = "No 'get' handler defined"
 """The words of pvesh."""
 
 _OWNER = re.compile(r":(?:(\d+)/|(?:vm|base|subvol|basevol)-(\d+)-)")
@@ -153,7 +153,7 @@ class Answers:
 
     def is_unsupported(self, path: str) -> bool:
         """Whether the node replied that its release does not have this API path."""
-        return _NO_SUCH_PATH in self.text(path)
+        return NO_SUCH_PATH in self.text(path)
 
     def table(self, shape: type[T], path: str) -> list[T]:
         """Parse the JSON reply for `path` as a list of `shape`. Raises `ClusterFailed`."""
@@ -315,7 +315,7 @@ def _with_refusals(move: Migration, answers: Answers, rules: Affinity) -> Migrat
     """Add the targets that Proxmox VE refuses to a migration, or its error if it could not check them."""
     answer = answers.text(_preconditions_path(move.guest))
     if not answer.startswith("{"):
-        return move if move.obstacle or _NO_SUCH_PATH in answer else evolve(move, obstacle=one_line(answer))
+        return move if move.obstacle or NO_SUCH_PATH in answer else evolve(move, obstacle=one_line(answer))
     refused = refused_targets(json.loads(answer), rules)
     # Only the preconditions of a virtual machine include a check of its storages.
     left_to_plan = {node for node, why in refused.items() if not why and move.guest.kind == "qemu"}

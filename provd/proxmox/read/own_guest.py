@@ -62,7 +62,7 @@ class OwnGuest:
         if self.last is not None:
             return
         macs = self._macs()
-        for vmid in running.keys() - self._others:
+        for vmid in running.keys() - self._others if macs else ():
             try:
                 found = await read_macs(member, running[vmid])
             except NodeRefused as exc:  # for example, it has just been moved

@@ -7,14 +7,15 @@ from attrs import field, frozen
 
 from provd.domain.errors import ClusterFailed
 from provd.domain.guests.migration import NO_GUESTS, Migrations
-from provd.proxmox.read.guests import Run, output_of
+from provd.proxmox.read.guests import MAY_USE, Run, output_of
 from provd.proxmox.read.migrations import Answers, ResourceRow, parse_migrations, query_cluster, snippet_paths
 from provd.proxmox.ssh.shell import shell
 
 _MAPPINGS = {kind: f"/cluster/mapping/{kind}" for kind in ("pci", "usb", "dir")}
 
 # Unlike the path `status`, this one activates no other storage.
-_ROOM = """\
+_ROOM = f"""{MAY_USE}\
+may_use "$1" || {{ echo "storage []"; exit 0; }}
 node="$(hostname | cut -d . -f 1)"
 printf 'storage '
 timeout 20 pvesh get "/nodes/$node/storage" --storage "$1" --output-format json

@@ -81,6 +81,8 @@ class KeptLogins:
         except BaseException:
             login.lifetime.cancel()
             raise
+        if not session.is_worth_keeping:
+            login.lifetime.cancel()
         login.idle_session = session
         login.lifetime.deadline = min(trio.current_time() + IDLE_SECONDS, login.reusable_until)
 

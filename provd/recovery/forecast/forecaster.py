@@ -1,7 +1,8 @@
 """Runs the plans of a rescue and a replacement for nodes that still run. All share one observation."""
 
 from collections import Counter
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
+from datetime import datetime
 from functools import partial
 
 import trio
@@ -9,15 +10,17 @@ from attrs import Factory, define, evolve, frozen
 
 from provd.admin.self_backup.write import BackupWriter
 from provd.cluster.dead_node.backup_search import BACKUPS_READ, UNFIT_READ
+from provd.cluster.dead_node.disks import DeadNode
 from provd.cluster.dead_node.guests import RecoveryReader
 from provd.cluster.dead_node.lost_storages import known_servers
 from provd.cluster.dead_node.power_check import votes_to_lower
-from provd.cluster.dead_node.saved_config import dead_node
-from provd.domain.cluster.cluster import Survey
+from provd.cluster.dead_node.saved_config import dead_node, known_addresses
+from provd.domain.cluster.cluster import NOT_IN_CLUSTER, Node, Survey
 from provd.domain.errors import ClusterFailed, NotFound, ProfileFailed, SshFailed
 from provd.domain.hosts import Host
-from provd.domain.recovery.forecast.result import Failure, NodeForecast, Scenario, Way
+from provd.domain.recovery.forecast.result import Effect, Failure, NodeForecast, Scenario, Way
 from provd.domain.recovery.rescue import GuestChoice, PlannedGuest, RescuePlan, RescueRequest
+from provd.host_os.config_backup.saved_system import Settings
 from provd.proxmox.read.backups import BackupContent, ListedBackup, why_unfit
 from provd.proxmox.read.cache import one_dry_run
 from provd.proxmox.read.guests import StorageDefinition, StoredGuest
@@ -63,6 +66,10 @@ class Forecaster:
     replacements: ReplacementReader
     rescues: RescueReader
     copies: BackupWriter
+    live_settings: Callable[[str], Settings] | None = None
+    """Without an installed provd: returns the settings that were just read from a node, or raises
+    `ProfileFailed`. The forecast then leaves out provd itself, its alerts, and its checks of a replacement.
+    """
     _opened: dict[ListedBackup, BackupContent] = Factory(dict)
     _storages: dict[str, StorageDefinition] = Factory(dict)
     """The storage definitions as they were when those backups were opened."""
@@ -76,7 +83,7 @@ class Forecaster:
         old_system = self.rescues.old_system
         survey = await old_system.connection.survey()
         if survey.cluster is None:
-            raise ClusterFailed("the node is in no cluster. Run `provd cluster connect`")
+            raise ClusterFailed(f"{survey.asked} is not in the cluster", advice=[NOT_IN_CLUSTER])
         if survey.guests is None or survey.ha_services is None:
             raise ClusterFailed("the cluster does not list its guests and HA services")
         run = StorageTimeouts(partial(run_on, old_system.admin)).run
@@ -87,7 +94,9 @@ class Forecaster:
             reader = evolve(reader, opened=self._opened)
             addresses = {guest.vmid: guest.config.addresses for guest in guests}
             old_system.connection.own_guest.recognize(survey.guests, addresses)
-            own = await read_own_facts(self.copies, reader.probe, reader.view.online)
+            own = None
+            if self.live_settings is None:
+                own = await read_own_facts(self.copies, reader.probe, reader.view.online)
             late = "the check ran out of time, because nodes or storages were slow to answer"
             forecasts = [NodeForecast(node=host.hostname, at=survey.at, problem=late) for host in hosts]
             with trio.move_on_at(trio.current_effective_deadline() - SPARE_SECONDS):
@@ -112,7 +121,12 @@ class Forecaster:
         self._storages.update(storages)
 
     async def _try_forecast(
-        self, host: Host, survey: Survey, reader: RecoveryReader, guests: Sequence[StoredGuest], own: OwnFacts
+        self,
+        host: Host,
+        survey: Survey,
+        reader: RecoveryReader,
+        guests: Sequence[StoredGuest],
+        own: OwnFacts | None,
     ) -> NodeForecast:
         """Return a host's forecast. It only names a problem if the node is offline or a read fails."""
         node = survey.cluster.node(host.hostname) if survey.cluster else None
@@ -120,7 +134,7 @@ class Forecaster:
             problem = "the node is offline" if node else "the cluster does not list the node"
             return NodeForecast(node=node.name if node else host.hostname, at=survey.at, problem=problem)
         try:
-            dead = await dead_node(self.rescues.old_system, host, node)
+            dead = await self._as_dead(host, node)
             reader = evolve(reader, node=node.name, dead=dead)
             if not any(service.node == host.hostname for service in reader.servers.services):
                 servers = known_servers(
@@ -131,13 +145,29 @@ class Forecaster:
         except (ClusterFailed, SshFailed, ProfileFailed, NotFound) as exc:
             return NodeForecast(node=node.name, at=survey.at, problem=str(exc))
 
-    async def _of_node(self, host: Host, death: AssumedDeath, own: OwnFacts) -> NodeForecast:
-        """Simulate each kind of failure of the node, and return its forecast: guests, effects, obstacles."""
-        cluster = death.afterwards.cluster
+    async def _as_dead(self, host: Host, node: Node) -> DeadNode:
+        """Return what provd would know about the disks, mounts and addresses of the node after its death."""
+        if self.live_settings is None:
+            return await dead_node(self.rescues.old_system, host, node)
+        settings = self.live_settings(node.name)
+        return DeadNode(settings, None, known_addresses(host, node, settings))
+
+    async def _foresee_replacement(
+        self, host: Host, death: AssumedDeath
+    ) -> tuple[tuple[Effect, ...], datetime | None]:
+        """Return what would hinder the node's replacement, and the time of its saved settings, if any."""
+        if self.live_settings is not None:
+            return (), None
         facts = await self.replacements.foresee(
             host.id, death.afterwards if death.survivors else "no node is left"
         )
         in_the_way = tuple(obstacles.of_replacement(facts, loses_qdevice=death.loses_qdevice))
+        return in_the_way, facts.current_at if facts.old is not None else None
+
+    async def _of_node(self, host: Host, death: AssumedDeath, own: OwnFacts | None) -> NodeForecast:
+        """Simulate each kind of failure of the node, and return its forecast: guests, effects, obstacles."""
+        cluster = death.afterwards.cluster
+        in_the_way, settings_at = await self._foresee_replacement(host, death)
         plans = _Plans()
         followed = [await self._follow(host, death, failure, plans) for failure in Failure]
         causes = Causes(death, {ways.failure: ways.moment(Way.REPLACEMENT) for ways, _ in followed})
@@ -162,7 +192,7 @@ class Forecaster:
             node=death.node,
             at=death.survey.at,
             scenarios=tuple(scenarios),
-            settings_at=facts.current_at if facts.old is not None else None,
+            settings_at=settings_at,
             lowers_votes=cluster is not None and votes_to_lower(cluster, death.node) > 0,
             backup_places=await causes.backup_places(),
         )

@@ -1,12 +1,14 @@
 """The page Recovery. It shows stored results, and queries no node."""
 
+from collections.abc import Mapping, Sequence
 from datetime import timedelta
 from hashlib import blake2b
 
 from quart import Blueprint, Response
 
 from provd.domain.health import Status
-from provd.domain.recovery.forecast.gaps import NOT_YET
+from provd.domain.recovery.forecast.gaps import NOT_YET, Gap
+from provd.domain.recovery.forecast.result import NodeForecast
 from provd.domain.recovery.forecast.words import at_risk
 from provd.parts import Parts
 from provd.store import hosts
@@ -30,24 +32,31 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         )
         reports = parts.monitoring.node_watch.reports()
         offline = {name for name, report in reports.items() if report.health.status is Status.OFFLINE}
-        gaps = parts.recovery.forecasts.gaps(forecasts)
-        nodes = node_rows(forecasts, gaps)
         return page.draw(
-            nodes=nodes,
+            **forecast_context(forecasts, parts.recovery.forecasts.gaps(forecasts)),
             offline=sorted(offline),
-            with_gaps=len(at_risk(forecasts)),
-            stakes=loss_sentences(nodes),
-            # An anchor stays the same when other gaps close, so that open folds stay with their gap.
-            gaps={gap: _anchor(gap.name, gap.subject, gap.message, gap.advice, *gap.nodes) for gap in gaps},
-            checked_at=max((forecast.at for forecast in forecasts if forecast.scenarios), default=None),
             is_pending=all(forecast.problem == NOT_YET for forecast in forecasts),
             host_ids={host.hostname: host.id for host in parts.store.read(hosts.everyone)},
             recovery=recovery_view(parts),
             just_recovered=recovered is not None and now() - recovered < timedelta(days=1),
+            is_file=False,
             connected=parts.proxmox.access.credentials.key is not None,
         )
 
     return routes
+
+
+def forecast_context(forecasts: Sequence[NodeForecast], gaps: Sequence[Gap]) -> Mapping[str, object]:
+    """Return the variables for the templates `recovery/stakes.html`, `node.html` and `gaps.html`."""
+    nodes = node_rows(forecasts, gaps)
+    return {
+        "nodes": nodes,
+        "with_gaps": len(at_risk(forecasts)),
+        "stakes": loss_sentences(nodes),
+        # An anchor stays the same when other gaps close, so that open folds stay with their gap.
+        "gaps": {gap: _anchor(gap.name, gap.subject, gap.message, gap.advice, *gap.nodes) for gap in gaps},
+        "checked_at": max((forecast.at for forecast in forecasts if forecast.scenarios), default=None),
+    }
 
 
 def _anchor(*texts: str) -> str:

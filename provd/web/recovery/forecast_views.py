@@ -164,14 +164,19 @@ def summary_view(forecasts: Sequence[NodeForecast]) -> RecoverySummaryView | Non
     return {"message": words.overall(forecasts), "at_risk": words.at_risk(forecasts), "unchecked": unchecked}
 
 
-def forecast_view(forecasts: Sequence[NodeForecast], marks: Sequence[Mark]) -> RecoveryForecastView:
-    """Return the API view of the recovery forecast: the worst risk, nodes, gaps and expendable guests."""
+def forecast_view(
+    forecasts: Sequence[NodeForecast], marks: Sequence[Mark], gaps: Sequence[Gap] | None = None
+) -> RecoveryForecastView:
+    """Return the API view of the recovery forecast: the worst risk, nodes, gaps and expendable guests.
+
+    By default, the gaps are those of `forecasts`.
+    """
     nodes = [_node_view(forecast) for forecast in forecasts]
     risks = [node["risk"] for node in nodes] or [Severity.UNKNOWN]
     return {
         "risk": next((severity for severity in Severity if severity in risks), None),
         "nodes": nodes,
-        "gaps": [_gap_view(gap) for gap in gaps_of(forecasts)],
+        "gaps": [_gap_view(gap) for gap in (gaps_of(forecasts) if gaps is None else gaps)],
         "expendable": [_expendable_view(mark) for mark in marks],
     }
 

@@ -22,9 +22,12 @@ from provd.recovery.forecast.side_effects.unknown_servers import of_hidden_serve
 
 
 def what_else_stops(
-    own: OwnFacts, host: Host, death: AssumedDeath, guests: Mapping[int, GuestForecast]
+    own: OwnFacts | None, host: Host, death: AssumedDeath, guests: Mapping[int, GuestForecast]
 ) -> Iterator[Effect]:
-    """Yield the side effects of a node's death on HA replicas, the network, provd itself and its alerts."""
+    """Yield the side effects of a node's death on HA replicas, the network, provd itself and its alerts.
+
+    `own` is None if provd is not installed.
+    """
     cluster = death.survey.cluster
     assert cluster is not None, "a node is in a cluster"
     restarted = _restarted(death, guests)
@@ -41,19 +44,21 @@ def what_else_stops(
         saved=frozenset(vmid for vmid, guest in guests.items() if guest.way is not Way.NONE),
         runs_provd=runs_provd(host),
     )
-    others = {vmid for vmid in from_replicas if own.guest is None or vmid != own.guest.vmid}
+    others = {vmid for vmid in from_replicas if own is None or own.guest is None or vmid != own.guest.vmid}
     if missed := [guests[vmid] for vmid in astray if vmid in others]:
         yield _of_missed_replicas(own, downtime, missed)
     yield from of_network(downtime)
     yield from _of_downloads(death, downtime, guests)
     yield from of_hidden_servers(downtime, guests.values())
+    if own is None:
+        return
     yield from of_provd(own, downtime)
     yield from of_own_replica(own, downtime, from_replicas)
     yield from of_unwatched_replicas(own, downtime, others)
     yield from of_alarm(own, downtime)
 
 
-def _of_missed_replicas(own: OwnFacts, downtime: Downtime, guests: Sequence[GuestForecast]) -> Effect:
+def _of_missed_replicas(own: OwnFacts | None, downtime: Downtime, guests: Sequence[GuestForecast]) -> Effect:
     """Return the note that HA may pick a node without a replica for these guests.
 
     Restricting HA to the replicas is only advised if provd would keep running or be restarted, since only a
@@ -69,7 +74,7 @@ def _of_missed_replicas(own: OwnFacts, downtime: Downtime, guests: Sequence[Gues
         severity=Severity.NOTE,
         message=f"HA can choose a node without a replica for {listed([guest.label for guest in guests])}. "
         "Such a guest stays off until a rescue.",
-        advice=OUTLIVE_THE_NODE if own.stops_in(downtime) else advice,
+        advice=OUTLIVE_THE_NODE if own is not None and own.stops_in(downtime) else advice,
         guests=vmids,
     )
 
