@@ -179,7 +179,8 @@ async def open_login(destination: str, show: Callable[[str], None]) -> AsyncIter
             yield login
             nursery.cancel_scope.cancel()
     finally:
-        await _end(process)
+        with trio.move_on_after(2 * END_SECONDS, shield=True):
+            await _end(process)
 
 
 def _start_agent(greeting: int) -> str:
@@ -228,14 +229,13 @@ def _cause(ended: Completed) -> str:
 
 async def _end(process: trio.Process) -> None:
     """Close the input of `ssh`, so that the agent ends, and kill `ssh` if that takes too long."""
-    with trio.CancelScope(shield=True):
-        for stream in (process.stdin, process.stdout):
-            assert stream is not None
-            await stream.aclose()
-        with trio.move_on_after(END_SECONDS):
-            await process.wait()
-        if process.returncode is None:
-            process.kill()
-            await process.wait()
-        assert process.stderr is not None
-        await process.stderr.aclose()
+    for stream in (process.stdin, process.stdout):
+        assert stream is not None
+        await stream.aclose()
+    with trio.move_on_after(END_SECONDS):
+        await process.wait()
+    if process.returncode is None:
+        process.kill()
+        await process.wait()
+    assert process.stderr is not None
+    await process.stderr.aclose()

@@ -53,7 +53,7 @@ async def _until_signal(destination: str, host: str | None, *, verbose: bool) ->
         if verbose:
             click.secho(command, dim=True, err=True)
 
-    async def stop_at_signal(*, task_status: trio.TaskStatus[None]) -> None:
+    async def stop_on_signal(*, task_status: trio.TaskStatus[None]) -> None:
         with trio.open_signal_receiver(signal.SIGINT, signal.SIGTERM, signal.SIGHUP) as signals:
             task_status.started()
             await anext(signals)
@@ -61,7 +61,7 @@ async def _until_signal(destination: str, host: str | None, *, verbose: bool) ->
 
     look, progress = None, partial(click.echo, err=True)
     async with trio.open_nursery() as nursery:
-        await nursery.start(stop_at_signal)
+        await nursery.start(stop_on_signal)
         look = await take_first_look(destination, host, progress=progress, show=show)
         nursery.cancel_scope.cancel()
     if look is None:
