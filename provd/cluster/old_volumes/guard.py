@@ -154,31 +154,48 @@ class ReplicationGuard:
                     job.target, f"the replication job {job.id} to {job.target} is removed for now"
                 )
 
-    async def adopt_undo_files(self) -> bool:
-        """Add the paused jobs that only /etc/pve knows to the database.
+    @property
+    def has_adopted(self) -> bool:
+        """Whether the database has all paused jobs that /etc/pve had at the start of provd."""
+        return self._undo_files.are_adopted
 
-        Returns False if that has to be repeated, because there is no quorum or provd is busy with a guest.
+    async def adopt_undo_files(self) -> None:
+        """Correct the records of paused jobs by those in /etc/pve, which may be newer, unless that is done.
+
+        It has to be repeated if there is no quorum, or provd is busy with a guest.
         """
+        if self.has_adopted:
+            return
         found = await self._undo_files.read(self.admin)
-        if found and not (await ClusterView.read(self.admin)).is_quorate:
-            return False
+        vmids = {undo.paused.vmid for undo in found if not self._undo_files.is_known(undo)}
+        vmids.update(self._undo_files.removed_without_file(found))
+        if vmids and not (await ClusterView.read(self.admin)).is_quorate:
+            return
         is_complete = True
-        for vmid in sorted({undo.paused.vmid for undo in found if not self._undo_files.is_known(undo)}):
+        for vmid in sorted(vmids):
             if self._locks[vmid].locked():
                 is_complete = False
                 continue
             async with self._locks[vmid]:
-                # Read again, because the guest's jobs may have come back meanwhile.
-                for undo in await self._undo_files.read(self.admin):
-                    is_new = undo.paused.vmid == vmid and not self._undo_files.is_known(undo)
-                    if is_new and await self.fleet.change(partial(records.adopt, undo.paused, undo.hosts)):
-                        self._undo_files.remember(undo)
-        return is_complete
+                await self._adopt_undo_files_of(vmid)
+        self._undo_files.are_adopted |= is_complete
+
+    async def _adopt_undo_files_of(self, vmid: int) -> None:
+        """Add the guest's jobs that only /etc/pve knows to its record, and drop those that are back."""
+        found = await self._undo_files.read(self.admin)  # Its jobs may have come back meanwhile.
+        if job_ids := self._undo_files.removed_without_file(found).get(vmid):
+            for job in (await ClusterView.read(self.admin)).jobs_of(vmid):
+                if job.id in job_ids and (paused := self._paused(vmid)):
+                    await self.fleet.change(partial(records.save, paused.without_job(job.id)))
+        for undo in found:
+            if undo.paused.vmid == vmid and not self._undo_files.is_known(undo):
+                is_adopted = await self.fleet.change(partial(records.adopt, undo.paused, undo.hosts))
+                (self._undo_files.remember if is_adopted else self._undo_files.leave_alone)(undo)
 
     async def update_undo_files(self) -> None:
         """Make the files in /etc/pve agree with the database, for each guest that provd is not busy with."""
         vmids = self._undo_files.outdated_guests()
-        if vmids and (view := await ClusterView.read(self.admin)).is_quorate:
+        if vmids and self.has_adopted and (view := await ClusterView.read(self.admin)).is_quorate:
             for vmid in (vmid for vmid in vmids if not self._locks[vmid].locked()):
                 async with self._locks[vmid]:
                     await self._undo_files.update(vmid, partial(self._any_node.run, view.online))
@@ -211,6 +228,7 @@ class ReplicationGuard:
         """
         if vmid not in self.fleet.store.read(records.unprotected):
             return {}
+        await self.adopt_undo_files()
         await self._adopt(vmid)
         errors = await self._resume(vmid)
         await self.remove_jobs(vmid)

@@ -23,7 +23,8 @@ def unprotected(db: Db) -> dict[int, set[str]]:
     """Return, for each guest, the nodes that provd still has to check for old volumes, in lower case."""
     nodes = defaultdict(set)
     for vmid, paused in paused_replication.by_guest(db).items():
-        nodes[vmid] = {job.target.lower() for job in paused.jobs}
+        if paused.jobs or not paused.unlisted_hosts:
+            nodes[vmid] = {job.target.lower() for job in paused.jobs}
     for hostname, vmid in unfinished_steps.guests_with_paused_replication(db):
         nodes[vmid].add(hostname)
     for hostname, vmid, volume in failback.kept(db):
@@ -110,9 +111,10 @@ def list_adopted(db: Db) -> None:
     for paused in waiting:
         everyone = hosts.everyone(db)
         own = [host for host in everyone if host.hostname in paused.unlisted_hosts]
-        stand_in = [] if own or listed_on(db, paused.vmid) else everyone[:1]
+        stand_in = [] if own or not paused.jobs or listed_on(db, paused.vmid) else everyone[:1]
         unlisted = set(paused.unlisted_hosts).difference(host.hostname for host in own)
-        listed_by = stand_in[0].hostname if stand_in else paused.listed_by
+        former = "" if paused.listed_by in paused.unlisted_hosts else paused.listed_by
+        listed_by = stand_in[0].hostname if stand_in else former
         paused_replication.put(
             db, evolve(paused, unlisted_hosts=tuple(sorted(unlisted)), listed_by=listed_by)
         )
@@ -129,18 +131,18 @@ def save(paused: PausedReplication, change: Change) -> None:
 def describe(vmid: int, reasons: Sequence[str], protected: Collection[str], change: Change) -> None:
     """Update the guest's unfinished replication steps with the reasons to wait, or resolve them.
 
-    A host's step is resolved once no job is paused and the host is `protected`. The record goes with the last
-    step.
+    A host's step is resolved once no job is paused and the host is `protected`, or has only listed the jobs.
+    The record goes with the last step, unless it waits for a host that is not registered yet.
     """
     db, step = change.db, unfinished_steps.paused_replication_step(vmid)
     if (paused := paused_replication.by_guest(db).get(vmid)) is None:
         return
     for host in listed_on(db, vmid):
-        if paused.jobs or host.hostname not in protected:
+        if paused.jobs or host.hostname not in (*protected, paused.listed_by):
             unfinished_steps.put(db, host.id, step, _message(paused, host, reasons))
         else:
             unfinished_steps.resolve(db, host.id, step)
-    if not paused.jobs and not listed_on(db, vmid):
+    if not (paused.jobs or paused.unlisted_hosts or listed_on(db, vmid)):
         paused_replication.forget(db, vmid)
 
 

@@ -73,6 +73,9 @@ class UndoFiles:
     store: Store
     _known: dict[int, dict[str, Undo]] = field(init=False, factory=dict)
     """What the files have, by guest and job."""
+    _foreign: set[str] = field(init=False, factory=set)
+    """The jobs whose files are about another guest with the same ID. The next start may adopt them."""
+    are_adopted: bool = field(init=False, default=False)
 
     async def read(self, admin: ClusterAdmin) -> list[Undo]:
         """Return the content of all files. Raises `ClusterFailed`."""
@@ -84,6 +87,21 @@ class UndoFiles:
     def remember(self, undo: Undo) -> None:
         """Note that the database has adopted this file, so that it goes with its job's record."""
         self._known.setdefault(undo.paused.vmid, {})[undo.job_id] = undo
+
+    def leave_alone(self, undo: Undo) -> None:
+        self._foreign.add(undo.job_id)
+
+    def removed_without_file(self, found: Iterable[Undo]) -> dict[int, set[str]]:
+        """Return, by guest, the jobs that the database has as removed, and that have no file.
+
+        If such a job exists, it has come back since the database was saved.
+        """
+        with_file = {undo.job_id for undo in found}.union(*self._known.values())
+        return {
+            vmid: job_ids
+            for vmid, paused in self.store.read(paused_replication.by_guest).items()
+            if (job_ids := {job.id for job in paused.jobs if job.is_removed} - with_file)
+        }
 
     def outdated_guests(self) -> list[int]:
         """Return the guests whose files differ from the database."""
@@ -111,6 +129,7 @@ class UndoFiles:
                 return {}
             listed = (host.hostname for host in records.listed_on(db, vmid))
             hosts = tuple(sorted({*listed, *paused.unlisted_hosts}))
-            return {job.id: Undo(evolve(paused, jobs=(job,)), hosts) for job in paused.jobs}
+            own = (job for job in paused.jobs if job.id not in self._foreign)
+            return {job.id: Undo(evolve(paused, jobs=(job,)), hosts) for job in own}
 
         return self.store.read(read)

@@ -10,7 +10,7 @@ from attrs import define, field
 from provd.cluster.old_volumes.guard import ReplicationGuard
 from provd.cluster.old_volumes.records import unprotected
 from provd.domain.background_jobs import BackgroundJob, Record
-from provd.domain.errors import ClusterFailed
+from provd.domain.errors import ClusterFailed, SshFailed
 from provd.domain.health import Contact
 from provd.proxmox.read.probe import ClusterView
 from provd.store import operations
@@ -19,8 +19,8 @@ from provd.store.background_jobs.registry import ScheduledJob
 from provd.store.host_changes import Fleet
 from provd.store.monitoring import node_readings
 
-FIRST_ADOPTION_SECONDS, ADOPTION_SECONDS = 10.0, 45.0
-"""The time limits for reading the undo of paused jobs: before the check of the jobs, and after it."""
+FIRST_ADOPTION_SECONDS, UNDO_FILES_SECONDS = 10.0, 45.0
+"""The time limits for the undo of paused jobs: before the check of the jobs, and after it."""
 
 _ON_THE_CLUSTER = partial(
     BackgroundJob,
@@ -57,8 +57,6 @@ class OldVolumeWatch:
     _checked_with: frozenset[str] | None = field(init=False, default=None)
     """The nodes that were online at the last check that succeeded."""
     _has_jobs: bool = field(init=False, default=False)
-    _has_adopted: bool = field(init=False, default=False)
-    """Whether the database has all paused jobs that /etc/pve had at the start of provd."""
     _visited: dict[str, tuple[frozenset[str], object]] = field(init=False, factory=dict)
     """For each guest, the online nodes and its paused jobs at the last attempt."""
 
@@ -92,7 +90,7 @@ class OldVolumeWatch:
         is_whole = self._nodes(Contact.ONLINE, Contact.UNLISTED) == self._nodes(*Contact)
         paused = self.guard.admin.paused_replication
         is_any_only_disabled = any(not job.is_removed for record in paused.values() for job in record.jobs)
-        if online != self._tried_with or not (self._has_adopted or record.failures):
+        if online != self._tried_with or not (self.guard.has_adopted or record.failures):
             return True
         return self._has_jobs and (is_any_only_disabled or not is_whole)
 
@@ -103,8 +101,8 @@ class OldVolumeWatch:
         /etc/pve. A node can have returned before provd has seen that its guests were taken.
         """
         online = self._tried_with = self._nodes(Contact.ONLINE)
-        with suppress(ClusterFailed):  # A pause must not wait for it.
-            await self._adopt(FIRST_ADOPTION_SECONDS)
+        with trio.move_on_after(FIRST_ADOPTION_SECONDS), suppress(ClusterFailed):  # A pause must not wait.
+            await self.guard.adopt_undo_files()
         self._has_jobs, error = bool(await self.guard.admin.replication_jobs(None, avoid="")), ""
         if self._has_jobs:
             view = await ClusterView.read(self.guard.admin)
@@ -117,19 +115,18 @@ class OldVolumeWatch:
                 error = str(exc)
         if not error:
             self._checked_with = online
-        await self._adopt(ADOPTION_SECONDS)
-        if self._has_adopted:
-            with trio.move_on_after(ADOPTION_SECONDS):
-                await self.guard.update_undo_files()
-        return error
+        return "; ".join(filter(None, (error, await self._update_undo_files())))
 
-    async def _adopt(self, seconds: float) -> None:
-        """Adopt the paused jobs in /etc/pve, unless that is done. Raises `ClusterFailed`."""
-        if not self._has_adopted:
-            with trio.move_on_after(seconds) as limit:
-                self._has_adopted = await self.guard.adopt_undo_files()
-            if limit.cancelled_caught:
-                raise ClusterFailed("no node has listed the paused jobs in /etc/pve in time")
+    async def _update_undo_files(self) -> str:
+        """Make the paused jobs in /etc/pve and in the database agree. Returns the error, if any."""
+        with trio.move_on_after(UNDO_FILES_SECONDS):
+            try:
+                await self.guard.adopt_undo_files()
+                await self.guard.update_undo_files()
+            except (ClusterFailed, SshFailed) as exc:
+                return str(exc)
+            return ""
+        return "no node has read and noted the paused jobs in /etc/pve in time"
 
     def _guests(self) -> list[str]:
         """Return the guests that may have unprotected old volumes, and forget the attempts for others."""

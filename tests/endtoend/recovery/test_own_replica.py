@@ -20,6 +20,7 @@ pytestmark = pytest.mark.simulated
 
 UNTIL_ADOPTED = ["I5"]
 """The judge also looks between the start with another database and the first reading of /etc/pve."""
+REMOVALS = "SELECT count(*) FROM activity WHERE message LIKE '%is removed for now'"
 
 
 async def replicate_provd(world):
@@ -96,7 +97,9 @@ async def test_jobs_come_back_although_provd_has_lost_their_record(tmp_path):
         await lab.use_old()
 
 
-async def test_an_outdated_record_removes_no_job_that_is_back(tmp_path):
+@pytest.mark.parametrize("is_enabled", [True, False])
+@pytest.mark.parametrize("knows_it", [True, False])
+async def test_an_outdated_record_changes_no_job_that_is_back(tmp_path, is_enabled, knows_it):
     async with replicated(tmp_path) as lab:
         await turn_on(world := lab.world)
         with world.cluster.edit() as state:
@@ -108,11 +111,30 @@ async def test_an_outdated_record_removes_no_job_that_is_back(tmp_path):
         await world.power_on_member(lab.machine)
         await lab.until_nothing_is_left()
         lab.run_jobs()
-        await world.call("POST", "/api/recovery/copies")
+        assert is_enabled or lab.type("pvesr disable 100-0") == 0
+        before = lab.targets
+        if knows_it:
+            await world.call("POST", "/api/recovery/copies")
         await start_replica()
         await world.when(partial(checks_of_jobs, world), partial(ne, await checks_of_jobs(world)))
-        assert (await world.call("GET", "/api/recovery"))["outdated"]
-        assert lab.targets == {"pve1": True, "pve3": True}
+        assert not knows_it or (await world.call("GET", "/api/recovery"))["outdated"]
+        assert (lab.targets, world.rows(REMOVALS)) == (before, [(2,)])
+
+
+async def test_a_restart_after_the_return_of_the_node_removes_no_job_again(tmp_path):
+    async with replicated(tmp_path) as lab:
+        with (world := lab.world).cluster.edit() as state:
+            state.ha_resources.append(HaResource(sid="vm:100", node="pve3"))
+        await lab.die()
+        await lab.until_targets()
+        await world.stop()
+        lab.take_over("pve2")
+        await world.power_on_member(lab.machine)
+        await world.start()
+        await world.when(partial(checks_of_jobs, world), partial(ne, await checks_of_jobs(world)))
+        await lab.until_nothing_is_left()
+        assert (lab.targets, world.rows(REMOVALS)) == ({"pve1": True, "pve3": True}, [(2,)])
+        assert undo_files(lab) == []
 
 
 async def checks_of_jobs(world):
@@ -133,29 +155,36 @@ async def test_a_new_provd_lists_the_jobs_on_the_dead_node_once_that_is_register
         with trio.fail_after(world.patience):
             while not world.rows("SELECT 1 FROM paused_replication"):
                 await wait_for_change(0.2)
+        await world.register(world.machine(14), hostname="nas")
         await world.register(world.machine(11), hostname="pve1")
-        assert world.rows(listed) == [("pve1",)]
+        assert world.rows(listed) == [("nas",)]
         await world.register_member(lab.machine)
-        assert world.rows(listed) == [("pve1",), ("pve3",)]
+        assert world.rows(listed) == [("nas",), ("pve3",)]
         await world.register(world.machine(12), hostname="pve2")
         await world.power_on_member(lab.machine)
         await lab.until_targets(pve1=True, pve3=True)
         lab.run_jobs()
+        with trio.fail_after(world.patience):
+            while world.rows(listed):
+                await wait_for_change(0.2)
 
 
-async def test_a_job_is_removed_although_its_undo_cannot_be_written(tmp_path):
+@pytest.mark.parametrize(
+    ("fault", "error"), [("exit 1", "cannot note its paused jobs"), ("sleep 60; exit 1", "/etc/pve in time")]
+)
+async def test_a_job_is_removed_although_its_undo_cannot_be_written(tmp_path, fault, error):
     async with replicated(tmp_path) as lab:
         with lab.world.cluster.edit() as state:
             state.ha_resources.append(HaResource(sid="vm:100", node="pve3"))
         first, second = (lab.world.members[name].root for name in ("pve1", "pve2"))
         with (
-            faulty(first, "mkdir", "*provd-paused*", "exit 1"),
-            faulty(second, "mkdir", "*provd-paused*", "exit 1"),
+            faulty(first, "mkdir", "*provd-paused*", fault),
+            faulty(second, "mkdir", "*provd-paused*", fault),
         ):
             await lab.die()
             await lab.until_targets()
             with trio.fail_after(lab.world.patience):
-                while "cannot note its paused jobs" not in str(lab.world.rows("SELECT * FROM duties")):
+                while error not in str(lab.world.rows("SELECT * FROM duties")):
                     await wait_for_change(0.2)
         with trio.fail_after(lab.world.patience):
             while undo_files(lab) != ["100-0.json", "100-1.json"]:
