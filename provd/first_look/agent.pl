@@ -44,16 +44,26 @@ sub reply {
     write_all(\*STDOUT, join(' ', '@provd', $id, $status, map { unpack 'H*', $_ } @texts) . "\n");
 }
 
-# The configuration of a guest can have passwords: for cloud-init, in its environment, and in its notes.
-# Its lines are separated by tabs, or are part of a JSON string.
+# A line of a guest's configuration can have passwords: for cloud-init, in its environment, command and notes,
+# and in options for QEMU and LXC. Of those options, the forecast only needs the paths and `create`.
 sub without_secrets {
-    my ($text) = @_;
-    my $key = qr/(?:cipassword|env|lxc\.environment[\w.]*) *[:=]/;
-    my ($line_start, $rest_of_line) = (qr/(?:(?<=\\n)|(?<="))/, qr/(?:[^"\\\n]++|\\[^n\n])*+/);
-    $text =~ s/$line_start($key)$rest_of_line/$1 hidden/g;
-    $text =~ s/$line_start#(?!qmdump#)$rest_of_line/#/g;
-    $text =~ s/(?<=[\t ])($key)[^\t\n]*/$1 hidden/g;
-    return $text;
+    my ($line) = @_;
+    return '#' if $line =~ /^#(?!qmdump#)/;
+    my ($key, $value) = $line =~ /^([\w.]+ *[:=])(.*)/s or return $line;
+    return "$key hidden" if $key =~ /^(cipassword|description|env|entrypoint|lxc\.(environment[\w.]*|init\.cmd))\W/;
+    $value =~ s{(?<!\bcreate)=(?!/)(?:'[^']*'|\\?".*"|[^,\s])*}{=hidden}g if $key =~ /^(args\W|lxc\.)/;
+    $value =~ s{://[^/\s]*\@}{://hidden\@}g;
+    return "$key$value";
+}
+
+# A line of output has a configuration as a JSON string if it is from a backup, and else with tabs.
+sub hide_secrets {
+    my ($line) = @_;
+    if (my ($head, $lines) = $line =~ /^((?:\S+extractconfig\S* )?")(.*)"$/) {
+        return $head . join('\n', map { without_secrets($_) } split /(?<!\\)(?:\\\\)*\K\\n/, $lines, -1) . '"';
+    }
+    my ($head, $lines) = $line =~ /^(\S+\.conf\S* \d+ \d+ )(.*)/ or return $line;
+    return $head . join("\t", map { without_secrets($_) } split /\t(?=[\w.]+ *[:=]|\[|\t|$)/, $lines, -1);
 }
 
 sub get {
@@ -120,7 +130,7 @@ sub collect {
     my $status = $? & 127 ? 128 + ($? & 127) : $? >> 8;
     delete $sessions{ $job->{pid} };
     delete $jobs{$id};
-    reply($id, $status, map { without_secrets($_) } @{ $job->{texts} });
+    reply($id, $status, map { s/(.+)/hide_secrets("$1")/ger } @{ $job->{texts} });
 }
 
 reply($ARGV[0], 0, $node, '');

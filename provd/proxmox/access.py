@@ -119,6 +119,11 @@ class ClusterAccess:
         return next((machine.cluster for machine in self._store.read(node_machines.current)), "")
 
     @property
+    def is_standalone(self) -> bool:
+        """Whether provd is connected to a node that is in no cluster."""
+        return (created := self.created) is not None and created.exists and not created.name
+
+    @property
     def is_set_by_files(self) -> bool:
         """Whether the configuration has the cluster, its token and its key."""
         return self._config.proxmox.existing_node is not None and self.from_files.has_own_access

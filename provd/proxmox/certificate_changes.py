@@ -53,9 +53,9 @@ class CertificateChanges:
             return exc
         if self._access.created is None:
             return _outdated(str(candidate), exc)
-        joined = "" if self._access.cluster_name else f"Has it joined a cluster? {AFTER_JOIN}. "
+        joined = "" if self._access.cluster_name else f"Has it joined a cluster instead? {AFTER_JOIN}. "
         return ClusterFailed(
-            f"{exc}. {joined}If Proxmox VE was installed there again, stay connected and replace that node. "
+            f"{exc}. If Proxmox VE was installed there again, stay connected and replace that node. {joined}"
             "If only the certificate is new and no other node confirms it, disconnect and connect the "
             "cluster again"
         )

@@ -119,6 +119,10 @@ class ClusterConnection:
         return self._access.cluster_name
 
     @property
+    def is_standalone(self) -> bool:
+        return self._access.is_standalone
+
+    @property
     def confirmed_section(self) -> ProxmoxSection:
         """The `proxmox` settings with the certificate that the cluster has last listed for the configured
         node.

@@ -302,7 +302,8 @@ def check_running_node(facts: Facts) -> Check:
         )
     if not facts.cluster.quorate:
         return impossible("member", "The cluster has no quorum.", advice=regain_quorum(facts.cluster))
-    return ok("member", f"{name} is an online node of the cluster.")
+    where = "standalone node" if facts.cluster.is_standalone else "node of the cluster"
+    return ok("member", f"{name} is an online {where}.")
 
 
 def _with_checks(checked: CheckedNode, checks: Sequence[Check]) -> CheckedNode:

@@ -2,12 +2,14 @@
 
 import json
 import os
+import shlex
 
 import pytest
 
 from fake_root import FakeRoot
 from provd.first_look.advice import without_daemon_advice
 from provd.first_look.login import open_login
+from provd.proxmox.read.guests import MAY_USE
 
 MODULES = {
     "JSON.pm": """package JSON;
@@ -54,21 +56,63 @@ async def test_it_passes_on_status_and_long_output_also_from_a_peer(login):
         assert (done.exit_status, done.stdout, done.stderr) == (7, "x" * 900_000, "Ö\n")
 
 
+CONFIGURATION = {
+    "cipassword: x y": "cipassword: hidden",
+    'env: A="b" C=\\n': "env: hidden",
+    "entrypoint: redis --requirepass x": "entrypoint: hidden",
+    "lxc.environment.runtime = A=b": "lxc.environment.runtime = hidden",
+    'args: -spice password="a b" -x file=/a,env=1': "args: -spice password=hidden -x file=/a,env=hidden",
+    "args: -cdrom https://me:x@nas/a.iso": "args: -cdrom https://hidden@nas/a.iso",
+    "lxc.mount.entry: a a cifs pass=x,create=dir": "lxc.mount.entry: a a cifs pass=hidden,create=dir",
+    '#my "key"': "#",
+    "#qmdump#map:scsi0:drive-scsi0:local:raw:": None,
+    "scsi0: local:100/vm-100-disk-0.raw,backup=0": None,
+    "": None,
+    "[snapshot]": None,
+    "name: env: x": None,
+}
+
+
 @pytest.mark.parametrize(
-    ("printed", "sent"),
+    "head", ["", "/nodes/pve1/vzdump/extractconfig?volume=a ", "pve1/lxc/100.conf 12 34 "]
+)
+async def test_it_hides_passwords_and_notes_of_guests(login, head):
+    printed, sent = CONFIGURATION, [hidden or line for line, hidden in CONFIGURATION.items()]
+    if ".conf" in head:  # Its script leaves the notes out.
+        printed, sent = ("\t".join(line for line in lines if line[:1] != "#") for lines in (printed, sent))
+    else:
+        printed, sent = (json.dumps("\n".join(lines)) for lines in (printed, sent))
+    other = '/cluster/replication [{"comment": "test env: weekly"}]'
+    done = await login.run("pve1", "", shlex.join(["printf", "%s\\n", head + printed, other]))
+    assert done.stdout.splitlines() == [head + sent, other]
+
+
+@pytest.mark.parametrize(
+    ("section", "may_use"),
     [
-        (
-            "a.conf 1 2 cipassword: x y\tenv: A=b\tname: env: x",
-            "a.conf 1 2 cipassword: hidden\tenv: hidden\tname: env: hidden",
-        ),
-        (
-            r'/path "#my \"key\"\n#x\\n\ncipassword: a\"b\nname: a\n#qmdump#map:scsi0:\nenv: A=b"',
-            r'/path "#\n#\ncipassword: hidden\nname: a\n#qmdump#map:scsi0:\nenv: hidden"',
-        ),
+        ("pbs: one", True),
+        ("nfs: one\n\tpath /mnt/pve/up", True),
+        ("nfs: one\n\tpath /mnt/pve/down", False),
+        ("cifs: one", False),
+        ("dir: one\n\tpath /mnt/pve/down", True),
+        ("dir: one\n\tpath /mnt/pve/down\n\tis_mountpoint yes", False),
+        ("dir: one\n\tpath /mnt/pve/down\n\tis_mountpoint /mnt/pve/up", True),
+        ("dir: one\n\tpath /mnt/pve/new", False),
+        ("zfspool: one\n\tpool tank/up", True),
+        ("zfspool: one\n\tpool tank/down", False),
+        ("lvmthin: one\n\tvgname pve", False),
+        ("pbs: one-more\n\ndir: other\n\tpath /mnt/pve/up", False),
     ],
 )
-async def test_it_hides_passwords_and_notes_of_guests(login, printed, sent):
-    assert (await login.run("pve1", "", f"printf %s '{printed}'")).stdout == sent
+async def test_a_storage_that_pvestatd_does_not_list_is_used_only_if_it_is_mounted(
+    tmp_path, section, may_use
+):
+    node = FakeRoot(tmp_path)
+    node.put("etc/pve/storage.cfg", f"{section}\n\nnfs: last\n\tpath /mnt/pve/up\n")
+    node.put("mnt/pve/down/dump/file", "")
+    node.program("findmnt", "echo /mnt/pve/up nas:/up; echo /tank/up tank/up")
+    done = await node.run(f"PROVD_ACTIVE_STORAGES=other\n{MAY_USE}may_use one")
+    assert (done.exit_status == 0, "as active" in done.stderr) == (may_use, not may_use)
 
 
 @pytest.mark.parametrize(

@@ -11,7 +11,7 @@ from attrs import define, field, frozen
 
 from provd.admin.self_backup import swap
 from provd.admin.self_backup.contents import DATABASE, Contents, require_free_space
-from provd.admin.self_backup.file_format import BadCopy, OtherKey, owner_of, unpack
+from provd.admin.self_backup.file_format import BadCopy, OtherKey, Summary, owner_of, unpack
 from provd.admin.self_backup.history import History
 from provd.admin.self_backup.key import FIELD, CopyKey, KeyText, parse_recovery_key
 from provd.admin.self_backup.prepare_restore import UnpackedBackup
@@ -19,11 +19,22 @@ from provd.admin.self_backup.search import sources_without_quorum
 from provd.admin.self_backup.sources import Fetched, Sources
 from provd.admin.self_backup.write import BackupWriter
 from provd.cluster.connect.connect import ClusterConnector, ConnectRequest
-from provd.domain.errors import ClusterFailed, Conflict, Invalid, Refused, StoreDamaged, StoreError
+from provd.domain.errors import (
+    ClusterFailed,
+    Conflict,
+    Invalid,
+    OutsideFailed,
+    Refused,
+    StoreDamaged,
+    StoreError,
+)
 from provd.proxmox.credentials.files import credentials_dir
+from provd.store.cluster import nodes
 from provd.store.cluster.nodes import KnownNode
 from provd.store.database import now, open_store
-from provd.system.keys import CREDENTIAL_NAME, STATE_FILE_NAME
+from provd.system.keys import CREDENTIAL_NAME, STATE_FILE_NAME, KeyPair
+
+LOGIN_SECONDS = 30.0
 
 
 @frozen(kw_only=True)
@@ -193,6 +204,8 @@ class Restorer:
             raise Conflict(
                 f"the copy is for the cluster {summary.cluster}, but provd has reached {found.cluster}"
             )
+        if fetched is None and not (found.cluster and summary.cluster):
+            await self._require_same_system(found, summary, directory)
         return UnpackedBackup(
             present=self.contents,
             unpacked=directory,
@@ -203,6 +216,33 @@ class Restorer:
             contact=found.contact,
             at=now(),
             by=by,
+        )
+
+    async def _require_same_system(self, found: _Found, summary: Summary, directory: Path) -> None:
+        """Raise `Conflict` if provd has reached other nodes than those of the backup in `directory`.
+
+        A standalone node has no cluster name, and a new installation can have its host name and address.
+        """
+        is_connected = self.contents.access.created is not None
+        reached = (
+            [found.contact] if found.contact else self.copies.connection.remembered() if is_connected else []
+        )
+        with open_store(directory / DATABASE) as store:
+            known = {node.fingerprint for node in store.read(nodes.everyone)}
+        if not known or not reached or any(node.fingerprint in known for node in reached):
+            return
+        with trio.move_on_after(LOGIN_SECONDS), suppress(OutsideFailed):  # Only its certificate may be new.
+            key = KeyPair(summary.ssh_key, "of the former provd") if summary.ssh_key else None
+            if key is not None and await self.connector.verifier.accepts_key(reached[0], key):
+                return
+        first = "Run `provd cluster disconnect`, and recover" if is_connected else "Recover"
+        raise Conflict(
+            f"the copy is not for the system on {reached[0].name}, which has neither a certificate nor the "
+            "SSH key that the copy knows",
+            advice=[
+                f"{first} from the file alone. If Proxmox VE was installed there again, then bring the node "
+                f"back with `provd host replace NAME --onto {reached[0].address}`"
+            ],
         )
 
     def _place_sealing_key(self, copied: Path) -> None:

@@ -55,6 +55,8 @@ def create(
     The first of HOSTS creates the cluster, then the others join it one at a time. Without HOSTS, the
     connected standalone node becomes a cluster of one. That erases nothing, and its guests keep running.
     """
+    if not hosts and (test_minutes or subscription is not None):
+        raise click.UsageError("Missing argument 'HOSTS...'.")
     if not hosts:
         _convert_standalone_node(client, name, yes, output)
         return
@@ -234,11 +236,11 @@ def check(client: Client, output: str) -> None:
                 )
                 for node in found["members"]
             ]
-            click.echo(f"{found['name']}, checked via {found['asked']}\n")
+            click.echo(f"{found['name'] or 'Standalone node'}, checked via {found['asked']}\n")
             print_table(("node", "address", "votes", "state", "release", "certificate until"), rows, none="")
             votes = f"{found['votes']} of {found['expected_votes']} votes present, {found['quorum']} needed: "
             quorum = "quorate" if found["quorate"] else click.style("no quorum", fg="red")
-            click.echo(f"\n{'' if is_frozen else votes}{quorum}\n")
+            click.echo("" if found.get("standalone") else f"\n{'' if is_frozen else votes}{quorum}\n")
         elif found["remembered"]:
             names = ", ".join(f"{node['name']} ({node['address']})" for node in found["remembered"])
             click.echo(f"Last known nodes: {names}\n")

@@ -79,8 +79,9 @@ async def read_last_node(
         addresses = {other.hostname: str(other.ip) for other in others if other.ip is not None}
         addresses |= {node.name.lower(): node.address for node in old_system.connection.remembered()}
         addresses.pop(host.hostname, None)
-        # The files of a standalone node can be from before it became a cluster.
-        cluster = files.name or old_system.connection.cluster_name
+        # The files can be from before the owner has created or dissolved a cluster of one.
+        is_standalone = old_system.connection.is_standalone and len(files.nodes) == 1
+        cluster = "" if is_standalone else files.name or old_system.connection.cluster_name
         return LastNode(
             files=files,
             saved_at=saved_at,
@@ -182,7 +183,8 @@ def check_others_off(last: LastNode, name: str, *, is_confirmed: bool) -> Check:
     """
     if last.running:
         return still_running(last.running)
-    others, cluster = [node for node in last.files.nodes if node.lower() != name], last.revival.cluster
+    nodes = {node: node for node in last.revival.others} | {node.lower(): node for node in last.files.nodes}
+    others, cluster = [nodes[node] for node in sorted(nodes.keys() - {name})], last.revival.cluster
     if not is_confirmed:
         danger = (
             f" If {listed(others)} still ran, two clusters would write to the same disks." if others else ""

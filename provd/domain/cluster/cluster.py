@@ -25,7 +25,7 @@ NOT_IN_CLUSTER = (
 )
 """The advice for a node that reports no cluster, and is not standalone."""
 CREATE_CLUSTER_FIRST = (
-    "Run `provd cluster create NAME`, which makes it a cluster of one. Its guests keep running."
+    "Run `provd cluster create NAME` to make the standalone node a cluster of one. Its guests keep running."
 )
 """The advice for a second node beside a standalone one."""
 

@@ -104,11 +104,15 @@ def _inventory(system: Settings, facts: NodeFacts) -> Mapping[str, frozenset[str
 
 
 def _other_changes(old: Settings, old_facts: NodeFacts, new: Settings, new_facts: NodeFacts) -> Iterator[str]:
-    """Yield a line for each change of the cluster membership, Debian release, disk layout or machine."""
+    """Yield a line for each change of the cluster membership, release, disk layout or machine."""
     if old_facts.membership != new_facts.membership:
         yield "another node ID, number of votes or corosync link"
     if old.release != new.release:
         yield f"Debian {one_line(new.release)} instead of {one_line(old.release)}"
+    # A replacement of the last node has no other node from which to take its version.
+    had, has = (installed(system).get("pve-manager") for system in (old, new))
+    if had and has and had.version and has.version != had.version:
+        yield f"pve-manager {one_line(has.version)} instead of {one_line(had.version)}"
     before, after = machine_of(old), machine_of(new)
     if before is not None and after is not None:
         if before.layout != after.layout:

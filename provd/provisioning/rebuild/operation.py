@@ -43,6 +43,7 @@ from provd.store import hosts, images, operations
 from provd.store.baremetal import boot_consents, disk_selections, first_networks, identities, manual_installs
 from provd.store.cluster import created_cluster, departures, node_machines, rejoins, safeguards
 from provd.store.host_changes import Change
+from provd.store.updates import pending
 
 SAVE_AND_DRAIN = (
     save_config.SAVE_CONFIG,
@@ -181,7 +182,9 @@ def _resume(services: Services, change: Change, host: Host, operation: Operation
 def _complete(services: Services, change: Change, host: Host, operation: Operation) -> None:
     """Record a successful rebuild: mark the host as ready, and update its identity and the inventory."""
     joined = join.has_joined(change.db, host.id)
-    result = "in the cluster" if joined else "ready, without a cluster"
+    is_in_cluster = joined and not services.access.is_standalone
+    result = "in the cluster" if is_in_cluster else "ready, without a cluster"
+    pending.forget_report(change.db, host.id)
     host = change.fact(host.id, Fact.COMPLETED, f"{operation.hostname} is {result}")
     created_cluster.finish(change.db, host.id)
     rejoins.forget(change.db, host.id)

@@ -36,9 +36,12 @@ def of_replacement(facts: ReplacementFacts, *, loses_qdevice: bool = False) -> I
     """
     report = run_replacement_checks(facts)
     lacks_votes = any(check.name == QUORUM for check in report.blockers)
+    is_last_and_unsaved = facts.cluster is None and any(check.name == "snapshot" for check in report.blockers)
     for check in report.checks:
         if check.name in _PASSING | _SHOWN_APART or (lacks_votes and check.name == "joining"):
             continue
+        if check.name in ("cluster", "member") and is_last_and_unsaved:
+            continue  # They describe the assumed failure, and `snapshot` has the cause.
         if check.name == "snapshot" and check.result is not Result.OK:
             advice = f"Run `provd host saved-settings {facts.name} --take`, which also says why it fails."
             if facts.newest is not None and facts.newest.facts.half_restored:

@@ -54,6 +54,11 @@ def report_of(db: Db, host_id: HostId) -> UpdateReport | None:
     )
 
 
+def forget_report(db: Db, host_id: HostId) -> None:
+    """Delete the report of a host that has a new system."""
+    db.execute("DELETE FROM pending_updates WHERE host_id = ?", (host_id,))
+
+
 def put_report(db: Db, host_id: HostId, report: UpdateReport) -> None:
     """Store the host's report of pending updates, and remember its previous kernel if that has changed.
 

@@ -13,7 +13,7 @@ from deploy.lab.machine.packages import KERNEL, NEW_KERNEL, offer_updates, runni
 from deploy.lab.machine.root_directory import write_file
 from endtoend.cluster.test_connect import CONNECTION, connect, hosts_of, unconnected
 from endtoend.command import provd
-from endtoend.recovery.test_copies import lose_provd, restore, turn_on, until
+from endtoend.recovery.test_copies import PATH, copies_on, lose_provd, restore, turn_on, until
 from endtoend.recovery.test_last_node import add_container, destroy, install
 from endtoend.recovery.test_only_node_advice import check_whole, follow, write
 from endtoend.updates.small_clusters import SHUT_DOWN, dry_run, run, running
@@ -70,6 +70,8 @@ async def check_standalone(world, machine, host, data="marker"):
 async def test_it_is_watched_saved_forecast_updated_and_rebooted_as_it_is(standalone):
     world, machine, host = standalone
     path, boots = f"/api/hosts/{host['id']}", machine.boots
+    unsaved = {gap["name"] for gap in (await world.call("POST", "/api/recovery/check", {}))["gaps"]}
+    assert unsaved & {"snapshot", "cluster", "member"} == {"snapshot"}
     assert (await world.call("POST", f"{path}/snapshots"))["snapshots"]
     [node] = (await world.call("POST", "/api/recovery/check", {}))["nodes"]
     assert [guest["vmid"] for guest in node["scenarios"][0]["guests"]] == [101], node
@@ -107,9 +109,11 @@ async def test_it_comes_back_standalone_with_its_configuration_and_guest(standal
         await follow(world, "host", way, "pve2", "--back-up-guests", "-y", "--wait")
     if way == "move":
         await destroy(world, machine)
+        began = world.rows("SELECT max(at) FROM activity")[0][0]
         assert (await run(world, f"{path}/replace", {"onto": await world.install_by_hand(machine)}))[
             "detail"
         ] == ""
+        assert [at for (at,) in world.rows("SELECT asked_at FROM pending_updates") if at <= began] == []
     await check_standalone(world, machine, host)
     assert {name: (world.cluster.pve / name).read_text() for name in files} == files
     await run(world, f"{path}/restart", SHUT_DOWN)
@@ -176,6 +180,50 @@ async def test_a_new_provd_takes_over(standalone):
     await restore(world, key, login=login(world, machine))
     await until(world, lambda _: len(before - set(world.cluster.authorized_keys())) == 1)
     await check_standalone(world, machine, host)
+
+
+@pytest.mark.parametrize("has_only_a_new_certificate", [False, True])
+async def test_a_new_installation_is_not_taken_for_the_node_of_a_copy(standalone, has_only_a_new_certificate):
+    world, machine, host = standalone
+    path, key = f"/api/hosts/{host['id']}", await turn_on(world)
+    await world.call("POST", f"{path}/snapshots")
+    await world.call("POST", f"{PATH}/copies")
+    copy = copies_on(world, "pve2")[-1].read_bytes()
+    await lose_provd(world)
+    world.cluster.renew_certificate("pve2", days=700)
+    if not has_only_a_new_certificate:
+        (world.cluster.pve / "priv/authorized_keys").write_text("")
+    await world.call("POST", CONNECTION, login(world, machine), expect=201)
+    headers = {"Upload-Offset": "0", "Content-Type": "application/octet-stream"}
+    assert (await world.client.patch(f"{PATH}/upload", content=copy, headers=headers)).is_success
+    if has_only_a_new_certificate:
+        await restore(world, key, uploaded=True)
+        await check_standalone(world, machine, host)
+        return
+    refusal = await world.call("POST", f"{PATH}/restore", {"recovery_key": key, "uploaded": True}, expect=409)
+    await follow(world, *re.search("`provd (.*?)`", refusal["detail"])[1].split(), "-y")
+    await restore(world, key, uploaded=True, replace=True)
+    await destroy(world, machine)
+    assert (
+        await run(
+            world,
+            f"{path}/replace",
+            {"onto": await world.install_by_hand(machine), "old_system_is_off": True},
+        )
+    )["outcome"] == "done"
+    assert (world.cluster.pve / "nodes/pve2/lxc/101.conf").exists()
+
+
+async def test_it_comes_back_standalone_after_the_owner_has_dissolved_its_cluster(standalone):
+    world, machine, host = standalone
+    path = f"/api/hosts/{host['id']}"
+    await world.call("POST", f"{CONNECTION}/convert", {"name": "home"})
+    await world.call("POST", f"{path}/snapshots")
+    dissolve(world, "pve2")
+    assert (await world.call("POST", "/api/cluster"))["standalone"]
+    await destroy(world, machine)
+    report, _ = await dry_run(world, f"{path}/replace", {"old_system_is_off": True})
+    assert "pve2 comes back as a standalone node." in [check["message"] for check in report["checks"]]
 
 
 async def test_a_node_that_has_left_a_larger_cluster_is_not_taken_for_all_of_it(unconnected):

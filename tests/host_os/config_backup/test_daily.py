@@ -116,6 +116,15 @@ async def test_a_new_hold_and_a_new_directory_with_data_are_changes(member):
     assert newest.changes == ("new holds: htop 1.0", "new directories with data: /var/lib/docker")
 
 
+async def test_of_all_upgrades_only_that_of_proxmox_ve_is_a_change(member):
+    member.files["provd/installed"] = "htop installed optional\npve-manager installed optional"
+    for htop, manager in (("1.0", "9.2.11"), ("1.1", "9.2.11"), ("1.1", "9.2.12")):
+        member.files["provd/packages"] = f"htop\tinstall\t{htop}\t\npve-manager\tinstall\t{manager}\t"
+        await member.take()
+    newest, _ = member.history()
+    assert newest.changes == ("pve-manager 9.2.12 instead of 9.2.11",)
+
+
 async def test_the_loss_of_essential_files_is_a_warning_and_holds_the_snapshot_before(member):
     member.files |= {"etc/fstab": "mounts", "root/notes": "text"}
     await member.take()
