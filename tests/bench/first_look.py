@@ -6,6 +6,7 @@ It counts the API paths that a first look reads directly, and times `pvesh get /
 The paths that its scripts read are not counted, so the estimate for `pvesh` is too low.
 """
 
+import logging
 import sys
 import time
 
@@ -35,4 +36,5 @@ async def main(destination):
 
 
 if __name__ == "__main__":
+    logging.disable()
     trio.run(main, sys.argv[1])

@@ -200,7 +200,7 @@ def test_no_cluster_and_an_unreachable_cluster() -> None:
     """Only the second one is a problem."""
     [alone] = health_checks(ProxmoxSection(), EQUIPPED, None, "", NOW)
     assert alone.result is Result.OK
-    assert "pvecm create" in only(said(survey(None)), "cluster").advice
+    assert "restart corosync" in only(said(survey(None)), "cluster").advice
     failed = only(said(None, failure="pve1: Connection refused"), "cluster")
     assert (failed.result, "Connection refused" in failed.message) == (Result.BLOCKED, True)
 

@@ -66,7 +66,7 @@ def verdict(check):
 
 
 def test_only_the_unfinished_return_of_a_last_node_may_have_a_cluster():
-    used, last = target(uses=["guests (100)"], is_revived=True), evolve(GOOD, new_cluster="home")
+    used, last = target(uses=["guests (100)"], is_revived=True), evolve(GOOD, revives=True)
     resumed = evolve(used, system=evolve(used.system, is_resumed=True))
     assert verdict(checks.check_unused(last, resumed)) == "ok"
     for facts, it in ((last, used), (GOOD, resumed), (GOOD, evolve(target(), known_as="pve1"))):

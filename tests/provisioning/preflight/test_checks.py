@@ -369,7 +369,7 @@ CASES: list[tuple[str, Facts, Result | str, str]] = [
     ("cluster", GOOD, OK, "5 of 5 nodes online"),
     ("cluster", evolve(GOOD, survey=None), OK, ""),
     ("cluster", evolve(GOOD, survey="all are down"), UNKNOWN, "all are down"),
-    ("cluster", seen(cluster=None), FINAL, "pvecm create"),
+    ("cluster", seen(cluster=None), FINAL, "restart corosync"),
     ("cluster", seen(asked="pve3 (10.0.0.3)"), BLOCKED, "port 8006"),
     ("credentials", GOOD, OK, "SSH key: yes"),
     ("credentials", NO_KEY, WARNING, "provd cluster connect"),

@@ -17,6 +17,7 @@ KEY = KeyPair.generate("test")
 class Session:
     commands: list = Factory(list)
     state: str = "open"
+    is_worth_keeping = True
 
     async def run(self, command, seconds=0):
         if KEY.body in command:
