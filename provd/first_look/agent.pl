@@ -49,9 +49,11 @@ sub reply {
 sub without_secrets {
     my ($line) = @_;
     return '#' if $line =~ /^#(?!qmdump#)/;
-    my ($key, $value) = $line =~ /^([\w.]+ *[:=])(.*)/s or return $line;
+    my ($key, $value) = $line =~ /^([\w.-]+ *[:=])(.*)/s or return $line;
     return "$key hidden" if $key =~ /^(cipassword|description|env|entrypoint|lxc\.(environment[\w.]*|init\.cmd))\W/;
-    $value =~ s{(?<!\bcreate)=(?!/)(?:'[^']*'|\\?".*"|[^,\s])*}{=hidden}g if $key =~ /^(args\W|lxc\.)/;
+    $value =~ s/^(\s*\S+)\s.*/$1/ if $key =~ /^lxc\.hook/;
+    my $needed = qr{\b(?:create=|(?:file|filename|evdev|path)=/)[^,\s]*};
+    $value =~ s{($needed)|=(?:'[^']*'|\\?"[^"]*"|[^,\s])*}{$1 // '=hidden'}ge if $key =~ /^(args\W|lxc\.)/;
     $value =~ s{://[^/\s]*\@}{://hidden\@}g;
     return "$key$value";
 }
@@ -63,7 +65,7 @@ sub hide_secrets {
         return $head . join('\n', map { without_secrets($_) } split /(?<!\\)(?:\\\\)*\K\\n/, $lines, -1) . '"';
     }
     my ($head, $lines) = $line =~ /^(\S+\.conf\S* \d+ \d+ )(.*)/ or return $line;
-    return $head . join("\t", map { without_secrets($_) } split /\t(?=[\w.]+ *[:=]|\[|\t|$)/, $lines, -1);
+    return $head . join("\t", map { without_secrets($_) } split /\t(?=[\w.-]+ *[:=]|\[|\t|$)/, $lines, -1);
 }
 
 sub get {

@@ -61,7 +61,8 @@ CONFIGURATION = {
     'env: A="b" C=\\n': "env: hidden",
     "entrypoint: redis --requirepass x": "entrypoint: hidden",
     "lxc.environment.runtime = A=b": "lxc.environment.runtime = hidden",
-    'args: -spice password="a b" -x file=/a,env=1': "args: -spice password=hidden -x file=/a,env=hidden",
+    "lxc.hook.pre-start: /root/hook -u me:x": "lxc.hook.pre-start: /root/hook",
+    'args: -a osk="a b" -b file=/a,data=/x -c "d"': 'args: -a osk=hidden -b file=/a,data=hidden -c "d"',
     "args: -cdrom https://me:x@nas/a.iso": "args: -cdrom https://hidden@nas/a.iso",
     "lxc.mount.entry: a a cifs pass=x,create=dir": "lxc.mount.entry: a a cifs pass=hidden,create=dir",
     '#my "key"': "#",
@@ -91,7 +92,12 @@ async def test_it_hides_passwords_and_notes_of_guests(login, head):
     ("section", "may_use"),
     [
         ("pbs: one", True),
-        ("nfs: one\n\tpath /mnt/pve/up", True),
+        ("nfs: one\n\tpath /mnt/pve/up\n\tserver nas", True),
+        ("nfs: one\n\tpath /mnt/pve/up\n\tserver new", False),
+        ("dir: one\n\tpath /auto/disk", False),
+        ("lvmthin: one\n\tvgname my-vg\n\tthinpool data", True),
+        ("lvm: one\n\tvgname my-vg", True),
+        ("lvm: one\n\tvgname my", False),
         ("nfs: one\n\tpath /mnt/pve/down", False),
         ("cifs: one", False),
         ("dir: one\n\tpath /mnt/pve/down", True),
@@ -100,7 +106,7 @@ async def test_it_hides_passwords_and_notes_of_guests(login, head):
         ("dir: one\n\tpath /mnt/pve/new", False),
         ("zfspool: one\n\tpool tank/up", True),
         ("zfspool: one\n\tpool tank/down", False),
-        ("lvmthin: one\n\tvgname pve", False),
+        ("lvmthin: one\n\tvgname my-vg\n\tthinpool other", False),
         ("pbs: one-more\n\ndir: other\n\tpath /mnt/pve/up", False),
     ],
 )
@@ -110,7 +116,11 @@ async def test_a_storage_that_pvestatd_does_not_list_is_used_only_if_it_is_mount
     node = FakeRoot(tmp_path)
     node.put("etc/pve/storage.cfg", f"{section}\n\nnfs: last\n\tpath /mnt/pve/up\n")
     node.put("mnt/pve/down/dump/file", "")
-    node.program("findmnt", "echo /mnt/pve/up nas:/up; echo /tank/up tank/up")
+    node.program(
+        "findmnt", "printf '%s\\n' '/mnt/pve/up nas:/up nfs' '/tank/up tank/up zfs' '/auto a autofs'"
+    )
+    node.put("auto/disk/dump/file", "")
+    node.put("sys/block/dm-3/dm/name", "my--vg-data-tpool\n")
     done = await node.run(f"PROVD_ACTIVE_STORAGES=other\n{MAY_USE}may_use one")
     assert (done.exit_status == 0, "as active" in done.stderr) == (may_use, not may_use)
 

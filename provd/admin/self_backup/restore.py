@@ -204,7 +204,10 @@ class Restorer:
             raise Conflict(
                 f"the copy is for the cluster {summary.cluster}, but provd has reached {found.cluster}"
             )
-        if fetched is None and not (found.cluster and summary.cluster):
+        is_from_node = (
+            fetched is not None and found.sources is not None and fetched.place != found.sources.share
+        )
+        if not is_from_node and not (found.cluster and summary.cluster):
             await self._require_same_system(found, summary, directory)
         return UnpackedBackup(
             present=self.contents,
@@ -223,25 +226,34 @@ class Restorer:
 
         A standalone node has no cluster name, and a new installation can have its host name and address.
         """
-        is_connected = self.contents.access.created is not None
+        access = self.contents.access
         reached = (
-            [found.contact] if found.contact else self.copies.connection.remembered() if is_connected else []
+            [found.contact] if found.contact else self.copies.connection.remembered() if access.exists else []
         )
         with open_store(directory / DATABASE) as store:
             known = {node.fingerprint for node in store.read(nodes.everyone)}
         if not known or not reached or any(node.fingerprint in known for node in reached):
             return
-        with trio.move_on_after(LOGIN_SECONDS), suppress(OutsideFailed):  # Only its certificate may be new.
-            key = KeyPair(summary.ssh_key, "of the former provd") if summary.ssh_key else None
-            if key is not None and await self.connector.verifier.accepts_key(reached[0], key):
-                return
-        first = "Run `provd cluster disconnect`, and recover" if is_connected else "Recover"
+        node, key = reached[0], KeyPair(summary.ssh_key, "of the former provd") if summary.ssh_key else None
+        try:
+            with trio.fail_after(LOGIN_SECONDS):  # Only its certificate may be new.
+                if key is not None and await self.connector.verifier.accepts_key(node, key):
+                    return
+            problem = f"the copy is not for the system on {node.name}, which refuses its SSH key"
+        except (OutsideFailed, trio.TooSlowError) as exc:
+            cause = str(exc) or "no response"
+            problem = f"provd cannot tell whether the copy is for {node.name} ({cause}), so try again"
+        if found.contact:
+            first = "give no address of a node"
+        elif access.created:
+            first = "run `provd cluster disconnect`"
+        else:
+            first = "remove proxmox.existing_node from the configuration, and restart provd"
         raise Conflict(
-            f"the copy is not for the system on {reached[0].name}, which has neither a certificate nor the "
-            "SSH key that the copy knows",
+            f"{problem}. The copy does not know its certificate",
             advice=[
-                f"{first} from the file alone. If Proxmox VE was installed there again, then bring the node "
-                f"back with `provd host replace NAME --onto {reached[0].address}`"
+                f"If Proxmox VE was installed there again, {first}. Then recover from a file, and bring the "
+                f"node back with `provd host replace NAME --onto {node.address}`"
             ],
         )
 

@@ -146,10 +146,13 @@ class ReplicationGuard:
                     continue
                 options = await commands.read_job_options(run, job.id)
                 [before] = (record for record in paused.jobs if record.id == job.id)
-                paused = paused.with_job(evolve(before, is_removed=True, options=options))
+                removed = evolve(before, is_removed=True, is_gone=False, options=options)
+                paused = paused.with_job(removed)
                 await self.fleet.change(partial(records.save, paused))
                 await self._try_to_write_undo(view, vmid)
                 await guests.output_of(run, commands.remove_job_command(job.id))
+                paused = paused.with_job(evolve(removed, is_gone=True))
+                await self.fleet.change(partial(records.save, paused))
                 await self._note(
                     job.target, f"the replication job {job.id} to {job.target} is removed for now"
                 )
@@ -185,7 +188,7 @@ class ReplicationGuard:
         found = await self._undo_files.read(self.admin)  # Its jobs may have come back meanwhile.
         if job_ids := self._undo_files.removed_without_file(found).get(vmid):
             for job in (await ClusterView.read(self.admin)).jobs_of(vmid):
-                if job.id in job_ids and (paused := self._paused(vmid)):
+                if job.id in job_ids and (paused := self._paused(vmid)) and paused.is_back(job):
                     await self.fleet.change(partial(records.save, paused.without_job(job.id)))
         for undo in found:
             if undo.paused.vmid == vmid and not self._undo_files.is_known(undo):
@@ -228,7 +231,9 @@ class ReplicationGuard:
         """
         if vmid not in self.fleet.store.read(records.unprotected):
             return {}
-        await self.adopt_undo_files()
+        if not self.has_adopted and (await ClusterView.read(self.admin)).is_quorate:
+            async with self._locks[vmid]:
+                await self._adopt_undo_files_of(vmid)
         await self._adopt(vmid)
         errors = await self._resume(vmid)
         await self.remove_jobs(vmid)

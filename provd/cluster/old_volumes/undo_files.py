@@ -94,7 +94,7 @@ class UndoFiles:
     def removed_without_file(self, found: Iterable[Undo]) -> dict[int, set[str]]:
         """Return, by guest, the jobs that the database has as removed, and that have no file.
 
-        If such a job exists, it has come back since the database was saved.
+        If such a job exists, it may have come back since the database was saved.
         """
         with_file = {undo.job_id for undo in found}.union(*self._known.values())
         return {
@@ -129,7 +129,8 @@ class UndoFiles:
                 return {}
             listed = (host.hostname for host in records.listed_on(db, vmid))
             hosts = tuple(sorted({*listed, *paused.unlisted_hosts}))
-            own = (job for job in paused.jobs if job.id not in self._foreign)
+            # `is_gone` only matters where there is no file, so it needs no further write.
+            own = (evolve(job, is_gone=False) for job in paused.jobs if job.id not in self._foreign)
             return {job.id: Undo(evolve(paused, jobs=(job,)), hosts) for job in own}
 
         return self.store.read(read)

@@ -67,6 +67,8 @@ class PausedJob:
     was_enabled: bool
     is_removed: bool = False
     """provd has removed it, or is about to. Otherwise it is only disabled."""
+    is_gone: bool = False
+    """Its removal has succeeded."""
     stays_removed: bool = False
     """The owner had ordered its removal, so it does not come back. Its replica is still there."""
     options: tuple[Line, ...] = ()
@@ -93,6 +95,11 @@ class PausedReplication:
     """A host that has the unfinished step but no copy, because neither end of a job is a host."""
     unlisted_hosts: tuple[str, ...] = ()
     """The hosts that had the unfinished step in another state of provd, and are not registered yet."""
+
+    def is_back(self, existing: ReplicationJob) -> bool:
+        """Whether an existing job was created again after its removal, and is not one that is still to go."""
+        job = self.job(existing.id)
+        return job is not None and job.target == existing.target and (job.is_gone or existing.is_active)
 
     @property
     def warning(self) -> str:
