@@ -61,11 +61,11 @@ async def test_adding_a_node_returns_what_it_needs(lab: Lab, password: Secret | 
 
 
 async def test_rejects_a_node_without_a_cluster(tmp_path: Path) -> None:
-    """The error has the command that creates one."""
+    """It still has corosync.conf, so it is not standalone."""
     async with open_admin(tmp_path, size=1) as lab:
         with lab.cluster.edit() as state:
             state.name = None
-        with pytest.raises(ClusterFailed, match="run `pvecm create NAME` there first"):
+        with pytest.raises(ClusterFailed, match="run `systemctl restart corosync pve-cluster` there"):
             await lab.admin.cluster(PASSWORD, avoid="pve5")
 
 
