@@ -26,6 +26,8 @@ from provd.system.keys import KeyPair
 from provd.web.recovery.forecast_views import forecast_view
 
 NODES = ("pve1", "pve2", "pve3")
+BY_THE_LAB = re.compile("/var/log/|/var/lib/zfs(/imported)?$")
+"""Logs, and the empty directory that each call of the simulated zpool creates."""
 
 
 def small_homelab():
@@ -60,7 +62,7 @@ async def test_it_changes_nothing_and_agrees_with_the_daemon(tmp_path, monkeypat
         before = LabDigest(world, simulation.lockstep).take()
         found = await look()
         changed = LabDigest(world, simulation.lockstep).take() ^ before
-        assert ([one for one in changed if "/var/log/" not in one[0]], [*temporary.iterdir()]) == ([], [])
+        assert ([one for one in changed if not BY_THE_LAB.search(one[0])], [*temporary.iterdir()]) == ([], [])
 
         await world.start()
         await owner.connect()
