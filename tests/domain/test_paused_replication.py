@@ -62,3 +62,18 @@ def test_the_last_order_of_the_owner_decides_whether_a_job_comes_back(is_removed
     now = ReplicationJob(id="100-0", guest=100, source="pve2", target="pve3", removing=is_marked)
     [followed] = paused.following("pve2", [now]).jobs
     assert (followed.id, followed.target, followed.stays_removed) == ("100-0", "pve3", is_marked)
+
+
+@pytest.mark.parametrize(
+    ("is_gone", "target", "disabled", "expected"),
+    [
+        pytest.param(True, "pve3", True, True, id="back, and disabled by the owner"),
+        pytest.param(False, "pve3", False, True, id="back, and running"),
+        pytest.param(False, "pve3", True, False, id="its removal has only begun"),
+        pytest.param(True, "pve1", False, False, id="another job has its ID"),
+    ],
+)
+def test_a_removed_job_is_back_only_if_it_was_created_again(is_gone, target, disabled, expected):
+    job = PausedJob(id="100-0", target="pve3", was_enabled=True, is_removed=True, is_gone=is_gone)
+    existing = ReplicationJob(id="100-0", guest=100, source="pve2", target=target, disabled=disabled)
+    assert PausedReplication(vmid=100, settings={}, jobs=(job,)).is_back(existing) == expected
