@@ -38,8 +38,9 @@ def _cleaned(value: Any, field: str) -> Any:
         return value
     kept, follows_gap = [], False
     for sentence in _SENTENCE_START.split(_MARK.sub(r"ignore \1 here", value)):
-        if not _NEEDS_DAEMON.search(sentence):
+        needs_daemon = _NEEDS_DAEMON.search(sentence) is not None
+        if not needs_daemon:
             rest = sentence.removeprefix("Otherwise ") if follows_gap else sentence
             kept.append(rest if rest == sentence else capitalized(rest))
-        follows_gap = _NEEDS_DAEMON.search(sentence) is not None
+        follows_gap = needs_daemon
     return " ".join(kept) or (_CHECK_AGAIN if field == "advice" else value)

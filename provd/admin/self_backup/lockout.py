@@ -137,5 +137,5 @@ class Lockout:
                 api = ApiClient.at(member.address, self.verifier.api_port, client)
                 await api.use_token(token)
                 status = await api.status()
-                return Verdict.ACCEPTED if status.is_of_cluster and status.quorate else Verdict.NO_QUORUM
+                return Verdict.ACCEPTED if status.name and status.quorate else Verdict.NO_QUORUM
         return Verdict.ACCEPTED if await self.verifier.accepts_key(member, key) else Verdict.REFUSED

@@ -9,6 +9,7 @@ from provd.cli.client import Client, Json
 from provd.cli.cluster.root_login import PATH, ask_login, login_options, retry_login
 from provd.cli.errors import Blocked, Unanswered
 from provd.cli.output import confirm, output_option, print_json, print_table, yes_option
+from provd.domain.cluster.cluster import cluster_label
 
 
 @click.command()
@@ -40,8 +41,7 @@ def connect(
         click.echo(f"{exc.cause} To recover it, give its recovery key", err=True)
         restore_from_backup(client, {"recovery_key": read_key(None)}, login)
         return
-    name = imported["cluster"]
-    click.echo(f"Connected to the cluster {name}" if name else "Connected to the standalone node", err=True)
+    click.echo(f"Connected to {cluster_label(imported['cluster'])}", err=True)
     print_nodes(imported, output)
     if not print_other_instances(imported):
         return

@@ -42,7 +42,7 @@ def look_over_ssh(destination: str, host: str | None, html: Path | None, *, verb
             file.write(render_page(look).encode())
     if html:
         click.echo(f"Wrote {html}", err=True)
-    found: Json = json.loads(json.dumps({**forecast_view(look.forecasts, (), look.gaps)}))
+    found: Json = json.loads(json.dumps(forecast_view(look.forecasts, (), look.gaps)))
     return found
 
 

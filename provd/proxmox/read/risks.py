@@ -25,8 +25,7 @@ key() {
 }
 say root "$(source_of "$r/")"
 
-[ -r "$r/etc/pve/corosync.conf" ] || [ -r "$r/etc/pve/pve-root-ca.pem" ] ||
-    { echo "/etc/pve cannot be read" >&2; exit 1; }
+[ -r "$r/etc/pve/corosync.conf" ] || is_standalone || { echo "/etc/pve cannot be read" >&2; exit 1; }
 for file in "$r/etc/pve/nodes/$1"/qemu-server/*.conf "$r/etc/pve/nodes/$1"/lxc/*.conf; do
     [ ! -e "$file" ] || say guest "$(basename "$file" .conf)"
 done
