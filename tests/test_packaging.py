@@ -215,13 +215,13 @@ def test_an_update_takes_a_replicated_container_out_of_ha(tmp_path, service, gue
     assert done.stderr.count("pvesr delete 100-") == 2 * removes
 
 
-@pytest.mark.parametrize(("other", "stays"), [("vm:200", True), ("vm:20", False)])
-def test_an_update_leaves_provd_in_ha_if_it_has_to_pause_the_job_of_another_service(tmp_path, other, stays):
+@pytest.mark.parametrize(("other", "warns"), [("vm:200", True), ("vm:20", False)])
+def test_an_update_names_the_jobs_that_provd_no_longer_pauses_without_ha(tmp_path, other, warns):
     services = json.dumps([{"sid": "ct:100", "comment": "provd"}, {"sid": other}])
     jobs = json.dumps([{"id": "100-0"}, {"id": "200-0"}])
     pvesh = f"case $2 in */resources) echo '{services}' ;; *) echo '{jobs}' ;; esac"
     done, changes = create_in_cluster(tmp_path, "true", "--update", "100", pvesh=pvesh)
-    assert (done.returncode, not changes, "200-0" in done.stderr) == (0, stays, stays)
+    assert (done.returncode, changes, "200-0" in done.stderr) == (0, ["ha-manager remove ct:100"], warns)
 
 
 @pytest.mark.parametrize("services", [[], [{"sid": "vm:20"}], [{"sid": "vm:200"}]])
