@@ -50,6 +50,23 @@ async def test_maintenance_moves_a_running_service_away_and_back_but_no_stopped_
     assert not await is_running(node.run, "qemu", scratch.vmid)
 
 
+async def test_a_container_keeps_running_when_its_service_is_removed(pve, scratch):
+    node, sid = pve.nodes[0], f"ct:{scratch.vmid}"
+    await scratch.container(f"--rootfs {pve.shared}:{SIZE}")
+    await node.output(f"ha-manager add {sid} --state started --comment provd")
+    await until(lambda: is_running(node.run, "lxc", scratch.vmid))
+    [service] = (row for row in await pve.api.get("/cluster/ha/resources") if row["sid"] == sid)
+    assert service["comment"] == "provd"
+
+    async def has_let_go():
+        return all(one.sid != sid for one in (await survey(pve.api)).ha_services)
+
+    await node.output(f"ha-manager remove {sid}")
+    await until(has_let_go)
+    assert await is_running(node.run, "lxc", scratch.vmid)
+    await node.refusal(f"ha-manager remove {sid}")
+
+
 async def test_a_service_arms_the_watchdogs_and_only_newer_releases_disarm_them(pve, scratch, each_release):
     node, sid = pve.nodes[0], f"vm:{scratch.vmid}"
     await scratch.machine()

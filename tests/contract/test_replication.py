@@ -1,9 +1,10 @@
 """When replication overwrites or deletes the copy on another node."""
 
+from contract.backends import ROOT
 from contract.scratch import SIZE, until
 from provd.cluster.guests.move_config import take_over_command
 from provd.proxmox.commands.leave import migrate_command
-from provd.proxmox.read.guests import read_replicas, read_volumes
+from provd.proxmox.read.guests import is_running, read_replicas, read_volumes
 from provd.proxmox.read.survey import survey
 
 
@@ -63,3 +64,20 @@ async def test_deleting_a_disabled_job_deletes_its_replica(pve, scratch):
 
     await until(is_removed)
     assert [await scratch.read(node, disk) for node in (one, two)] == ["", None]
+
+
+async def test_the_failover_of_provds_container_starts_the_replica_and_keeps_the_newer_volume(pve, scratch):
+    """`deploy/proxmox-container` prints these commands."""
+    (one, two, _), vmid = pve.nodes, scratch.vmid
+    volume = (await scratch.container(f"--rootfs {pve.pool}:{SIZE}"))["rootfs"]
+    await scratch.write(one, volume, "old")
+    job = await scratch.replicate()
+    await scratch.write(one, volume, "new")
+    await two.output(f"mkdir -p {ROOT}/etc/pve/local/lxc")  # The simulator has it only with a container.
+    await two.output(
+        f"pvesr delete {job} --force 1 && "
+        f"mv {ROOT}/etc/pve/nodes/*/lxc/{vmid}.conf {ROOT}/etc/pve/local/lxc/ && pct start {vmid}"
+    )
+    assert await is_running(two.run, "lxc", vmid)
+    assert await jobs(pve, scratch) == []
+    assert [await scratch.read(node, volume) for node in (one, two)] == ["new", "old"]

@@ -150,6 +150,7 @@ def ha_resources(request: Request) -> Any:
             "type": "vm" if resource.sid.startswith("vm:") else "ct",
             "state": resource.state,
         }
+        | ({"comment": resource.comment} if resource.comment else {})
         for resource in request.state.ha_resources
     ]
 

@@ -36,7 +36,8 @@ def ha_manager(machine: Machine, words: list[str]) -> int:
         case ["set", sid, "--state", wanted]:
             return _set_state(machine, sid, wanted)
         case ["add", sid, *rest]:
-            return _add(machine, sid) or _set_state(machine, sid, split(rest)[1].get("state", "started"))
+            options = {"comment": "", "state": "started"} | split(rest)[1]
+            return _add(machine, sid, options["comment"]) or _set_state(machine, sid, options["state"])
         case ["remove", sid]:
             return _remove(machine, sid)
         case []:
@@ -53,14 +54,14 @@ def _set_disarmed(machine: Machine, *, disarmed: bool) -> int:
     return 0
 
 
-def _add(machine: Machine, sid: str) -> int:
+def _add(machine: Machine, sid: str, comment: str) -> int:
     with cluster_of(machine).edit() as state:
         guest = next((one for one in state.guests if sid.endswith(f":{one.vmid}")), None)
         if guest is None:
             return _die(f"resource '{sid}' does not exist in cluster")
         if any(one.sid == sid for one in state.ha_resources):
             return _die(f"create resource failed: resource ID '{sid}' already defined")
-        state.ha_resources.append(HaResource(sid=sid, node=guest.node, state="stopped"))
+        state.ha_resources.append(HaResource(sid=sid, node=guest.node, state="stopped", comment=comment))
     return 0
 
 

@@ -141,6 +141,7 @@ class HaResource:
     state: str = "started"
     maintenance_node: str | None = None  # where it returns after that node's maintenance
     failback: bool = True  # it is only shown
+    comment: str = ""
 
 
 @define(kw_only=True)
