@@ -106,7 +106,7 @@ async def run(
         )
         while True:
             if swap.finish(config.paths):
-                log.info("starting with the state of a recovered copy")
+                log.info("starting with the state of a recovered backup")
                 config = with_stored(config, environ)
             if (changed := await run_parts(config, environ, listeners, runtime, on_ready)) is None:
                 break
@@ -164,7 +164,7 @@ async def run_parts(
             network_boot = partial(
                 boot_servers.serve, config, parts.baremetal.boot, parts.baremetal.boot_policy
             )
-            await services.start(serving, "network boot", network_boot)
+            await services.start(serving, "PXE boot", network_boot)
         services.start_soon(running, "the inventory's outbox", partial(deliver_to_inventory, parts, environ))
         services.start_soon(running, "the cluster watch", parts.monitoring.cluster_monitor.serve)
         services.start_soon(running, "the watch of the nodes", parts.monitoring.node_watch.serve)
@@ -175,14 +175,14 @@ async def run_parts(
             running, "the alarms", partial(parts.monitoring.alerting.serve, partial(findings_of, parts))
         )
         services.start_soon(
-            running, "the search for newer copies", parts.admin.self_backup.copies.search_while_off
+            running, "the search for newer backups", parts.admin.self_backup.copies.search_while_off
         )
         services.start_soon(
             running, "the lock-out of the former provd", parts.admin.self_backup.handover.serve
         )
         services.start_soon(running, "the check for a takeover", parts.admin.self_backup.copies.lockout.serve)
         services.start_soon(running, "the schedule of updates", parts.updates.scheduler.serve)
-        services.start_soon(running, "the preview of restarts", parts.updates.restart_previews.serve)
+        services.start_soon(running, "the preview of reboots", parts.updates.restart_previews.serve)
         services.start_soon(
             running, "the clean-up of test machines", parts.provisioning.selftest_machines.serve
         )

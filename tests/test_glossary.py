@@ -1,4 +1,4 @@
-"""Messages, pages and the manual use the words of the glossary."""
+"""Messages, pages and the manual use the words of the field."""
 
 import ast
 import re
@@ -19,6 +19,7 @@ from web.conftest import parts  # noqa: F401
 ROOT = Path(__file__).parents[1]
 OLD_WORDS = re.compile(
     r"(?<![\w/.#=-])(members?|leftovers?|renewals?|selftests?|sealing key|boot trail|"
+    r"network boots?|name servers?|saved settings|your word|copies of itself|"
     r"(?<!zfs )(?<!has )snapshots?(?! on (local|lvm)| with memory))(?![\w/=(-]|\.\w)",
     re.IGNORECASE,
 )
@@ -29,7 +30,9 @@ AS_IN_PROXMOX = (
     "No common base snapshot",
     "in that snapshot may be erased",
 )
-NOT_PROSE = re.compile(r"\b(SELECT|INSERT|UPDATE|DELETE|JOIN)\b|\$\(|\.id = \?|^(host|cluster) \w+$")
+NOT_PROSE = re.compile(
+    r"\b(SELECT|INSERT|UPDATE|DELETE|JOIN)\b|\$\(|\.id = \?|^(host|cluster) \w+$|(?i:^network boot$)"
+)
 
 
 def old_words(text):
@@ -63,7 +66,7 @@ def prose(file):
     [("provd/**/*.py", messages), ("provd/**/*.html", visible), ("deploy/docs/*.md", prose), ("*.md", prose)],
 )
 def test_no_text_has_an_old_word(pattern, read):
-    files = [file for file in ROOT.glob(pattern) if file.name != "glossary.md"]
+    files = list(ROOT.glob(pattern))
     assert files
     assert [(file.name, one) for file in files for text in read(file) for one in old_words(text)] == []
 

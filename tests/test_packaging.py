@@ -224,6 +224,25 @@ def test_an_update_names_the_jobs_that_provd_no_longer_pauses_without_ha(tmp_pat
     assert (done.returncode, changes, "200-0" in done.stderr) == (0, ["ha-manager remove ct:100"], warns)
 
 
+def test_an_update_also_finds_a_job_that_provd_has_removed_for_now(tmp_path, monkeypatch):
+    (undo := tmp_path / "etc/pve/priv/provd-paused-replication").mkdir(parents=True)
+    (undo / "100-0.json").touch()
+    monkeypatch.setenv("PROVD_ROOT", str(tmp_path))
+    pvesh = """case $2 in */resources) echo '[{"sid": "ct:100", "comment": "provd"}]' ;; *) echo [] ;; esac"""
+    done, changes = create_in_cluster(tmp_path, "true", "--update", "100", pvesh=pvesh)
+    assert (done.returncode, changes) == (0, ["ha-manager remove ct:100"])
+    assert "pvesr delete 100-0" in done.stderr
+
+
+def test_an_update_leaves_a_container_in_ha_that_was_moved_to_shared_storage(tmp_path):
+    pvesh = """case $2 in */resources) echo '[{"sid": "ct:100", "comment": "provd"}]' ;;
+        */replication) echo '[{"id": "100-0"}]' ;;
+        *) echo '[{"storage": "nas", "shared": 1, "avail": 1, "active": 1}]' ;; esac"""
+    pct = '[ "$1" != config ] || echo rootfs: nas:100/vm-100-disk-0.raw'
+    done, changes = create_in_cluster(tmp_path, "true", "--update", "100", pvesh=pvesh, pct=pct)
+    assert (done.returncode, changes) == (0, [])
+
+
 @pytest.mark.parametrize("services", [[], [{"sid": "vm:20"}], [{"sid": "vm:200"}]])
 def test_a_new_replicated_container_warns_of_the_jobs_of_ha_guests(tmp_path, services):
     pvesh = f"""case $2 in */ha/resources) echo '{json.dumps(services)}' ;;

@@ -1,4 +1,4 @@
-# deploy/docs/docker.md describes the set-up. `docker compose up -d` builds the image and starts provd.
+# deploy/docs/install.md describes the set-up. `docker compose up -d` builds the image and starts provd.
 # `docker compose logs` has the sign-in link.
 services:
   provd:

@@ -14,7 +14,7 @@ server:
   #allowed_hosts: [provd.example.org]
   # Address and port for the download of installer files (plain HTTP).
   #image_listen: 0.0.0.0:8081
-  # The URL of these files for machines, for example of a cache (deploy/docs/network-boot.md). Default: the host of
+  # The URL of these files for machines, for example of a cache (deploy/docs/install.md). Default: the host of
   # public_url.
   #image_url: ""
 
@@ -34,7 +34,7 @@ https:
 
 pxe:
   # Proxy DHCP and TFTP. Your own DHCP server still assigns the addresses. With false, configure your DHCP
-  # server to boot machines from http://<provd>:8080/ipxe/${mac}, see deploy/docs/network-boot.md.
+  # server to boot machines from http://<provd>:8080/ipxe/${mac}, see deploy/docs/troubleshooting.md.
   #enabled: true
   # The network interface of this machine on the provisioning LAN, and its subnet.
   interface: eno1
@@ -145,7 +145,7 @@ paths:
 # Maximum time of a host in each state before its operation fails: 90s, 30m, 2h.
 # A server type can override them.
 deadlines:
-  # From the start of the rebuild to the network boot. Someone may have to power on the machine.
+  # From the start of the rebuild to the PXE boot. Someone may have to power on the machine.
   #pxe_ready: 30m
   # Download and start of the installer.
   #pxe_booted: 15m

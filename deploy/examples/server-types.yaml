@@ -5,7 +5,7 @@ server_types:
   compute:
     display_name: Compute node
     # The disk to erase and install on: a kernel name, a serial number, a link in /dev/disk/by-id, or a rule such as
-    # "smallest nvme". Kernel names change between boots, so provd asks if one is unclear (deploy/docs/disks.md).
+    # "smallest nvme". Kernel names change between boots, so provd asks if one is unclear (deploy/docs/data.md).
     boot_disk: /dev/nvme0n1
     # The management NIC, with its name in the installer. Default: the NIC with the registered MAC.
     # With DHCP it must be the NIC with the default route, because the installer uses that one.
@@ -24,7 +24,7 @@ server_types:
     # The keys below are optional and override those in provisioning.yaml.
     filesystem: zfs
     raid: raid1
-    # The installer's options for the file system: lvm (ext4 and xfs), zfs or btrfs. See deploy/docs/disks.md.
+    # The installer's options for the file system: lvm (ext4 and xfs), zfs or btrfs. See deploy/docs/data.md.
     zfs: {ashift: 12, compress: lz4}
     lvm: {}
     btrfs: {}
@@ -45,7 +45,7 @@ server_types:
       last: 192.168.1.99
       gateway: 192.168.1.1
       dns: 192.168.1.1
-    # How provd switches these machines on and off. It tries several in this order. See deploy/docs/power.md.
+    # How provd switches these machines on and off. It tries several in this order. See deploy/docs/profile.md.
     power:
       - driver: redfish
         url: https://{hostname}-bmc.lab.example

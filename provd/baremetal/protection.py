@@ -44,5 +44,5 @@ class Protection:
         """
         guest = self.own_guest.last
         if guest is not None and guest.node.lower() == host.hostname.lower():
-            return f"provd runs in guest {guest.vmid} ({guest.name}) on {host.hostname}"
+            return f"provd runs in {guest.label} on {host.hostname}"
         return ""

@@ -4,7 +4,7 @@ import errno
 import json
 import os
 import socket
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from contextlib import AbstractContextManager, contextmanager
 from difflib import get_close_matches
 from functools import cached_property
@@ -32,6 +32,11 @@ INVALID = (400, 422)
 """The HTTP status codes that mean wrong arguments."""
 DEFAULT_CONFIG = Path("/etc/provd/provisioning.yaml")
 DEFAULT_STATE = Path("/var/lib/provd")
+
+
+def chosen_fields(options: Mapping[str, Any]) -> Json:
+    """Return the options that are set, for a request. An older daemon refuses unknown fields."""
+    return {name: value for name, value in options.items() if value}
 
 
 def login_file() -> Path:

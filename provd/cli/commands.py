@@ -17,7 +17,7 @@ from provd.cli.client import Client
 from provd.cli.deprecated import commands as deprecated_commands
 from provd.cli.errors import EXIT_INTERRUPTED, Blocked, Failed, WrongUse
 from provd.cli.output import print_checks
-from provd.cli.tree.grouped_help import RootGroup
+from provd.cli.tree.grouped_help import RootGroup, show_all_commands
 from provd.cli.tree.lazy import LazyCommands
 from provd.domain.errors import ConfigError, ProvdError, flatten_errors
 from provd.system.installation import in_docker
@@ -36,6 +36,7 @@ SOURCES = {
     "host restart": "updates.update:restart_host",
     "host move": "recovery.move:move",
     "host maintenance": "updates.update:maintenance",
+    "host recover": "recovery.recover:recover",
     "host rescue": "recovery.rescue:rescue",
     "host return": "recovery.failback:return_guests",
     "host volumes": "recovery.failback:volumes",
@@ -109,9 +110,16 @@ ALIASES = {
 @click.group(
     cls=RootGroup,
     context_settings={"help_option_names": ["-h", "--help"]},
-    epilog="`provd host --help` and `provd cluster --help` list more commands.",
 )
 @click.version_option(__version__, message="provd %(version)s")
+@click.option(
+    "--help-all",
+    is_flag=True,
+    is_eager=True,
+    expose_value=False,
+    callback=show_all_commands,
+    help="Show all commands and exit.",
+)
 @click.option(
     "--server",
     envvar="PROVD_SERVER",

@@ -9,6 +9,7 @@ import click
 from provd.cli.client import Json
 from provd.cli.output import WIDEST, print_checks, wrapped_text
 from provd.cli.provisioning.restore_preview import print_restore_preview
+from provd.cli.words import guests_of
 from provd.domain.text.wording import counted
 
 verbose_option = click.option(
@@ -30,7 +31,11 @@ def print_findings(reports: Sequence[Json], verbose: bool) -> None:
             if report.get("steps"):
                 click.echo(click.wrap_text(f"Steps: {' → '.join(report['steps'])}"), err=True)
         return
-    host_checks = [(report["hostname"], check) for report in reports for check in report["checks"]]
+    host_checks = [
+        (report["hostname"], _without_lists(check, report))
+        for report in reports
+        for check in report["checks"]
+    ]
     passed = sum(check["result"] == "ok" for _, check in host_checks)
     notes = sum(_is_routine(check) for _, check in host_checks)
     hosts_of: dict[tuple[str, ...], tuple[Json, list[str]]] = {}
@@ -44,6 +49,13 @@ def print_findings(reports: Sequence[Json], verbose: bool) -> None:
     ]
     counts = f"{counted(passed, 'check')} passed" + (f", {counted(notes, 'note')}" if notes else "")
     print_checks(shown, f"{counts}. To see all: --verbose", err=True)
+
+
+def _without_lists(check: Json, report: Json) -> Json:
+    """Shorten the warning about settings, whose lists follow in the summary."""
+    if (check["name"], check["result"]) == ("settings", "warning") and report.get("forecast"):
+        return check | {"message": "Not everything comes back. The summary below has the lists."}
+    return check
 
 
 def _is_routine(check: Json) -> bool:
@@ -71,8 +83,15 @@ def losses(reports: Sequence[Json]) -> dict[str, list[str]]:
                 hosts_of.setdefault(text, {})[report["hostname"]] = None
         return [_with_hostnames(text, list(hosts), len(reports)) for text, hosts in hosts_of.items()]
 
-    restarts = [name for report in reports if report.get("drain") for name in report.get("interrupted", ())]
-    off = [name for report in reports if report.get("back_up_guests") for name in report["sitting_out"]]
+    restarts = [
+        name for report in reports if report.get("drain") for name in guests_of(report, "interrupted")
+    ]
+    off = [
+        name
+        for report in reports
+        if report.get("back_up_guests")
+        for name in guests_of(report, "sitting_out")
+    ]
     return {
         "Interrupted": [", ".join([*restarts, *off])] if restarts or off else [],
         "Changes": lines("changes"),

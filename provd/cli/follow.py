@@ -52,6 +52,19 @@ def follow(client: Client, operation_id: int, after: int = 0) -> Iterator[list[J
         clock.sleep(RETRY_SECONDS)
 
 
+def reconnecting(client: Client, path: str) -> Json:
+    """Return the response to a GET request, for which it waits as `follow` does if provd is restarting."""
+    start = time.monotonic()
+    while True:
+        try:
+            found: Json = client.get(path)
+            return found
+        except Unreachable as exc:
+            if isinstance(exc, NotAccepted) or time.monotonic() - start > RECONNECT_SECONDS:
+                raise
+        clock.sleep(RETRY_SECONDS)
+
+
 def log_after(client: Client, operation_id: int, after: int) -> list[Json]:
     """Return the next batch of an operation's log lines after the ID `after`, oldest first."""
     found: list[Json] = client.get("/api/activity", operation_id=operation_id, after=after, limit=BATCH)[

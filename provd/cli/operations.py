@@ -8,7 +8,9 @@ from provd.cli.follow import check_outcome, follow, log_after, print_lines
 from provd.cli.output import (
     confirm,
     minute,
+    operation_options,
     output_option,
+    print_dry_run,
     print_fields,
     print_json,
     print_table,
@@ -163,19 +165,29 @@ def cancel_operation(client: Client, number: int, yes: bool, output: str) -> Non
 
 @operation.command()
 @operations_argument
-@yes_option
+@operation_options
 @output_option
 @click.pass_obj
-def resume(client: Client, operations: tuple[str, ...], yes: bool, output: str) -> None:
+def resume(
+    client: Client, operations: tuple[str, ...], dry_run: bool, waits: bool, yes: bool, output: str
+) -> None:
     """Continue paused operations. That may erase their hosts.
 
     A host that waits for its installation will be erased.
     """
+    resumed = []
     for wanted in operations:
         found = find(client, wanted)
-        title = title_of(found)
-        confirm(f"Continue {title}? This may erase the disks of {found['hostname']}.", yes)
-        finish(client, client.post(f"/api/operations/{found['id']}/resume"), False, output)
+        risk = f"This may erase the disks of {found['hostname']}."
+        if dry_run:
+            print_dry_run(f"The state of {title_of(found)} is {state_of(found)}. {risk}", output)
+            continue
+        confirm(f"Continue {title_of(found)}? {risk}", yes)
+        resumed.append(client.post(f"/api/operations/{found['id']}/resume"))
+        if not waits:
+            finish(client, resumed.pop(), False, output)
+    for started in resumed:  # One may wait for another, so all run before the first is followed.
+        finish(client, started, True, output)
 
 
 @operation.command()
@@ -186,6 +198,15 @@ def password(client: Client, operation: str) -> None:
     found = find(client, operation)
     entered = click.prompt("Root password of the cluster", hide_input=True, err=True)
     client.post(f"/api/operations/{found['id']}/cluster-password", {"cluster_password": entered})
+
+
+def idle_host(client: Client, name: str) -> Json:
+    """Return a host for a dry run. Raises `Failed` if an operation runs on it, as a real start would."""
+    host = client.host(name)
+    if host["operation_id"] is not None:
+        number = host["operation_id"]
+        raise Failed(f"{host['hostname']} is busy. To follow that: provd operation log -f {number}")
+    return host
 
 
 def finish(client: Client, started: Json, waits: bool, output: str) -> None:

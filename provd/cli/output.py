@@ -59,6 +59,7 @@ def output_option(command: Command) -> Command:
 
 yes_option = click.option("-y", "--yes", is_flag=True, help="Do not ask for confirmation.")
 wait_option = click.option("--wait", "waits", is_flag=True, help="Show the progress until it is done.")
+dry_run_option = click.option("--dry-run", is_flag=True, help="Only show the checks, and what would happen.")
 test_option = click.option(
     "--test",
     "test_minutes",
@@ -73,6 +74,11 @@ guests_option = click.option(
     "--restart-guests", is_flag=True, help="Guests that cannot migrate live may restart."
 )
 host_argument = click.argument("host", shell_complete=complete_host)
+
+
+def operation_options(command: Command) -> Command:
+    """Add `--dry-run`, `--wait` and `--yes`, which each command takes that starts an operation."""
+    return dry_run_option(wait_option(yes_option(command)))
 
 
 def password_file_option(what: str) -> Callable[[Command], Command]:
@@ -104,6 +110,20 @@ def read_password(file: IO[bytes]) -> str:
         raise click.BadParameter("it is not UTF-8 text") from exc
 
 
+def can_ask(yes: bool) -> bool:
+    """Whether a command asks the questions of its dialog: at a terminal, and without `--yes`."""
+    return not yes and sys.stdin.isatty()
+
+
+def choose(question: str, choices: Mapping[str, str]) -> str:
+    """Ask for one of the numbered values of `choices`, and return its key. The first is the default."""
+    click.echo(question, err=True)
+    for number, text in enumerate(choices.values(), 1):
+        click.echo(f"  {number}  {text}", err=True)
+    chosen: int = click.prompt("Choose", default=1, type=click.IntRange(1, len(choices)), err=True)
+    return list(choices)[chosen - 1]
+
+
 def confirm(question: str, yes: bool, *, name: str | None = None) -> None:
     """Ask for confirmation unless `yes` is set, and raise `click.Abort` if the user declines.
 
@@ -127,19 +147,37 @@ def print_json(value: object) -> None:
     click.echo(json.dumps(value, indent=2, ensure_ascii=False))
 
 
-def print_table(header: Sequence[str], rows: Iterable[Sequence[object]], *, none: str) -> None:
-    """Print rows in aligned columns under a header. If there are no rows, print `none` to stderr."""
+def print_dry_run(plan: str, output: str) -> None:
+    """Print what a command would do, if its operation has no report of checks."""
+    if output == "json":
+        print_json({"plan": plan})
+    else:
+        click.echo(f"{plan}\nThis was a dry run: nothing has started.")
+
+
+def print_table(
+    header: Sequence[str], rows: Iterable[Sequence[object]], *, none: str, indent: str = ""
+) -> None:
+    """Print rows in aligned columns under a header. If there are no rows, print `none` to stderr.
+
+    With an `indent`, the table is part of a report, and its last column wraps.
+    """
     cells = [[str(cell) for cell in row] for row in rows]
     if not cells:
         click.echo(none, err=True)
         return
     titles = [title.upper() for title in header]
     widths = [max(len(click.unstyle(cell)) for cell in column) for column in zip(titles, *cells, strict=True)]
+    start = len(indent) + sum(widths[:-1]) + 2 * len(widths[:-1])
     for row in [titles, *cells]:
+        if indent:
+            row[-1] = wrapped_text(
+                row[-1], min(shutil.get_terminal_size().columns, WIDEST) - start, " " * start
+            )
         padded = (
             cell + " " * (width - len(click.unstyle(cell))) for cell, width in zip(row, widths, strict=True)
         )
-        click.echo("  ".join(padded).rstrip())
+        click.echo(indent + "  ".join(padded).rstrip())
 
 
 def print_fields(fields: Mapping[str, object]) -> None:

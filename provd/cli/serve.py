@@ -45,6 +45,7 @@ def serve(arguments: Sequence[str]) -> int:
             )
         check_credential_files(config, os.environ)
         journal.set_up(sys.stderr, os.environ)
+        _require_state_directory(config.paths.state_dir)
         trio.run(daemon.run, config, os.environ)
     except* (ProvdError, OSError) as group:
         errors = flatten_errors(group)
@@ -56,3 +57,17 @@ def serve(arguments: Sequence[str]) -> int:
     return (
         EXIT_CONFIG if any(isinstance(error, ConfigError | StoreDamaged) for error in errors) else EXIT_FAILED
     )
+
+
+def _require_state_directory(directory: Path) -> None:
+    """Raise `Refused` if this user can neither write to the state directory nor create it."""
+    existing = next(path for path in (directory, *directory.absolute().parents) if os.path.exists(path))
+    if (
+        existing.is_dir()
+        and not os.access(existing, os.W_OK | os.X_OK)
+        and not os.statvfs(existing).f_flag & os.ST_RDONLY
+    ):
+        raise Refused(
+            f"this user cannot write to {directory}. Set paths.state_dir in the configuration to a directory "
+            "of yours, or install the service with `sudo provd setup`"
+        )

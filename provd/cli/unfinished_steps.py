@@ -5,8 +5,16 @@ from urllib.parse import quote
 import click
 
 from provd.cli.client import Client
-from provd.cli.operations import finish
-from provd.cli.output import host_argument, output_option, print_json, print_table, wait_option
+from provd.cli.errors import Failed, WrongUse
+from provd.cli.operations import finish, idle_host
+from provd.cli.output import (
+    host_argument,
+    operation_options,
+    output_option,
+    print_dry_run,
+    print_json,
+    print_table,
+)
 
 
 @click.command("unfinished")
@@ -39,9 +47,28 @@ def leftovers(client: Client, host: str, dismiss: str | None, output: str) -> No
 
 @click.command()
 @host_argument
-@wait_option
+@click.option("--mark-ready", is_flag=True, help="Only mark a failed host as ready, if it is an online node.")
+@operation_options
 @output_option
 @click.pass_obj
-def repair(client: Client, host: str, waits: bool, output: str) -> None:
+def repair(
+    client: Client, host: str, mark_ready: bool, dry_run: bool, waits: bool, yes: bool, output: str
+) -> None:
     """Repeat the unfinished steps, and bring guests back."""
-    finish(client, client.post(f"/api/hosts/{client.host(host)['id']}/repair", {}), waits, output)
+    found = idle_host(client, host) if dry_run else client.host(host)
+    path = f"/api/hosts/{found['id']}"
+    if mark_ready and dry_run:
+        raise WrongUse("--mark-ready starts no operation, so use it without --dry-run")
+    if mark_ready:
+        ready = client.post(f"{path}/ready", {})
+        if output == "json":
+            print_json(ready)
+        click.echo(f"{found['hostname']} is marked as ready", err=True)
+    elif dry_run:
+        unfinished = client.get(f"{path}/leftovers")
+        if unfinished["cannot_repair"]:
+            raise Failed(unfinished["cannot_repair"])
+        steps = (f"- {step['message']}" for step in unfinished["leftovers"])
+        print_dry_run("\n".join(["This resolves:", *steps]), output)
+    else:
+        finish(client, client.post(f"{path}/repair", {}), waits, output)

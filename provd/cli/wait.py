@@ -1,6 +1,7 @@
 """`--wait`: shows the steps of an operation until it ends."""
 
 import sys
+from collections.abc import Sequence
 from contextlib import suppress
 
 import click
@@ -18,7 +19,7 @@ from provd.domain.text.wording import capitalized, duration
 from provd.system import clock
 
 SYMBOLS = {"done": ("✓", "green"), "stopped": ("✗", "red"), "ahead": ("·", "dim")}
-STAGES = {"waiting": "dim", "done": "green", "failed": "red", "interrupted": "yellow"}
+STAGES = {"waiting": "dim", "done": "green", "failed": "red", "stays": "yellow", "interrupted": "yellow"}
 
 
 class Steps:
@@ -34,9 +35,17 @@ class Steps:
         self.steps: list[Json] = []
         self.guests: list[Json] = []
         self.notes: list[str] = []
+        self.warning = ""
+        """The last warning in the log."""
 
-    def update(self, operation_id: int) -> None:
-        """Fetch the operation's current state, steps, guests and notes from the API."""
+    def update(self, operation_id: int, lines: Sequence[Json] = ()) -> None:
+        """Fetch the operation's current state, steps, guests and notes from the API.
+
+        `lines` are the new ones of its log.
+        """
+        self.warning = next(
+            (line["message"] for line in lines[::-1] if line["level"] == "warning"), self.warning
+        )
         self.operation = self._client.get(f"/api/operations/{operation_id}")
         progress = self._client.get(f"/api/operations/{operation_id}/progress")
         self.steps = progress["steps"]
@@ -44,6 +53,8 @@ class Steps:
         self.notes = []
         with suppress(Failed):  # A removal and a test installation end with their host.
             self.notes = list(notes(self._client, self.operation))
+        if self.operation["active"] and self.warning:
+            self.notes.append(f"Last warning: {self.warning}")
         if self.operation["active"] and (percent := progress.get("installer_percent")) not in (None, 100):
             self.notes.append(f"Installer at {percent}%: {progress['installer_step']}")
 
@@ -102,9 +113,9 @@ def wait(client: Client, operation: Json) -> Json:
         if terminal:
             shown = Steps(client, operation)
             with Live(shown, console=Console(stderr=True), refresh_per_second=8):
-                for _ in follow(client, number):
+                for lines in follow(client, number):
                     with suppress(Unreachable):  # `follow` waits for provd
-                        shown.update(number)
+                        shown.update(number, lines)
         else:
             for lines in follow(client, number):
                 print_lines(lines, err=True)

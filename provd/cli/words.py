@@ -4,6 +4,7 @@ import click
 
 from provd.cli.client import Json
 from provd.cli.output import age
+from provd.domain.text import wording
 from provd.domain.text.labels import state_words
 
 STATE_COLOURS = {"ready": "green", "failed": "red", "registered": None}
@@ -57,12 +58,17 @@ def title_of(operation: Json) -> str:
 
 
 def guest_label(guest: Json) -> str:
-    """Return a guest's ID and name, like `100 web`."""
-    return f"{guest['vmid']} {guest['name']}".rstrip()
+    """Return a guest as Proxmox VE names it, like `VM 100 (web)`. An older daemon does not send its kind."""
+    return str(guest.get("label") or wording.guest_label("", guest["vmid"], guest["name"]))
+
+
+def guests_of(report: Json, key: str) -> list[str]:
+    """Return the labels of the guests in one list of a report."""
+    return [report.get("labels", {}).get(guest, guest) for guest in report.get(key, ())]
 
 
 def guest_progress(guest: Json) -> str:
-    """Return one line about a guest in an operation, like `100 web → pve1: restoring (40%)`."""
+    """Return one line about a guest in an operation, like `VM 100 (web) → pve1: restoring (40%)`."""
     target = f" → {guest['node']}" if guest["node"] else ""
     detail = f" ({guest['detail']})" if guest["detail"] else ""
     return f"{guest_label(guest)}{target}: {guest['stage']}{detail}"

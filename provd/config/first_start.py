@@ -9,7 +9,7 @@ def unconfirmed_network(name: str) -> Check:
     """Return the blocking check which says that PXE boot is off until an admin confirms the network."""
     check = impossible(
         name,
-        "Network boot is off until an administrator confirms the network.",
+        "PXE boot is off until an administrator confirms the network.",
         advice="Confirm it on the page Settings, or with `provd settings confirm-network`.",
     )
     return evolve(check, href="/settings#network")

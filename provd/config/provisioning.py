@@ -166,7 +166,7 @@ class PxeSection:
         """Yield the key and reason if PXE boot is enabled without an interface or a subnet."""
         for name in ("interface", "subnet"):
             if self.enabled and getattr(self, name) is None:
-                yield (name,), "is missing; set pxe.enabled: false to run without network boot"
+                yield (name,), "is missing; set pxe.enabled: false to run without PXE boot"
 
 
 @frozen(kw_only=True)

@@ -21,7 +21,7 @@ class BackgroundJob:
     name: str
     """A stable name for programs. It also names the alert."""
     done: str
-    """The words that follow "provd has not", like `saved the settings of {subject}`."""
+    """The words that follow "provd has not", like `backed up the configuration of {subject}`."""
     every: timedelta
     overdue_after: timedelta
     retry: timedelta = field()

@@ -126,7 +126,7 @@ _WORK: Mapping[Kind, tuple[Status, str]] = {
     **dict.fromkeys(BUILDS, (Status.REBUILDING, "is being rebuilt")),
     Kind.ADD: (Status.REBUILDING, "is being added"),
     Kind.UPDATE: (Status.UPDATING, "is being updated"),
-    Kind.RESTART: (Status.RESTARTING, "is being restarted"),
+    Kind.RESTART: (Status.RESTARTING, "is being rebooted"),
     Kind.DECOMMISSION: (Status.REMOVING, "is being removed"),
     Kind.WIPE: (Status.REMOVING, "is being erased"),
     Kind.MAINTENANCE: (Status.MAINTENANCE, "enters maintenance"),
@@ -137,7 +137,7 @@ _WORK: Mapping[Kind, tuple[Status, str]] = {
 _AWAY: Mapping[Contact, str] = {
     Contact.OFFLINE: "is offline",
     Contact.CUT_OFF: "runs, but has no contact with the cluster",
-    Contact.SILENT: "does not answer, and neither does any other node",
+    Contact.SILENT: "does not answer, and provd reaches no other node",
     Contact.UNLISTED: "is no longer in the cluster",
 }
 

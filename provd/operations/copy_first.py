@@ -26,5 +26,5 @@ async def copy_first(context: Context, title: str, *, is_urgent: bool) -> None:
         problem = await authority.save_copy()
     await authority.require()
     if problem:
-        message = f"“{title}” begins without a new recovery copy: {problem}"
+        message = f"“{title}” begins without a new backup of provd: {problem}"
         await context.report(Event.OPERATION_NOT_COPIED, message, Level.WARNING)

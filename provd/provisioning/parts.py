@@ -118,6 +118,7 @@ class ProvisioningParts:
                 installer_access=installer_access,
                 rebuilds=rebuilds,
                 creator=creator,
+                systems=host_os.system_reader,
             ),
             system_adder=SystemAdder(
                 store=core.store,

@@ -14,6 +14,7 @@ from provd.proxmox.api.responses import parse_rows, read_response
 from provd.proxmox.certificate_changes import being_installed
 from provd.proxmox.connection import ClusterConnection
 from provd.proxmox.known_nodes import Candidate
+from provd.store import operations
 from provd.store.admin import accounts
 from provd.store.cluster import departures
 from provd.store.database import Store
@@ -100,6 +101,10 @@ class AccountLogin:
         return sorted(
             usable, key=lambda node: (node.name.lower() in away, node.address != configured.address)
         )
+
+    def was_reinstalled(self, node: Candidate) -> bool:
+        """Whether provd has installed the node, so that its Linux accounts can have other passwords."""
+        return node.name.lower() in self.store.read(operations.installed_hosts)
 
     async def find(self, without: Collection[Candidate] = ()) -> LoginNode | None:
         """Return the first of `nodes()` that responds with its pinned certificate, or None.

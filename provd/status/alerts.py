@@ -7,7 +7,7 @@ from functools import partial
 from provd.admin.self_backup.alerts import backup_alerts
 from provd.domain.checks import Check, Result, warning
 from provd.domain.hosts import Host
-from provd.domain.operations import Kind
+from provd.domain.operations import Kind, Outcome
 from provd.domain.text.wording import counted
 from provd.monitoring.health import alerts
 from provd.monitoring.health.alerts import CHECK_PROVD, Action, Alert, Finding, Unseen, host_action
@@ -18,13 +18,14 @@ from provd.monitoring.health.overdue import of_background_jobs, of_maintenance, 
 from provd.monitoring.health.qdevice import of_qdevice
 from provd.monitoring.infrastructure_guests.alerts import own_backup_alerts
 from provd.parts import Parts
-from provd.provisioning.rebuild.steps.join import MARK_AS_READY, cannot_be_added_again
+from provd.provisioning.rebuild.steps.join import MARK_AS_READY, cannot_be_added_again, has_joined
 from provd.recovery.failback.alerts import of_rescued
 from provd.status import own_checks
 from provd.status.hosts import attention_of, displayed_host
 from provd.store import hosts, operations, unfinished_steps
 from provd.store.database import Db, now
 from provd.store.guests import guest_orders
+from provd.store.host_os import config_backup
 from provd.store.recovery import failback
 from provd.updates.alerts import support_alerts, update_alerts
 from provd.updates.kernel_alerts import kernel_findings
@@ -141,7 +142,9 @@ def _what_is_left(db: Db, host: Host) -> str:
         map(unfinished_steps.paused_replication_step, vmids)
     ):
         names = ", ".join(map(str, vmids))
-        return f"provd has paused the replication of these guests, so that it overwrites no copy: {names}."
+        return (
+            f"provd has paused the replication of these guests, so that it overwrites no newer data: {names}."
+        )
     return f"An operation has left unfinished steps on {host.hostname}."
 
 
@@ -169,16 +172,32 @@ def _of_own_data(parts: Parts) -> Iterator[Finding]:
 
 
 def _failed(db: Db, host: Host) -> Alert:
-    """Return the alert for a host whose last operation has failed, with the next step for that kind."""
-    kind = operations.last_kind(db, host.id)
-    message = f"The last operation of {host.hostname} did not finish."
+    """Return the alert for a host whose last operation has failed, with the next step for that kind.
+
+    Unless the cluster misses the host, the owner can accept it, and their own cancellation is not urgent.
+    """
+    last = next(iter(operations.latest(db, 1, host_id=host.id)), None)
+    kind, is_cancelled = last and last.kind, last is not None and last.outcome is Outcome.CANCELLED
+    is_missed = config_backup.pinned(db, host.id) is not None or has_joined(db, host.id)
+    message = (
+        f"The last operation of {host.hostname} {'was cancelled' if is_cancelled else 'did not finish'}."
+    )
     action = host_action(host, "See why", "show")
     if kind is Kind.REPLACE and host.retry_until is None:
         message = f"{host.hostname} is not back: its replacement did not finish."
-        action = host_action(host, "Replace…", "replace", "#replace", "Its page says why.")
+        action = host_action(host, "Replace…", "recover", "#replace", "Its page says why.")
     elif kind is Kind.ADD and host.retry_until is None:
         advice = f"To go on, run `provd host join --onto {host.ip} --name {host.hostname}`."
         if cannot_be_added_again(db, host.id):
             advice = MARK_AS_READY
         action = host_action(host, "See why", "show", advice=advice)
-    return Alert(name="failed", message=message, action=action, host=host, is_urgent=True, event=None)
+    return Alert(
+        name="failed",
+        message=message,
+        action=action,
+        host=host,
+        is_urgent=is_missed or not is_cancelled,
+        can_accept=not is_missed,
+        facts=frozenset({f"operation {last.id}"} if last else ()),
+        event=None,
+    )

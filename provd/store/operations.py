@@ -181,6 +181,15 @@ def latest(db: Db, limit: int, *, host_id: HostId | None = None) -> list[Operati
     return [_operation_from_row(row) for row in rows]
 
 
+def installed_hosts(db: Db) -> set[str]:
+    """Return the names of the hosts with a rebuild or a replacement that has succeeded."""
+    rows = db.execute(
+        """SELECT hosts.hostname FROM operations JOIN hosts ON hosts.id = host_id
+            WHERE kind IN ('rebuild', 'rejoin', 'replacement') AND outcome = 'done'"""
+    )
+    return {row["hostname"] for row in rows}
+
+
 def last_failed(db: Db) -> Operation | None:
     row = db.execute(f"{_OPERATION} WHERE outcome = 'failed' ORDER BY id DESC LIMIT 1").fetchone()
     return _operation_from_row(row) if row is not None else None

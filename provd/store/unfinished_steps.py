@@ -23,7 +23,7 @@ _REPLICATION_PREFIX = "replication_"
 
 _GUEST_MESSAGES = {
     START_GUESTS: "These guests still have to start",
-    START_AGAIN: "These guests were shut down for its restart",
+    START_AGAIN: "These guests were shut down for its reboot",
     RETURN_TO_HA: "HA ignores these services",
 }
 

@@ -28,7 +28,7 @@ from provd.provisioning.preflight.facts import Facts
 from provd.provisioning.preflight.run import PreflightReport
 from provd.updates.pending import PendingUpdates
 
-WITHOUT_RESTART = "Or install the updates without a restart (`--no-restart`)."
+WITHOUT_RESTART = "Or install the updates without a reboot (`--no-restart`)."
 
 
 @frozen(kw_only=True)
@@ -88,20 +88,20 @@ class NodeChecks:
         name, why = checked.facts.name, checked.updates.restart_expected
         checks = [*check_updates(name, checked.updates), *self.pending.check_kernel(name, checked.updates)]
         if why and restart:
-            checks.append(ok("restart", f"provd restarts {name}, because {why}."))
+            checks.append(ok("restart", f"provd reboots {name}, because {why}."))
             return await self._add_reboot_checks(
                 _with_checks(checked, checks), WITHOUT_RESTART, is_updated=True
             )
         if why:
-            checks.append(warning("restart", f"{name} needs a restart later, because {why}."))
+            checks.append(warning("restart", f"{name} needs a reboot later, because {why}."))
         elif checked.updates.packages and restart:
             checked = evolve(checked, report=evolve(checked.report, outlook=Outlook(may_restart=True)))
-            checks.append(ok("restart", "provd expects no restart, unless a package requests one."))
+            checks.append(ok("restart", "provd expects no reboot, unless a package requests one."))
             checks += filter(
                 None, [unexpected_restart(checked.facts, f"Choose a quiet time. {WITHOUT_RESTART}")]
             )
         elif checked.updates.packages:
-            checks.append(ok("restart", f"provd does not restart {name}, even if a package requests it."))
+            checks.append(ok("restart", f"provd does not reboot {name}, even if a package requests it."))
         return _with_checks(checked, checks)
 
     async def restart(self, host_id: HostId, choice: GuestChoice, *, unpin: bool = False) -> CheckedNode:
@@ -110,7 +110,7 @@ class NodeChecks:
         With `unpin`, it checks the reboot as if the kernel were not pinned. Raises `NotFound` for an unknown
         host.
         """
-        checked = await self._check_and_read_updates(host_id, "restarted", choice, refresh=False)
+        checked = await self._check_and_read_updates(host_id, "rebooted", choice, refresh=False)
         if unpin and not checked.report.blockers:
             checked = _without_pin(checked)
         checked = _with_checks(
@@ -131,7 +131,7 @@ class NodeChecks:
         The operation itself does not count as a blocker, and the node is not asked for its `updates` again.
         """
         facts = evolve(await self.preflight.collect_node(host_id), busy=None)
-        checked = _with_basic_checks(facts, "restarted", updates, choice)
+        checked = _with_basic_checks(facts, "rebooted", updates, choice)
         if unpin:
             checked = _without_pin(checked)
         return (checked if checked.report.blockers else await self._add_reboot_checks(checked)).report

@@ -85,7 +85,7 @@ def old_kernel_alerts(host: Host, found: Updates) -> Iterator[Alert]:
     ):
         return
     room = f", and only {size(tight[0].free)} free in {tight[0].path}" if tight else ""
-    advice = "Each update by provd removes old kernels, also without a restart."
+    advice = "Each update by provd removes old kernels, also without a reboot."
     if tight:
         first = " ".join(found.old_kernels[0].packages)
         advice += f" If it lacks the room, run `dpkg --purge {first}` on the node first."

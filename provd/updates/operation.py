@@ -90,10 +90,10 @@ They precede apt if a reboot is expected, and follow it if one turns out to be d
 _RESTARTING = (
     Phase(
         "turn",
-        "Prepare to restart",
+        "Prepare to reboot",
         _if_restarted(replication.SUSPEND_REPLICATION, prepare.SET_NOOUT, fencing.DISARM_HA),
     ),
-    Phase("restart", "Restart", _if_restarted(reboot.RESTART_NODE, reboot.WAIT_FOR_BOOT)),
+    Phase("restart", "Reboot", _if_restarted(reboot.RESTART_NODE, reboot.WAIT_FOR_BOOT)),
     Phase(
         "return",
         "Return to service",

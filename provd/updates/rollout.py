@@ -19,10 +19,11 @@ from provd.domain.cluster.cluster import Survey
 from provd.domain.cluster.untested import Untested
 from provd.domain.errors import ClusterFailed, Conflict, Invalid, NotFound, ProvdError, StoreUnavailable
 from provd.domain.hosts import Host, HostId
-from provd.domain.operations import Kind, Operation
+from provd.domain.operations import Kind, Operation, kind_words
 from provd.domain.provisioning.restore import Restore
 from provd.domain.updates.packages import Updates
 from provd.domain.updates.rollout import (
+    ROLLOUT_KINDS,
     Expire,
     Finish,
     NodeOptions,
@@ -74,6 +75,8 @@ class RenewalRequest:
     """Start rebuilds only between these times."""
     restore: Restore = Restore.ESSENTIALS
     """What each node gets back."""
+    keep_root_password: bool = False
+    """Root gets its old password back. Otherwise it gets the one that is set for new hosts."""
     accept_untested: tuple[Untested, ...] = ()
     """Your consent to the parts that a dry run lists in `untested`."""
 
@@ -212,6 +215,7 @@ class Rollouts:
                 shut_down_guests=request.shut_down_guests,
                 window=request.window,
                 restore=request.restore,
+                keep_root_password=request.keep_root_password,
                 accept_untested=request.accept_untested,
                 at=change.at,
                 kind=kind,
@@ -420,7 +424,7 @@ class Rollouts:
             check_selection(request.hosts)
         cluster = survey.cluster
         if cluster is None:
-            raise Conflict("there is no cluster to rebuild")
+            raise Conflict(f"there is no cluster to {kind_words(kind)}")
         known = [host for host in self.fleet.store.read(hosts.everyone) if cluster.node(host.hostname)]
         if request.hosts is not None:
             chosen = [self.fleet.host(host_id) for host_id in request.hosts]
@@ -432,7 +436,7 @@ class Rollouts:
                 key=lambda host: host.hostname,
             )
         if not chosen:
-            raise Conflict("no node of the cluster can be rebuilt: register them as hosts first")
+            raise Conflict(f"no node can be {ROLLOUT_KINDS[kind]}: run `provd cluster import` first")
         return sorted(chosen, key=self._carries_provd)
 
     def _carries_provd(self, host: Host) -> bool:
@@ -461,7 +465,7 @@ def _active(change: Change) -> Rollout:
     """Return the active rollout, which may be paused. Raises `Conflict` if there is none."""
     rollout = rollouts.latest(change.db)
     if rollout is None or not rollout.active:
-        raise Conflict("no update, restart or rebuild of the cluster is running")
+        raise Conflict("no update, reboot or rebuild of the cluster is running")
     return rollout
 
 
@@ -494,7 +498,7 @@ def _end_scheduled(change: Change, rollout: Rollout, result: RunResult, reason: 
 def _restarts_left(db: Db, rollout: Rollout) -> list[str]:
     """Return a sentence for each node whose due reboot a scheduled update left out to keep provd running."""
     return [
-        f"{node.hostname} was not restarted, because provd could stop with it. "
+        f"{node.hostname} was not rebooted, because provd could stop with it. "
         f"Run `provd host restart {node.hostname}`"
         for node in rollout.turns
         if rollout.is_scheduled and rollout.restart_hosts and node.operation is not None

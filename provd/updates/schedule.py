@@ -242,7 +242,7 @@ class UpdateScheduler:
             if (last := self.pending.last(host)) and isinstance(last.updates, Updates)
             if last.updates.restart_due
         ]
-        return f". A restart is due on {', '.join(due)}" if due else ""
+        return f". A reboot is due on {', '.join(due)}" if due else ""
 
     async def _start(self, schedule: Schedule, opening: Opening) -> bool:
         """Refresh the updates of all online nodes, and start a scheduled rollout for those that need one.

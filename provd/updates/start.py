@@ -26,7 +26,7 @@ class MaintenanceRequest:
 @frozen(kw_only=True)
 class _GuestRequest(MaintenanceRequest):
     shut_down_guests: bool = False
-    """Allow provd to shut down guests that cannot move, and to start them again after the restart. It never
+    """Allow provd to shut down guests that cannot move, and to start them again after the reboot. It never
     forces a guest to stop."""
 
 
@@ -39,13 +39,13 @@ class RestartRequest(_GuestRequest):
 @frozen(kw_only=True)
 class UpdateRequest(_GuestRequest):
     restart_hosts: bool = True
-    """False: only install the updates, also if a restart is due."""
+    """False: only install the updates, also if a reboot is due."""
 
 
 @frozen(kw_only=True)
 class ClusterRestartRequest(_GuestRequest):
     hosts: tuple[HostId, ...] | None = None
-    """Restarted in this order. Default: all nodes that are registered."""
+    """Rebooted in this order. Default: all nodes that are registered."""
     window: Annotated[Window, Window.parse] | None = None
     """Start with a node only between these times."""
 
@@ -58,6 +58,11 @@ class ClusterRestartRequest(_GuestRequest):
     def restore(self) -> Restore:
         """The default, which `NodeOptions` requires. A reboot restores nothing."""
         return Restore.ESSENTIALS
+
+    @property
+    def keep_root_password(self) -> bool:
+        """The default, which `NodeOptions` requires. Only a rebuild can change the password."""
+        return False
 
     @property
     def accept_untested(self) -> tuple[Untested, ...]:
@@ -76,6 +81,11 @@ class ClusterUpdateRequest(UpdateRequest):
     def restore(self) -> Restore:
         """The default, which `NodeOptions` requires. An update restores nothing."""
         return Restore.ESSENTIALS
+
+    @property
+    def keep_root_password(self) -> bool:
+        """The default, which `NodeOptions` requires. Only a rebuild can change the password."""
+        return False
 
     @property
     def accept_untested(self) -> tuple[Untested, ...]:

@@ -67,7 +67,7 @@ class NodeHealthView(TypedDict):
     pinned_kernel: str | None
     """null: provd knows of no pin that holds a newer kernel back."""
     settings_saved_at: Time | None
-    """When its newest readable saved settings were last known to be current."""
+    """When its newest readable configuration backup was last known to be current."""
 
 
 class HostView(TypedDict):

@@ -6,8 +6,8 @@ from markupsafe import Markup, escape
 
 
 def source_words(name: str) -> str:
-    """Return the display name for a source's API name, such as `Saved settings 12` for `snapshot-12`."""
-    return name.replace("snapshot", "saved settings").replace("-", " ").capitalize()
+    """Return the display name for a source's API name, such as `Configuration backup 12`."""
+    return name.replace("snapshot", "configuration backup").replace("-", " ").capitalize()
 
 
 def prose(text: str) -> Markup:

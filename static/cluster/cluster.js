@@ -22,9 +22,9 @@ wireForm("create-form", ({ name, subscription, test_minutes: minutes }) => {
   const fields = { name, subscription: Boolean(subscription), test_minutes: Number(minutes) };
   return check("/api/cluster/create", "create-form", fields, () => location.assign("/"));
 });
-wireForm("renew-form", ({ window, restore, restart_guests }) => {
+wireForm("renew-form", ({ window, restore, restart_guests, keep_root_password }) => {
   const accepted = [...byId("checked").querySelectorAll("[name=accept_untested]:checked")].map(({ value }) => value);
-  const fields = { window, restore, restart_guests: Boolean(restart_guests), accept_untested: accepted };
+  const fields = { window, restore, restart_guests: Boolean(restart_guests), keep_root_password: Boolean(keep_root_password), accept_untested: accepted };
   return check("/api/cluster/renewal", "renew-form", fields, refresh);
 });
 wireForm("confirm-form", () => confirmed());

@@ -30,6 +30,12 @@ export function selected(fields, prefix) {
   return Object.entries(fields).filter(([name]) => name.startsWith(prefix)).map(([, value]) => value);
 }
 
+// Browsers would only say that the format is wrong.
+document.addEventListener("input", ({ target }) => {
+  if (!target.matches("[data-typed]")) return;
+  target.setCustomValidity(target.validity.patternMismatch ? `Type exactly this name: ${target.title}` : "");
+});
+
 const actions = new Map();
 
 // When the form with this id is submitted, runs `action` with its fields and the button, and shows any problem.

@@ -13,5 +13,5 @@ export async function takeOver(request) {
     }
     await new Promise((resolve) => setTimeout(resolve, 500));
   }
-  throw new Problem(0, "The copy is ready, but provd has not started with it. See its log.");
+  throw new Problem(0, "The backup is ready, but provd has not started with it. See its log.");
 }

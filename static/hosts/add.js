@@ -29,6 +29,7 @@ function request() {
     new_cluster: value("new_cluster") || undefined,
     subscription: Boolean(value("new_cluster") && value("subscription")) || undefined,
     accept_untested: new FormData(form).getAll("accept_untested"),
+    network_like: new FormData(form).get("network_like") ?? undefined,
   };
 }
 
@@ -52,14 +53,20 @@ function showGesture() {
   const erases = chosen.some((disk) => "hasData" in disk.dataset);
   byId("add-erases").hidden = !erases;
   Object.assign(byId("add-typed"), { disabled: !erases, title: name, pattern: name.replace(/[^A-Za-z0-9]/g, ".") });
+  if (!byId("add-typed").validity.patternMismatch) byId("add-typed").setCustomValidity("");
   setText(byId("add-erases").querySelector("code"), name);
 }
 
 // The choices for a new cluster change no warning.
 const subject = (wanted) => JSON.stringify({ ...wanted, new_cluster: undefined, subscription: undefined });
 
-function showWarnings({ checks = [], untested = [] }) {
-  byId("add-warnings").replaceChildren(...checks.map(({ message, advice }) => {
+function showWarnings({ checks = [], untested = [], network }) {
+  if (network) {
+    byId("add-network-like").value = network.like;
+    setText(byId("add-network-like").labels[0], `Use this network. ${network.message}`);
+  }
+  byId("add-network").hidden = !network && !byId("add-network-like").checked;
+  byId("add-warnings").replaceChildren(...checks.filter(({ name }) => name !== "links" || !network || byId("add-network-like").checked).map(({ message, advice }) => {
     const note = element("p", { className: "note" });
     note.append(...prose(`${message} ${advice}`));
     return note;
@@ -120,6 +127,7 @@ wireForm("add-form", async () => {
   if (checks.some(({ name }) => name === "subnet") && !byId("add-anyway").checked) {
     throw new Problem(0, "Correct the address, or confirm that you want to use it anyway.");
   }
+  if (!byId("add-network").hidden && !wanted.network_like) throw new Problem(0, "Tick “Use this network”. Without it, the host cannot join the cluster.");
   const operation = await post(`${path}/install`, wanted);
   location.assign(`/ops/${operation.id}`);
 });

@@ -135,7 +135,7 @@ wireForm("boot-once-form", async ({ minutes, switch_on: on, ...tool }) => {
   const { program, power } = await call("PUT", `/api/hosts/${id}/boot-once`, request);
   byId("boot-once-dialog").close();
   await refresh();
-  say(power ? `${power}.` : `Restart the machine from the network to boot ${program}.`);
+  say(power ? `${power}.` : `Reboot the machine by PXE to start ${program}.`);
 });
 
 main.addEventListener("click", async ({ target }) => {

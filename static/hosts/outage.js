@@ -17,13 +17,13 @@ export function wireOutage(id) {
     if (isSame && (last.isRunning || Date.now() - last.at < CURRENT_FOR)) return;
     const mine = last = { place, state, at: Date.now(), isRunning: true };
     if (!place) return;
-    if (!isSame) show("<div></div>", "Looking for the newest copies…");
+    if (!isSame) show("<div></div>", "Looking for the newest backups and replicas…");
     try {
       show(await call("POST", `/api/hosts/${id}/rescue?dry_run=true`, {}, { "X-Fragment": "rows" }), "");
     } catch (problem) {
       if (!(problem instanceof Problem)) throw problem;
       mine.at = 0;
-      show("<div></div>", `provd could not look for the newest copies. ${problem.status ? problem.message : ""}`);
+      show("<div></div>", `provd could not look for the newest backups and replicas. ${problem.status ? problem.message : ""}`);
     } finally {
       mine.isRunning = false;
       // A page that does not change is not refreshed, so nothing else would end a failure or an obstacle.

@@ -32,24 +32,32 @@ export function wireRebuild(id) {
     }
   }
 
-  // The button moves into the menu when the host has a system.
+  // A refresh can move the button into the menu.
   byId("main").addEventListener("click", ({ target }) => {
     if (!target.closest("#open-rebuild")) return;
-    choices = { restore: byId("rebuild-restore")?.value ?? dialog.dataset.restore };
+    choices = { restore: byId("rebuild-restore")?.value ?? dialog.dataset.restore, keep_root_password: true };
     choices.back_up_guests = byId("rebuild-back-up")?.checked;
     if (dialog.dataset.drain) Object.assign(choices, { drain: true, restart_guests: true });
     check();
   });
   dialog.addEventListener("click", ({ target }) => target.closest("#check-again") && check());
+  dialog.addEventListener("click", ({ target }) => {
+    if (!target.closest("#rebuild-other")) return;
+    const next = byId("open-move") ?? byId("open-replace");
+    if (!next) return setText(byId("rebuild-elsewhere").firstElementChild, "provd knows no node on this host. Change its hardware, and choose “Same disk”.");
+    dialog.close();
+    next.click();
+  });
   dialog.addEventListener("change", ({ target }) => {
     if (target.name === "guests") Object.assign(choices, { drain: target.value === "move", restart_guests: target.value === "move" });
     if (target.name === "restart_guests") choices.restart_guests = target.checked;
     if (target.name === "guests" && byId("rebuild-back-up")) byId("rebuild-back-up").checked = false;
     if (["guests", "back_up_guests"].includes(target.name)) Object.assign(choices, { back_up_guests: byId("rebuild-back-up")?.checked, backup_storage: undefined });
     if (target.name === "backup_storage") choices.backup_storage = target.value;
+    if (target.name === "keep_root_password") choices.keep_root_password = target.checked;
     if (target.name === "restore") choices.restore = target.value;
     if (target.name === "accept_untested") choices.accept_untested = new FormData(target.form).getAll(target.name);
-    if (["guests", "restart_guests", "back_up_guests", "backup_storage", "restore", "accept_untested", "cluster_password"].includes(target.name)) check();
+    if (["guests", "restart_guests", "back_up_guests", "backup_storage", "restore", "keep_root_password", "accept_untested", "cluster_password"].includes(target.name)) check();
   });
 
   wireForm("rebuild-form", async ({ cluster_password: password, test_minutes: minutes, trust_first_machine: trust, backup_storage, force }) => {

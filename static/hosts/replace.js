@@ -20,6 +20,7 @@ function requestOf(form) {
     disks: data.getAll("disks").join(" ").match(/[^\s,]+/g) ?? [],
     restore_guests: data.getAll("restore_guests").map(Number),
     accept_untested: data.getAll("accept_untested"),
+    keep_root_password: form.elements.keep_root_password?.checked ?? true,
     ...Object.fromEntries(["old_system_is_off", "all_nodes_are_off", "lower_expected_votes", "start_restored"].map((name) => [name, data.has(name)])),
     ...(byStick() && { onto: onto(), mac: undefined, serial: undefined, server_type: undefined, disks: [] }),
   };
@@ -76,7 +77,7 @@ export function wireReplace(id) {
     if (target.closest("[data-opens=replace-dialog]")) {
       hasOwnWay = false;
       showWay();
-      await check({});
+      await check({ keep_root_password: true });
       if (!hasOwnWay && "needsStick" in form().dataset) {
         byId("replace-stick").checked = true;
         showWay();
@@ -87,7 +88,7 @@ export function wireReplace(id) {
       say("Reading its settings…");
       await attempt(async () => {
         await post(`/api/hosts/${id}/snapshots`, {});
-        say("The saved settings are up to date.");
+        say("The configuration backup is up to date.");
       });
       await refresh();
     }

@@ -12,7 +12,7 @@ function requestOf(form) {
     const vmid = Number(row.dataset.vmid);
     const [target, backup] = ["target", "backup"].map((name) => row.querySelector(`[name=${name}]`));
     const overcommit = row.querySelector("[name=overcommit]:checked") !== null;
-    if (row.querySelector("[name=comes]:not(:checked), [name=skipped]:checked")) request.leave_out.push(vmid);
+    if (row.querySelector("[name=comes]:not(:checked)")) request.leave_out.push(vmid);
     else if (target?.value || backup?.value || overcommit) request.guests.push({ vmid, target: target?.value, backup: backup?.value, overcommit });
   }
   return request;

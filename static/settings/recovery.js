@@ -48,7 +48,7 @@ wireForm("off-form", async () => {
   const result = await call("DELETE", PATH);
   byId("off-dialog").close();
   byId("new-key").hidden = true;
-  await show(result, "Copies are off");
+  await show(result, "Backups are off");
 });
 
 wireForm("directory-form", async ({ directory }) => {

@@ -70,6 +70,6 @@ async def test_the_node_with_the_guest_of_provd_is_protected(parts: Parts) -> No
     host = await register(parts)
     guest = Guest(vmid=104, kind="qemu", node="NUC1", name="provd", status="running")
     parts.proxmox.connection.own_guest.last = guest
-    assert await refused(parts, host) == "provd runs in guest 104 (provd) on nuc1."
+    assert await refused(parts, host) == "provd runs in VM 104 (provd) on nuc1."
     parts.proxmox.connection.own_guest.last = evolve(guest, node="nuc2")
     assert parts.baremetal.protection.reason(host) == ""

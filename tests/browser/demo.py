@@ -82,7 +82,7 @@ def update(page: Page) -> None:
 
 def inspect_new_machine(page: Page) -> None:
     page.goto("/add")
-    page.get_by_role("button", name="Add to cluster").click()
+    page.get_by_role("button", name="Install…").click()
     expect(page.locator("#add-form").get_by_role("radio", checked=True)).to_have_count(1)
 
 

@@ -66,7 +66,7 @@ def walk(
     expect(guide).to_be_hidden()
 
     boot_new_pc()
-    add = page.get_by_role("button", name="Add to cluster")
+    add = page.get_by_role("button", name="Install…")
     expect(add).to_be_visible()
     look("discovered")
     add.click()

@@ -57,7 +57,7 @@ def chosen(action: str) -> Callable[[Page], None]:
 
 
 def checked(page: Page) -> None:
-    chosen("Rebuild…")(page)
+    opened("Rebuild…")(page)
     expect(page.get_by_role("button", name="Erase and rebuild")).to_be_enabled()
 
 

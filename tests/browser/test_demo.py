@@ -49,8 +49,8 @@ def test_a_visitor_lets_a_node_die_and_gets_everything_back(tmp_path, chromium, 
         write_to_all(cluster, "today")
         today = running(cluster)
 
-        demo.offer(page, "See the forecast").click()
-        page.wait_for_url("**/recovery")
+        demo.offer(page, "Add it").click()
+        page.wait_for_url("**/add")
         screenshots.observe(page, "demo")
         tabs = [open_tab(page, path) for path in ("/", "/recovery", demo.host_page(page))]
         demo.let_die(page)
@@ -59,8 +59,10 @@ def test_a_visitor_lets_a_node_die_and_gets_everything_back(tmp_path, chromium, 
 
         demo.rescue(page)
         compare(page, *tabs)
-        expect(page.locator("#result")).to_contain_text("Running again: 111 wiki, 112 photos.")
-        expect(page.locator("#result")).to_contain_text("113 test, of which provd found no copy")
+        expect(page.locator("#result")).to_contain_text("Running again: CT 111 (wiki), VM 112 (photos).")
+        expect(page.locator("#result")).to_contain_text(
+            "113 (test), of which provd found no backup or replica"
+        )
         expect(page.locator("main a[href$='#rescue']")).to_have_count(0)
         screenshots.observe(page, "demo rescued")
         saved = {name: data for name, (_, data) in today.items() if name != "test"}

@@ -2,7 +2,7 @@
 
 from playwright.sync_api import expect
 
-from browser.pages import choose, open_page
+from browser.pages import open_page
 from deploy.lab.machine.data_disks import Kind, write_data, write_old_raidz
 from deploy.lab.machine.hardware import Disk
 
@@ -24,7 +24,7 @@ def test_the_selected_disk_is_erased_and_the_next_dialog_sends_it(lab, page):
     assert (machine.wipes("nvme0n1"), machine.wipes("nvme1n1")) == (0, 1)
 
     open_page(page, f"/hosts/{host['id']}")
-    choose(page, "Rebuild…")
+    page.locator("#open-rebuild").click()
     page.get_by_role("dialog").get_by_label("To erase, type nuc1").fill("nuc1")
     with page.expect_request("**/rebuild") as sent:
         page.locator("#rebuild-go").click()

@@ -77,9 +77,9 @@ def test_somebody_who_only_wants_updates_skips_network_boot(tmp_path, visit, scr
         page = visit(lab, motion="reduce")
         open_page(page, "/add")
         guide = page.locator("#first-steps")
-        guide.get_by_role("button", name="Skip network boot").click()
+        guide.get_by_role("button", name="Skip PXE boot").click()
         expect(guide.get_by_role("listitem")).to_have_count(1)
-        screenshots.observe(page, "first hour: without network boot")
+        screenshots.observe(page, "first hour: without PXE boot")
 
         guide.get_by_role("link", name="Connect your cluster").click()
         expect(page.locator("#connect-effects")).to_contain_text("apt-get update")

@@ -23,6 +23,7 @@ def test_a_volume_is_marked_and_the_sheet_fits_one_page(tmp_path, visit, screens
         lab.start()
         page = visit(lab, motion="reduce")
         open_page(page, "/recovery")
+        page.locator("#node-pve3 > summary").click()
         page.get_by_role("button", name="Mark scsi1 as expendable").click()
         expect(page.locator("[data-gap=excluded]")).to_have_count(0)
         page.get_by_role("button", name="Unmark").click()

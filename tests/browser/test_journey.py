@@ -29,7 +29,7 @@ def register(page: Page, machine: Machine) -> None:
 
 def ask_for_rebuild(page: Page, hostname: str) -> None:
     """Open the host's page and the dialog, without confirming it."""
-    page.get_by_role("button", name="Install…").click()
+    choose(page, "Install without inspection…")
     dialog = page.get_by_role("dialog")
     expect(dialog.get_by_text("/dev/nvme0n1").first).to_be_visible()
     dialog.locator("[name=hostname]").fill(hostname)
@@ -110,7 +110,7 @@ def test_an_operation_is_cancelled(lab: Homelab, page: Page) -> None:
     page.get_by_role("main").get_by_role("link", name="nuc1").first.click()
     expect(word(page.locator("#status"), "registered")).to_be_visible()
     expect(page.locator("#status")).to_contain_text("Last attempt: rebuild 1 cancelled by")
-    expect(page.get_by_role("button", name="Install…")).to_be_enabled()
+    expect(page.get_by_role("link", name="Install…")).to_be_visible()
 
 
 def test_a_failed_join_is_retried(lab: Homelab, page: Page) -> None:
@@ -126,7 +126,7 @@ def test_a_failed_join_is_retried(lab: Homelab, page: Page) -> None:
         lab.power_on(machine)
         assert lab.until_over(operation)["outcome"] == "failed"
         expect(word(page.locator("#status"), "failed")).to_be_visible()
-        retry = page.get_by_role("button", name="Retry from join")
+        retry = page.get_by_role("button", name="Continue")
         expect(retry).to_be_visible()
         compare(page)
     lab.world.set_faults(corosync_fails=False)
@@ -163,7 +163,7 @@ def test_a_profile_is_applied_again(trusted: Homelab, visit: Visit) -> None:
     expect(word(page.locator("#outcome"), "done")).to_be_visible()
     compare(page)
     expect(page.get_by_role("region", name="Steps")).to_contain_text("no-such-package")
-    page.get_by_role("button", name="Repair").click()
+    page.get_by_role("button", name="Continue").click()
     page.wait_for_url("**/ops/3")
     expect(word(page.locator("#outcome"), "failed")).to_be_visible()
     compare(page)

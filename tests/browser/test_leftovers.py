@@ -4,7 +4,7 @@ import pytest
 from playwright.sync_api import expect
 
 from browser.homelab import open_homelab
-from browser.pages import choose, open_page
+from browser.pages import open_page
 
 
 @pytest.fixture
@@ -23,7 +23,7 @@ def test_a_failed_step_is_repeated_and_dismissed(lab, page, screenshots):
     open_page(page, f"/ops/{operation['id']}")
     expect(page.locator("#steps [data-outcome=failed]")).to_contain_text("no-such-package")
     screenshots.observe(page, "operation-leftovers")
-    page.get_by_role("button", name="Repair").click()
+    page.get_by_role("button", name="Continue").click()
     expect(page.locator("#outcome")).to_contain_text("failed")
 
     open_page(page, f"/hosts/{host['id']}")
@@ -31,7 +31,7 @@ def test_a_failed_step_is_repeated_and_dismissed(lab, page, screenshots):
     page.locator("#leftovers summary").click()
     page.locator("#leftovers").get_by_role("button", name="Dismiss").click()
     expect(page.locator("#leftovers")).to_have_count(0)
-    choose(page, "Rebuild…")
+    page.locator("#open-rebuild").click()
     page.locator("#planned-steps summary").click()
     expect(page.locator("#planned-steps")).to_contain_text("Leave the cluster")
     assert machine.wipes() == 1

@@ -27,7 +27,7 @@ def test_a_discovered_machine_replaces_one_of_two_nodes(tmp_path, visit, screens
         lab.call("POST", "/api/cluster")
         page = visit(lab, motion="reduce")
         open_page(page, f"/hosts/{host['id']}")
-        page.get_by_role("button", name="Save them now").click()
+        page.get_by_role("button", name="Back up now").click()
         expect(page.locator("#snapshot-changes")).to_contain_text("for the first time")
 
         lab.do(lab.world.power_off, old)

@@ -35,5 +35,5 @@ def test_a_guest_returns_and_its_old_disk_is_given_up(tmp_path, visit, screensho
         expect(page.get_by_role("button", name="Restart with the old one")).to_be_hidden()
         screenshots.observe(page, "old-volumes")
         page.get_by_text("Keep only the one in use").click()
-        page.get_by_role("button", name="Give up the old one").click()
+        page.get_by_role("button", name="Discard the old one").click()
         expect(page.locator("#open-return")).to_have_count(0)

@@ -21,13 +21,13 @@ def test_paused_operations_are_resumed_or_cancelled(lab: Homelab, page: Page) ->
     open_page(page, "/")
     with never_loaded_again(page):
         expect(page.get_by_role("heading", name="3 operations are paused")).to_be_visible()
-        page.get_by_role("button", name="Resume rebuild of nuc1").click()
+        page.get_by_role("button", name="Continue rebuild of nuc1").click()
         expect(page.get_by_role("heading", name="2 operations are paused")).to_be_visible()
         page.get_by_role("button", name="Cancel rebuild of nuc2").click()
         expect(page.get_by_role("heading", name="1 operation is paused")).to_be_visible()
         expect(tile(page, hosts[0])).not_to_contain_text("Paused")
     open_page(page, f"/ops/{operations[2]['id']}")
-    page.get_by_role("button", name="Resume").click()
+    page.get_by_role("button", name="Continue").click()
     expect(page.get_by_role("heading", name="Paused")).to_have_count(0)
     assert lab.call("GET", f"/api/hosts/{hosts[2]['id']}")["armed_until"]
 
@@ -69,7 +69,7 @@ def test_a_confirmation_is_only_for_the_checked_selection(lab: Homelab, page: Pa
 def test_the_dialog_can_trust_the_first_machine(lab: Homelab, page: Page) -> None:
     host = lab.register(lab.machine(1), serial=None)
     open_page(page, f"/hosts/{host['id']}")
-    page.locator("#open-rebuild").click()
+    choose(page, "Install without inspection…")
     expect(page.locator("#rebuild-go")).to_be_enabled()
     page.get_by_text("Options", exact=True).click()
     trust = page.get_by_label("Trust the first machine")
@@ -88,7 +88,7 @@ def test_a_refused_password_is_shown_at_its_field(lab: Homelab, page: Page, witn
     lab.start()
     host = lab.register(lab.machine(1))
     open_page(page, f"/hosts/{host['id']}")
-    page.locator("#open-rebuild").click()
+    choose(page, "Install without inspection…")
     expect(page.locator("#rebuild-form")).not_to_have_attribute("data-checking", "")
     field = page.locator("#rebuild-password")
     field.fill("wrong")

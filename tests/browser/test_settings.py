@@ -100,7 +100,7 @@ def test_an_administrator_sets_provd_up(tmp_path, visit, witness, screenshots):
             press(dialog, "Remove")
             expect(page.locator("#target-phone")).to_have_count(0)
 
-            network.get_by_label("Answer network boot requests").uncheck()
+            network.get_by_label("Answer PXE boot requests").uncheck()
             press(network, "Confirm")
             expect(network.get_by_role("button", name="Save")).to_be_visible()
             page.get_by_label("Other host names").fill("provd.tail1234.ts.net")

@@ -26,21 +26,21 @@ def test_a_member_is_updated_and_emptied(tmp_path, visit, screenshots):
         tabs = [open_tab(page, path) for path in ("/", f"/hosts/{host['id']}")]
         page.get_by_role("button", name="Check for updates").click()
         expect(page.locator("#updates")).to_contain_text("<b>tool")
-        expect(page.locator("[data-part=guests]")).to_have_text("Guests: guest100 restarts")
+        expect(page.locator("[data-part=guests]")).to_have_text("Guests: guest100 reboots")
         screenshots.observe(page, "cluster-updates")
         page.get_by_role("button", name="Update the cluster…").click()
         expect(page.locator("#update-verdict")).to_contain_text("OK")
         expect(page.locator("[data-outlook]")).to_have_text(
-            "pve3: 3 updates. It restarts. Guests that restart: 100 guest100."
+            "pve3: 3 updates. It reboots. Guests that restart: CT 100 (guest100)."
         )
         screenshots.observe(page, "cluster-update")
         page.locator("#update-guests").uncheck()
         expect(page.locator("#update-checks")).to_contain_text("must restart to migrate")
         expect(page.locator("#update-go")).to_be_disabled()
         screenshots.observe(page, "cluster-update-blocked")
-        page.get_by_label("Restart if the updates need it").uncheck()
+        page.get_by_label("Reboot if the updates need it").uncheck()
         page.locator("#update-go").click()
-        expect(page.locator("#updates")).to_contain_text("Restart due")
+        expect(page.locator("#updates")).to_contain_text("Reboot due")
         page.get_by_role("link", name="See what it changed").click()
         expect(page.locator("#history").get_by_text("<b>tool")).to_be_in_viewport()
         screenshots.observe(page, "updates-history")
@@ -61,7 +61,7 @@ def test_a_member_is_updated_and_emptied(tmp_path, visit, screenshots):
         assert [guest.node for guest in lab.world.cluster.read().guests] == ["pve3"]
 
         open_page(page, f"/hosts/{host['id']}")
-        choose(page, "Restart…")
+        choose(page, "Reboot…")
         expect(page.locator("[data-outlook]")).to_contain_text("Guests that restart")
         page.locator("#restart-guests").uncheck()
         page.locator("#restart-shut-down").check()

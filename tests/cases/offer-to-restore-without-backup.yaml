@@ -31,7 +31,7 @@ right:
   runs: [100]
   recovery:
     says:
-      - '101 scratch: [^:]* The forecast of [^.]* ago saw no backup that would survive\. --restore-guest 101 only'
-      - guest 101 keeps its configuration\. rootfs is not on its storage\. provd found no replica and no backup
-    once: [guest 101 keeps its configuration]
+      - '101 \(scratch\): [^:]* The forecast of [^.]* ago saw no backup that would survive\. --restore-guest 101 only'
+      - 101 \(scratch\) keeps its configuration\. rootfs is not on its storage\. provd found no replica and no backup
+    once: [101 \(scratch\) keeps its configuration]
     never: [provd does not restore it]

@@ -11,7 +11,7 @@ from attrs import Factory, define, evolve
 from cases.case_file import Step
 from deploy.lab.machine.hardware import Nic
 from deploy.lab.machine.machine import Machine, Phase
-from endtoend.command import provd
+from endtoend.command import at_terminal, provd
 from endtoend.world import Json
 from homelabs.builder import Site
 from homelabs.owner import Owner
@@ -41,6 +41,14 @@ class Terminal:
         print(f"$ provd {line}\n{ended.out}{ended.err}(status {ended.status})")
         return ended.status, " ".join(f"{ended.out} {ended.err}".split())
 
+    async def converse(self, line: str, *answers: str) -> tuple[int, str]:
+        """Run `provd LINE` at a terminal with these answers, and return its status and the dialogue."""
+        ended = await at_terminal(
+            *shlex.split(line), answers=answers, config=self.site.world.lab.configuration
+        )
+        print(f"$ provd {line}\n{ended.out}(status {ended.status})")
+        return ended.status, " ".join(ended.out.split())
+
     async def read(self, line: str) -> Json:
         ended = await provd(*line.split(), "-o", "json", config=self.site.world.lab.configuration)
         return json.loads(ended.out)
@@ -60,13 +68,16 @@ class Terminal:
         login = f"--fingerprint {world.cluster.fingerprint(first)} --password-file {password}"
         status, output = await self.run(f"cluster connect {self.site.machines[first].ip} {login}")
         assert status == 0, output
+        await self.back_up_configurations()
+
+    async def back_up_configurations(self) -> None:
         for node in self.site.home.nodes:
             await self.run(f"host saved-settings {node} --take")
 
     async def take_step(self, step: Step, cards: Collection[dict]) -> tuple[int, str]:
         async with trio.open_nursery() as nursery:
             if step.boot:
-                nursery.start_soon(self._boot_when_asked, self._prepare_new_machine(cards))
+                nursery.start_soon(self.boot_when_asked, self.prepare_new_machine(cards))
             result = await self.run(step.provd)
             nursery.cancel_scope.cancel()
         return result
@@ -81,7 +92,7 @@ class Terminal:
         named = set(map(int, re.findall(r"--restore-guest (\d+)", plan)))
         options = [f"--restore-guest {vmid}" for vmid in sorted(named if takes_all_offers else promised)]
         options += ["--start-restored"] if options else []
-        self.site.world.nursery.start_soon(self._boot_when_asked, self.site.machines[self.host])
+        self.site.world.nursery.start_soon(self.boot_when_asked, self.site.machines[self.host])
         status, output = await self.insist(f"host replace {self.host} {' '.join(options)} {_GO}")
         assert status == 0, output
 
@@ -110,7 +121,7 @@ class Terminal:
             await self.insist(f"host repair {self.host} --wait")
         return [step["message"] for step in (await self.read(f"host unfinished {self.host}"))["leftovers"]]
 
-    def _prepare_new_machine(self, cards: Collection[dict]) -> Machine:
+    def prepare_new_machine(self, cards: Collection[dict]) -> Machine:
         peer = next(iter(self.site.machines.values()))
         machine = self._new_machine = self._new_machine or self.site.world.machine(30, release=peer.release)
         self._boots += 1
@@ -119,12 +130,12 @@ class Terminal:
         machine.packages = peer.packages
         return machine
 
-    async def _boot_when_asked(self, machine: Machine) -> None:
+    async def boot_when_asked(self, machine: Machine) -> None:
         world = self.site.world
 
         async def is_awaited() -> bool:
             hosts = (await world.call("GET", "/api/hosts"))["hosts"]
-            [host] = (host for host in hosts if host["mac"] == machine.mac)
+            host = next((host for host in hosts if host["mac"] == machine.mac), {"state": ""})
             # An inspection leaves the state as it is.
             return host["state"] == "pxe_ready" or (
                 host["state"] == "registered" and bool(host["operation_id"])

@@ -120,7 +120,7 @@ def test_each_advised_command_exists() -> None:
         ("a.md", "Run `provd host\nremove pve1 --cluster leave`.", "--cluster cannot be leave"),
         ("a.md", "```sh\nsudo provd host rebuild --wait  # now\n```", "an argument is missing"),
         ("a.md", "Use `cluster renewal`.", "renewal is an old name"),
-        ("upgrading.md", "`provd host wipe pve1`", ""),
+        ("changelog.md", "`provd host wipe pve1`", ""),
     ],
 )
 def test_finds_wrong_advice(file: str, content: str, problem: str) -> None:

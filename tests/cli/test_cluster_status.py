@@ -60,7 +60,7 @@ def run(cluster: Json, nodes: list[Json], *words: str, attention: Sequence[Json]
 @pytest.mark.parametrize(
     ("cluster", "nodes", "code", "texts"),
     [
-        (READ, [WELL], 0, ["yes: 1 of 1", "9.2.2", "1 of 2 run", "4, restart due", "update: pve1 waiting"]),
+        (READ, [WELL], 0, ["yes: 1 of 1", "9.2.2", "1 of 2 run", "4, reboot due", "update: pve1 waiting"]),
         (READ, [WELL | {"status": "maintenance"}], 0, ["in maintenance", " ago; updates "]),
         (READ, [OFFLINE], 3, ["offline for", "unknown: the cluster has changed", "2, state unknown"]),
         (READ, [WELL | {"status": "unknown"}], 0, ["pve1  unknown", "pools of pve1. `provd cluster check`"]),

@@ -14,7 +14,7 @@ from cli.advice import ROOT, Advice, Text, every_command, problem_of
 from provd.cli.commands import ALIASES, find, provd
 from provd.cli.man_page import render
 from provd.cli.tree.either_order import word_and_host
-from provd.cli.tree.grouped_help import CLUSTER_JOBS, HOST_JOBS, ROOT_SECTIONS
+from provd.cli.tree.grouped_help import CLUSTER_JOBS, FRONT_DOORS, HOST_JOBS, ROOT_SECTIONS
 
 
 def help_of(path: str) -> str:
@@ -43,11 +43,19 @@ def test_each_visible_command_has_one_job(group: str, jobs: dict[str, tuple[str,
 
 
 def test_each_job_has_a_working_example_and_short_lines() -> None:
-    shown = help_of("")
+    shown = CliRunner().invoke(provd, ["--help-all"], prog_name="provd", terminal_width=78).output
     for job in ROOT_SECTIONS:
         assert problem_of(Advice(Text("", 0, "", is_code=True), job.example.split()[1:], has_end=True)) == ""
         assert all(text in shown for text in (job.example, *job.lines.values()))
-    assert len(shown.splitlines()) <= 66
+    assert len(shown.splitlines()) <= 68
+
+
+def test_the_first_screen_has_only_the_front_doors_and_the_setup() -> None:
+    shown = help_of("")
+    doors = [path for lines in FRONT_DOORS.values() for path in lines]
+    assert set(doors) <= every_command().keys()
+    assert all(path in shown for path in (*doors, "--help-all"))
+    assert ("host rescue" in shown, len(shown.splitlines()) <= 32) == (False, True)
     assert CliRunner().invoke(provd, [], prog_name="provd", terminal_width=78).output == shown
 
 
@@ -122,3 +130,14 @@ def test_the_commands_that_look_import_little(words: str, tmp_path: Path) -> Non
 def test_a_command_without_its_group_names_the_groups() -> None:
     ended = CliRunner().invoke(provd, ["update"], prog_name="provd")
     assert (ended.exit_code, "`provd cluster update` or `provd host update`" in ended.output) == (2, True)
+
+
+def test_each_command_that_can_wait_also_has_a_dry_run_and_yes() -> None:
+    options = {
+        path: {flag for option in command.params for flag in option.opts}
+        for path, command in every_command().items()
+    }
+    starting = {path for path, flags in options.items() if "--wait" in flags}
+    assert starting >= {"host rebuild", "host recover", "host install", "cluster update", "cluster rebuild"}
+    lacking = {path for path in starting if not {"--dry-run", "--yes"} <= options[path]}
+    assert lacking <= {"cluster rollout"}, "it follows what another command has started"

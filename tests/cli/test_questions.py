@@ -16,7 +16,7 @@ def report(hostname: str, size: str, *lost: str) -> Json:
         ("image", "ok", False, "It passed."),
         ("rules", "warning", True, "A mere note."),
         ("boot", "warning", False, f"An old system of {hostname} restarts."),
-        ("settings", "warning", False, "A warning."),
+        ("quorum", "warning", False, "A warning."),
         ("backups", "blocked", False, "An overridden block."),
     ]
     items = [{"text": f"Caches ({size})", "usual": True}, *({"text": text, "usual": False} for text in lost)]

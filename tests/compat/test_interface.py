@@ -11,7 +11,7 @@ from provd.store.monitoring import node_readings
 from web.page_lab import register
 
 CHANGED = {"POST /api/hosts: status 400"}
-"""Lines of 0.1.0 that 0.4.7 contradicts. `deploy/docs/upgrading.md` lists them."""
+"""Lines of 0.1.0 that 0.4.7 contradicts. `deploy/docs/changelog.md` lists them."""
 
 
 def assert_kept(file, current):

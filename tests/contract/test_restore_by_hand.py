@@ -6,7 +6,7 @@ import pytest
 
 from contract.backends import ROOT
 from contract.scratch import SIZE
-from provd.admin.manual.pages import pages
+from provd.admin.manual.pages import text_of
 from provd.cluster.dead_node.detaching import detach_command
 from provd.domain.guests.recovery_options import GuestCondition, Place, VolumeCondition, recovery_of
 
@@ -15,7 +15,7 @@ def advised_page(kind, lost, kept, at):
     volumes = [VolumeCondition(*lost, Place.ABSENT), VolumeCondition(*kept, Place.PRESENT)]
     message = recovery_of(GuestCondition(vmid=100, kind=kind, node="pve1", volumes=volumes), at).message
     [name] = re.findall(r"`provd manual ([\w-]+)`", message)
-    return pages()[name].text
+    return text_of(name)
 
 
 @pytest.mark.parametrize("in_backup", [0, 1])

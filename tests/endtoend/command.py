@@ -1,10 +1,14 @@
 """Runs `provd` commands as separate processes."""
 
+import io
 import os
 import sys
+from collections.abc import Sequence
+from functools import partial
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
+import pytest
 import trio
 from attrs import frozen
 
@@ -30,6 +34,38 @@ async def provd(*arguments: str, config: Path | None = None, **variables: str) -
         out, err = Path(directory, "out"), Path(directory, "err")
         status = await start_provd(arguments, out=out, err=err, environ=environ).wait()
         return Ended(status, out.read_text(), err.read_text())
+
+
+class Keyboard(io.StringIO):
+    """A terminal that has the answers in order, and echoes each. A further question gets the end of input."""
+
+    def isatty(self) -> bool:
+        return True
+
+    def readline(self, size: int = -1) -> str:
+        line = super().readline(size)
+        os.write(2, line.encode())
+        return line
+
+    def read_password(self, prompt: str) -> str:
+        os.write(2, f"{prompt}\n".encode())
+        return super().readline().strip()
+
+
+def _type(answers: Sequence[str], patch: pytest.MonkeyPatch) -> None:
+    patch.setattr(sys, "stdin", Keyboard("".join(f"{answer}\n" for answer in answers)))
+    patch.setattr("click.termui.hidden_prompt_func", sys.stdin.read_password)
+
+
+async def at_terminal(*arguments: str, answers: Sequence[str], config: Path) -> Ended:
+    """Run a command that gets these answers. `out` has the whole dialogue."""
+    environ = os.environ | {"PROVD_CONFIG": str(config), "RUNTIME_DIRECTORY": str(config.parent / "run")}
+    with TemporaryDirectory() as directory, trio.fail_after(10 * TIMEOUT):
+        screen, environ["COLUMNS"] = Path(directory, "screen"), "100"
+        process = start_provd(
+            arguments, out=screen, err=screen, environ=environ, before=partial(_type, answers)
+        )
+        return Ended(await process.wait(), screen.read_text(), "")
 
 
 async def provd_as(user: int, *arguments: str, **variables: str) -> Ended:

@@ -19,6 +19,8 @@ def after(*kinds, outcome="done", on="pve3"):
     ("facts", "href", "wish"),
     [
         ({}, "/recovery", "die"),
+        ({"has_discovered": True}, "/add", "die"),
+        (after("rebuild", on="nuc2") | {"has_discovered": True}, "/recovery", "die"),
         (after("rebuild", "update"), "/recovery", "die"),
         (after("update", outcome=None, on="pve1"), "/ops/7", ""),
         ({"rollout": "update"}, "/updates", ""),

@@ -45,7 +45,7 @@ async def happened(node, tasks, /, guest=GUEST, *, kept_running=False, meanwhile
         node="pve1", run_name="1", first=first, last=await observe_node(node.run, "1"), guests=ran
     )
     found = interrupted(looks, [evolve(guest, **later)], kept_running=kept_running)
-    return "".join(map(str, found)).removeprefix("100 files ")
+    return "".join(map(str, found)).partition("100 (files) ")[2]
 
 
 @pytest.mark.parametrize(

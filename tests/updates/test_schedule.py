@@ -189,7 +189,7 @@ async def test_a_restart_that_fails_beside_a_run_ends_it(lab, autojump_clock):
         await lab.fleet.change(fail)
         await trio.sleep_until(DAY)
     assert (lab.started, lab.result) == ([("pve1", True)], "failed")
-    assert "restart 2 of pve2 failed. Not updated: pve2" in lab.notified[-1]
+    assert "reboot 2 of pve2 failed. Not updated: pve2" in lab.notified[-1]
 
 
 async def test_a_clock_that_was_far_ahead_blocks_no_window(lab, autojump_clock):

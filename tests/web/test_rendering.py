@@ -267,7 +267,12 @@ def test_checks_of_several_hosts_have_different_ids() -> None:
     """A page that is updated in place keeps open what the user has opened, by its id."""
     checks = [preflight_check_view(ok("cluster", "All nodes are online."))]
     host = {"hostname": "pve1", "verdict": "ok", "disks": ["/dev/sda"], "forecast": None, "checks": checks}
-    host |= {"untested": [], "accept_untested": []}
+    host |= {
+        "untested": [],
+        "accept_untested": [],
+        "member": False,
+        "root_password": {"message": "", "can_keep": False, "is_kept": True},
+    }
     template = environment().get_template("hosts/checked-hosts.html")
     ids = Page(template.render(checked=[host, host], confirm="renew", button="Renew")).all("id")
     assert len(ids) == len(set(ids))

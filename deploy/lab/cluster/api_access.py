@@ -2,8 +2,10 @@
 
 import hmac
 from collections.abc import Sequence
+from pathlib import Path
 from typing import Any
 
+from deploy.lab.cluster import shadow
 from deploy.lab.cluster.options import text
 from deploy.lab.cluster.pveum import remove_user
 from deploy.lab.cluster.request import Request
@@ -44,11 +46,19 @@ def create_ticket(request: Request) -> Any:
         return _session(request, user)
     if authority.user_of(password) in (user, ROOT):  # A ticket replaces both factors.
         return _session(request, user)
-    if not account.password or not hmac.compare_digest(password.encode(), account.password.encode()):
+    if not _has_password(request, user, account, password):
         raise ApiError(401, FAILED)
     if not kinds:
         return _session(request, user)
     return {**_base(request, user, authority.tfa_challenge(user, kinds)), "NeedTFA": 1}
+
+
+def _has_password(request: Request, user: str, account: Account, password: str) -> bool:
+    """A node that was installed with a hash only has root's password in /etc/shadow."""
+    if account.password:
+        return hmac.compare_digest(password.encode(), account.password.encode())
+    root = request.state.nodes[request.view.node].root
+    return user == ROOT and root is not None and shadow.accepts(Path(root), password)
 
 
 def _account(request: Request, user: str) -> tuple[str, Account]:

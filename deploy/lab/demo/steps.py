@@ -88,7 +88,7 @@ def _while_dead(facts: Facts) -> Step:
         return Step(f"The disk of {MORTAL} has died. provd is about to notice.")
     if facts.down:
         text = f"{MORTAL} is dead. Get {_names(facts.down)} running on the other nodes."
-        text += f" Leave {_names(facts.gone)} out: it has no copy." if facts.gone else ""
+        text += f" provd has no backup of {_names(facts.gone)}." if facts.gone else ""
         return Step(text, "Rescue its guests", facts.page)
     text = f"All guests run again, except {_names(facts.gone)} with no backup. " if facts.gone else ""
     text += f"{MORTAL} now has a new, blank disk."
@@ -97,7 +97,7 @@ def _while_dead(facts: Facts) -> Step:
 
 def _after_death(facts: Facts) -> Step | None:
     if facts.awaits_guests:
-        return Step(f"{MORTAL} is back, with its settings.", "Return the guests", f"{facts.page}#return")
+        return Step(f"{MORTAL} is back, with its configuration.", "Return the guests", f"{facts.page}#return")
     if facts.down:
         text = f"{MORTAL} is back. Get {_names(facts.down)} running."
         return Step(text, "Show the guests", f"{facts.page}#guest-tasks")
@@ -114,6 +114,10 @@ def _suggestion(facts: Facts) -> Step:
         text = f"provd has read the disks of {last.hostname}, and can install it now."
         return Step(text, "Install it", f"/hosts/{last.host_id}/add")
     done = {(one.kind, one.hostname) for one in facts.operations if one.outcome == "done"}
+    if facts.has_discovered and not any(kind in (Kind.REBUILD, Kind.REPLACE) for kind, _ in done):
+        return Step(
+            "A new machine has booted by PXE. Install it, and it joins the cluster.", "Add it", "/add"
+        )
     if (Kind.REPLACE, MORTAL) not in done:
         return Step("What would you lose if a node died tonight?", "See the forecast", "/recovery")
     if facts.has_updates:
@@ -122,7 +126,7 @@ def _suggestion(facts: Facts) -> Step:
         text = "Next, reinstall a node while its guests keep running."
         return Step(text, f"Rebuild {MORTAL}", f"{facts.page}#rebuild")
     if facts.has_discovered:
-        return Step("A new machine has booted from the network.", "Add it", "/add")
+        return Step("Another machine has booted by PXE.", "Add it", "/add")
     return Step("That was the tour.", "Install provd", "/manual/getting-started")
 
 

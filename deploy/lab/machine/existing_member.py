@@ -2,6 +2,7 @@
 
 import subprocess
 
+from deploy.lab.cluster import shadow
 from deploy.lab.cluster.cluster import Cluster
 from deploy.lab.cluster.versions import set_installed
 from deploy.lab.machine.answer_rules import check_document
@@ -23,6 +24,7 @@ def make_existing_member(
     Cluster.open(machine.cluster_dir).add_member(
         hostname, machine.ip, root_password=root_password, online=False, root=machine.root
     )
+    shadow.write(machine.root, shadow.hashed(root_password))
     set_installed(machine.root, machine.packages)
     install_programs(machine.root)
     for name, line in (("curlrc", "interface"), ("wgetrc", "bind_address")):

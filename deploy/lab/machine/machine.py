@@ -17,7 +17,7 @@ from tempfile import TemporaryDirectory
 import trio
 from attrs import define, evolve, field
 
-from deploy.lab.cluster import switch, versions, volumes
+from deploy.lab.cluster import shadow, switch, versions, volumes
 from deploy.lab.cluster.cluster import Cluster
 from deploy.lab.cluster.https_server import serve_api
 from deploy.lab.cluster.machine import CLUSTER_ID, install_pve_tools
@@ -395,6 +395,7 @@ class Machine:
             ip=ip,
             root_password=order.root_password or "",
         )
+        shadow.write(self.root, order.root_password_hashed or shadow.hashed(order.root_password or ""))
         versions.set_installed(self.root, self.packages)
         if Cluster.open(self.cluster_dir).read().release_of(order.hostname).has_cluster_id:
             (self._pve.pve / CLUSTER_ID).mkdir()

@@ -95,7 +95,7 @@ def check_dhcp_offers(
             CHECK,
             f"{name_of(server)} names its own boot file (options 66 and 67), {files_of(foreign, server)}. "
             "Some firmware prefers it and never contacts provd.",
-            advice="Remove network boot, next-server and options 66 and 67 from that DHCP server, or let "
+            advice="Remove PXE boot, next-server and options 66 and 67 from that DHCP server, or let "
             "them name provd.",
         )
     names = {offer.server_name for offer in gives if offer.server_name and not offer.boot_file}
@@ -116,7 +116,7 @@ def check_proxy_offers(server: Server, proxies: Sequence[Offer], own: Collection
         CHECK,
         f"{name_of(server)} is another proxy-DHCP server{f' and offers {files}' if files else ''}. Machines "
         "boot from whichever server replies first.",
-        advice="Disable network boot there (dnsmasq: `dhcp-range=…,proxy`; also FOG, WDS, netboot.xyz or "
+        advice="Disable PXE boot there (dnsmasq: `dhcp-range=…,proxy`; also FOG, WDS, netboot.xyz or "
         "another provd), or move it to another network.",
     )
 

@@ -39,7 +39,7 @@ class SealedValues:
             for host, history in config_backup.history_by_host(db).items()
             if self._has_other_key(db, history)
         }
-        lost = {"power passwords": passwords, "saved settings": settings}
+        lost = {"power passwords": passwords, "configuration backups": settings}
         names = [f"the {what} of {', '.join(sorted(hosts))}" for what, hosts in lost.items() if hosts]
         names += [
             f"the secrets of {row.key}"
@@ -47,12 +47,12 @@ class SealedValues:
             if row.sealed is not None and not self._opens(row.sealed, stored.seal_context(row.key))
         ]
         if not names:
-            return ok(NAME, "It opens all power passwords and saved settings.")
+            return ok(NAME, "It opens all power passwords and configuration backups.")
         return warning(
             NAME,
             f"provd cannot read {' and '.join(names)}: they were encrypted with another database key.",
             advice=f"{RESTORE_KEY}, and restart provd. If the key is lost, enter passwords and URLs again; "
-            "the next rebuild of a node saves its settings again.",
+            "the next rebuild of a node makes a new configuration backup.",
         )
 
     def check_damage(self, db: Db) -> Check | None:
@@ -70,7 +70,8 @@ class SealedValues:
             return None
         return warning(
             "Snapshots",
-            f"These saved settings are damaged: {', '.join(names)}. A replacement names what it cannot read.",
+            f"These configuration backups are damaged: {', '.join(names)}. "
+            "A replacement names what it cannot read.",
             advice="Check the disk of provd's machine, and run `provd host saved-settings HOST --take`.",
         )
 

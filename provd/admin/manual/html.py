@@ -1,7 +1,6 @@
 """Renders a page of the manual for the dashboard."""
 
 import posixpath
-import re
 from functools import cache
 from itertools import pairwise
 from urllib.parse import urlsplit
@@ -9,7 +8,7 @@ from urllib.parse import urlsplit
 from markdown_it import MarkdownIt
 from markdown_it.token import Token
 
-from provd.admin.manual.pages import START, Page, pages
+from provd.admin.manual.pages import START, Page, anchor_of, pages
 
 LINKS = {"link_open": "href", "image": "src"}
 
@@ -37,11 +36,7 @@ def render(page: Page) -> str:
 
 
 def anchor(heading: Token) -> str:
-    """Return the anchor of a heading.
-
-    It is the same as on GitHub and Gitea, so that the same links work there.
-    """
-    return re.sub(r"[^\w -]", "", plain_text(heading).lower()).replace(" ", "-")
+    return anchor_of(plain_text(heading))
 
 
 def plain_text(token: Token) -> str:

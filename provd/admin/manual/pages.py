@@ -10,19 +10,60 @@ from attrs import frozen
 from provd.domain.errors import ConfigError
 
 START = "README"
+CONTENTS = "contents"
 DOCS = "deploy/docs"
-ATTACHED = ("deploy/examples/*", "deploy/*.png", "deploy/*.json", "deploy/*.yaml")
+ATTACHED = ("deploy/examples/*", "deploy/*.png", "deploy/*.json", "deploy/*.yaml", "deploy/contributing/*.md")
 MERGED: dict[str, str] = {
+    "absence": "alerts#checks",
     "backups": "recovery",
-    "final-backup": "guests#guests-that-go-through-a-backup",
-    "going-home": "rescue#return-the-guests",
-    "image-cache": "network-boot#an-http-cache-for-images",
+    "benchmarks": "tested#for-contributors",
+    "cluster-types": "rebuild#qdevice-replication-and-ceph",
+    "dashboard": "getting-started",
+    "development": "tested#for-contributors",
+    "disks": "data#which-disks-are-erased",
+    "docker": "install#in-docker",
+    "final-backup": "data#guests-that-go-through-a-backup",
+    "first-look": "getting-started#take-a-first-look",
+    "glossary": "api#older-words",
+    "going-home": "dead-node#return-the-guests",
+    "guests": "data#guests",
+    "image-cache": "install#an-http-cache-for-images",
+    "machines": "how-a-rebuild-works",
+    "monitoring": "notifications#health-and-alerts",
+    "move": "rebuild#on-a-new-disk-or-machine",
+    "network-boot": "how-a-rebuild-works",
     "next-boot": "updates",
+    "no-network-boot": "troubleshooting#my-machine-does-not-boot-from-the-network",
+    "no-subscription": "updates#updates-without-a-subscription",
+    "one-machine": "cluster#a-single-node",
+    "operations": "troubleshooting#an-operation-has-failed",
+    "power": "profile#power-control",
     "rebuild-details": "rebuild",
-    "replace-details": "replace",
+    "replace": "dead-node#bring-the-node-back",
+    "replace-details": "dead-node#bring-the-node-back",
+    "rescue": "dead-node",
+    "restore": "data#what-comes-back",
+    "restore-guest": "troubleshooting#restore-a-guest-by-hand",
+    "saved-files": "recovery#get-a-file-back",
+    "scheduled-updates": "updates#scheduled-updates",
+    "selftest": "add-machine#test-installation",
+    "servers": "forecast#infrastructure-guests",
     "update-details": "updates",
+    "upgrading": "changelog#upgrading",
+    "usb-stick": "rebuild#from-a-usb-stick",
 }
 """The names of former pages, and the `page` or `page#anchor` that has their subject."""
+TOPICS = {
+    "backup-server": "troubleshooting#a-backup-server-that-holds-its-own-backup",
+    "boot-disks": "troubleshooting#boot-disks",
+    "leave-ceph": "troubleshooting#take-a-node-out-of-ceph",
+    "lost-qdevice": "troubleshooting#the-qdevice-is-gone-too",
+    "missing-votes": "troubleshooting#more-votes-are-missing",
+    "old-volumes": "dead-node#if-a-volume-exists-twice",
+    "small-ceph": "troubleshooting#when-ceph-is-too-small",
+    "two-dead-nodes": "troubleshooting#two-of-three-nodes-are-dead",
+}
+"""Short names of the sections that messages recommend."""
 
 
 @frozen
@@ -52,22 +93,38 @@ def root() -> Path:
 
 @cache
 def pages() -> Mapping[str, Page]:
-    """Return all pages by name: the README, then the others in the order of the table at its end."""
+    """Return all pages by name: the README, the table of contents, and then the others in its order."""
     folder = root()
-    start = _read(folder, folder / f"{START}.md")
-    place = {name: place for place, name in enumerate(re.findall(rf"{DOCS}/([\w-]+)\.md", start.text))}
-    files = sorted((folder / DOCS).glob("*.md"), key=lambda file: place.get(file.stem, len(start.text)))
-    return {START: start} | {file.stem: _read(folder, file) for file in files}
+    start, contents = _read(folder, folder / f"{START}.md"), _read(folder, folder / DOCS / f"{CONTENTS}.md")
+    files = (folder / DOCS / f"{name}.md" for name in _linked(contents.text))
+    return {START: start, CONTENTS: contents} | {file.stem: _read(folder, file) for file in files}
 
 
 @cache
 def chapters() -> Mapping[str, list[Page]]:
-    """Return the pages of each chapter by its title.
+    """Return the pages of each chapter by its title. Each section of the table of contents is a chapter."""
+    sections = (text.partition("\n") for text in pages()[CONTENTS].text.split("\n## ")[1:])
+    return {title: [pages()[name] for name in _linked(links)] for title, _, links in sections}
 
-    Each row of the table at the end of the README is a chapter.
-    """
-    rows = re.findall(rf"^\| ([^|\[]+) \|(.*{DOCS}.*)", pages()[START].text, re.MULTILINE)
-    return {title: [page for page in pages().values() if f"({page.path})" in links] for title, links in rows}
+
+def text_of(name: str) -> str | None:
+    """Return the text of a page. For a former page or a topic, it begins at the heading of that subject."""
+    page, _, anchor = (MERGED | TOPICS).get(name, name).partition("#")
+    if page not in pages():
+        return None
+    text = pages()[page].text
+    headings = re.finditer(r"^#+ (.*)", text, re.MULTILINE)
+    return next((text[heading.start() :] for heading in headings if anchor_of(heading[1]) == anchor), text)
+
+
+def anchor_of(title: str) -> str:
+    """Return the anchor of a heading. It is the same as on GitHub and Gitea, so that links work there too."""
+    return re.sub(r"[^\w -]", "", title.lower()).replace(" ", "-")
+
+
+def _linked(text: str) -> list[str]:
+    """Return the names of the pages to which a text links."""
+    return re.findall(r"\(([\w-]+)\.md\)", text)
 
 
 @cache

@@ -10,11 +10,11 @@ from itertools import pairwise
 from attrs import frozen
 
 from provd.admin.manual.html import anchor, parser, plain_text
-from provd.admin.manual.pages import START, Page, pages
+from provd.admin.manual.pages import CONTENTS, START, Page, pages
 
 MOST_MATCHES = 15
 EXCERPT_WORDS = 36
-ABOUT_THE_PROJECT = (START, "benchmarks", "changelog", "development", "tested")
+ABOUT_THE_PROJECT = (START, CONTENTS, "alerts", "api", "changelog", "command-line", "tested")
 """These pages mention every subject, so they rank below those that explain one."""
 QUESTION_WORDS = "am can did do does how I me my should what when where which why"
 """Words that a search ignores. They are rare in a manual, but say nothing about the subject."""
@@ -31,6 +31,7 @@ SYNONYMS = (
     "remove delete",
     "undo rollback revert",
     "stuck hang frozen",
+    "pxe netboot",
     "router gateway opnsense pfsense openwrt",
     "login sign",
 )

@@ -26,7 +26,9 @@ After it, all nodes are searched for backups, so one that hangs does not use up 
 LOCKED_OUT = (
     f"{lockout.MESSAGE} {lockout.ADVICE} Cancel its operations first. If no node runs any more, restart provd"
 )
-OUTDATED = f"provd has found copies of a newer state, so it changes no machine. {OUTDATED_ADVICE}".rstrip(".")
+OUTDATED = f"provd has found backups of a newer state, so it changes no machine. {OUTDATED_ADVICE}".rstrip(
+    "."
+)
 
 
 @define(eq=False)

@@ -88,7 +88,7 @@ class Contents:
         try:
             await trio.to_thread.run_sync(write, self._manifest())
         except (OSError, BadCopy, ConfigError) as exc:
-            raise StoreError(f"provd cannot create a copy: {exc}") from exc
+            raise StoreError(f"provd cannot create a backup: {exc}") from exc
 
     def _manifest(self) -> bytes:
         """Return the JSON manifest of a backup: the address and token for the cluster, and the settings that

@@ -75,7 +75,7 @@ async def put_copy(directory: Path, copy: Path, replaced: Collection[str]) -> bo
                 os.fsync(written.fileno())
                 os.posix_fadvise(written.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
             if not filecmp.cmp(copy, draft, shallow=False):
-                raise StoreError("the copy differs when it is read back")
+                raise StoreError("the backup differs when it is read back")
             draft.replace(directory / copy.name)
         finally:
             draft.unlink(missing_ok=True)

@@ -187,7 +187,7 @@ def _messages(source: IO[bytes], key: CopyKey) -> Iterator[bytes]:
         return data
 
     if source.read(len(MAGIC)) != MAGIC:
-        raise BadCopy("it is damaged, or not a copy that this release of provd reads")
+        raise BadCopy("it is damaged, or not a backup that this release of provd reads")
     if read(ID_BYTES) != key.id:
         raise OtherKey("it was made with another recovery key")
     state = sodium.crypto_secretstream_xchacha20poly1305_state()

@@ -166,7 +166,7 @@ class Handover:
             others = await find_other_credentials(session, own)
             # An administrator may have given them any name.
             named = [token.name for token in tokens if token.user not in others.users]
-            keys = {KeyPair(seed, "").body: "of the copy" for seed in former.keys}
+            keys = {KeyPair(seed, "").body: "of the backup" for seed in former.keys}
             others = evolve(others, tokens=sorted({*others.tokens, *named}), keys={**keys, **others.keys})
             await remove_other_credentials(session, others, own)
         for token in tokens:

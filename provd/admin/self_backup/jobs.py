@@ -8,7 +8,7 @@ from provd.domain.background_jobs import BackgroundJob
 
 COPIES = BackgroundJob(
     name="copies",
-    done="saved a copy of itself on the nodes",
+    done="saved a backup of itself on the nodes",
     every=timedelta(days=1),
     overdue_after=timedelta(days=2),
     retry=timedelta(minutes=15),
@@ -22,7 +22,7 @@ COPIES = BackgroundJob(
 COPY_DIRECTORY = evolve(
     COPIES,
     name="copy_directory",
-    done="saved a copy of itself in {subject}",
+    done="saved a backup of itself in {subject}",
     covered_by=("recovery:{subject}",),
     advice='Start the NAS, name another directory, or go without one: `provd recovery directory ""`.',
 )

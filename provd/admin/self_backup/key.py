@@ -24,13 +24,13 @@ provd recovery key
 
 {key}
 
-Keep it outside your cluster, for example in a password manager. With a copy
+Keep it outside your cluster, for example in a password manager. With a backup
 of provd, it opens every secret that provd has, also root on all nodes.
 
 To get provd back: install it on any machine, connect the cluster with the
 root password, and give this key. Or run: provd recovery restore ADDRESS
 
-The installation needs the internet. If your router or name server is a guest,
+The installation needs the internet. If your router or DNS server is a guest,
 install a spare provd on a laptop now: see `provd manual recovery`.
 """
 _LOOKALIKES = str.maketrans("018", "OIB")

@@ -28,7 +28,7 @@ EVERY = 60.0
 
 MESSAGE = (
     "The cluster refuses provd's API token and its SSH key. Most likely another provd has taken over with "
-    "the recovery key. This one makes no more copies, and changes no machine."
+    "the recovery key. This one makes no more backups, and changes no machine."
 )
 ADVICE = (
     "Shut this provd down. If there is no other one, run `provd cluster disconnect --force`, and connect "

@@ -131,10 +131,10 @@ async def fetch_copy(session: Session, name: str, length: int, target: Path) -> 
     ):
         while piece := await out.receive():
             if (length := length - len(piece)) < 0:
-                raise SshFailed("it sent more than the size of the copy")
+                raise SshFailed("it sent more than the size of the backup")
             await file.write(piece)
         if (done := await out.result()).exit_status != 0:
-            raise SshFailed(done.last_lines or "it could not read the copy")
+            raise SshFailed(done.last_lines or "it could not read the backup")
 
 
 async def remove_copies(session: Session, names: Collection[str]) -> None:

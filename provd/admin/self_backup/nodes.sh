@@ -27,7 +27,7 @@ case "$action" in
         dd if="$directory/$1.partial" iflag=nocache count=0 status=none || true
         if [ "$(sha256sum <"$directory/$1.partial")" != "$2  -" ]; then
             rm -f "$directory/$1.partial"
-            echo "the copy differs when it is read back" >&2
+            echo "the backup differs when it is read back" >&2
             exit 1
         fi
         mv "$directory/$1.partial" "$directory/$1"

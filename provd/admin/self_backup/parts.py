@@ -75,7 +75,7 @@ class SelfBackup:
             return warning(
                 NAME,
                 "provd cannot read its access to the cluster: it was encrypted with another database key.",
-                advice=f"{RESTORE_KEY}. Or recover provd from a copy, or connect the cluster again.",
+                advice=f"{RESTORE_KEY}. Or recover provd from a backup, or connect the cluster again.",
             )
         if state.is_outdated:
             message = f"{outdated_message(state)}. provd changes no machine until you decide."
@@ -93,11 +93,13 @@ class SelfBackup:
         if state.other_copies:
             return warning(
                 NAME,
-                f"{WOULD_NOT}. The nodes have copies of a former provd, with its hosts and saved settings.",
+                f"{WOULD_NOT}. The nodes have backups of a former provd, "
+                "with its hosts and configuration backups.",
                 advice="Give its recovery key: `provd recovery restore`. Without it, they are lost.",
             )
         return warning(
             NAME,
-            f"{WOULD_NOT}: its hosts, settings and the saved settings of all nodes would be lost.",
-            advice="Turn on copies and save the recovery key: `provd recovery on`. Or decline them.",
+            "provd has no backup. Its hosts, "
+            "settings and the configuration backups of all nodes would be lost with its machine.",
+            advice="Turn on backups and save the recovery key: `provd recovery on`. Or decline them.",
         )

@@ -76,9 +76,9 @@ def _report(
 ) -> None:
     """Log the places on which a backup was saved, and warn once for each place that begins to fail."""
     if done:
-        message = f"saved and verified a copy of provd on {listed(done)}"
+        message = f"saved and verified a backup of provd on {listed(done)}"
         change.note(NewActivity(event=Event.RECOVERY_COPIED, message=message))
     for place in before:
         if place.name in problems and not place.has_failed:
-            message = f"no copy of provd was saved on {place.name}: {problems[place.name]}"
+            message = f"no backup of provd was saved on {place.name}: {problems[place.name]}"
             change.note(NewActivity(event=Event.RECOVERY_NOT_COPIED, message=message, level=Level.WARNING))

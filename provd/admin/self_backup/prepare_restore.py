@@ -32,7 +32,7 @@ from provd.store.database import Db, open_store
 from provd.store.updates import schedule
 from provd.system.keys import STATE_FILE_NAME, KeyPair, Seal
 
-PAUSED = "provd was recovered from a copy"
+PAUSED = "provd was recovered from a backup"
 OF_THE_MACHINE = (*keys.NETWORK_BOOT, keys.PUBLIC_URL, "server.allowed_hosts", "proxmox.own_guest")
 """These settings stay as they are on this machine."""
 
@@ -67,7 +67,7 @@ class UnpackedBackup:
             store.check()
             if not replace and (own := list(self._own_state(store.read(hosts.hostnames)))):
                 raise NeedsAnswer(
-                    f"this provd has {listed(own)}, which the copy would replace.",
+                    f"this provd has {listed(own)}, which the backup would replace.",
                     "replace",
                     ["To agree, pass --replace, or replace in the API"],
                 )
@@ -109,7 +109,7 @@ class UnpackedBackup:
         if count := store.read(takeover.count_operations):
             yield f"a history of {counted(count, 'operation')}"
         if store.read(self_backup.state).sealed_key is not None:
-            yield "copies and a recovery key of its own"
+            yield "backups and a recovery key of its own"
 
     def _adopt_access(
         self,
@@ -168,14 +168,14 @@ class UnpackedBackup:
         config = self.present.config
         kept, files = swap.kept_dir(config.paths.state_dir, self.at), ImageFiles(config.paths.images_dir)
         if missing := [image.name for image in images.everything(db) if files.problem(image)]:
-            yield f"Images are not in a copy. Download or import these again: {', '.join(missing)}"
+            yield f"Images are not in a backup. Download or import these again: {', '.join(missing)}"
         if (scheduled := schedule.get(db)) is not None and scheduled.timezone is None:
             yield (
-                "The schedule of updates has no time zone in this copy, and gets that of this machine. "
+                "The schedule of updates has no time zone in this backup, and gets that of this machine. "
                 "Check it with `provd cluster schedule show`"
             )
         if not config.network_confirmed:
-            yield "Network boot is off until you confirm this machine's network on the page Settings"
+            yield "PXE boot is off until you confirm this machine's network on the page Settings"
         if manifest["address"] and not has_cluster and created_cluster.get(db) is None:
             yield "The former provd had no API token and SSH key of its own. Connect the cluster"
         if manifest["has_password"]:
@@ -188,8 +188,8 @@ class UnpackedBackup:
             )
         if manifest["only_in_files"]:
             yield f"These need the files: {', '.join(manifest['only_in_files'])}"
-        yield "Archives of rebuilds are not in a copy"
-        yield "API tokens and roles of accounts that were revoked after the copy are valid again"
+        yield "Archives of rebuilds are not in a backup"
+        yield "API tokens and roles of accounts that were revoked after the backup are valid again"
         yield f"What this provd had before is in {kept / swap.BEFORE}"
 
     def _record(self, db: Db, sealed_former: bytes | None, notes: list[str]) -> None:
@@ -205,7 +205,7 @@ class UnpackedBackup:
             recovered_at=self.at,
             notes=tuple(notes),
         )
-        message = f"{self.by} recovered provd from the copy of {self.summary.taken_at:%Y-%m-%d %H:%M} UTC"
+        message = f"{self.by} recovered provd from the backup of {self.summary.taken_at:%Y-%m-%d %H:%M} UTC"
         event = Event.RECOVERY_RESTORED
         activity.append(db, NewActivity(event=event, message=f"{message} ({self.source})"), self.at)
         for note in self.skipped:

@@ -44,9 +44,9 @@ class RestoreRequest:
     login: ConnectRequest | None = None
     """For a provd that is not connected yet. It also works without quorum."""
     uploaded: bool = False
-    """Use the uploaded file instead of the copies on the nodes."""
+    """Use the uploaded file instead of the backups on the nodes."""
     replace: bool = False
-    """Also if this provd has hosts, a history or copies of its own."""
+    """Also if this provd has hosts, a history or backups of its own."""
 
 
 @frozen(kw_only=True)
@@ -116,9 +116,9 @@ class Restorer:
                     self._is_decided = True
                     self.contents.settings.request_rebuild()
             except StoreDamaged as exc:
-                raise Conflict(f"this provd cannot use the copy: {exc}") from exc
+                raise Conflict(f"this provd cannot use the backup: {exc}") from exc
             except OSError as exc:
-                raise StoreError(f"provd cannot prepare the copy, nothing has changed: {exc}") from exc
+                raise StoreError(f"provd cannot prepare the backup, nothing has changed: {exc}") from exc
         taken_at = adoption.summary.taken_at
         return Restored(at=adoption.at, taken_at=taken_at, source=adoption.source, notes=notes)
 
@@ -202,7 +202,7 @@ class Restorer:
             raise Invalid(f"provd cannot use this file: {exc}", field) from exc
         if found.cluster and summary.cluster not in ("", found.cluster):
             raise Conflict(
-                f"the copy is for the cluster {summary.cluster}, but provd has reached {found.cluster}"
+                f"the backup is for the cluster {summary.cluster}, but provd has reached {found.cluster}"
             )
         is_from_node = (
             fetched is not None and found.sources is not None and fetched.place != found.sources.share
@@ -239,10 +239,10 @@ class Restorer:
             with trio.fail_after(LOGIN_SECONDS):  # Only its certificate may be new.
                 if key is not None and await self.connector.verifier.accepts_key(node, key):
                     return
-            problem = f"the copy is not for the system on {node.name}, which refuses its SSH key"
+            problem = f"the backup is not for the system on {node.name}, which refuses its SSH key"
         except (OutsideFailed, trio.TooSlowError) as exc:
             cause = str(exc) or "no response"
-            problem = f"provd cannot tell whether the copy is for {node.name} ({cause}), so try again"
+            problem = f"provd cannot tell whether the backup is for {node.name} ({cause}), so try again"
         if found.contact:
             first = "give no address of a node"
         elif access.created:
@@ -250,7 +250,7 @@ class Restorer:
         else:
             first = "remove proxmox.existing_node from the configuration, and restart provd"
         raise Conflict(
-            f"{problem}. The copy does not know its certificate",
+            f"{problem}. The backup does not know its certificate",
             advice=[
                 f"If Proxmox VE was installed there again, {first}. Then recover from a file, and bring the "
                 f"node back with `provd host replace NAME --onto {node.address}`"
@@ -268,7 +268,7 @@ class Restorer:
             return
         if copied.read_bytes() != self.contents.seal.master:
             raise Conflict(
-                f"the copy has its own database key. Remove the credential {CREDENTIAL_NAME} from the "
+                f"the backup has its own database key. Remove the credential {CREDENTIAL_NAME} from the "
                 "systemd "
                 "unit, restart provd, and recover again"
             )

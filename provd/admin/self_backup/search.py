@@ -44,7 +44,7 @@ class Search:
             if not login.status.quorate and await nodes.read_heads(login.root):
                 raise NeedsAnswer(
                     f"the node {login.root.node_name} has no quorum, so provd cannot connect. But it has "
-                    "copies of a former provd.",
+                    "backups of a former provd.",
                     FIELD,
                     [f"To recover it, give its recovery key: `provd recovery restore {login.address}`"],
                 )
@@ -73,7 +73,7 @@ class Search:
             before = self_backup.state(change.db)
             self_backup.update(change.db, other_copies=holders, other_access=access)
             if (holders or access) and (holders, access) != (before.other_copies, before.other_access):
-                things = [*access, *([f"copies on {', '.join(holders)}"] if holders else [])]
+                things = [*access, *([f"backups on {', '.join(holders)}"] if holders else [])]
                 message = f"another provd has {', '.join(things)}. Recover or remove it on the page Recovery"
                 change.note(NewActivity(event=Event.RECOVERY_FOUND, message=message, level=Level.WARNING))
 
@@ -96,7 +96,7 @@ class Search:
         if not done:
             raise ClusterFailed("; ".join(problems.values()) or "provd has no cluster: connect one first")
         message = f"{by} removed the access of other provds"
-        message += f", and their copies on {', '.join(done)}" if with_copies else ""
+        message += f", and their backups on {', '.join(done)}" if with_copies else ""
         await self.copies.fleet.note(NewActivity(event=Event.RECOVERY_CHANGED, message=message))
         await self.observe()
         return problems
@@ -141,7 +141,7 @@ async def sources_without_quorum(login: RootLogin, key: CopyKey, ssh: SshSection
     if not seed:
         if errors and all(isinstance(error, OtherKey) for error in errors):
             raise Invalid(OTHER_KEY, FIELD)
-        raise Conflict(f"{login.root.node_name} has no usable copy. Try another node, or a file")
+        raise Conflict(f"{login.root.node_name} has no usable backup. Try another node, or a file")
     # A holder that this node counts as offline may still answer.
     addresses = {node.name: str(node.ip) for node in login.status.nodes if node.ip is not None}
     addresses[login.root.node_name] = str(login.address)

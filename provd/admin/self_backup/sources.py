@@ -15,7 +15,7 @@ from provd.admin.self_backup.key import FIELD, CopyKey
 from provd.domain.errors import Conflict, Invalid, StoreError
 from provd.domain.recovery.paused_replication import WITHOUT_PROVD
 
-OTHER_KEY = "the copies were made with another recovery key. Use the last key of the former provd"
+OTHER_KEY = "the backups were made with another recovery key. Use the last key of the former provd"
 
 START_NODES = f"Otherwise start the nodes that are off. {WITHOUT_PROVD}".rstrip(".")
 
@@ -76,7 +76,7 @@ class Sources:
             raise Invalid(OTHER_KEY, FIELD)
         advice = [START_NODES] if problems.keys() - {self.share} else []
         raise Conflict(
-            f"no node has a usable copy{' that is newer than this state' if newer_than else ''}",
+            f"no node has a usable backup{' that is newer than this state' if newer_than else ''}",
             evidence=skipped,
             advice=["If you have a file, use that", *advice],
         )

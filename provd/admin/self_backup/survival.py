@@ -15,9 +15,9 @@ TOO_OLD: Mapping[Kind, timedelta] = {
     Kind.DIRECTORY: timedelta(days=2),
     Kind.FILE: timedelta(days=30),
 }
-WOULD_NOT = "provd would not survive its machine"
+WOULD_NOT = "provd has no backup on another machine"
 NEEDED_OFFLINE = (
-    "The recovery key, and a copy that you can reach while the guests are off",
+    "The recovery key, and a backup that you can reach while the guests are off",
     f"A laptop or Raspberry Pi with provd {__version__} or later, if this provd runs on a node",
     "A free address in the network of the nodes for that machine, because DHCP may be gone",
     "A USB stick with the installer of the Proxmox VE release that the nodes run",
@@ -27,7 +27,7 @@ NEEDED_OFFLINE = (
 If the router dies with a node, nothing can be downloaded.
 """
 OUTDATED_ADVICE = (
-    "Recover the newer state with `provd recovery restore --replace`, or give it up with "
+    "Recover the newer state with `provd recovery restore --replace`, or discard it with "
     "`provd recovery keep`. If a second provd runs from the same backup, shut one down first."
 )
 
@@ -38,7 +38,7 @@ def outdated_message(state: State) -> str:
     """
     where = listed(places) if (places := newer_places(state)) else "nodes that do not answer"
     return (
-        f"provd runs with an older state: there are copies on {where} that it has not written. "
+        f"provd runs with an older state: there are backups on {where} that it has not written. "
         f"The last one is named {newer_until(state):%Y-%m-%d %H:%M} UTC"
     )
 
@@ -51,16 +51,16 @@ def check_copies(state: State, places: Sequence[Place], at: datetime) -> Check |
     failing = [place.name for place in places if place.has_failed]
     if message := overdue(state, places, at):
         message += f". The last one was not saved on {', '.join(failing)}" if failing else ""
-        return warning(NAME, f"{message}.", evidence, "Run `provd recovery copy`, or download a copy.")
+        return warning(NAME, f"{message}.", evidence, "Run `provd recovery copy`, or download a backup.")
     if not any(_is_safe(place, at) and not place.is_offline for place in places):
         return warning(
             NAME,
-            f"{WOULD_NOT}: no other machine that is online has a copy.",
+            f"{WOULD_NOT} that is online.",
             evidence,
-            "Name a directory on a NAS, or download a copy to another machine.",
+            "Name a directory on a NAS, or download a backup to another machine.",
         )
     if failing:
-        message = f"The last copy of provd was not saved on {', '.join(failing)}."
+        message = f"The last backup of provd was not saved on {', '.join(failing)}."
         advice = "Correct that, and run `provd recovery copy`."
         if state.directory in failing:
             advice += ' To go without the directory, run `provd recovery directory ""`.'
@@ -75,9 +75,11 @@ def overdue(state: State, places: Sequence[Place], at: datetime) -> str:
     if any(_is_safe(place, at) for place in places):
         return ""
     if times := [place.taken_at for place in places if place.is_elsewhere and place.taken_at is not None]:
-        return f"The newest copy of provd on another machine is from {max(times):%Y-%m-%d}, which is too old"
+        return (
+            f"The newest backup of provd on another machine is from {max(times):%Y-%m-%d}, which is too old"
+        )
     if state.keyed_at is not None and at - state.keyed_at > TOO_OLD[Kind.NODE]:
-        return f"{WOULD_NOT}: no other machine has got a copy since {state.keyed_at:%Y-%m-%d}"
+        return f"{WOULD_NOT} since {state.keyed_at:%Y-%m-%d}"
     return ""
 
 

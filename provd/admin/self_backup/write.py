@@ -173,7 +173,7 @@ class BackupWriter:
     def remains(self) -> list[str]:
         """Return a note on which nodes keep backups of provd after it disconnects, or an empty list."""
         where = f"in {nodes.DIRECTORY} on {', '.join(self._holders)}"
-        return [f"Encrypted copies of provd stay {where}. You can delete them"] if self._holders else []
+        return [f"Encrypted backups of provd stay {where}. You can delete them"] if self._holders else []
 
     # --- the owner's decisions ---
 
@@ -185,7 +185,7 @@ class BackupWriter:
             keyed_at = self._next_time()
             self_backup.update(change.db, sealed_key=sealed, keyed_at=keyed_at, declined=False, tried_at=None)
             self_backup.forget_places(change.db)
-            _note(change, f"{by} saved a new recovery key, and copies of provd are on")
+            _note(change, f"{by} saved a new recovery key, and backups of provd are on")
 
         async with self.lock:
             if key != self.key:
@@ -203,9 +203,9 @@ class BackupWriter:
 
         def write(change: Change) -> None:
             if not self_backup.state(change.db).is_outdated:
-                raise Conflict("provd has found no copy that is newer than its state")
+                raise Conflict("provd has found no backup that is newer than its state")
             discard_newer(change.db)
-            _note(change, f"{by} kept this state of provd, and gave up the newer copies", Level.WARNING)
+            _note(change, f"{by} kept this state of provd, and discarded the newer backups", Level.WARNING)
 
         async with self.lock:
             await self.fleet.change(write)
@@ -220,7 +220,7 @@ class BackupWriter:
         def write(change: Change) -> None:
             self_backup.update(change.db, sealed_key=None, keyed_at=None, declined=True)
             self_backup.forget_places(change.db)
-            _note(change, f"{by} declined copies: provd will not survive its machine", Level.WARNING)
+            _note(change, f"{by} declined backups: provd is lost if its machine dies", Level.WARNING)
 
         async def remove(node: str, session: Session) -> None:
             """Delete the backups of this state from the node."""
@@ -249,7 +249,7 @@ class BackupWriter:
         def write(change: Change) -> None:
             self_backup.update(change.db, directory=path)
             self_backup.forget_places(change.db, Kind.DIRECTORY)
-            _note(change, f"{by} set the directory for copies of provd to {path or 'none'}")
+            _note(change, f"{by} set the directory for backups of provd to {path or 'none'}")
 
         await self.fleet.change(write)
         if path:
@@ -368,7 +368,7 @@ class BackupWriter:
             return MESSAGE
         if blocks_new_backups(self.state):
             return f"{outdated_message(self.state)}. {OUTDATED_ADVICE}"
-        return "copies are off" if self.key is None else ""
+        return "backups are off" if self.key is None else ""
 
     def _deferral(self, _subject: str) -> str:
         """Return why the backup jobs have to wait (backups are not allowed, or there is no online node and no
@@ -452,7 +452,7 @@ class BackupWriter:
     def _require_key(self) -> CopyKey:
         """Return the key of the backups. Raises `Conflict` if they are off."""
         if (key := self.key) is None:
-            raise Conflict("copies are off. Turn them on first, to get a recovery key")
+            raise Conflict("backups are off. Turn them on first, to get a recovery key")
         return key
 
     async def _make(self, *, is_forced: bool) -> str:
@@ -537,12 +537,12 @@ class BackupWriter:
         if is_current and not place.problem and self.history.own(names, path):
             return None
         if path != self.state.directory:
-            raise Conflict("it is no longer the directory for copies")
+            raise Conflict("it is no longer the directory for backups")
         error = await self._make(is_forced=True) if self._latest is None else ""
         if refusal := self._refusal():
             raise Conflict(refusal)
         if (copy := self._latest) is None:
-            raise StoreError(error or "a newer copy is under way")
+            raise StoreError(error or "a newer backup is under way")
         self._offered = copy
         with TemporaryDirectory(dir=self._work) as work:
             file = Path(work, copy.file.name)
@@ -592,7 +592,9 @@ class BackupWriter:
             if is_elsewhere:
                 place = Place(name="downloaded file", kind=Kind.FILE, taken_at=change.at, is_elsewhere=True)
                 self_backup.put_place(change.db, place)
-            change.note(NewActivity(event=Event.RECOVERY_COPIED, message=f"{by} downloaded a copy of provd"))
+            change.note(
+                NewActivity(event=Event.RECOVERY_COPIED, message=f"{by} downloaded a backup of provd")
+            )
 
         await self.fleet.change(write)
 

@@ -2,7 +2,7 @@
 
 Each operation has its own secret URL, which is given out only in the boot script. It works while the host
 boots the installer, and stops working as soon as the answer file was sent. It ends with an id of the image's
-content, so that an HTTP cache can share files between operations (deploy/docs/network-boot.md).
+content, so that an HTTP cache can share files between operations (deploy/docs/install.md).
 """
 
 import hmac

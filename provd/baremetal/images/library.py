@@ -192,7 +192,7 @@ class ImageLibrary:
         for boot in self.fleet.store.read(boot_once.everything):
             if name in (boot.program, boot.initrd) and boot.is_offered(now()):
                 host = self.fleet.host(boot.host_id)
-                raise Conflict(f"{host.hostname} boots {name} at its next network boot. Cancel that first")
+                raise Conflict(f"{host.hostname} boots {name} at its next PXE boot. Cancel that first")
         await self._in_thread(lambda: self.tools.remove(name))
         await self.fleet.note(NewActivity(event=Event.IMAGE_REMOVED, message=f"{by} removed the tool {name}"))
 

@@ -40,14 +40,14 @@ def disk_selector(selection: DiskSelection) -> dict[str, object]:
     if selection.question:
         raise UnclearDisk(selection.question)
     if pending := selection.pending:
-        raise UnclearDisk(f"the live system has not erased {pending[0].described} yet. Restart the machine")
+        raise UnclearDisk(f"the live system has not erased {pending[0].described} yet. Reboot the machine")
     if patterns := serial_filter(selection):
         return {"filter": patterns}
     if selection.current:
         return {"disk-list": [disk.device for disk in selection.erased]}
     if selection.expects_list:
         raise UnclearDisk(
-            "the machine did not report its disks in this boot. Restart it, or name the disk by its serial "
+            "the machine did not report its disks in this boot. Reboot it, or name the disk by its serial "
             "number and rebuild the host"
         )
     if selection.chosen and len(selection.chosen) == len(selection.latest.disks):

@@ -139,7 +139,7 @@ async def restart_if_needed(context: OperationContext, ssh: HostSsh) -> None:
             pass  # the reboot ended the connection
         if not reported and state != "booting":
             await context.report(
-                Event.HOST_RESTARTED, "restarting once, because a package or setting needs it"
+                Event.HOST_RESTARTED, "rebooting once, because a package or setting needs it"
             )
             reported = True
         await pauses.wait()

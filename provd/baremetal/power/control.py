@@ -33,7 +33,7 @@ from provd.store.host_changes import Fleet
 POWER_SECONDS = 8.0
 """Time limit for the power driver of the host."""
 
-BY_HAND = "start or restart the machine by hand, and choose network boot (F12 on most machines)"
+BY_HAND = "start or reboot the machine by hand, and choose PXE boot (F12 on most machines)"
 
 DRIVER_SECONDS = 60.0
 """The time limit for one action of a driver. BMCs are slow, but not slower than this."""

@@ -174,7 +174,7 @@ class Bmc:
                     if (await self._get(path, BootSettings)).boot.is_network:
                         return
         raise PowerFailed(
-            f"{self.settings.url} accepted the network boot, but does not show it as set. Put the network"
+            f"{self.settings.url} accepted the PXE boot, but does not show it as set. Put the network"
             " first in the machine's boot order"
         )
 

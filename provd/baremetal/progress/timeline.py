@@ -52,7 +52,7 @@ MILESTONES: Mapping[State, Milestone] = {
         "the machine cannot reach, or a network link that comes up slowly.",
         left=(
             NO_DISK,
-            "An installer that is starting gets no answer file and stops. Restart the machine then.",
+            "An installer that is starting gets no answer file and stops. Reboot the machine then.",
         ),
     ),
     State.INSTALLING: Milestone(
@@ -67,7 +67,7 @@ MILESTONES: Mapping[State, Milestone] = {
         ),
     ),
     State.INSTALLED: Milestone(
-        title="Restart into the new system",
+        title="Reboot into the new system",
         next=State.FIRST_BOOT,
         expected="the new system to boot and contact provd (90 s later without internet access)",
         check="Check that the machine boots from that disk and can reach provd. On the host: "
@@ -127,6 +127,18 @@ class ExpectedContact:
     """
 
 
+OTHER_MAC = (
+    "If Linux sees another MAC address than the firmware, turn off MAC address pass-through in the firmware, "
+    "use another network card, or install from a USB stick"
+)
+LOOPS = (
+    "boots the live system again and again. Its screen says why for 30 seconds. “got no address from DHCP”: "
+    "make the switch port an edge port. “found no network card”: the driver is missing, or the address "
+    f"differs. {OTHER_MAC}"
+)
+"""The diagnosis for a machine whose live system ends before its task. Completes “The machine …”."""
+
+
 def _no_loader(setting: BootFacts) -> str:
     """Return the diagnosis for a machine that was offered iPXE, but did not download it."""
     other = Discovery.BOOT_SERVER if setting.discovery is Discovery.OFFER else Discovery.OFFER
@@ -160,7 +172,7 @@ def _no_ipxe(setting: BootFacts) -> str:
     other = "snponly.efi" if setting.loader == "ipxe.efi" else "ipxe.efi"
     return (
         "downloaded iPXE, but did not start it. Usual causes: Secure Boot refuses unsigned builds (“Access "
-        "Denied”, “Security Violation” or an empty screen): restart the machine, and provd offers it shim "
+        "Denied”, “Security Violation” or an empty screen): reboot the machine, and provd offers it shim "
         "if the installer image has one; or the screen stops at “initialising devices”, because the drivers "
         f"of this build do not fit the machine: set the host's option loader: {other}"
     )
@@ -200,7 +212,7 @@ def _no_download(_: BootFacts) -> str:
     """Return the diagnosis for a machine that loaded the live system, but did not continue."""
     return (
         "loaded the live system, but it did not continue. Usual causes: no driver for the network card, "
-        "or the link came up slowly: make the switch port an edge port. Restart the machine: the next time, "
+        "or the link came up slowly: make the switch port an edge port. Reboot the machine: the next time, "
         "a rebuild without hardware test starts the installer directly"
     )
 

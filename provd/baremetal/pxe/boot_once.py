@@ -64,7 +64,7 @@ class ToolStarter:
                 until=change.at + timedelta(minutes=minutes),
             )
             boot_once.put(change.db, boot)
-            message = f"{by} set {program} for the next network boot, until {boot.until:%H:%M} UTC"
+            message = f"{by} set {program} for the next PXE boot, until {boot.until:%H:%M} UTC"
             change.note(NewActivity(event=Event.HOST_BOOT_ONCE, message=message, host_id=host_id))
             return boot
 
@@ -76,9 +76,9 @@ class ToolStarter:
         def forget(change: Change) -> None:
             boot = boot_once.find(change.db, host_id)
             if boot is None or not boot.is_offered(change.at):
-                raise NotFound("no tool is set for the next network boot of this host")
+                raise NotFound("no tool is set for the next PXE boot of this host")
             boot_once.remove(change.db, host_id)
-            message = f"{by} cancelled {boot.program} for the next network boot"
+            message = f"{by} cancelled {boot.program} for the next PXE boot"
             change.note(NewActivity(event=Event.HOST_BOOT_ONCE, message=message, host_id=host_id))
 
         await self.fleet.change(forget)
@@ -94,7 +94,7 @@ class ToolStarter:
             done = await self.power.act(host_id, PowerAction.ON, by)
         except (PowerFailed, Conflict) as exc:
             return f"provd cannot switch it on: {exc}. Action needed: {BY_HAND}"
-        return f"{done}. If it was on already, restart it"
+        return f"{done}. If it was on already, reboot it"
 
     async def script(self, host: Host, address: str) -> str | None:
         """Return the iPXE script that boots the host's one-time tool, or None if nothing is set.

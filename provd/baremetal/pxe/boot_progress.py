@@ -17,12 +17,12 @@ from datetime import datetime, timedelta
 import trio
 from attrs import Factory, define, evolve, frozen
 
-from provd.baremetal.progress.timeline import BootFacts, ExpectedContact, expected_after
+from provd.baremetal.progress.timeline import LOOPS, BootFacts, ExpectedContact, expected_after
 from provd.baremetal.pxe.discovered_machines import DiscoveredMachines
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.baremetal.machine_contacts import Contact, Hop
 from provd.domain.errors import StoreUnavailable
-from provd.domain.hosts import Discovery, Host, HostId, Mac
+from provd.domain.hosts import Discovery, Host, HostId, Mac, OperationId
 from provd.domain.lifecycle import Boots
 from provd.domain.text.untrusted_json import one_line
 from provd.store import hosts, operations
@@ -39,6 +39,8 @@ REPEATED_SECONDS = 60.0
 NEW_BOOT_SECONDS = 300.0
 """A machine that repeats a first step after a longer pause was rebooted."""
 
+LOOP_BOOTS = 3
+"""A second boot of the live system is normal after a reset, or after a choice of disks."""
 MACHINES = 512
 """The most machines to track."""
 CONTACTS = 64
@@ -132,6 +134,9 @@ class Machine:
     heard_at: float = -math.inf
     logged_at: float = -math.inf
     watch: Watch | None = None
+    live_operation: OperationId | None = None
+    live_boots: int = 0
+    """How often it has loaded the live system for `live_operation`."""
 
     def note(self, heard: TimedContact, at: float) -> bool:
         """Record a boot step of this machine, and return whether to log it: False for a recent repetition.
@@ -221,6 +226,12 @@ class BootTrail:
         machine = self._machine(contact.mac, registered=host is not None)
         is_new = machine.note(heard, at)
         self._expect(machine, host, heard, at)
+        if (
+            host is not None
+            and contact.hop is Hop.LIVE_SYSTEM
+            and machine.boot.stations[contact.hop].times == 1
+        ):
+            self._count_live_boot(machine, host)
         if is_new and host is None:
             self.discovered_machines.sighted(
                 contact.mac,
@@ -330,6 +341,22 @@ class BootTrail:
         else:
             machine.watch = Watch(
                 after=hop, expectation=expectation, since=heard.at, due=at + expectation.seconds
+            )
+
+    def _count_live_boot(self, machine: Machine, host: Host) -> None:
+        """Count a boot of the live system, and warn once if the same operation has needed `LOOP_BOOTS`."""
+        if (operation := self._fleet.store.read(lambda db: operations.active_on(db, host.id))) is None:
+            return
+        machine.live_boots = machine.live_boots + 1 if machine.live_operation == operation.id else 1
+        machine.live_operation = operation.id
+        if machine.live_boots == LOOP_BOOTS:
+            self._fleet.note_soon(
+                NewActivity(
+                    event=Event.BOOT_MISSING_HOP,
+                    message=f"the machine {LOOPS}",
+                    level=Level.WARNING,
+                    host_id=host.id,
+                )
             )
 
     def _is_offered_installer(self, host: Host) -> bool:

@@ -168,7 +168,7 @@ async def serve(
 
     def report(trouble: str) -> None:
         if trouble and trouble != boot.trouble:
-            log.warning("network boot is waiting: %s", trouble)
+            log.warning("PXE boot is waiting: %s", trouble)
         boot.trouble = trouble
         if not started.is_set():
             started.set()
@@ -253,7 +253,7 @@ async def open_servers(
             raise ConfigError(
                 f"cannot open UDP port {TFTP_PORT} on {address} for TFTP: {exc.strerror}. Run `provd doctor`"
             ) from exc
-        log.info("network boot on %s, address %s, UDP port 67 %s", interface, address, sharing.value)
+        log.info("PXE boot on %s, address %s, UDP port 67 %s", interface, address, sharing.value)
         task_status.started()
 
 

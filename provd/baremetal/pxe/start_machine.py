@@ -134,7 +134,7 @@ class NetworkStart:
             if not await self._prepare_network_boot(host, driver):
                 break
         else:
-            await self.power.note(host, f"{driver.name} keeps refusing the network boot", Level.WARNING)
+            await self.power.note(host, f"{driver.name} keeps refusing the PXE boot", Level.WARNING)
         await self.power.send(host, driver, PowerAction.ON)
 
     # --- machines that hang ---

@@ -63,7 +63,7 @@ def _missing_sealing_key(config: Config, store: Store) -> Iterator[str]:
         yield (
             f"the database key {path}. Copy it there before you start provd, unless it is a systemd "
             "credential. Without it, provd cannot read the root password for new hosts, notification "
-            "targets, power passwords, saved settings, the keys of running rebuilds, "
+            "targets, power passwords, configuration backups, the keys of running rebuilds, "
             "or its access to a cluster that it created."
         )
         return

@@ -35,7 +35,7 @@ REPORT_SECONDS = 60.0
 @output_option
 @click.pass_obj
 def doctor(client: Client, router: str | None, no_probe: bool, listen: float, output: str) -> None:
-    """Check everything that network boot needs.
+    """Check everything that PXE boot needs.
 
     The exit code is 3 if a check found a problem.
     """

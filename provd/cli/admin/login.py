@@ -124,5 +124,11 @@ def logout(client: Client) -> None:
         raise Failed("Not logged in. To log in: provd login URL")
     with suppress(Failed, Unreachable):
         client.request("DELETE", "/api/tokens/own")
+    with suppress(WrongUse):  # It is unreadable.
+        if Client().login not in (None, client.login):  # The token came from $PROVD_TOKEN.
+            click.echo(
+                f"Logged out of {client.login['url']}. The saved login is another one, and stays", err=True
+            )
+            return
     login_file().unlink(missing_ok=True)
     click.echo(f"Logged out of {client.login['url']}", err=True)

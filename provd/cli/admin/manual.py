@@ -10,7 +10,7 @@ from provd.cli.errors import Failed
 @click.option("--search", "query", metavar="WORDS", help="List the sections that have these words.")
 def manual(page: str | None, query: str | None) -> None:
     """Read the manual. Without PAGE, list its pages."""
-    from provd.admin.manual.pages import MERGED, pages
+    from provd.admin.manual.pages import pages, text_of
 
     known = pages()
     name = (page or "").removesuffix(".md")
@@ -19,8 +19,8 @@ def manual(page: str | None, query: str | None) -> None:
     elif page is None:
         width = max(map(len, known))
         click.echo("\n".join(f"{entry.name:{width}}  {entry.title}" for entry in known.values()))
-    elif found := known.get(MERGED.get(name, name).partition("#")[0]):
-        click.echo_via_pager(found.text)
+    elif text := text_of(name):
+        click.echo_via_pager(text)
     else:
         advice = "`provd manual` lists them, and `provd manual --search WORDS` searches them"
         raise click.BadParameter(f"there is no page {page!r}. {advice}", param_hint="PAGE")

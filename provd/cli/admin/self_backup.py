@@ -37,28 +37,28 @@ COPY_SECONDS = 900.0
 
 @click.group()
 def recovery() -> None:
-    """See what would happen if a node died. Keep encrypted copies of provd, and get it back from one."""
+    """See what would happen if a node died. Keep encrypted backups of provd, and get it back from one."""
 
 
 @recovery.command()
 @output_option
 @click.pass_obj
 def status(client: Client, output: str) -> None:
-    """Show where the copies are. The exit code is 3 if there is a warning."""
+    """Show where the backups are. The exit code is 3 if there is a warning."""
     show(client.get(PATH), output)
 
 
 @recovery.command()
 @click.argument("key_file", type=FILE, default=lambda: default_file("provd-recovery-key.txt"))
-@click.option("--new-key", is_flag=True, help="Replace the key, and the copies that were made with it.")
+@click.option("--new-key", is_flag=True, help="Replace the key, and the backups that were made with it.")
 @click.pass_obj
 def on(client: Client, key_file: Path, new_key: bool) -> None:
-    """Save a recovery key to KEY_FILE, and turn copies on. provd cannot show the key again.
+    """Save a recovery key to KEY_FILE, and turn backups on. provd cannot show the key again.
 
     KEY_FILE can be - for stdout, which is the default in Docker. Otherwise it is provd-recovery-key.txt.
     """
     if client.get(PATH)["on"] and not new_key:
-        raise Failed("Copies are on already. If you have lost the key, use --new-key")
+        raise Failed("Backups are on already. If you have lost the key, use --new-key")
     if key_file != STDOUT and key_file.exists():
         raise Failed(f"{key_file} exists. Name another file for the key")
     key = client.post(f"{PATH}/key")
@@ -74,16 +74,19 @@ def on(client: Client, key_file: Path, new_key: bool) -> None:
 @yes_option
 @click.pass_obj
 def off(client: Client, yes: bool) -> None:
-    """Decline copies and their warning, and remove them from the nodes."""
-    confirm("Without copies, provd and the saved settings of all nodes die with its machine. Continue?", yes)
+    """Decline backups and their warning, and remove them from the nodes."""
+    confirm(
+        "Without backups, provd and the configuration backups of all nodes die with its machine. Continue?",
+        yes,
+    )
     warn(client.request("DELETE", PATH)["left"])
-    click.echo("Copies are off", err=True)
+    click.echo("Backups are off", err=True)
 
 
 @recovery.command()
 @click.pass_obj
 def copy(client: Client) -> None:
-    """Make a copy now."""
+    """Make a backup now."""
     show(client.post(f"{PATH}/copies"))
 
 
@@ -91,10 +94,12 @@ def copy(client: Client) -> None:
 @yes_option
 @click.pass_obj
 def keep(client: Client, yes: bool) -> None:
-    """Go on with an older state, and give up the newer copies."""
+    """Go on with an older state, and discard the newer backups."""
     if client.get(PATH)["outdated"]:
         confirm(
-            "The hosts, settings and saved settings that only the newer copies have are lost. Continue?", yes
+            "The hosts, settings and configuration backups that only the newer backups have are "
+            "lost. Continue?",
+            yes,
         )
     show(client.post(f"{PATH}/keep"))
 
@@ -103,7 +108,7 @@ def keep(client: Client, yes: bool) -> None:
 @click.argument("path")
 @click.pass_obj
 def directory(client: Client, path: str) -> None:
-    """Also write copies to PATH on provd's machine, such as the mount of a NAS. "" ends that."""
+    """Also write backups to PATH on provd's machine, such as the mount of a NAS. "" ends that."""
     show(client.request("PUT", f"{PATH}/directory", {"directory": path}))
 
 
@@ -111,19 +116,19 @@ def directory(client: Client, path: str) -> None:
 @click.argument("file", type=FILE)
 @click.pass_obj
 def download(client: Client, file: Path) -> None:
-    """Save a new copy to FILE, or with - to stdout."""
+    """Save a new backup to FILE, or with - to stdout."""
     with (
         writing(file, ["recovery", "download"], mode=0o666) as target,  # It is encrypted.
         client.stream(f"{PATH}/file", COPY_SECONDS) as got,
     ):
         target.writelines(got.iter_bytes())
-    click.echo(f"Saved a copy to {describe_file(file)}. Keep it on another machine than provd", err=True)
+    click.echo(f"Saved a backup to {describe_file(file)}. Keep it on another machine than provd", err=True)
 
 
 @recovery.command()
 @click.argument("address", required=False)
 @click.option("--key-file", type=click.File("rb"), help="The recovery key; - for stdin. Default: ask.")
-@click.option("--file", type=click.File("rb"), help="Use this copy instead of those on the nodes.")
+@click.option("--file", type=click.File("rb"), help="Use this backup instead of those on the nodes.")
 @click.option("--replace", is_flag=True, help="Also if this provd has hosts or a history of its own.")
 @login_options
 @click.pass_obj
@@ -137,7 +142,7 @@ def restore(
     password: str | None,
     second_factor: str | None,
 ) -> None:
-    """Take over from the newest copy, and lock the former provd out.
+    """Take over from the newest backup, and lock the former provd out.
 
     ADDRESS is any node. Leave it out if provd is connected already, or if no node is left.
     """
@@ -153,7 +158,7 @@ def restore(
 
 @recovery.command()
 @click.option("--remove", is_flag=True, help="Remove their users, tokens and SSH keys.")
-@click.option("--with-copies", is_flag=True, help="With --remove: also delete their copies on the nodes.")
+@click.option("--with-copies", is_flag=True, help="With --remove: also delete their backups on the nodes.")
 @yes_option
 @click.pass_obj
 def others(client: Client, remove: bool, with_copies: bool, yes: bool) -> None:
@@ -162,7 +167,7 @@ def others(client: Client, remove: bool, with_copies: bool, yes: bool) -> None:
     if not print_other_instances(found):
         click.echo("Found nothing of another provd", err=True)
     elif remove:
-        lost = " Its copies are deleted for good." if with_copies else ""
+        lost = " Its backups are deleted for good." if with_copies else ""
         confirm(f"That provd loses its access.{lost} Continue?", yes)
         left = client.request("DELETE", f"{PATH}/others", with_copies=str(with_copies).lower())["left"]
         warn(left)
@@ -209,9 +214,9 @@ def restore_from_backup(client: Client, request: Json, login: Json) -> None:
     deadline = time.monotonic() + START_SECONDS
     while (current := _status(client)) is None or current["recovered_at"] != done["recovered_at"]:
         if time.monotonic() > deadline:
-            raise Failed(f"The copy is ready, but provd has not started with it. See `{log_command()}`")
+            raise Failed(f"The backup is ready, but provd has not started with it. See `{log_command()}`")
         clock.sleep(0.2)
-    click.echo(f"Recovered provd from the copy of {minute(done['taken_at'])} ({done['source']})", err=True)
+    click.echo(f"Recovered provd from the backup of {minute(done['taken_at'])} ({done['source']})", err=True)
     for note in done["notes"]:
         click.echo(f"- {note}", err=True)
     if current["handover_owed"]:
@@ -231,7 +236,7 @@ def print_other_instances(found: Json) -> bool:
     Returns whether there are any.
     """
     if found["other_copies"]:
-        click.echo(f"A former provd has left copies on {', '.join(found['other_copies'])}", err=True)
+        click.echo(f"A former provd has left backups on {', '.join(found['other_copies'])}", err=True)
     if found["other_access"]:
         click.echo(f"Another provd has {', '.join(found['other_access'])}", err=True)
     return bool(found["other_copies"] or found["other_access"])
@@ -254,8 +259,8 @@ def show(found: Json, output: str = "table") -> None:
             )
             for place in found["places"]
         ]
-        none = "There is no copy yet" if found["on"] else "Copies are off"
-        print_table(("place", "copy", "on another machine", "problem"), rows, none=none)
+        none = "There is no backup yet" if found["on"] else "Backups are off"
+        print_table(("place", "backup", "on another machine", "problem"), rows, none=none)
         if found["on"] and (needed := found.get("needed_offline")):
             title = "For a recovery without the internet (`provd manual recovery`), keep ready:"
             click.echo("\n- ".join([title, *needed]), err=True)

@@ -125,11 +125,11 @@ def try_out(client: Client, key: str) -> None:
 def confirm_network(
     client: Client, interface: str | None, subnet: str | None, public_url: str | None, yes: bool
 ) -> None:
-    """Start to answer network boot requests. provd proposes what is not given."""
+    """Start to answer PXE boot requests. provd proposes what is not given."""
     view = client.get(API)
     current = {setting["key"]: setting for setting in view["settings"]}
     if file := current["pxe.enabled"]["file"]:
-        raise Failed(f"Network boot is set by {file}. Change it there")
+        raise Failed(f"PXE boot is set by {file}. Change it there")
     interface = interface or view["proposal"].get("pxe.interface")
     own: Json = next((address for address in view["addresses"] if address["interface"] == interface), {})
     chosen = {"interface": interface, "subnet": subnet or own.get("subnet"), "public_url": public_url}
@@ -139,9 +139,9 @@ def confirm_network(
         chosen["public_url"] = public_url or own.get("public_url")
     where = f"{chosen['subnet']} on {interface}, as {chosen['public_url'] or url['value']}"
     if chosen["subnet"]:  # Otherwise provd explains what is wrong.
-        confirm(f"provd will answer network boot requests in {where}. Continue?", yes)
+        confirm(f"provd will answer PXE boot requests in {where}. Continue?", yes)
     view = client.post(f"{API}/network", chosen)
-    click.echo(f"Confirmed network boot in {where}", err=True)
+    click.echo(f"Confirmed PXE boot in {where}", err=True)
     _report_pending(view)
 
 
@@ -165,10 +165,10 @@ def root_password(client: Client, file: IO[bytes] | None) -> None:
 @click.argument("action", type=click.Choice(list(GUIDE)))
 @click.pass_obj
 def guide(client: Client, action: str) -> None:
-    """Skip network boot, or close or open the guide.
+    """Skip PXE boot, or close or open the guide.
 
-    `provd status` then names the steps that you have put off, but not as problems. Updates and saved settings
-    need only a connected cluster.
+    `provd status` then names the steps that you have put off, but not as problems. Updates and configuration
+    backups need only a connected cluster.
     """
     step = client.request("PUT", "/api/first-steps", {"guide": GUIDE[action]})["next"]
     click.echo(f"Next step: {step['title']}: {step['command']}" if step else "The guide has no next step")

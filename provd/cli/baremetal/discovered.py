@@ -5,6 +5,7 @@ import click
 from provd.cli.client import Client, Json
 from provd.cli.errors import Failed
 from provd.cli.output import age, output_option, print_json, print_table
+from provd.cli.provisioning.new_machine import discovered_machines
 
 QUESTIONS = {
     "new": "New machine. It joins the cluster when you confirm it.",
@@ -48,11 +49,9 @@ def list_machines(client: Client, output: str) -> None:
 def discovered(client: Client, output: str) -> None:
     """List unregistered machines that have booted from the network.
 
-    To add one: provd host inspect MAC
+    To add one: provd host install MAC
     """
-    sightings = [
-        sighting for sighting in client.get("/api/sightings")["sightings"] if not sighting["ignored"]
-    ]
+    sightings = discovered_machines(client)
     if output == "json":
         print_json(sightings)
         return

@@ -43,7 +43,7 @@ def power(client: Client, action: str, host: str, yes: bool) -> None:
     "--minutes", type=int, default=60, show_default=True, help="Only if the host starts within this time."
 )
 @click.option(
-    "--switch-on", is_flag=True, help="Switch the machine on now. A running machine is not restarted."
+    "--switch-on", is_flag=True, help="Switch the machine on now. A running machine is not rebooted."
 )
 @click.option("--cancel", "cancels", is_flag=True, help="Boot the local disk again.")
 @click.pass_obj
@@ -57,7 +57,7 @@ def boot_once(
     switch_on: bool,
     cancels: bool,
 ) -> None:
-    """Boot a tool at the next network boot, once.
+    """Boot a tool at the next PXE boot, once.
 
     PROGRAM is a kernel or EFI program in `provd image list`, such as a memory test. It can erase disks if you
     tell it to: provd does not know what it does.
@@ -78,7 +78,7 @@ def boot_once(
         "switch_on": switch_on,
     }
     done = client.request("PUT", path, body)
-    click.echo(f"{name} boots {program} at its next network boot, until {minute(done['until'])}", err=True)
+    click.echo(f"{name} boots {program} at its next PXE boot, until {minute(done['until'])}", err=True)
     if done["power"]:
         click.echo(done["power"], err=True)
 

@@ -2,26 +2,33 @@
 
 import click
 
-from provd.cli.client import Client, Json
+from provd.cli.client import Client, Json, chosen_fields
 from provd.cli.cluster.subscription import subscription_field, subscription_option
 from provd.cli.confirmation import losses, print_findings, print_summary, verbose_option
 from provd.cli.errors import Blocked, raise_if_blocked
 from provd.cli.operations import finish
 from provd.cli.output import (
+    can_ask,
     complete_host,
     confirm,
     guests_option,
-    minute,
+    operation_options,
     output_option,
     print_checks,
+    print_dry_run,
     print_json,
     print_table,
     test_option,
     wait_option,
-    yes_option,
 )
-from provd.cli.provisioning.restore_preview import restore_option, untested_option
+from provd.cli.provisioning.restore_preview import (
+    keep_password_option,
+    restore_option,
+    root_password,
+    untested_option,
+)
 from provd.cli.tree.grouped_help import CLUSTER_JOBS, SectionedGroup
+from provd.cli.updates.rollout import ROLLOUT, finish_rollout, print_rollout
 
 
 @click.group(cls=SectionedGroup, jobs=CLUSTER_JOBS)
@@ -35,8 +42,7 @@ def cluster() -> None:
 @subscription_option
 @test_option
 @verbose_option
-@wait_option
-@yes_option
+@operation_options
 @output_option
 @click.pass_obj
 def create(
@@ -46,6 +52,7 @@ def create(
     subscription: bool | None,
     test_minutes: int,
     verbose: bool,
+    dry_run: bool,
     waits: bool,
     yes: bool,
     output: str,
@@ -58,15 +65,18 @@ def create(
     if not hosts and (test_minutes or subscription is not None):
         raise click.UsageError("Missing argument 'HOSTS...'.")
     if not hosts:
-        _convert_standalone_node(client, name, yes, output)
+        _convert_standalone_node(client, name, dry_run, yes, output)
         return
     ids = [client.host(host)["id"] for host in hosts]
     request = {"name": name, "hosts": ids, "test_minutes": test_minutes}
     checked = check_hosts(client, "/api/cluster/create", request, verbose)
-    request |= subscription_field(subscription, yes)
+    request |= subscription_field(subscription, yes or dry_run)
     print_summary(
         {"Create": ["The first host creates the cluster. The others join it."], **losses(checked["hosts"])}
     )
+    if dry_run:
+        _print_erasure(checked, output)
+        return
     confirm_erasure(checked, f"Create the cluster {name}?", yes)
     started = client.post("/api/cluster/create", request)["operations"]
     if output == "json" and not waits:
@@ -76,7 +86,7 @@ def create(
         finish(client, operation, waits, output)
 
 
-def _convert_standalone_node(client: Client, name: str, yes: bool, output: str) -> None:
+def _convert_standalone_node(client: Client, name: str, dry_run: bool, yes: bool, output: str) -> None:
     """Make the connected standalone node a cluster of one, after a confirmation."""
     found = client.post("/api/cluster")
     if not found.get("standalone"):
@@ -87,6 +97,9 @@ def _convert_standalone_node(client: Client, name: str, yes: bool, output: str) 
         "its address, and cannot join another cluster.",
         err=True,
     )
+    if dry_run:
+        print_dry_run(f"This creates the cluster {name}.", output)
+        return
     confirm(f"Create the cluster {name}?", yes)
     created = client.post("/api/cluster/connection/convert", {"name": name})
     if output == "json":
@@ -99,10 +112,11 @@ def _convert_standalone_node(client: Client, name: str, yes: bool, output: str) 
 @click.argument("hosts", nargs=-1, shell_complete=complete_host)
 @guests_option
 @restore_option
+@keep_password_option
 @untested_option
 @click.option("--between", "window", metavar="22:00-06:00", help="Start rebuilds only between these times.")
 @verbose_option
-@yes_option
+@operation_options
 @output_option
 @click.pass_obj
 def renew(
@@ -110,9 +124,12 @@ def renew(
     hosts: tuple[str, ...],
     restart_guests: bool,
     restore: str | None,
+    keep_root_password: bool | None,
     accept_untested: tuple[str, ...],
     window: str | None,
     verbose: bool,
+    dry_run: bool,
+    waits: bool,
     yes: bool,
     output: str,
 ) -> None:
@@ -126,15 +143,20 @@ def renew(
         "restart_guests": restart_guests,
         "window": window,
     }
-    if restore:  # An older daemon refuses the field.
-        request["restore"] = restore
-    if accept_untested:
-        request["accept_untested"] = list(accept_untested)
-    checked = check_hosts(client, "/api/cluster/renewal", request, verbose)
+    if keep_root_password is None and can_ask(yes) and not dry_run:
+        keep_root_password = click.confirm("Keep the root password of each node?", default=True, err=True)
+    request |= chosen_fields(
+        {"restore": restore, "accept_untested": accept_untested, "keep_root_password": keep_root_password}
+    )
+    checked = check_hosts(client, ROLLOUT, request, verbose)
     happens = "One node at a time leaves the cluster, is installed, and joins it again."
-    print_summary({"Rebuild": [happens], **losses(checked["hosts"])})
+    passwords = [line for report in checked["hosts"] for line in root_password(report).get("Password", ())]
+    print_summary({"Rebuild": [happens], "Password": dict.fromkeys(passwords), **losses(checked["hosts"])})
+    if dry_run:
+        _print_erasure(checked, output)
+        return
     confirm_erasure(checked, "Rebuild them in this order?", yes)
-    print_rollout(client.post("/api/cluster/renewal", request), output)
+    finish_rollout(client, client.post(ROLLOUT, request), waits, output)
 
 
 @cluster.command("rollout")
@@ -142,10 +164,11 @@ def renew(
 @click.option(
     "--leave-out", "host", metavar="HOST", help="Leave out this host first.", shell_complete=complete_host
 )
+@wait_option
 @output_option
 @click.pass_obj
-def renewal(client: Client, action: str, host: str | None, output: str) -> None:
-    """Follow, pause or end an update, restart or rebuild.
+def renewal(client: Client, action: str, host: str | None, waits: bool, output: str) -> None:
+    """Follow, pause or end an update, reboot or rebuild.
 
     \b
     pause   start with no further node
@@ -153,35 +176,16 @@ def renewal(client: Client, action: str, host: str | None, output: str) -> None:
     end     leave out all hosts that wait
     """
     if host is not None:
-        client.request("DELETE", f"/api/cluster/renewal/hosts/{client.host(host)['id']}")
+        client.request("DELETE", f"{ROLLOUT}/hosts/{client.host(host)['id']}")
     if action in ("pause", "resume"):
-        client.post(f"/api/cluster/renewal/{action}")
+        client.post(f"{ROLLOUT}/{action}")
     elif action == "end":
-        client.request("DELETE", "/api/cluster/renewal")
-    print_rollout(client.get("/api/cluster/renewal"), output)
-
-
-def print_rollout(found: Json, output: str) -> None:
-    """Print the current or last rollout: the state of each host, and why it is paused or waits."""
-    rollout = found["renewal"]
-    if output == "json":
-        print_json(rollout)
-        return
-    if rollout is None:
-        click.echo("provd has not updated, restarted or rebuilt the cluster yet")
-        return
-    click.echo(f"{rollout.get('kind', 'rebuild').capitalize()} of the cluster")
-    rows = [(host["hostname"], host["state"], host["operation_id"] or "") for host in rollout["hosts"]]
-    print_table(("host", "state", "operation"), rows, none="")
-    for title, text in (
-        ("Paused", rollout["paused"]),
-        ("Waiting", rollout.get("waiting")),
-        ("Nodes start between", not rollout["ended_at"] and rollout["window"]),
-        ("Ended", rollout["ended_at"] and minute(rollout["ended_at"])),
-        ("Expected end", rollout["expected_end"] and minute(rollout["expected_end"])),
-    ):
-        if text:
-            click.echo(f"{title}: {text}")
+        client.request("DELETE", ROLLOUT)
+    found = client.get(ROLLOUT)
+    if waits and found["renewal"] is not None:
+        finish_rollout(client, found, waits, output)
+    else:
+        print_rollout(found, output)
 
 
 def check_hosts(client: Client, path: str, request: Json, verbose: bool) -> Json:
@@ -195,6 +199,20 @@ def check_hosts(client: Client, path: str, request: Json, verbose: bool) -> Json
     return checked
 
 
+def _print_erasure(checked: Json, output: str) -> None:
+    """Print the result of a dry run that has checked several hosts."""
+    if output == "json":
+        print_json(checked["hosts"])
+    else:
+        print_dry_run(_erasure(checked["hosts"]), output)
+
+
+def _erasure(reports: list[Json]) -> str:
+    """Return the sentence that names the disks to erase on these hosts."""
+    disks = (f"{', '.join(report['disks']) or 'the disk'} of {report['hostname']}" for report in reports)
+    return f"This erases {'; '.join(disks)}."
+
+
 def confirm_erasure(checked: Json, question: str, yes: bool) -> None:
     """Ask to confirm that the disks of the checked hosts are erased. With `yes`, only list them.
 
@@ -204,10 +222,7 @@ def confirm_erasure(checked: Json, question: str, yes: bool) -> None:
     if yes:  # The question does not name the disks then.
         for report in reports:
             click.echo(f"{report['hostname']}: erases {', '.join(report['disks'])}", err=True)
-    erased = "; ".join(
-        f"{', '.join(report['disks']) or 'the disk'} of {report['hostname']}" for report in reports
-    )
-    confirm(f"This erases {erased}. {question}", yes, name=checked.get("whole_cluster"))
+    confirm(f"{_erasure(reports)} {question}", yes, name=checked.get("whole_cluster"))
 
 
 @cluster.command()

@@ -50,7 +50,7 @@ def connect(
         return
     click.echo(
         "With its recovery key, `provd recovery restore` gets it back. Without, its hosts, settings and "
-        "saved settings are lost, and `provd recovery others --remove` removes its access",
+        "configuration backups are lost, and `provd recovery others --remove` removes its access",
         err=True,
     )
 

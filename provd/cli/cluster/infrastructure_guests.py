@@ -4,6 +4,7 @@ import click
 
 from provd.cli.client import Client, Json
 from provd.cli.output import output_option, print_json, print_table
+from provd.cli.words import guest_label
 
 PATH = "/api/cluster/servers"
 ROLES = ("gateway", "name_server", "qdevice", "storage", "backup_server")
@@ -24,7 +25,7 @@ def servers(context: click.Context) -> None:
 @output_option
 @click.pass_obj
 def list_servers(client: Client, output: str) -> None:
-    """List the guests that are servers.
+    """List the infrastructure guests.
 
     `provd cluster check` looks again.
     """
@@ -39,7 +40,7 @@ def list_servers(client: Client, output: str) -> None:
 @output_option
 @click.pass_obj
 def add(client: Client, /, vmid: int, output: str, **chosen: str) -> None:
-    """Name a server that provd has not found.
+    """Name an infrastructure guest that provd has not found.
 
     ROLE is gateway, name_server, qdevice, storage or backup_server.
     """
@@ -72,7 +73,7 @@ def print_servers(found: Json, output: str) -> None:
         return
     rows = [
         (
-            f"{server['vmid']} {server['name']}",
+            guest_label(server),
             server["role"],
             server["storage"] or server["path"],
             server["address"],

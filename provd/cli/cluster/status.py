@@ -128,7 +128,7 @@ def _print_status(found: Json) -> None:
     )
     if nodes:
         click.echo()
-        header = ("node", "health", "release", "guests", "updates", "settings saved")
+        header = ("node", "health", "release", "guests", "updates", "configuration backup")
         print_table(header, map(_row, nodes), none="")
         explain_unknown_health(nodes)
     explained = {problem["name"].lower() for problem in found["problems"]} & {"quorum", "qdevice", "support"}

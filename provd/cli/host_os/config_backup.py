@@ -13,7 +13,7 @@ from provd.domain.text.wording import listed
 @output_option
 @click.pass_obj
 def snapshots(client: Client, host: str, take: bool, output: str) -> None:
-    """List the saved settings of a node, or save them now."""
+    """List the configuration backups of a node, or make one now."""
     path = f"/api/hosts/{client.host(host)['id']}/snapshots"
     found = client.post(path, {}) if take else client.get(path)
     if output == "json":
@@ -27,17 +27,17 @@ def snapshots(client: Client, host: str, take: bool, output: str) -> None:
         )
         for backup in found["snapshots"]
     ]
-    print_table(("id", "saved", "changes"), rows, none="There are no saved settings yet.")
+    print_table(("id", "saved", "changes"), rows, none="There is no configuration backup yet.")
     for backup in found["snapshots"]:
         if backup["lost"]:
             lost = listed(backup["lost"])
             click.echo(
-                f"Warning: the saved settings {backup['id']} have lost essential files: {lost}", err=True
+                f"Warning: configuration backup {backup['id']} has lost essential files: {lost}", err=True
             )
         if backup.get("half_restored"):
-            click.echo(f"The saved settings {backup['id']} are of a half-restored system.", err=True)
+            click.echo(f"Configuration backup {backup['id']} is of a half-restored system.", err=True)
         if backup["damaged"]:
-            click.echo(f"Warning: the saved settings {backup['id']} are damaged.", err=True)
+            click.echo(f"Warning: configuration backup {backup['id']} is damaged.", err=True)
     if found["checked_at"]:
         click.echo(f"Last compared with the host {age(found['checked_at'])}.", err=True)
     if found["error"]:

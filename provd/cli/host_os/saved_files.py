@@ -61,10 +61,10 @@ def files(
 ) -> None:
     """List, compare and download the saved files of a host.
 
-    Without PATH, it lists the archives and saved settings. PATH comes from the newest archive that has it,
-    else from the newest saved settings. A name such as fan.sh or '*.conf' is searched in all of them; the
-    exit code is 0 only for a whole path. To get a file back:
-    provd host files pve1 /etc/hosts --download
+    Without PATH, it lists the archives and configuration backups. PATH comes from the newest archive that has
+    it, else from the newest configuration backup. A name such as fan.sh or '*.conf' is searched in all of
+    them; the exit code is 0 only for a whole path. To get a file back: provd host files pve1 /etc/hosts
+    --download
     """
     download, diff = download or to is not None, diff or against is not None
     if download and diff:
@@ -122,7 +122,7 @@ def _resolve_source(client: Client, api: str, text: str) -> str:
             and datetime.fromisoformat(source["taken_at"]).astimezone().date() <= day
         ):
             return _name(source)
-    raise Failed(f"provd has no saved settings of {day} or before")
+    raise Failed(f"provd has no configuration backup of {day} or before")
 
 
 def _name(source: Json) -> str:

@@ -3,23 +3,25 @@
 import click
 
 from provd.cli.client import Client, Json
-from provd.cli.errors import Failed, WrongUse
-from provd.cli.operations import cancel_operation, finish
+from provd.cli.errors import Failed
+from provd.cli.operations import cancel_operation, finish, idle_host
 from provd.cli.output import (
     age,
     confirm,
     host_argument,
     minute,
+    operation_options,
     output_option,
     password_option,
+    print_dry_run,
     print_fields,
     print_json,
     print_table,
-    wait_option,
     yes_option,
 )
+from provd.cli.provisioning.new_machine import only_server_type
 from provd.cli.tree.grouped_help import HOST_JOBS, SectionedGroup
-from provd.cli.words import attention_word, kind_of, styled_health, styled_state
+from provd.cli.words import attention_word, guest_label, kind_of, styled_health, styled_state
 from provd.domain.provisioning.products import Product
 from provd.domain.text.wording import size
 
@@ -120,8 +122,8 @@ def running_system(client: Client, found: Json) -> Json:
 
 
 def described_guest(guest: Json) -> str:
-    """Return a guest's ID, name and status, like `100 web (running)`."""
-    return f"{guest['vmid']} {guest['name']} ({guest['status']})"
+    """Return a guest with its status, like `VM 100 (web) running`."""
+    return f"{guest_label(guest)} {guest['status']}"
 
 
 @host.command()
@@ -182,21 +184,17 @@ def add(
 ) -> None:
     """Register a machine by MAC address, without booting it.
 
-    Nothing changes on the machine. For one that has booted from the network, use `provd host inspect`.
+    Nothing changes on the machine. For one that has booted from the network, use `provd host install`.
     """
-    if server_type is None:
-        types = [entry["key"] for entry in client.get("/api/server-types")["server_types"]]
-        if len(types) != 1:
-            raise WrongUse(f"Choose a server type with --type: {', '.join(types) or 'none is defined yet'}")
-        [server_type] = types
-    body = {"mac": mac, "server_type": server_type, "hostname": name, "serial": serial}
+    server_type = server_type or only_server_type(client)
+    body: Json = {"mac": mac, "server_type": server_type, "hostname": name, "serial": serial}
     if product:
         body["options"] = {"product": product}
     added = client.post("/api/hosts", {key: value for key, value in body.items() if value})
     if output == "json":
         print_json(added)
     else:
-        click.echo(f"Registered {added['hostname']}. To install it: provd host rebuild {added['hostname']}")
+        click.echo(f"Registered {added['hostname']}. To install it: provd host install {added['hostname']}")
 
 
 @host.command()
@@ -229,25 +227,37 @@ def adopt(client: Client, host: str, yes: bool) -> None:
 
 @host.command()
 @host_argument
-@wait_option
+@operation_options
 @output_option
 @click.pass_obj
-def apply_profile(client: Client, host: str, waits: bool, output: str) -> None:
+def apply_profile(client: Client, host: str, dry_run: bool, waits: bool, yes: bool, output: str) -> None:
     """Apply the profile to a running node again.
 
-    Changes only what differs, and does not restart the host.
+    Changes only what differs, and does not reboot the host.
     """
+    if dry_run:
+        name = idle_host(client, host)["hostname"]
+        print_dry_run(f"This compares {name} with its profile, and changes what differs.", output)
+        return
     finish(client, client.post(f"/api/hosts/{client.host(host)['id']}/apply-profile", {}), waits, output)
 
 
 @host.command()
 @host_argument
 @password_option
-@wait_option
+@operation_options
 @output_option
 @click.pass_obj
-def retry(client: Client, host: str, password: str | None, waits: bool, output: str) -> None:
+def retry(
+    client: Client, host: str, password: str | None, dry_run: bool, waits: bool, yes: bool, output: str
+) -> None:
     """Retry a failed join, without another installation."""
+    if dry_run:
+        found = idle_host(client, host)
+        if not found["retry_until"]:
+            raise Failed(f"{found['hostname']} has no failed join that can be retried")
+        print_dry_run(f"This joins {found['hostname']} to the cluster, and erases nothing.", output)
+        return
     path = f"/api/hosts/{client.host(host)['id']}/rejoin"
     finish(client, client.post(path, {"cluster_password": password}), waits, output)
 

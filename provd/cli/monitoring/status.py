@@ -46,7 +46,7 @@ def status(client: Client, output: str) -> None:
                 "running for": duration(found["uptime_seconds"]),
                 "hosts": hosts or "none yet",
                 "next step": f"{step['title']}: {step['command']}" if step else "",
-                "network boot": POSTPONED if guide.get("postponed") else "",
+                "PXE boot": POSTPONED if guide.get("postponed") else "",
                 "forecast": _risks(forecast) if (forecast := found.get("forecast")) else "",
                 "accepted": ", ".join(alert["id"] for alert in found.get("health", {}).get("accepted", ())),
                 "rollout": describe_rollout(rollout) if (rollout := found.get("renewal")) else "",
@@ -54,7 +54,9 @@ def status(client: Client, output: str) -> None:
         )
         if nodes:
             click.echo()
-            print_table(("node", "health", "updates", "settings saved"), [*map(_node_row, nodes)], none="")
+            print_table(
+                ("node", "health", "updates", "configuration backup"), [*map(_node_row, nodes)], none=""
+            )
             explain_unknown_health(nodes)
         if found["operations"]:
             click.echo()
@@ -103,8 +105,8 @@ def pending_words(node: Json) -> str:
     if node.get("pinned_kernel"):
         updates += ", kernel pinned"
     if node.get("restart_due") or (node["needs_restart"] and not pending):
-        return f"{updates}, restart due"
-    return f"{updates}, with a restart" if node["needs_restart"] else updates
+        return f"{updates}, reboot due"
+    return f"{updates}, with a reboot" if node["needs_restart"] else updates
 
 
 def first_steps(client: Client) -> Json:

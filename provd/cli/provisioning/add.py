@@ -1,40 +1,59 @@
 """`provd host inspect` and `provd host install`: add a new machine."""
 
 import shlex
+from collections.abc import Sequence
+from typing import Any
 
 import click
 
-from provd.cli.client import Client, Json
+from provd.cli.client import Client, Json, chosen_fields
 from provd.cli.cluster.subscription import subscription_field, subscription_option
-from provd.cli.errors import Blocked, WrongUse
-from provd.cli.operations import finish
+from provd.cli.consents import ask_consents, missing_options, to_go_on
+from provd.cli.errors import Blocked, Failed, WrongUse
+from provd.cli.operations import finish, idle_host
 from provd.cli.output import (
+    can_ask,
+    choose,
+    complete_host,
     confirm,
     host_argument,
+    operation_options,
     output_option,
     print_checks,
+    print_dry_run,
     print_fields,
     print_json,
     print_table,
-    wait_option,
-    yes_option,
+)
+from provd.cli.provisioning.join import join
+from provd.cli.provisioning.manual_install import ask_installed_address
+from provd.cli.provisioning.new_machine import (
+    ask_server_type,
+    choose_discovered,
+    inspected,
+    last_inspection,
+    start_inspection,
+    unregistered_mac,
 )
 from provd.cli.provisioning.restore_preview import untested_option
 from provd.cli.provisioning.system_disks import contents
 from provd.cli.provisioning.wipe import describe_disk
-from provd.domain.errors import Invalid
-from provd.domain.hosts import Mac
 from provd.domain.provisioning.install_plan import RAIDS
 from provd.domain.text.wording import size
+
+WAYS = {"pxe": "PXE boot: provd installs it", "stick": "USB stick: you install it, and provd adds it"}
 
 
 @click.command()
 @host_argument
-@click.option("--type", "server_type", metavar="KEY", help="For a discovered machine, if there are several.")
+@click.option("--type", "server_type", metavar="KEY", help="The server type of a new machine.")
 @click.option("--show", is_flag=True, help="Only show the result of the last inspection.")
+@operation_options
 @output_option
 @click.pass_obj
-def inspect(client: Client, host: str, server_type: str | None, show: bool, output: str) -> None:
+def inspect(
+    client: Client, /, host: str, server_type: str | None, show: bool, dry_run: bool, output: str, **_: bool
+) -> None:
     """Read the disks of a new machine. Erases nothing.
 
     HOST can be the MAC address of a discovered machine, which is registered then. Boot the machine from the
@@ -42,17 +61,25 @@ def inspect(client: Client, host: str, server_type: str | None, show: bool, outp
     """
     if show:
         host_id = client.host(host)["id"]
+    elif dry_run:
+        name = unregistered_mac(client, host) or idle_host(client, host)["hostname"]
+        print_dry_run(f"This reads the disks of {name} at its next PXE boot.", output)
+        return
     else:
-        if (mac := _unregistered_mac(client, host)) is not None:
-            started = client.post(f"/api/sightings/{mac}/inspect", {"server_type": server_type})
-        else:
-            started = client.post(f"/api/hosts/{client.host(host)['id']}/inspect")
+        started = start_inspection(client, host, server_type)
         finish(client, started, True, "table")
         host_id = started["host_id"]
     found = client.get(f"/api/hosts/{host_id}/inspection")
     if output == "json":
         print_json(found)
         return
+    _print_inspection(found)
+    if found["disks"]:
+        click.echo(_proposed_command(found), err=True)
+
+
+def _print_inspection(found: Json) -> None:
+    """Print an inspected machine, with a table of its disks."""
     print_fields(
         {
             "Host": found["hostname"],
@@ -72,8 +99,6 @@ def inspect(client: Client, host: str, server_type: str | None, show: bool, outp
         for disk in found["disks"]
     ]
     print_table(("key", "disk", "contents", "proposed"), rows, none="The machine has reported no disk")
-    if rows:
-        click.echo(_proposed_command(found), err=True)
 
 
 def _proposed_command(inspection: Json) -> str:
@@ -88,17 +113,9 @@ def _proposed_command(inspection: Json) -> str:
     return f"{start}: {shlex.join(words)}"
 
 
-def _unregistered_mac(client: Client, text: str) -> Mac | None:
-    """Return `text` as a MAC address, or None if it is not one or a registered host has it."""
-    try:
-        mac = Mac.parse(text)
-    except Invalid:
-        return None
-    return None if any(host["mac"] == str(mac) for host in client.hosts()) else mac
-
-
 @click.command()
-@host_argument
+@click.argument("host", default="", shell_complete=complete_host)
+@click.option("--type", "server_type", metavar="KEY", help="The server type of a new machine.")
 @click.option("--name", help="Its name. Default: the one that it has in provd.")
 @click.option("--disk", "keys", multiple=True, metavar="KEY", help="Erase this disk. Default: a blank one.")
 @click.option("--filesystem", type=click.Choice(list(RAIDS)), help="Default: the configured one.")
@@ -106,84 +123,167 @@ def _unregistered_mac(client: Client, text: str) -> Mac | None:
 @click.option("--address", "cidr", metavar="IP/PREFIX", help="Default: the one that it got by DHCP.")
 @click.option("--gateway", metavar="IP")
 @click.option("--dns", metavar="IP")
+@click.option("--network-like", metavar="NODE", help="Give it the bridges and corosync links of this node.")
 @click.option("--new-cluster", metavar="NAME", help="Create a cluster with this host.")
 @subscription_option
 @untested_option
 @click.option("--force", is_flag=True, help="Start although a check blocks it.")
-@wait_option
-@yes_option
+@operation_options
 @output_option
 @click.pass_obj
 def install(
     client: Client,
+    /,
     host: str,
-    name: str | None,
-    keys: tuple[str, ...],
-    filesystem: str | None,
-    raid: str | None,
-    cidr: str | None,
-    gateway: str | None,
-    dns: str | None,
-    new_cluster: str | None,
-    subscription: bool | None,
-    accept_untested: tuple[str, ...],
+    server_type: str | None,
     force: bool,
+    dry_run: bool,
     waits: bool,
     yes: bool,
     output: str,
+    **options: Any,
 ) -> None:
-    """Erase an inspected machine, and install it as a node.
+    """Install a new machine, and add it to the cluster.
 
-    This confirms the machine as yours, and adds it to the cluster.
+    HOST is its name or MAC address. Without HOST, provd offers the machines that have booted from the
+    network, or a USB stick. It registers the machine and reads its disks if needed, and asks before it erases
+    one. This confirms the machine as yours.
     """
-    host_id = client.host(host)["id"]
-    found = client.get(f"/api/hosts/{host_id}/inspection")
-    disks = _choose_disks(found, keys)
-    given = {key: value for key, value in (("cidr", cidr), ("gateway", gateway), ("dns", dns)) if value}
-    request = {
-        "inspection": found["operation_id"],
-        "hostname": name or found["hostname"],
-        "disks": [disk["key"] for disk in disks],
-        "filesystem": filesystem,
-        "raid": raid,
-        "address": {**(found["address"] or {}), **given} or None,
-        "new_cluster": new_cluster,
-    }
-    if new_cluster:
-        request |= subscription_field(subscription, yes)
-    elif subscription is not None:
+    asks = can_ask(yes) and not dry_run
+    if not host and not asks:
+        raise click.UsageError("Missing argument 'HOST'. `provd machine discovered` lists the new machines.")
+    if not host and choose("How do you install it?", WAYS) == "stick":
+        address = ask_installed_address(client, "/api/fresh-system")
+        given = {key: options[key] for key in ("cidr", "gateway", "dns", "accept_untested")}
+        given |= {"hostname": options["name"], "server_type": server_type, "force": force}
+        click.get_current_context().invoke(join, onto=address, waits=True, output=output, **given)
+        return
+    if options["subscription"] is not None and not options["new_cluster"]:
         raise WrongUse("--subscription and --no-subscription need --new-cluster.")
-    if accept_untested:  # An older daemon refuses the field.
-        request["accept_untested"] = list(accept_untested)
-    if force:
-        request["force"] = request["hostname"].lower()
-    report = client.post(f"/api/hosts/{host_id}/install", request, dry_run="true")
-    is_blocked = any(check["result"] == "blocked" for check in report["checks"])
-    if is_blocked and not (force or new_cluster or yes):  # With these, the daemon decides.
-        raise Blocked(f"Blocked: {request['hostname']} cannot be installed like this.", report["checks"])
-    print_checks(report["checks"], err=True)
+    host = host or choose_discovered(client)
+    if dry_run and (last_inspection(client, host) or {}).get("outcome") != "done":
+        if not unregistered_mac(client, host) and (known := client.host(host))["state"] == "ready":
+            raise Failed(f"{known['hostname']} is in use. To install it again: provd host rebuild {host}")
+        print_dry_run(f"This reads the disks of {host} at its next PXE boot. The checks need those.", output)
+        return
+    found = inspected(client, host, server_type or (ask_server_type(client, host) if asks else None))
+    if asks:
+        options |= _ask_choices(found, options)
+    disks = _choose_disks(found, options["keys"])
+    request = _request(found, disks, options, force=force, yes=yes or dry_run)
+    path = f"/api/hosts/{client.host(found['hostname'])['id']}/install"
+    report = client.post(path, request, dry_run="true")
+    if asks and (answers := _ask_network(report, request) | ask_consents(report, request)):
+        request |= answers
+        report = client.post(path, request, dry_run="true")
+    if dry_run and output == "json":
+        print_json(report)
+    _show_checks(
+        report, request, daemon_decides=bool(force or options["new_cluster"] or (yes and not dry_run))
+    )
     system = report["system"]
-    if not filesystem and found["proposal"]["reason"] and system != found["proposal"]["system"]:
+    if not options["filesystem"] and found["proposal"]["reason"] and system != found["proposal"]["system"]:
         click.echo(_proposed_command(found), err=True)
     what = f"{request['hostname']} with {system['label']}" if system else request["hostname"]
     erased = "; ".join(f"{describe_disk(disk)}: {contents(disk)}" for disk in disks)
-    confirm(f"This installs {what}. The machine is {found['machine']}. It erases {erased}. Continue?", yes)
-    started = client.post(f"/api/hosts/{host_id}/install", request)
-    finish(client, started, waits, output)
+    plan = f"This installs {what}. The machine is {found['machine']}. It erases {erased}."
+    if dry_run:
+        click.echo(plan, err=True)
+        if any(
+            check["result"] == "blocked" and not (force and check["overridable"])
+            for check in report["checks"]
+        ):
+            raise click.exceptions.Exit(Blocked.exit_code)
+        return
+    confirm(f"{plan} Continue?", yes)
+    finish(client, client.post(path, request), waits, output)
 
 
-def _choose_disks(inspection: Json, keys: tuple[str, ...]) -> list[Json]:
+def _ask_choices(inspection: Json, options: Json) -> Json:
+    """Show an inspected machine, ask what the options leave open, and return the answers as options."""
+    answers: Json = {}
+    proposal = inspection["proposal"]
+    if not options["keys"] and inspection["disks"]:
+        _print_inspection(inspection)
+        follows = proposal["reason"] and not options["filesystem"] and not options["raid"]
+        if follows and click.confirm(
+            f"{proposal['reason']} Use {proposal['system']['label']}?", True, err=True
+        ):
+            answers |= {key: proposal["system"][key] for key in ("filesystem", "raid")}
+        blank = proposal["disks"] if answers else _blank_keys(inspection)
+        answers["keys"] = click.prompt(
+            "Keys of the disks to erase", " ".join(blank) or None, err=True
+        ).split()
+    if not options["name"]:
+        answers["name"] = click.prompt("Name of the node", inspection["hostname"], err=True)
+    is_first = inspection.get("can_create_cluster") and not options["new_cluster"]
+    if is_first and click.confirm("provd has no cluster yet. Create one with this node?", True, err=True):
+        answers["new_cluster"] = click.prompt("Name of the cluster", "homelab", err=True)
+    return answers
+
+
+def _request(inspection: Json, disks: list[Json], options: Json, *, force: bool, yes: bool) -> Json:
+    """Return the request that installs an inspected machine on these disks."""
+    address = chosen_fields({key: options[key] for key in ("cidr", "gateway", "dns")})
+    request = {
+        "inspection": inspection["operation_id"],
+        "hostname": options["name"] or inspection["hostname"],
+        "disks": [disk["key"] for disk in disks],
+        "filesystem": options["filesystem"],
+        "raid": options["raid"],
+        "address": {**(inspection["address"] or {}), **address} or None,
+        "new_cluster": options["new_cluster"],
+    }
+    if options["new_cluster"]:
+        request |= subscription_field(options["subscription"], yes)
+    if force:
+        request["force"] = request["hostname"].lower()
+    return request | chosen_fields({key: options[key] for key in ("accept_untested", "network_like")})
+
+
+def _proposed_network(report: Json, request: Json) -> Json | None:
+    """Return the network that a dry run proposes, unless the request has it already."""
+    return None if "network_like" in request else report.get("network")
+
+
+def _ask_network(report: Json, request: Json) -> Json:
+    """Ask whether the node gets the proposed network, and return the request field for that."""
+    network = _proposed_network(report, request)
+    if network and click.confirm(f"{network['message']} Use this network?", default=True, err=True):
+        return {"network_like": network["like"]}
+    return {}
+
+
+def _show_checks(report: Json, request: Json, *, daemon_decides: bool) -> None:
+    """Print the checks of an installation, or raise `Blocked` with the options that are missing."""
+    options, proposal = missing_options(report, request), ""
+    if network := _proposed_network(report, request):
+        options.append(f"--network-like {network['like']}")
+        proposal = f" Proposal: {network['message']}"
+    is_blocked = any(check["result"] == "blocked" for check in report["checks"])
+    if is_blocked and (not daemon_decides or (options and "force" not in request)):
+        message = f"Blocked: {request['hostname']} cannot be installed like this.{proposal}"
+        raise Blocked(message + to_go_on(options), report["checks"])
+    # The daemon's refusal has the blockers.
+    will_refuse = is_blocked and "force" not in request and not request["new_cluster"]
+    print_checks([] if will_refuse else report["checks"], err=True)
+    if report.get("network") and not network:
+        click.echo(report["network"]["message"], err=True)
+
+
+def _blank_keys(inspection: Json) -> list[str]:
+    """Return the keys of the preselected disks that are blank."""
+    return [disk["key"] for disk in inspection["disks"] if disk["selected"] and disk["contents"] == []]
+
+
+def _choose_disks(inspection: Json, keys: Sequence[str]) -> list[Json]:
     """Return the inspected disks with these keys, or without keys the preselected blank ones.
 
-    A disk with data is only erased if it is named. Raises `WrongUse` if the inspection has no result, a key
-    is unknown, or no disk is chosen.
+    A disk with data is only erased if it is named. Raises `WrongUse` if a key is unknown, or no disk is
+    chosen.
     """
-    if inspection["outcome"] != "done":
-        raise WrongUse(
-            f"The inspection has no result. To follow it: provd operation log -f {inspection['operation_id']}"
-        )
     by_key = {disk["key"]: disk for disk in inspection["disks"]}
-    chosen = keys or [key for key, disk in by_key.items() if disk["selected"] and disk["contents"] == []]
+    chosen = keys or _blank_keys(inspection)
     if not chosen or any(key not in by_key for key in chosen):
         listed = "; ".join(f"{key}: {describe_disk(disk)}, {contents(disk)}" for key, disk in by_key.items())
         typo = "".join(f"No disk has the key {key}. " for key in chosen if key not in by_key)

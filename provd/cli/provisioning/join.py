@@ -5,9 +5,16 @@ import click
 from provd.cli.client import Client, Json
 from provd.cli.cluster.root_login import retry_login
 from provd.cli.confirmation import print_findings, verbose_option
+from provd.cli.consents import missing_options, to_go_on
 from provd.cli.errors import Blocked, WrongUse
 from provd.cli.operations import finish
-from provd.cli.output import confirm, output_option, password_file_option, print_json, wait_option, yes_option
+from provd.cli.output import (
+    confirm,
+    operation_options,
+    output_option,
+    password_file_option,
+    print_json,
+)
 from provd.cli.provisioning.manual_install import ask_manual_login, fingerprint_option
 from provd.cli.provisioning.restore_preview import untested_option
 
@@ -25,10 +32,8 @@ PATH = "/api/fresh-system/join"
 @click.option("--type", "server_type", metavar="KEY", help="Its server type, if there are several.")
 @untested_option
 @click.option("--force", is_flag=True, help="Start although checks are blocked, if they can be overridden.")
-@click.option("--dry-run", is_flag=True, help="Only show the checks, and what would happen.")
 @verbose_option
-@wait_option
-@yes_option
+@operation_options
 @output_option
 @click.pass_obj
 def join(
@@ -60,7 +65,7 @@ def join(
         print_json(report)
     if report["verdict"] == "blocked" and not (force and report["overridable"]):
         advice = " To add it anyway, use --force." if report["overridable"] else ""
-        raise Blocked(report["message"] + advice, report["checks"])
+        raise Blocked(report["message"] + advice + to_go_on(missing_options(report, body)), report["checks"])
     print_findings([report], verbose)
     if dry_run:
         click.echo(f"{report['plan']}\n{report['message']}", err=True)

@@ -73,7 +73,14 @@ def print_sheet(found: Json) -> None:
     items(found["network_advice"])
     for command in found["console_commands"]:
         click.echo(f"    {command}")
-    items(found["fingerprint_advice"], f"Then run here: `{found['command']}`")
+    items(found["fingerprint_advice"], found["command"] and f"Then run here: `{found['command']}`")
+
+
+def ask_installed_address(client: Client, place: str) -> str:
+    """Print the installer sheet of the API path `place`, and ask for the address of the installed system."""
+    print_sheet(client.get(f"{place}/installer-sheet") | {"command": ""})
+    address: str = click.prompt("\nWhen it has started, enter its address", err=True)
+    return address
 
 
 def ask_manual_login(

@@ -1,29 +1,47 @@
 """`provd host rebuild`, and `provd preflight`, which only runs its checks."""
 
 import sys
-from typing import Any
+from functools import partial
+from typing import Any, NoReturn
 
 import click
 
-from provd.cli.client import Client, Json
+from provd.cli.client import Client, Json, chosen_fields
 from provd.cli.confirmation import losses, print_findings, print_summary, verbose_option
+from provd.cli.consents import ask_consents, missing_options, to_go_on
 from provd.cli.errors import Blocked
 from provd.cli.operations import finish
 from provd.cli.output import (
     Command,
+    can_ask,
+    choose,
     confirm,
     guests_option,
     host_argument,
+    operation_options,
     output_option,
     password_option,
     print_checks,
     print_json,
     test_option,
-    wait_option,
-    yes_option,
 )
-from provd.cli.provisioning.restore_preview import print_restore_preview, restore_option, untested_option
+from provd.cli.provisioning.restore_preview import (
+    ask_root_password,
+    keep_password_option,
+    print_restore_preview,
+    restore_option,
+    root_password,
+    untested_option,
+)
 from provd.cli.provisioning.wipe import discarded_guests_clause
+from provd.cli.words import guests_of
+
+PLACES = {"same": "Same disk", "disk": "New disk", "machine": "New machine"}
+RESTORES = {
+    "everything": "Everything: also added packages, users and files",
+    "essentials": "Essentials: what the cluster and the guests need",
+    "clean": "Clean: nothing of the old system",
+}
 
 back_up_option = click.option(
     "--back-up-guests",
@@ -57,6 +75,7 @@ def rebuild_options(command: Command) -> Command:
             help="Install on this disk instead of the configured one. Repeat it for each disk of a RAID.",
         ),
         restore_option,
+        keep_password_option,
         untested_option,
         password_option,
     )
@@ -66,13 +85,8 @@ def rebuild_options(command: Command) -> Command:
 
 
 def _request(drain: bool | None, password: str | None, **others: object) -> Json:
-    """Return the body of a rebuild request from the command's options.
-
-    Of `others`, it has only the chosen ones, because an older daemon refuses fields that it does not know.
-    """
-    return {"drain": drain, "cluster_password": password} | {
-        key: value for key, value in others.items() if value
-    }
+    """Return the body of a rebuild request from the command's options."""
+    return {"drain": drain, "cluster_password": password} | chosen_fields(others)
 
 
 @click.command()
@@ -84,8 +98,7 @@ def _request(drain: bool | None, password: str | None, **others: object) -> Json
 )
 @click.option("--force", is_flag=True, help="Override the checks that block it, if that is possible.")
 @verbose_option
-@wait_option
-@yes_option
+@operation_options
 @output_option
 @click.pass_obj
 def rebuild(
@@ -94,6 +107,7 @@ def rebuild(
     host: str,
     force: bool,
     verbose: bool,
+    dry_run: bool,
     waits: bool,
     yes: bool,
     output: str,
@@ -101,7 +115,8 @@ def rebuild(
 ) -> None:
     """Erase a host, and install it again.
 
-    Checks first whether that is safe, and asks before anything changes.
+    Checks first whether that is safe, and asks before anything changes. At a terminal, it also asks what the
+    options leave open, and offers a new disk or machine instead.
     """
     found = client.host(host)
     name, path, body = found["hostname"], f"/api/hosts/{found['id']}/rebuild", _request(**options)
@@ -109,23 +124,32 @@ def rebuild(
     if lacks_password(report) and sys.stdin.isatty():
         body["cluster_password"] = click.prompt("Root password of the cluster", hide_input=True, err=True)
         report = client.post(path, body, dry_run="true")
-    # As in the dialog, nobody is asked to discard a guest only because it may not restart.
-    needs_restart = report.get("restarting") and not options["restart_guests"] and not (force and yes)
-    if report["verdict"] == "blocked" and (needs_restart or not (force and report["overridable"])):
-        advice = " To rebuild it anyway, use --force." if report["overridable"] else ""
-        if report.get("sitting_out") and not options["back_up_guests"]:
-            advice = f" To keep the guests that cannot migrate, use --back-up-guests.{advice}"
-        if needs_restart:
-            advice = " To migrate the guests that must restart, use --restart-guests."
-        print_summary(losses([report]))
-        raise Blocked(report["message"] + advice, report["checks"])
+    if can_ask(yes) and not dry_run and report["member"]:
+        # These options are only for the same disk.
+        is_same = force or any(options[key] for key in ("disks", "restore", "backup_storage"))
+        if (
+            not (is_same or options["keep_root_password"] is False)
+            and choose(f"Where do you install {name}?", PLACES) != "same"
+        ):
+            migrating = client.post(path, body | {"drain": True}, dry_run="true") if report["guests"] else {}
+            _change_hardware(found, body | _ask_about_guests(migrating, body), verbose=verbose)
+            return
+        for ask in (partial(_ask_choices, options=options), _ask_about_guests, ask_consents):
+            if answers := ask(report, body):
+                body |= answers
+                report = client.post(path, body, dry_run="true")
+    if dry_run and output == "json":
+        print_json(report)
+    if not _is_possible(report, body, force=force, yes=yes):
+        _refuse(client, path, report, body)
     print_findings([report], verbose)
-    print_summary({"Rebuild": [what_happens(report)], **losses([report])})
-    confirm(
-        f"This erases {', '.join(report['disks']) or 'the disk'} of {name}"
-        f"{discarded_guests_clause(report)}. Continue?",
-        yes,
-    )
+    print_summary({"Rebuild": [what_happens(report)], **root_password(report), **losses([report])})
+    erased = ", ".join(report["disks"]) or "the disk"
+    plan = f"This erases {erased} of {name}{discarded_guests_clause(report)}."
+    if dry_run:
+        click.echo(f"{plan}\n{report['message']}", err=True)
+        return
+    confirm(f"{plan} Continue?", yes)
     if report.get("serials"):
         body["disks"] = report["serials"]
     if report.get("backup_storage"):
@@ -135,6 +159,87 @@ def rebuild(
         if "given_up" in report:  # An older daemon refuses the field.
             body["give_up"] = [guest["vmid"] for guest in report["given_up"]]
     finish(client, client.post(path, {**body, "force": name if force else None}), waits, output)
+
+
+def _change_hardware(host: Json, choices: Json, *, verbose: bool) -> None:
+    """Run the command that puts a node on a new disk or machine: `move` if it runs, and else `recover`."""
+    from provd.cli.commands import find  # It loads this module.
+
+    is_down = (host["health"] or {}).get("status") == "offline"
+    command = find("host recover" if is_down else "host move")
+    words = [host["hostname"], "--wait", *["--verbose"] * verbose]
+    if not is_down:
+        words += [
+            f"--{key.replace('_', '-')}" for key in ("restart_guests", "back_up_guests") if key in choices
+        ]
+    with command.make_context(command.name, words, click.get_current_context()) as context:
+        command.invoke(context)
+
+
+def _ask_choices(report: Json, body: Json, options: Json) -> Json:
+    """Ask whether the guests migrate and what comes back, and return the answers as request fields."""
+    answers: Json = {}
+    if report["guests"] and report.get("can_move_guests") and body["drain"] is None:
+        named = ", ".join(guests_of(report, "guests"))
+        answers["drain"] = click.confirm(f"Migrate its guests, and bring them back: {named}?", True, err=True)
+    if report.get("forecast") and "restore" not in body:
+        # Another value than that of scripts is the choice of a rebuild that is not complete.
+        default = "everything" if report["restore"] == "essentials" else report["restore"]
+        answers["restore"] = choose("What does it get back?", {default: RESTORES[default]} | RESTORES)
+    return answers | ask_root_password(report, options)
+
+
+def _ask_about_guests(report: Json, body: Json) -> Json:
+    """Ask for the restarts and backups that the guests need, and return the answers as request fields."""
+    answers: Json = {}
+    if _lacks_restarts(report, body):
+        named = ", ".join(guests_of(report, "restarting"))
+        if click.confirm(f"These guests cannot migrate live: {named}. May they restart?", True, err=True):
+            answers["restart_guests"] = True
+    if _lacks_backups(report, body):
+        named = ", ".join(guests_of(report, "sitting_out")) or "none needs one"
+        question = f"Guests that cannot migrate go through a backup, and are off meanwhile: {named}. Do that?"
+        if click.confirm(question, default=bool(report.get("only_node")), err=True):
+            answers["back_up_guests"] = True
+    return answers
+
+
+def _lacks_backups(report: Json, body: Json) -> bool:
+    """Whether the rebuild needs `back_up_guests`, and the request does not have it."""
+    return bool(report.get("sitting_out") or report.get("only_node")) and "back_up_guests" not in body
+
+
+def _lacks_restarts(report: Json, body: Json) -> bool:
+    """Whether guests have to restart to migrate, and the request does not allow that."""
+    return bool(report.get("restarting")) and "restart_guests" not in body
+
+
+def _is_possible(report: Json, body: Json, *, force: bool, yes: bool) -> bool:
+    """Whether the rebuild passes its checks, or `--force` overrides those that block."""
+    # As in the dialog, nobody is asked to discard a guest only because it may not restart.
+    is_forced = force and report["overridable"] and (yes or not _lacks_restarts(report, body))
+    return report["verdict"] != "blocked" or is_forced
+
+
+def _refuse(client: Client, path: str, report: Json, body: Json) -> NoReturn:
+    """Raise `Blocked`, with all options that the rebuild lacks."""
+    must_migrate = bool(report["guests"] and report.get("can_move_guests")) and not report["drain"]
+    must_migrate &= body["drain"] is None and any(
+        (check["name"], check["result"]) == ("guests", "blocked") for check in report["checks"]
+    )
+    migrating = client.post(path, body | {"drain": True}, dry_run="true") if must_migrate else report
+    needs = {
+        "--migrate-guests": must_migrate,
+        "--restart-guests": _lacks_restarts(migrating, body),
+        "--back-up-guests": _lacks_backups(migrating, body),
+    }
+    options = [option for option in needs if needs[option]]
+    if not options:  # With them, no guest is lost.
+        print_summary(losses([report]))
+    can_force = report["overridable"] and not _lacks_restarts(report, body)
+    advice = " To rebuild it anyway, use --force." if can_force else ""
+    options += missing_options(report, body)
+    raise Blocked(report["message"] + advice + to_go_on(options), report["checks"])
 
 
 def lacks_password(report: Json) -> bool:

@@ -5,8 +5,16 @@ import click
 from provd.cli.client import Client, Json
 from provd.cli.errors import Failed
 from provd.cli.operations import finish
-from provd.cli.output import confirm, host_argument, output_option, password_option, wait_option, yes_option
+from provd.cli.output import (
+    confirm,
+    host_argument,
+    operation_options,
+    output_option,
+    password_option,
+    print_dry_run,
+)
 from provd.cli.provisioning.wipe import describe_disk
+from provd.cli.words import guests_of
 
 
 @click.command()
@@ -19,8 +27,7 @@ from provd.cli.provisioning.wipe import describe_disk
 @click.option("--erase", "wipe", is_flag=True, help="With --cluster remove: also erase its disks.")
 @click.option("--wipe", is_flag=True, hidden=True)
 @password_option
-@wait_option
-@yes_option
+@operation_options
 @output_option
 @click.pass_obj
 def remove(
@@ -29,6 +36,7 @@ def remove(
     cluster: str | None,
     wipe: bool,
     password: str | None,
+    dry_run: bool,
     waits: bool,
     yes: bool,
     output: str,
@@ -40,12 +48,18 @@ def remove(
     known = client.get(f"/api/hosts/{found['id']}/wipe")["disks"] if wipe else []
     disks = ", ".join(map(describe_disk, known)) or "the disks that you select when it has reported them"
     erasure = f", and erase {disks}" if wipe else ""
-    lost = ", ".join(checked["lost_guests"])
+    lost = ", ".join(guests_of(checked, "lost_guests"))
     for sentence in (*checked["forgets"], *([f"These guests cannot migrate: {lost}."] if lost else [])):
         click.echo(sentence, err=True)
+    if dry_run:
+        print_dry_run(f"This would remove {found['hostname']} from {where}{erasure}.", output)
+        return
     confirm(f"Remove {found['hostname']} from {where}{erasure}?", yes)
     if checked["ends_replacement"]:
-        confirm(f"{found['hostname']} is offline. Give up replacing it from its saved settings?", yes)
+        confirm(
+            f"{found['hostname']} is offline. Discard the configuration backup that its replacement needs?",
+            yes,
+        )
     body = {"cluster_password": password} if password else None
     query = {"cluster": cluster, "wipe": found["hostname"] if wipe else None}
     operation = client.request("DELETE", f"/api/hosts/{found['id']}", body, **query)

@@ -22,6 +22,12 @@ untested_option = click.option(
     help="Accept a part that was not tested on real systems. Repeat it for each one.",
 )
 
+keep_password_option = click.option(
+    "--keep-root-password/--new-root-password",
+    default=None,
+    help="Whether root keeps its password. Default: ask; with --yes, it gets the one for new hosts.",
+)
+
 _LISTS = (
     ("comes_back", "Comes back", "green"),
     ("changes", "Changes", "yellow"),
@@ -41,3 +47,20 @@ def print_restore_preview(report: Mapping[str, Any], *, err: bool = False) -> No
         click.secho(f"{title}:", fg=colour, bold=True, err=err)
         for text in texts or ["Nothing"]:
             click.echo(f"  {text}", err=err)
+
+
+def ask_root_password(report: Mapping[str, Any], options: Mapping[str, Any]) -> dict[str, bool]:
+    """Ask whether root keeps its password, if that is possible and open. Returns the request field."""
+    is_open = report.get("root_password", {}).get("can_keep") and options["keep_root_password"] is None
+    if is_open and click.confirm(f"Keep the root password of {report['hostname']}?", default=True, err=True):
+        return {"keep_root_password": True}
+    return {}
+
+
+def root_password(report: Mapping[str, Any]) -> dict[str, list[str]]:
+    """Return the section of a summary that says which password root gets. An older daemon does not say."""
+    password = report.get("root_password")
+    if not password:
+        return {}
+    offer = password["can_keep"] and not password["is_kept"]
+    return {"Password": [password["message"] + " To keep the old one, use --keep-root-password." * offer]}

@@ -57,7 +57,7 @@ def disks(
             body |= {"erase_too": list(erase_too), "keep": list(keep)}
         view = client.post(path, body)
         if needs_restart:
-            click.echo("Restart the machine, unless the installation begins.", err=True)
+            click.echo("Reboot the machine, unless the installation begins.", err=True)
     if output == "json":
         print_json(view)
         return

@@ -9,15 +9,16 @@ from provd.cli.output import (
     confirm,
     host_argument,
     minute,
+    operation_options,
     output_option,
     password_option,
     print_checks,
+    print_dry_run,
     print_fields,
     print_json,
     print_table,
-    wait_option,
-    yes_option,
 )
+from provd.cli.words import guests_of
 from provd.domain.text.wording import size
 
 
@@ -32,8 +33,7 @@ from provd.domain.text.wording import size
 )
 @click.option("--force", is_flag=True, help="Start although provd cannot check the cluster membership.")
 @password_option
-@wait_option
-@yes_option
+@operation_options
 @output_option
 @click.pass_obj
 def wipe(
@@ -42,13 +42,14 @@ def wipe(
     disks: tuple[str, ...],
     force: bool,
     password: str | None,
+    dry_run: bool,
     waits: bool,
     yes: bool,
     output: str,
 ) -> None:
     """Erase the disks of a host, and keep a certificate.
 
-    The machine restarts from the network and switches itself off at the end. If it has disks that provd did
+    The machine reboots from the network and switches itself off at the end. If it has disks that provd did
     not know, nothing is erased until you run this command again and confirm them.
     """
     found = client.host(host)
@@ -57,6 +58,9 @@ def wipe(
         path = f"/api/operations/{found['operation_id']}"
         if not (chosen := choose_disks(client.get(f"{path}/certificate")["disks"], disks)):
             raise WrongUse("All disks are kept. To erase one, select it with --disk")
+        if dry_run:
+            print_dry_run(_erasure(name, chosen), output)
+            return
         confirm_disk_erasure(name, chosen, yes)
         client.post(f"{path}/disks", {**body, "disks": [disk["key"] for disk in chosen]})
         finish(client, client.get(path), waits, output)
@@ -68,6 +72,9 @@ def wipe(
         raise Blocked(report["message"] + advice, report["checks"])
     print_checks([check for check in report["checks"] if check["result"] != "ok"], err=True)
     chosen = choose_disks(report["disks"], disks)
+    if dry_run:
+        print_dry_run(_erasure(name, chosen, discarded_guests_clause(report)), output)
+        return
     confirm_disk_erasure(name, chosen, yes, discarded_guests_clause(report))
     request = {**body, "force": force, "cluster_password": password}
     if chosen:
@@ -97,10 +104,15 @@ def choose_disks(known: list[Json], names: tuple[str, ...]) -> list[Json]:
 
 def confirm_disk_erasure(hostname: str, disks: list[Json], yes: bool, also: str = "") -> None:
     """Ask to confirm that these disks of a host are erased. `also` is added to the end of the sentence."""
+    confirm(f"{_erasure(hostname, disks, also)} Continue?", yes)
+
+
+def _erasure(hostname: str, disks: list[Json], also: str = "") -> str:
+    """Return the sentence that names the disks to erase."""
     named = (
         ", ".join(describe_disk(disk) for disk in disks) or "those that you select when it has reported them"
     )
-    confirm(f"This erases disks of {hostname}: {named}{also}. Continue?", yes)
+    return f"This erases disks of {hostname}: {named}{also}."
 
 
 def discarded_guests_clause(report: Json) -> str:
@@ -109,9 +121,11 @@ def discarded_guests_clause(report: Json) -> str:
     It is empty if there are none.
     """
     if named := ", ".join(guest["text"] for guest in report.get("given_up", ())):
-        return f", and gives up the guests {named}"
+        return f", and discards the guests {named}"
     is_blocked = any(check["name"] == "guests" and check["overridable"] for check in report["checks"])
-    return f", and gives up its guests {', '.join(report.get('guests', ()))}".rstrip() if is_blocked else ""
+    return (
+        f", and discards its guests {', '.join(guests_of(report, 'guests'))}".rstrip() if is_blocked else ""
+    )
 
 
 def describe_disk(disk: Json) -> str:

@@ -7,16 +7,22 @@ import click
 from provd.cli.client import Client, Json
 from provd.cli.errors import Failed, WrongUse
 from provd.cli.operations import finish
-from provd.cli.output import confirm, host_argument, output_option, print_json, wait_option, yes_option
+from provd.cli.output import (
+    confirm,
+    host_argument,
+    operation_options,
+    output_option,
+    print_dry_run,
+    print_json,
+)
+from provd.cli.words import guest_label
 
 
 @click.command("return")
 @host_argument
 @click.option("--only", type=int, multiple=True, metavar="VMID", help="Return only this guest now.")
 @click.option("--stay", type=int, multiple=True, metavar="VMID", help="Let it stay as it is, for good.")
-@click.option("--dry-run", is_flag=True, help="Only show the plan.")
-@wait_option
-@yes_option
+@operation_options
 @output_option
 @click.pass_obj
 def return_guests(
@@ -51,7 +57,7 @@ def return_guests(
     if only_shows and output == "json":
         print_json(plan)
     else:
-        click.echo(_lines(plan["guests"]) or "No rescued guest has to return.", err=not only_shows)
+        click.echo(plan_lines(plan["guests"]) or "No rescued guest has to return.", err=not only_shows)
     if not only_shows:
         confirm("Return these guests?", yes)
         finish(
@@ -65,8 +71,7 @@ def return_guests(
 @host_argument
 @click.option("--use-old", multiple=True, metavar="VOLUME", help="Swap it in. Its guest restarts.")
 @click.option("--give-up", multiple=True, metavar="VOLUME", help="No longer protect it. Deletes nothing.")
-@wait_option
-@yes_option
+@operation_options
 @output_option
 @click.pass_obj
 def volumes(
@@ -74,6 +79,7 @@ def volumes(
     host: str,
     use_old: tuple[str, ...],
     give_up: tuple[str, ...],
+    dry_run: bool,
     waits: bool,
     yes: bool,
     output: str,
@@ -84,21 +90,26 @@ def volumes(
     """
     if use_old and give_up:
         raise WrongUse("Use either --use-old or --give-up")
+    if give_up and dry_run:
+        raise WrongUse("--give-up starts no operation, so use it without --dry-run")
     found = client.host(host)
     path, name = f"/api/hosts/{found['id']}/return", found["hostname"]
     if give_up:
         confirm("provd will no longer offer the old data, and a rebuild may erase it. Continue?", yes)
         client.post(f"{path}/give-up", {"volumes": give_up})
-        click.echo("Nothing was deleted. To free the space, see `provd manual rescue`.", err=True)
+        click.echo("Nothing was deleted. To free the space, see `provd manual old-volumes`.", err=True)
         return
     old = client.post(f"{path}?dry_run=true", {"use_old": use_old})["volumes"]
     if use_old:
         click.echo(
-            _lines(volume for volume in old if {volume["volume"], str(volume["vmid"])} & {*use_old}), err=True
+            plan_lines(volume for volume in old if {volume["volume"], str(volume["vmid"])} & {*use_old}),
+            err=True,
         )
-        confirm(
-            "The guest restarts with its old data, and keeps the other copy as an unused disk. Continue?", yes
-        )
+        plan = "The guest restarts with its old data, and keeps the other volume as an unused disk."
+        if dry_run:
+            print_dry_run(plan, output)
+            return
+        confirm(f"{plan} Continue?", yes)
         finish(client, client.post(path, {"use_old": use_old}), waits, output)
     elif output == "json":
         print_json({"volumes": old})
@@ -106,15 +117,14 @@ def volumes(
         click.echo(f"{name} keeps no old volume.", err=True)
     else:
         for volume in old:
-            click.echo(_lines([volume]))
+            click.echo(plan_lines([volume]))
             if volume["can_use"]:
                 click.echo(f"  provd host volumes {name} --use-old {volume['volume']}")
             click.echo(f"  provd host volumes {name} --give-up {volume['volume']}")
 
 
-def _lines(rows: Iterable[Json]) -> str:
-    """Format guests or volumes, one per line: guest ID, name, the volume's key if any, and the message."""
+def plan_lines(rows: Iterable[Json]) -> str:
+    """Format guests or volumes, one per line: the volume's key if any, the guest, and the message."""
     return "\n".join(
-        " ".join(filter(None, [str(row["vmid"]), row["name"], row.get("key")])) + f": {row['message']}"
-        for row in rows
+        " of ".join(filter(None, [row.get("key"), guest_label(row)])) + f": {row['message']}" for row in rows
     )

@@ -1,6 +1,7 @@
 """`provd recovery check` and `provd recovery expendable`."""
 
 import shutil
+from collections import defaultdict
 from collections.abc import Callable, Collection, Iterator, Sequence
 from itertools import groupby
 from pathlib import Path
@@ -23,10 +24,11 @@ from provd.cli.output import (
     wrapped_text,
 )
 from provd.cli.output_file import FILE
+from provd.cli.words import guest_label
 from provd.domain.recovery.forecast import words
 from provd.domain.recovery.forecast.result import Failure, GuestForecast, NodeForecast, Scenario
 from provd.domain.text import wording
-from provd.domain.text.wording import guest_label, listed
+from provd.domain.text.wording import listed
 
 T = TypeVar("T")
 
@@ -77,11 +79,14 @@ def check(
     if output == "json":
         print_json(found)
     else:
-        for node in found["nodes"]:
-            _print_node(node, with_age=last)
+        nodes = [(make_converter().structure(view, NodeForecast), view) for view in found["nodes"]]
+        for node, view in nodes:
+            _print_answer(node, view, with_age=last)
         _print_gaps(found["gaps"])
+        for node, _ in nodes:
+            _print_details(node)
         if last_line:
-            click.echo(f"\n{last_line}" if found["gaps"] else last_line)
+            click.echo(f"\n{last_line}")
     if not found["nodes"]:
         raise Failed("provd knows no node yet. Run `provd cluster connect`, and then `provd recovery check`")
     if found["risk"]:
@@ -112,7 +117,7 @@ def expendable(client: Client, vmid: int | None, volume: str | None, undo: bool,
         return
     rows = [
         (
-            guest_label(mark["vmid"], mark["name"]),
+            guest_label(mark),
             f"{mark['key']} ({mark['volume']})" if mark["key"] else "the whole guest",
             mark["by"],
             minute(mark["at"]),
@@ -142,35 +147,51 @@ def _node_name(client: Client, host: str) -> str:
     return host if host.lower() in nodes else str(client.host(host)["hostname"])
 
 
-def _print_node(view: Json, *, with_age: bool) -> None:
-    """Print the forecast for the death of one node: headline, table of guests, remarks and consequences."""
-    node = make_converter().structure(view, NodeForecast)
-    checked = f" (checked {age(view['at'])})" if node.scenarios and (with_age or node.problem) else ""
-    click.echo(f"{_symbol(view['risk'])} {click.style(view['headline'], bold=True)}{checked}")
+def _print_answer(node: NodeForecast, view: Json, *, with_age: bool) -> None:
+    """Print what would become of a node's guests after each kind of failure."""
+    guests = {guest.vmid for scenario in node.scenarios for guest in scenario.guests}
+    title = f"{node.node}: {wording.counted(guests, 'guest') if node.scenarios else 'unknown'}"
+    checked = f"checked {age(view['at'])}{', out of date' if node.problem else ''}"
+    checked = f" ({checked})" if node.scenarios and (with_age or node.problem) else ""
+    click.echo(f"{_symbol(view['risk'])} {click.style(title, bold=True)}{checked}")
+    width = len(words.BOTH_FAILURES)
+    is_idle = not guests and not any(scenario.resets for scenario in node.scenarios)
+    for failure, answer in () if is_idle else words.answers(node).items():
+        _print_wrapped(f"    {failure:{width}}  ", answer)
 
-    def cells(scenario: Scenario) -> list[tuple[int, str, str, str, str]]:
-        """Return a row for each guest of a scenario: ID, label, source, age of its data, and target node."""
+
+def _print_details(node: NodeForecast) -> None:
+    """Print a table of a node's guests, in which those with the same result share a row, and then notes."""
+    if not node.scenarios:
+        return
+
+    def results(scenario: Scenario) -> list[tuple[str, tuple[str, ...]]]:
+        """Return each guest of a scenario with its source, the age of its data, and its target node."""
         return [
-            (
-                guest.vmid,
-                guest.label,
-                words.source(guest),
-                words.data_age(guest, node.at),
-                words.target(guest),
-            )
+            (guest.label, (words.source(guest), words.data_age(guest, node.at), words.target(guest)))
             for guest in scenario.guests
         ]
 
-    if guests := sorted(_merged(node, cells), key=lambda pair: pair[0][0]):
-        rows = [("", *row[1:], part and f"if the {part} is lost") for row, part in guests]
-        print_table(("", "guest", "comes back from", "age of data", "would run", ""), rows, none="")
-    for sentence, part in (*_merged(node, _remarks), *_merged(node, _consequences)):
+    click.secho(f"\nDetails of {node.node}", bold=True)
+    if rows := [(*cells, part, labels) for cells, part, labels in _by_result(node, results)]:
+        only_if = "if it loses" if any(row[3] for row in rows) else ""
+        header = ("comes back from", "age of data", "would run", only_if, "guests")
+        print_table(header, rows, none="", indent="  ")
+    notes = [(f"{labels}: {text}", part) for text, part, labels in _by_result(node, _remarks)]
+    for sentence, part in (*notes, *_merged(node, _consequences)):
         _print_wrapped("  - ", f"If the {part} is lost: {sentence}" if part else sentence)
     if node.settings_at:
-        _print_wrapped(
-            "  - ", f"The saved settings of {node.node} are {wording.age(node.settings_at, node.at)} old."
-        )
-    click.echo()
+        _print_wrapped("  - ", f"Its configuration backup is {wording.age(node.settings_at, node.at)} old.")
+
+
+def _by_result(
+    node: NodeForecast, results: Callable[[Scenario], Collection[tuple[str, T]]]
+) -> list[tuple[T, str, str]]:
+    """Group the guests. Returns each result, the part whose loss causes it, and the guests that have it."""
+    groups = defaultdict[tuple[T, str], list[str]](list)
+    for (label, result), part in _merged(node, results):
+        groups[result, part].append(label)
+    return [(result, part, ", ".join(labels)) for (result, part), labels in groups.items()]
 
 
 def _consequences(scenario: Scenario) -> list[str]:
@@ -179,20 +200,20 @@ def _consequences(scenario: Scenario) -> list[str]:
     Effects with a next step are left out, because they are among the gaps.
     """
     messages = [effect.message for effect in (*scenario.stops, *scenario.obstacles) if not effect.advice]
-    return [*messages, words.ROOM[scenario.fits]] if scenario.guests else messages
+    return list(filter(None, (*messages, words.capacity(scenario))))
 
 
-def _remarks(scenario: Scenario) -> list[str]:
-    """Return a line for each guest of a scenario that has unsaved or expendable volumes, or other notes."""
-    return [f"{guest.label}: {text}" for guest in scenario.guests if (text := _guest_remark(guest))]
+def _remarks(scenario: Scenario) -> list[tuple[str, str]]:
+    """Return each guest of a scenario that has unsaved or expendable volumes or other notes, with those."""
+    return [(guest.label, text) for guest in scenario.guests if (text := _guest_remark(guest))]
 
 
 def _guest_remark(guest: GuestForecast) -> str:
     """Return sentences on a guest's unsaved or expendable volumes, its notes, and if it is expendable."""
     volumes = [
-        f"{volume.key} ({volume.name}) is {words.exposure(volume)}." for volume in words.exposed(guest)
+        f"{volume.key} ({volume.name}) is {words.exposure(volume)}." for volume in words.remarkable(guest)
     ]
-    return " ".join([*volumes, *words.notes(guest), *["This guest is expendable."] * guest.is_expendable])
+    return " ".join([*volumes, *words.notes(guest), *["Marked as expendable."] * guest.is_expendable])
 
 
 def _merged(node: NodeForecast, items: Callable[[Scenario], Collection[T]]) -> Iterator[tuple[T, str]]:
@@ -209,15 +230,17 @@ def _merged(node: NodeForecast, items: Callable[[Scenario], Collection[T]]) -> I
 def _print_gaps(gaps: Sequence[Json]) -> None:
     """Print the gaps of the forecast as next steps, each with its advice and the commands that close it."""
     if gaps:
-        click.secho("Next steps", bold=True)
-    for gap in gaps:
+        click.secho("\nWhat to do", bold=True)
+    first_with: dict[str, int] = {}
+    for number, gap in enumerate(gaps, 1):
         is_named = all(name in gap["message"] for name in gap["nodes"])
         nodes = "" if is_named else f"{listed(gap['nodes'])}: "
-        _print_wrapped(f"{_symbol(gap['severity'])} ", nodes + gap["message"])
-        _print_wrapped("  → ", gap["advice"])
+        _print_wrapped(f"{_symbol(gap['severity'])} {number}. ", nodes + gap["message"])
+        earlier = first_with.setdefault(gap["advice"], number)
+        _print_wrapped("     → ", gap["advice"] if earlier == number else f"As in step {earlier}.")
         for index, (node, commands) in enumerate(groupby(gap["commands"], lambda command: command["node"])):
-            click.secho(f"    {'Then' if index else 'Or'} as root on {node}:", dim=True)
-            click.echo("\n".join(f"      {command['line']}" for command in commands))
+            click.secho(f"       {'Then' if index else 'Or'} as root on {node}:", dim=True)
+            click.echo("\n".join(f"         {command['line']}" for command in commands))
 
 
 def _symbol(severity: str | None) -> str:

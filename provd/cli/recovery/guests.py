@@ -1,17 +1,26 @@
 """`provd host guests`: starts or restores the guests of a dead or replaced node."""
 
-import sys
-
 import click
 
 from provd.cli.client import Client, Json
+from provd.cli.consents import old_system_option
 from provd.cli.errors import Failed, WrongUse
 from provd.cli.operations import finish
-from provd.cli.output import confirm, host_argument, output_option, print_json, wait_option, yes_option
+from provd.cli.output import (
+    can_ask,
+    confirm,
+    host_argument,
+    operation_options,
+    output_option,
+    print_dry_run,
+    print_json,
+)
 from provd.cli.recovery.rescue import parse_guest_values
+from provd.cli.words import guest_label
 from provd.domain.recovery.forecast.words import forecast_hint
 
 _FLAGS = {"start": "--start", "replica": "--from-replica", "restore": "--restore-guest"}
+_PLANS = {"start": "This starts", "replica": "This starts the replica of", "restore": "This restores"}
 
 
 @click.command()
@@ -37,9 +46,8 @@ _FLAGS = {"start": "--start", "replica": "--from-replica", "restore": "--restore
 @click.option("--from-replica", type=int, multiple=True, metavar="VMID", help="Start it from its replica.")
 @click.option("--dismiss", type=int, multiple=True, metavar="VMID", help="Take it off the list for good.")
 @click.option("--accept-missing", is_flag=True, help="Start guests whose replica or backup lacks volumes.")
-@click.option("--old-system-is-off", is_flag=True, help="Your word that the old system is off and stays off.")
-@wait_option
-@yes_option
+@old_system_option
+@operation_options
 @output_option
 @click.pass_obj
 def guests(
@@ -52,6 +60,7 @@ def guests(
     dismiss: tuple[int, ...],
     accept_missing: bool,
     old_system_is_off: bool,
+    dry_run: bool,
     waits: bool,
     yes: bool,
     output: str,
@@ -63,6 +72,8 @@ def guests(
     restore = tuple(dict.fromkeys((*restore, *backups)))
     if set(restore) & set(from_replica) or set(dismiss) & {*start, *restore, *from_replica}:
         raise WrongUse("Choose one action for each guest")
+    if dismiss and dry_run:
+        raise WrongUse("--dismiss starts no operation, so use it without --dry-run")
     found = client.host(host)
     path = f"/api/hosts/{found['id']}/guests"
     for vmid in dismiss:
@@ -71,7 +82,7 @@ def guests(
     actions = dict.fromkeys(start, "start") | dict.fromkeys(restore, "restore")
     actions |= dict.fromkeys(from_replica, "replica")
     if not actions:
-        _print_list(listed, found["hostname"], output)
+        print_tasks(listed, found["hostname"], output)
         return
     tasks = {task["vmid"]: task for task in listed["guests"]}
     if unlisted := sorted({*restore, *from_replica} - tasks.keys()):
@@ -83,15 +94,20 @@ def guests(
             tasks[vmid] = tasks[vmid] | {"backup": backup, "backup_lacks": [], "message": message}
     # The daemon accepts the start of an unlisted guest if that runs already.
     orders = [
-        _order(tasks[vmid], action, vmid in start, accept_missing)
+        guest_order(tasks[vmid], action, vmid in start, accept_missing)
         if vmid in tasks
         else {"vmid": vmid, "action": action}
         for vmid, action in actions.items()
     ]
+    if dry_run:
+        print_dry_run(
+            "\n".join(f"{_PLANS[action]} guest {vmid}." for vmid, action in actions.items()), output
+        )
+        return
     if restore or from_replica:
-        click.echo("\n".join(_line(tasks[vmid]) for vmid in (*restore, *from_replica)), err=True)
-        confirm("These guests continue from the state of their copy. Continue?", yes)
-    asks = any(tasks[vmid]["needs_word"] for vmid in from_replica) and not yes and sys.stdin.isatty()
+        click.echo("\n".join(task_line(tasks[vmid]) for vmid in (*restore, *from_replica)), err=True)
+        confirm("These guests continue from the state of their backup or replica. Continue?", yes)
+    asks = any(tasks[vmid]["needs_word"] for vmid in from_replica) and can_ask(yes)
     if asks and not old_system_is_off:
         old_system_is_off = click.confirm("Is the old system off, and does it stay off?", err=True)
     finish(
@@ -99,42 +115,50 @@ def guests(
     )
 
 
-def _order(task: Json, action: str, start: bool, accept_missing: bool) -> Json:
-    """Return the request entry that starts a guest, starts its replica, or restores its backup.
-
-    Raises `Failed` if the guest would start without some of its data, unless `accept_missing` is set.
-    """
-    lacks = {
+def lacking(task: Json, action: str, *, start: bool) -> list[str]:
+    """Return the volumes without whose data a guest would start after this action."""
+    lacks: list[str] = {
         "start": task["came_without"],
         "replica": task["replica_lacks"],
         "restore": task["backup_lacks"] if start else [],
     }[action]
+    return lacks
+
+
+def guest_order(task: Json, action: str, start: bool, accept_missing: bool) -> Json:
+    """Return the request entry that starts a guest, starts its replica, or restores its backup.
+
+    Raises `Failed` if the guest would start without some of its data, unless `accept_missing` is set.
+    """
+    lacks = lacking(task, action, start=start)
     if lacks and not accept_missing:
         raise Failed(
-            f"Guest {task['vmid']} would start without the data of {', '.join(lacks)}. "
+            f"{guest_label(task)} would start without the data of {', '.join(lacks)}. "
             "To accept that, use --accept-missing"
         )
     backup = task["backup"] if action == "restore" else None
     return {"vmid": task["vmid"], "action": action, "backup": backup or "", "start": start, "without": lacks}
 
 
-def _line(task: Json) -> str:
+def task_line(task: Json) -> str:
     """Return one line about an affected guest: ID, name, message, and the data that it came back without."""
     lost = ", ".join(task["came_without"])
     came = f" It came back without the data of {lost}." if lost else ""
-    return f"{task['vmid']} {task['name']}".rstrip() + f": {task['message']}{came}"
+    return f"{guest_label(task)}: {task['message']}{came}"
 
 
-def _print_list(listed: Json, hostname: str, output: str) -> None:
+def print_tasks(listed: Json, hostname: str, output: str) -> None:
     """Print the affected guests of a host, each with the commands that start or restore it."""
     if output == "json":
         print_json(listed)
         return
     for task in listed["guests"]:
-        click.echo(_line(task))
+        click.echo(task_line(task))
         for action in (offered for offered in task["actions"] if offered in _FLAGS):
             confirmation = " --old-system-is-off" if action == "replica" and task["needs_word"] else ""
             click.echo(f"  provd host guests {hostname} {_FLAGS[action]} {task['vmid']}{confirmation}")
+    if not listed["offline"] and any(task["fate"] == "lost" for task in listed["guests"]):
+        click.echo("To take a lost guest off this list, add --dismiss VMID to `provd host guests`.", err=True)
     if listed["busy"] or not listed["guests"]:
         hint = "" if listed["offline"] else f" {forecast_hint(hostname)}"
         click.echo(listed["busy"] or f"No guest of {hostname} needs attention.{hint}", err=True)

@@ -2,7 +2,7 @@
 
 import click
 
-from provd.cli.client import Client, Json
+from provd.cli.client import Client, Json, chosen_fields
 from provd.cli.confirmation import losses, print_findings, print_summary, verbose_option
 from provd.cli.errors import WrongUse, raise_if_blocked
 from provd.cli.operations import finish
@@ -10,13 +10,11 @@ from provd.cli.output import (
     confirm,
     guests_option,
     host_argument,
+    operation_options,
     output_option,
     print_json,
-    wait_option,
-    yes_option,
 )
 from provd.cli.provisioning.rebuild import back_up_option, backup_storage_option
-from provd.cli.updates.update import dry_run_option
 
 
 @click.command()
@@ -26,10 +24,8 @@ from provd.cli.updates.update import dry_run_option
 @backup_storage_option
 @click.option("--leave-behind", is_flag=True, help="Data that provd cannot take along stays on the old disk.")
 @click.option("--back", is_flag=True, help="Go back to the old disk. Start the node from it first.")
-@dry_run_option
 @verbose_option
-@wait_option
-@yes_option
+@operation_options
 @output_option
 @click.pass_obj
 def move(
@@ -50,7 +46,7 @@ def move(
     the hardware, and `provd host replace` brings the node and its guests back. Run this command again to see
     the next step.
     """
-    body = {name: value for name, value in options.items() if value}
+    body = chosen_fields(options)
     if back and (body or dry_run):
         raise WrongUse("--back takes neither --dry-run nor the options that prepare a move")
     path = f"/api/hosts/{client.host(host)['id']}/move"

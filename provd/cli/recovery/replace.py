@@ -1,27 +1,49 @@
 """`provd host replace`: brings a dead node back on a new disk or machine."""
 
-import sys
-
 import click
 
-from provd.cli.client import Client, Json
+from provd.cli.client import Client, Json, chosen_fields
 from provd.cli.cluster.root_login import retry_login
 from provd.cli.confirmation import losses, print_findings, print_summary, verbose_option
+from provd.cli.consents import (
+    all_nodes_option,
+    ask_consents,
+    lower_votes_option,
+    missing_options,
+    old_system_option,
+    to_go_on,
+)
 from provd.cli.errors import Blocked, WrongUse
 from provd.cli.operations import finish
 from provd.cli.output import (
     age,
+    can_ask,
     confirm,
     host_argument,
+    operation_options,
     output_option,
     password_file_option,
     print_json,
-    wait_option,
-    yes_option,
 )
 from provd.cli.provisioning.manual_install import ask_manual_login, fingerprint_option, print_sheet
-from provd.cli.provisioning.restore_preview import untested_option
+from provd.cli.provisioning.restore_preview import (
+    ask_root_password,
+    keep_password_option,
+    root_password,
+    untested_option,
+)
+from provd.cli.words import guest_label
 from provd.domain.provisioning.restore import Restore
+
+onto_option = click.option(
+    "--onto", metavar="ADDRESS", help="Use the system that you have installed there. Default: PXE boot."
+)
+mac_option = click.option(
+    "--mac", help="Another machine's network card for booting. Default: the same machine with a new disk."
+)
+new_system_password_option = password_file_option(
+    "With --onto, that system's root password. Else the cluster's, if provd lacks it"
+)
 
 
 def _parse_nics(_context: click.Context, _option: click.Parameter, pairs: tuple[str, ...]) -> dict[str, str]:
@@ -34,13 +56,9 @@ def _parse_nics(_context: click.Context, _option: click.Parameter, pairs: tuple[
 
 @click.command()
 @host_argument
-@click.option(
-    "--onto", metavar="ADDRESS", help="Use the system that you have installed there. Default: network boot."
-)
+@onto_option
 @fingerprint_option
-@click.option(
-    "--mac", help="Another machine's network card for booting. Default: the same machine with a new disk."
-)
+@mac_option
 @click.option(
     "--card",
     "cards",
@@ -61,11 +79,9 @@ def _parse_nics(_context: click.Context, _option: click.Parameter, pairs: tuple[
     metavar="SERIAL",
     help="Install on this disk. Can be repeated. Default: the only blank one, else provd asks.",
 )
-@click.option("--old-system-is-off", is_flag=True, help="Your word that the old system is off and stays off.")
-@click.option(
-    "--all-nodes-are-off", is_flag=True, help="If no node is left: your word that all are off and stay off."
-)
-@click.option("--lower-expected-votes", is_flag=True, help="Give quorum back to the other one of two nodes.")
+@old_system_option
+@all_nodes_option
+@lower_votes_option
 @click.option(
     "--restore-guest",
     "restore_guests",
@@ -80,21 +96,20 @@ def _parse_nics(_context: click.Context, _option: click.Parameter, pairs: tuple[
     "snapshot",
     type=int,
     metavar="ID",
-    help="The saved settings to restore. Default: the newest.",
+    help="The configuration backup to restore. Default: the newest.",
 )
 @click.option("--snapshot", type=int, hidden=True)
 @click.option(
     "--restore",
     type=click.Choice([mode.value for mode in Restore]),
-    help="What the node gets back from its saved settings. Default: everything.",
+    help="What the node gets back from its configuration backup. Default: everything.",
 )
+@keep_password_option
 @untested_option
 @click.option("--force", is_flag=True, help="Start although checks are blocked, if they can be overridden.")
-@click.option("--dry-run", is_flag=True, help="Only show the checks, and what would happen.")
 @verbose_option
-@password_file_option("With --onto, that system's root password. Else the cluster's, if provd lacks it")
-@wait_option
-@yes_option
+@new_system_password_option
+@operation_options
 @output_option
 @click.pass_obj
 def replace(
@@ -114,95 +129,115 @@ def replace(
 ) -> None:
     """Bring a dead node back on a new disk or machine.
 
-    It comes back with its name, address, node ID and its newest saved settings. The cluster gets a new
+    It comes back with its name, address, node ID and its newest configuration backup. The cluster gets a new
     corosync key, so that the old system stays out. If no node is left, it also gets the cluster's saved
     configuration.
 
-    Without network boot, install Proxmox VE from a USB stick as `provd host sheet HOST` shows, and use
+    Without PXE boot, install Proxmox VE from a USB stick as `provd host sheet HOST` shows, and use
     --onto.
     """
-    if onto is None and fingerprint is not None:
-        raise WrongUse("--fingerprint needs --onto")
-    if onto is not None and any(options[name] for name in ("mac", "serial", "disks")):
-        raise WrongUse("--mac, --serial and --disk are for network boot. Leave them out with --onto")
+    check_way(onto, fingerprint, for_pxe=any(options[name] for name in ("mac", "serial", "disks")))
     place = f"/api/hosts/{client.host(host)['id']}"
     path = f"{place}/replace"
-    body: Json = {name: value for name, value in options.items() if value}
-    if onto is None:
-        body["cluster_password"] = password
-    else:
-        body["onto"] = ask_manual_login(client, onto, fingerprint, password, host)
-    report = retry_login(body.get("onto", {}), lambda: client.post(path, body, dry_run="true"))
-    if dry_run and output != "json" and onto is None:
-        for check in report["checks"]:
-            if (check["name"], check["result"]) == ("old system", "blocked") and not report["needs_word"]:
-                click.secho(f"{check['message']}\n", bold=True)  # Following the sheet erases its disk.
-        print_sheet(client.get(f"{place}/installer-sheet", snapshot=body.get("snapshot")))
-        click.secho("\nThe plan, with the checks for a network boot:", bold=True)
-    if not dry_run and not yes and sys.stdin.isatty() and (answers := _ask_confirmations(report, body)):
-        body |= answers
-        report = client.post(path, body, dry_run="true")
-    is_blocked = report["verdict"] == "blocked" and not (force and report["overridable"])
+    body = chosen_fields(options)
+    body |= login_fields(client, host, onto, fingerprint, password)
+    report = check_replacement(client, path, body)
     if dry_run and output == "json":
         print_json(report)
-    elif dry_run or is_blocked:
-        _print_plan(report, body, err=not dry_run)
+    elif dry_run:
+        if onto is None and not _is_running(report):  # Following the sheet erases its disk.
+            print_sheet(client.get(f"{place}/installer-sheet", snapshot=body.get("snapshot")))
+            click.secho("\nThe plan, with the checks for a PXE boot:", bold=True)
+        _print_plan(report, body, err=False)
+    elif can_ask(yes) and (answers := ask_consents(report, body) | ask_root_password(report, options)):
+        body |= answers
+        report = check_replacement(client, path, body)
+    show_replacement(report, body, force=force, verbose=verbose, with_plan=not dry_run)
+    if dry_run:
+        click.echo(report["message"], err=True)
+    else:
+        confirm_replacement(report, body, yes)
+        finish(client, start_replacement(client, path, report, body, force=force), waits, output)
+
+
+def check_way(onto: str | None, fingerprint: str | None, *, for_pxe: bool) -> None:
+    """Raise `WrongUse` if the options mix a PXE boot with a manual installation."""
+    if onto is None and fingerprint is not None:
+        raise WrongUse("--fingerprint needs --onto")
+    if onto is not None and for_pxe:
+        raise WrongUse("--mac, --serial and --disk are for PXE boot. Leave them out with --onto")
+
+
+def login_fields(
+    client: Client, host: str, onto: str | None, fingerprint: str | None, password: str | None
+) -> Json:
+    """Return the request field with the login to the system at `onto`, or with the cluster's password."""
+    if onto is None:
+        return {"cluster_password": password}
+    return {"onto": ask_manual_login(client, onto, fingerprint, password, host)}
+
+
+def check_replacement(client: Client, path: str, body: Json) -> Json:
+    """Return the dry run of a replacement. At a terminal, a wrong password in `body` is asked again."""
+    return retry_login(body.get("onto", {}), lambda: client.post(path, body, dry_run="true"))
+
+
+def _is_running(report: Json) -> bool:
+    """Whether the old system shows signs of life, so that no confirmation allows a replacement."""
+    blocks = any((check["name"], check["result"]) == ("old system", "blocked") for check in report["checks"])
+    return blocks and not report["needs_word"] and not report.get("last_node")
+
+
+def show_replacement(report: Json, body: Json, *, force: bool, verbose: bool, with_plan: bool) -> None:
+    """Print the findings and the summary of a replacement. Raises `Blocked` or `WrongUse`.
+
+    `with_plan` adds its network cards, disks and guests.
+    """
+    is_blocked = report["verdict"] == "blocked" and not (force and report["overridable"])
+    if is_blocked and with_plan:
+        _print_plan(report, body, err=True)
     listed = {guest["vmid"] for guest in report["guests"]}
     if listed and (typos := sorted(set(body.get("restore_guests", ())) - listed)):
         raise WrongUse(f"{report['hostname']} has no guest {typos[0]}")
     if is_blocked:
-        advice = " To replace it anyway, use --force." if report["overridable"] else ""
-        raise Blocked(report["message"] + advice, report["checks"])
+        command = f"`provd host replace {report['hostname']} --force`"
+        advice = f" To replace it anyway, use {command}." if report["overridable"] else ""
+        raise Blocked(report["message"] + advice + to_go_on(missing_options(report, body)), report["checks"])
     print_findings([report], verbose)
+    plan = _plan(report, body) if with_plan else {}
     print_summary(
-        {
-            "Replace": [_what_happens(report, onto)],
-            **losses([report]),
-            **({} if dry_run else _plan(report, body)),
-        }
+        {"Replace": [_what_happens(report, body)], **root_password(report), **losses([report]), **plan}
     )
-    if dry_run:
-        click.echo(report["message"], err=True)
-        return
+
+
+def confirm_replacement(report: Json, body: Json, yes: bool) -> None:
+    """Ask whether the replacement may lock the old system out, and erase or take over the new one."""
     erased = ", ".join(body.get("disks", ())) or "a blank disk, or one that you select later"
-    target = f"erases {erased}" if onto is None else f"takes over the system at {onto}"
+    target = f"takes over the system at {body['onto']['address']}" if "onto" in body else f"erases {erased}"
     effect = "makes {} the only node of" if report.get("last_node") else "locks the old {} out of"
     confirm(f"This {effect.format(report['hostname'])} its cluster, and {target}. Continue?", yes)
+
+
+def start_replacement(client: Client, path: str, report: Json, body: Json, *, force: bool) -> Json:
+    """Start a replacement as it was shown."""
+    shown = {
+        "snapshot": report["snapshot"],
+        "force": [check["name"] for check in report["checks"] if check["overridable"]] if force else [],
+    }
     if report["cards"]:
-        body["cards"] = {card["name"]: card["mac"] for card in report["cards"] if card["mac"]}
-    body["snapshot"] = report["snapshot"]
-    body["force"] = [check["name"] for check in report["checks"] if check["overridable"]] if force else []
-    finish(client, client.post(path, body), waits, output)
+        shown["cards"] = {card["name"]: card["mac"] for card in report["cards"] if card["mac"]}
+    started: Json = client.post(path, body | shown)
+    return started
 
 
-def _ask_confirmations(report: Json, body: Json) -> Json:
-    """Ask for the confirmations that block a replacement, and return the request fields of those given.
-
-    They are that the old system is off, that all nodes are off, and to lower the expected votes. `--yes` does
-    not answer these.
-    """
-    messages = {check["name"]: check["message"] for check in report["checks"] if check["result"] == "blocked"}
-    questions = (
-        ("needs_word", "old_system_is_off", "old system", "Is the old system off, and does it stay off?"),
-        ("last_node", "all_nodes_are_off", "last node", "Are all old nodes off, and do they stay off?"),
-        ("needs_lower_votes", "lower_expected_votes", "quorum", "Lower the expected votes?"),
-    )
-    confirmed: Json = {}
-    for need, field, check, question in questions:
-        is_open = report.get(need) and not body.get(field) and check in messages
-        if is_open and click.confirm(f"{messages[check]}\n{question}", err=True):
-            confirmed[field] = True
-    return confirmed
-
-
-def _what_happens(report: Json, onto: str | None) -> str:
+def _what_happens(report: Json, body: Json) -> str:
     """Return one sentence on how the node is replaced, and which configuration backup it gets."""
-    name = report["hostname"]
-    what = f"{name} is installed again" if onto is None else f"The system at {onto} becomes {name}"
+    name, onto = report["hostname"], body.get("onto")
+    what = f"The system at {onto['address']} becomes {name}" if onto else f"{name} is installed again"
     if report["snapshot"] is None:
-        return f"{what}, without saved settings."
+        return f"{what}, without a configuration backup."
     at = report.get("snapshot_current_at", report["snapshot_at"])
-    saved = f"the saved settings {report['snapshot']}, which were current {age(at)}"
+    saved = f"configuration backup {report['snapshot']}, which was current {age(at)}"
     return f"{what}, with {saved}."
 
 
@@ -214,8 +249,7 @@ def _plan(report: Json, body: Json) -> dict[str, list[str]]:
         f"{nic['name']} (was {nic['old_mac']}): {nic['mac'] or 'no network card'}" for nic in report["cards"]
     ]
     guests = [
-        f"{guest['vmid']} {guest['name']}".rstrip() + f": {guest['message']}" + _restore_hint(guest, body)
-        for guest in report["guests"]
+        f"{guest_label(guest)}: {guest['message']}" + _restore_hint(guest, body) for guest in report["guests"]
     ]
     disks = list(report["new_disks"].values())
     return {"Network cards": nics, "Its disks": disks, "Guests": guests}

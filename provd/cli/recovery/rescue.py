@@ -2,30 +2,34 @@
 
 import re
 import shutil
-import sys
 from collections.abc import Iterator
 
 import click
 
 from provd.cli.client import Client, Json
 from provd.cli.confirmation import print_findings, verbose_option
+from provd.cli.consents import lower_votes_option, missing_options, old_system_option, open_consents, to_go_on
 from provd.cli.errors import Blocked, Failed, WrongUse
 from provd.cli.operations import finish
 from provd.cli.output import (
     WIDEST,
+    can_ask,
     confirm,
     host_argument,
     minute,
+    operation_options,
     output_option,
     print_json,
-    wait_option,
     wrapped_text,
-    yes_option,
 )
 from provd.cli.words import guest_label
 from provd.domain.text.wording import counted
 
 _COLOURS = {"comes": "green", "needs_consent": "yellow", "cannot_come": "red"}
+
+accept_missing_option = click.option(
+    "--accept-missing", is_flag=True, help="With --yes, also rescue guests that lose a disk or device."
+)
 
 
 def parse_guest_values(
@@ -64,17 +68,13 @@ def parse_guest_values(
     type=int,
     multiple=True,
     metavar="VMID",
-    help="Your word that this guest uses much less memory and thin space than it has.",
+    help="Your confirmation that this guest uses much less memory and thin space than it has.",
 )
-@click.option(
-    "--accept-missing", is_flag=True, help="With --yes, also rescue guests that lose a disk or device."
-)
-@click.option("--old-system-is-off", is_flag=True, help="Your word that the old system is off and stays off.")
-@click.option("--lower-expected-votes", is_flag=True, help="Give quorum back to the other one of two nodes.")
-@click.option("--dry-run", is_flag=True, help="Only show the plan.")
+@accept_missing_option
+@old_system_option
+@lower_votes_option
 @verbose_option
-@wait_option
-@yes_option
+@operation_options
 @output_option
 @click.pass_obj
 def rescue(
@@ -114,34 +114,54 @@ def rescue(
         for vmid in chosen
     ]
     body: Json = {"leave_out": leave_out, "guests": choices, **consents}
-    plan = client.post(path, body, dry_run="true")
-    needed = {"old_system_is_off": plan["needs_word"], "lower_expected_votes": plan["needs_lower_votes"]}
-    asked = {name: True for name in needed if needed[name] and not consents[name]}
-    if asked and not dry_run and not yes and sys.stdin.isatty():
-        # The one question below asks for these. `--yes` does not give them.
-        plan = client.post(path, body | asked, dry_run="true")
+    plan, asked = plan_rescue(client, path, body, asks=can_ask(yes) and not dry_run)
     if dry_run and output == "json":
         print_json(plan)
     else:
-        _print_guests(plan, verbose, err=not dry_run)
-    if plan["verdict"] == "blocked":
-        raise Blocked(plan["message"], plan["checks"])
-    print_findings([plan], verbose)
-    click.echo(plan["message"], err=True)
+        print_guests(plan, verbose, err=not dry_run)
+    require_possible(plan, body | asked, verbose)
     if dry_run:
         return
     accepts = accept_missing or not yes
-    coming = _with_verdict(plan, "comes", "needs_consent") if accepts else _with_verdict(plan, "comes")
-    if coming or plan["needs_lower_votes"]:
-        confirm(_question(plan, coming, asks_word="old_system_is_off" in asked), yes)
-        finish(client, client.post(path, _request(plan, accepts=accepts)), waits, output)
+    if started := start_rescue(client, path, plan, asked, accepts=accepts, yes=yes):
+        finish(client, started, waits, output)
     elif output == "json":
         print_json(plan)
     if behind := " ".join(_left_behind(plan, accepts=accepts)):
         raise Failed(behind)
 
 
-def _with_verdict(plan: Json, *verdicts: str) -> list[Json]:
+def plan_rescue(client: Client, path: str, body: Json, *, asks: bool) -> tuple[Json, Json]:
+    """Return the plan of a rescue, and the confirmations that it assumes.
+
+    With `asks`, it assumes those that are missing, because the question of `start_rescue` asks for them.
+    """
+    plan = client.post(path, body, dry_run="true")
+    asked = {consent.field: True for consent in open_consents(plan, body) if asks}
+    return client.post(path, body | asked, dry_run="true") if asked else plan, asked
+
+
+def require_possible(plan: Json, body: Json, verbose: bool) -> None:
+    """Print the findings and the conclusion of a rescue plan, or raise `Blocked`."""
+    if plan["verdict"] == "blocked":
+        raise Blocked(plan["message"] + to_go_on(missing_options(plan, body)), plan["checks"])
+    print_findings([plan], verbose)
+    click.echo(plan["message"], err=True)
+
+
+def start_rescue(
+    client: Client, path: str, plan: Json, asked: Json, *, accepts: bool, yes: bool
+) -> Json | None:
+    """Confirm and start a rescue as it was shown. Returns None at once if it has nothing to do."""
+    coming = with_verdict(plan, "comes", "needs_consent") if accepts else with_verdict(plan, "comes")
+    if not coming and not plan["needs_lower_votes"]:
+        return None
+    confirm(_question(plan, coming, asks_word="old_system_is_off" in asked), yes)
+    started: Json = client.post(path, _request(plan, accepts=accepts))
+    return started
+
+
+def with_verdict(plan: Json, *verdicts: str) -> list[Json]:
     """Return the guests of a rescue plan that have one of these verdicts."""
     return [guest for guest in plan["guests"] if guest["verdict"] in verdicts]
 
@@ -171,20 +191,23 @@ def _question(plan: Json, coming: list[Json], *, asks_word: bool) -> str:
     ]
     if not asks_word:
         return "\n".join([*sentences, "Continue?"])
-    risk = "A node that has only lost its network still runs its guests, and two copies destroy their disks."
+    risk = (
+        "A node that has only lost its network still runs its guests, "
+        "and a guest that runs twice destroys its disks."
+    )
     return "\n".join([*sentences, risk, f"Is {plan['hostname']} off, does it stay off, and may provd begin?"])
 
 
 def _left_behind(plan: Json, *, accepts: bool) -> Iterator[str]:
     """Yield sentences on the guests that cannot be rescued, and those whose losses were not accepted."""
-    if stuck := _with_verdict(plan, "cannot_come"):
+    if stuck := with_verdict(plan, "cannot_come"):
         yield f"Not rescued: {', '.join(map(guest_label, stuck))}. The plan above says why."
-    if not accepts and (unaccepted := _with_verdict(plan, "needs_consent")):
+    if not accepts and (unaccepted := with_verdict(plan, "needs_consent")):
         names = ", ".join(map(guest_label, unaccepted))
         yield f"Not rescued without your consent: {names}. To accept the losses, use --accept-missing."
 
 
-def _print_guests(plan: Json, verbose: bool, *, err: bool) -> None:
+def print_guests(plan: Json, verbose: bool, *, err: bool) -> None:
     """Print each guest of a rescue plan with its summary and details."""
     width = min(shutil.get_terminal_size().columns, WIDEST) - 2
     for guest in plan["guests"]:

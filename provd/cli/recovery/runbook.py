@@ -15,7 +15,7 @@ WIDTH = 80
 def sheet(client: Client, output: str) -> None:
     """Show the sheet for the day when a node dies, and the dashboard with it.
 
-    It has the addresses, the disks to keep, the places of copies and backups, and the steps in their order.
+    It has the addresses, the disks to keep, the places of all backups, and the steps in their order.
     It has no secret. Print it, or save it outside the cluster.
     """
     found = client.get("/api/recovery/sheet")
@@ -59,7 +59,7 @@ def _print_node(node: Json) -> None:
     for line in disks or ["provd does not know its disks. Keep all of them."]:
         _print_wrapped("  - ", line)
     if node["unsaved"]:
-        _print_wrapped("  ! ", f"In no known copy: {node['unsaved']}")
+        _print_wrapped("  ! ", f"In no known backup or replica: {node['unsaved']}")
 
 
 def _print_wrapped(start: str, text: str) -> None:

@@ -7,13 +7,33 @@ import click
 
 
 class Job(NamedTuple):
-    """A section of `provd --help`: the commands for one kind of task, with an example."""
+    """A section of `provd --help-all`: the commands for one kind of task, with an example."""
 
     title: str
     example: str
     lines: Mapping[str, str]
     """What each command does. `host list, show` stands for `host list` and `host show`."""
 
+
+FRONT_DOORS = {
+    "Your jobs:": {
+        "status": "See what is wrong, and what to do about it",
+        "host install": "Install a new machine, and add it to the cluster",
+        "host rebuild": "Install a node again, and bring its guests back",
+        "cluster update": "Install updates, one node at a time",
+        "recovery check": "See what you would lose if a node died",
+        "host recover": "Bring a dead node and all its guests back",
+    },
+    "Set up:": {
+        "setup": "Install provd as a service on this machine",
+        "sign-in": "Print a link that opens the dashboard",
+        "cluster connect": "Connect your cluster, and import its nodes",
+        "doctor": "Test provd's setup and PXE boot",
+        "manual": "Read the manual",
+    },
+}
+"""The commands of the first help screen."""
+SHOWS_ALL = "provd.help-all"
 
 ROOT_SECTIONS = (
     Job(
@@ -25,7 +45,7 @@ ROOT_SECTIONS = (
             "host list, show": "The registered hosts and their states",
             "operation": "Follow, cancel or resume a running job",
             "cluster check": "Test provd's access to the nodes, and their setup",
-            "doctor": "Find out why network boot does not work",
+            "doctor": "Find out why PXE boot does not work",
             "manual": "Read the manual",
         },
     ),
@@ -36,7 +56,7 @@ ROOT_SECTIONS = (
             "setup": "Install provd as a service on this machine",
             "sign-in": "Print a link that opens the dashboard",
             "cluster connect": "Connect your cluster, and import its nodes",
-            "settings": "Network boot, root password and other settings",
+            "settings": "PXE boot, root password and other settings",
             "image": "Download or import the Proxmox installer",
         },
     ),
@@ -45,7 +65,7 @@ ROOT_SECTIONS = (
         "provd host install pve4 --wait",
         {
             "machine": "New machines that have booted from the network",
-            "host inspect, install": "Read the disks of one, and install it as a node",
+            "host install, inspect": "Install one as a node, or only read its disks",
             "host sheet, join": "Install a node from a USB stick instead",
             "cluster create": "Install several hosts as a new cluster",
             "selftest": "Run a test installation in a virtual machine",
@@ -62,19 +82,20 @@ ROOT_SECTIONS = (
             "cluster update": "Install updates, one node at a time",
             "cluster rollout": "Follow, pause or end an update or rebuild",
             "cluster schedule": "Update every week or month",
-            "host update, restart": "Update or restart one node",
+            "host update, restart": "Update or reboot one node",
             "host maintenance": "Migrate the guests off a node, or back",
         },
     ),
     Job(
         "Recover",
-        "provd host files pve1 /etc/hosts --download",
+        "provd host recover pve3",
         {
+            "host recover": "Bring a dead node and all its guests back",
             "host rescue, return": "Run the guests of a dead node elsewhere, and back",
             "host replace": "Bring a dead node back on a new disk or machine",
             "host files": "Get a saved file back, or see what changed in it",
             "host repair": "Repeat the unfinished steps of an operation",
-            "recovery": "Forecast a dead node; copy or restore provd",
+            "recovery": "Forecast a dead node; back up or restore provd",
             "backup, restore": "Save provd's database to a file, or load it",
         },
     ),
@@ -96,10 +117,11 @@ ROOT_SECTIONS = (
 
 HOST_JOBS = {
     "Look": ("list", "show", "hardware"),
-    "Set up": ("register", "edit", "adopt", "apply-profile"),
-    "Install": ("inspect", "install", "sheet", "join", "rebuild", "move", "retry", "cancel"),
+    "Set up": ("register", "edit"),
+    "Install": ("install", "inspect", "sheet", "join", "rebuild", "move", "retry", "cancel"),
     "Update": ("update", "restart", "maintenance"),
     "Recover": (
+        "recover",
         "rescue",
         "replace",
         "return",
@@ -111,6 +133,7 @@ HOST_JOBS = {
         "repair",
     ),
     "Administer": ("power", "boot-once", "trust-bmc", "protect", "unprotect", "erase", "remove"),
+    "Advanced": ("adopt", "apply-profile"),
 }
 
 CLUSTER_JOBS = {
@@ -132,14 +155,28 @@ def write_sections(formatter: click.HelpFormatter, sections: Mapping[str, Mappin
             formatter.write_dl([(name.ljust(width), line) for name, line in lines.items()])
 
 
+def show_all_commands(context: click.Context, _option: click.Parameter, is_wanted: bool) -> None:
+    """Handle `--help-all`: print the help with all sections, and exit."""
+    if is_wanted and not context.resilient_parsing:
+        context.meta[SHOWS_ALL] = True
+        click.echo(context.get_help())
+        context.exit()
+
+
 class RootGroup(click.Group):
-    """The top-level group, whose help lists the commands from `ROOT_SECTIONS` without importing any."""
+    """The top-level group, whose help lists the commands without importing any."""
 
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
-        """Write the sections of `ROOT_SECTIONS` in place of click's alphabetical list of commands."""
-        write_sections(
-            formatter, {f"{job.title}, for example: {job.example}": job.lines for job in ROOT_SECTIONS}
-        )
+        """Write `FRONT_DOORS`, or all of `ROOT_SECTIONS`, in place of click's alphabetical list."""
+        if SHOWS_ALL in ctx.meta:
+            sections = {f"{job.title}, for example: {job.example}": job.lines for job in ROOT_SECTIONS}
+            write_sections(formatter, sections)
+            more = "`provd host --help` and `provd cluster --help` list more commands."
+        else:
+            write_sections(formatter, FRONT_DOORS)
+            more = "`provd --help-all` lists the other commands."
+        formatter.write_paragraph()
+        formatter.write_text(more)
 
     def resolve_command(
         self, ctx: click.Context, args: list[str]

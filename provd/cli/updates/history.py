@@ -15,7 +15,7 @@ from provd.cli.output import minute, output_option, print_json, print_table
 def history(client: Client, package: str, limit: int, output: str) -> None:
     """List past updates, and what they changed.
 
-    Restarts, failed runs and skipped runs are listed too. `provd operation show` has the versions.
+    Reboots, failed runs and skipped runs are listed too. `provd operation show` has the versions.
     """
     found = client.get("/api/cluster/updates/history", package=package, limit=limit)
     if output == "json":
@@ -34,7 +34,7 @@ def history(client: Client, package: str, limit: int, output: str) -> None:
 def _print_runs(runs: list[Json]) -> None:
     """Print each past update or reboot run, with a line for each operation on a node."""
     if not runs:
-        click.echo("provd has not updated or restarted a node yet", err=True)
+        click.echo("provd has not updated or rebooted a node yet", err=True)
     for run in runs:
         click.secho(f"{minute(run['started_at'])}  {run['summary']}", bold=True)
         for attempt in run["attempts"]:

@@ -5,32 +5,38 @@ from collections.abc import Sequence
 import click
 
 from provd.cli.client import Client, Json
-from provd.cli.cluster.cluster import print_rollout
 from provd.cli.confirmation import print_findings, print_summary, verbose_option
 from provd.cli.errors import raise_if_blocked
-from provd.cli.operations import finish
+from provd.cli.operations import finish, idle_host
 from provd.cli.output import (
+    can_ask,
     complete_host,
     confirm,
     guests_option,
     host_argument,
     minute,
+    operation_options,
     output_option,
     print_checks,
+    print_dry_run,
     print_json,
     print_table,
-    wait_option,
-    yes_option,
 )
 from provd.cli.tree.either_order import WordOrHost, word_and_host
+from provd.cli.updates.rollout import finish_rollout
+from provd.domain.operations import kind_words
 
 MODES = ("on", "off")
+GUEST_QUESTIONS = {
+    "restart_guests": ("May guests restart to migrate?", True),
+    "shut_down_guests": ("May guests that cannot migrate be off during the reboot?", False),
+}
+"""The questions of the dialog with their defaults, by request field."""
 
 shut_down_option = click.option(
     "--shut-down-guests", is_flag=True, help="Guests that cannot migrate at all may be shut down meanwhile."
 )
-no_restart_option = click.option("--no-restart", is_flag=True, help="Only install, also if a restart is due.")
-dry_run_option = click.option("--dry-run", is_flag=True, help="Only run the checks.")
+no_restart_option = click.option("--no-restart", is_flag=True, help="Only install, also if a reboot is due.")
 
 
 @click.command("update")
@@ -38,10 +44,8 @@ dry_run_option = click.option("--dry-run", is_flag=True, help="Only run the chec
 @guests_option
 @shut_down_option
 @no_restart_option
-@dry_run_option
 @verbose_option
-@wait_option
-@yes_option
+@operation_options
 @output_option
 @click.pass_obj
 def update_host(
@@ -58,7 +62,7 @@ def update_host(
 ) -> None:
     """Install the updates of a node.
 
-    If they need a restart, its guests migrate to other nodes, and back afterwards.
+    If they need a reboot, its guests migrate to other nodes, and back afterwards.
     """
     request = {**_guest_fields(restart_guests, shut_down_guests), "restart_hosts": not no_restart}
     if started := _start_host(client, "update", host, request, dry_run, verbose, yes, output):
@@ -70,10 +74,8 @@ def update_host(
 @guests_option
 @shut_down_option
 @click.option("--unpin-kernel", is_flag=True, help="Try the newest kernel, and end the pin if it works.")
-@dry_run_option
 @verbose_option
-@wait_option
-@yes_option
+@operation_options
 @output_option
 @click.pass_obj
 def restart_host(
@@ -88,7 +90,7 @@ def restart_host(
     yes: bool,
     output: str,
 ) -> None:
-    """Restart a node, and verify it.
+    """Reboot a node, and verify it.
 
     Its guests migrate to other nodes, and back afterwards.
     """
@@ -107,6 +109,17 @@ def _guest_fields(restart_guests: bool, shut_down_guests: bool) -> Json:
     return {"restart_guests": restart_guests} | ({"shut_down_guests": True} if shut_down_guests else {})
 
 
+def _ask_about_guests(reports: Sequence[Json], request: Json) -> Json:
+    """Ask for the first permission that the guests block for, and return its request field if it is given."""
+    blockers = [check for report in reports for check in report["checks"] if check["result"] == "blocked"]
+    for field, (question, default) in GUEST_QUESTIONS.items():
+        option = f"--{field.replace('_', '-')}"
+        reasons = dict.fromkeys(check["message"] for check in blockers if option in check["advice"])
+        if reasons and not request.get(field):
+            return {field: True} if click.confirm("\n".join([*reasons, question]), default, err=True) else {}
+    return {}
+
+
 def _start_host(
     client: Client, verb: str, host: str, request: Json, dry_run: bool, verbose: bool, yes: bool, output: str
 ) -> Json | None:
@@ -116,12 +129,15 @@ def _start_host(
     """
     path = f"/api/hosts/{client.host(host)['id']}/{verb}"
     report = client.post(path, request, dry_run="true")
+    while can_ask(yes) and not dry_run and (answer := _ask_about_guests([report], request)):
+        request = request | answer
+        report = client.post(path, request, dry_run="true")
     if dry_run and output == "json":
         print_json(report)
     show_plan(verb, [report], verbose)
     if dry_run:
         return None
-    confirm(f"{verb.capitalize()} {report['hostname']}?", yes)
+    confirm(f"{kind_words(verb).capitalize()} {report['hostname']}?", yes)
     started: Json = client.post(path, request)
     return started
 
@@ -132,9 +148,8 @@ def _start_host(
 @shut_down_option
 @no_restart_option
 @click.option("--between", "window", metavar="22:00-06:00", help="Start updates only between these times.")
-@dry_run_option
 @verbose_option
-@yes_option
+@operation_options
 @output_option
 @click.pass_obj
 def update_cluster(
@@ -146,6 +161,7 @@ def update_cluster(
     window: str | None,
     dry_run: bool,
     verbose: bool,
+    waits: bool,
     yes: bool,
     output: str,
 ) -> None:
@@ -158,17 +174,17 @@ def update_cluster(
         "restart_hosts": not no_restart,
         "window": window,
     }
-    _start_cluster(client, "update", hosts, request, dry_run, verbose, yes, output)
+    if started := _start_cluster(client, "update", hosts, request, dry_run, verbose, yes, output):
+        finish_rollout(client, started, waits, output)
 
 
 @click.command("restart")
 @click.argument("hosts", nargs=-1, shell_complete=complete_host)
 @guests_option
 @shut_down_option
-@click.option("--between", "window", metavar="22:00-06:00", help="Start restarts only between these times.")
-@dry_run_option
+@click.option("--between", "window", metavar="22:00-06:00", help="Start reboots only between these times.")
 @verbose_option
-@yes_option
+@operation_options
 @output_option
 @click.pass_obj
 def restart_cluster(
@@ -179,15 +195,17 @@ def restart_cluster(
     window: str | None,
     dry_run: bool,
     verbose: bool,
+    waits: bool,
     yes: bool,
     output: str,
 ) -> None:
-    """Restart all nodes, one at a time.
+    """Reboot all nodes, one at a time.
 
     With HOSTS, only those. `provd cluster rollout` shows the progress, and pauses, resumes or ends it.
     """
     request = {**_guest_fields(restart_guests, shut_down_guests), "window": window}
-    _start_cluster(client, "restart", hosts, request, dry_run, verbose, yes, output)
+    if started := _start_cluster(client, "restart", hosts, request, dry_run, verbose, yes, output):
+        finish_rollout(client, started, waits, output)
 
 
 def _start_cluster(
@@ -199,22 +217,25 @@ def _start_cluster(
     verbose: bool,
     yes: bool,
     output: str,
-) -> None:
+) -> Json | None:
     """Check, confirm and start a rollout of updates or reboots, on `hosts` or else on all nodes.
 
-    `verb` is `update` or `restart`. A dry run only prints the plan. Raises `Blocked`.
+    `verb` is `update` or `restart`. Returns the rollout, or None for a dry run. Raises `Blocked`.
     """
     path, request = f"/api/cluster/{verb}", {"hosts": [client.host(host)["id"] for host in hosts] or None}
     reports = client.post(path, request | choices, dry_run="true")["hosts"]
+    while can_ask(yes) and not dry_run and (answer := _ask_about_guests(reports, choices)):
+        choices = choices | answer
+        reports = client.post(path, request | choices, dry_run="true")["hosts"]
     if dry_run and output == "json":
         print_json(reports)
     show_plan(verb, reports, verbose)
-    if not dry_run:
-        confirm(
-            f"{verb.capitalize()} {', '.join(report['hostname'] for report in reports)}, in this order?", yes
-        )
-        print_rollout(client.post(path, request | choices), output)
-        click.echo("To see the progress: provd cluster rollout", err=True)
+    if dry_run:
+        return None
+    names = ", ".join(report["hostname"] for report in reports)
+    confirm(f"{kind_words(verb).capitalize()} {names}, in this order?", yes)
+    started: Json = client.post(path, request | choices)
+    return started
 
 
 @click.command()
@@ -222,7 +243,7 @@ def _start_cluster(
 @output_option
 @click.pass_obj
 def updates(client: Client, refresh: bool, output: str) -> None:
-    """List pending updates and due restarts. Installs nothing."""
+    """List pending updates and due reboots. Installs nothing."""
     found = (client.post if refresh else client.get)("/api/cluster/updates")["hosts"]
     if output == "json":
         print_json(found)
@@ -238,7 +259,7 @@ def updates(client: Client, refresh: bool, output: str) -> None:
         )
         for host in found
     ]
-    print_table(("host", "updates", "restart", "kernel", "checked"), rows, none="No node is registered")
+    print_table(("host", "updates", "reboot", "kernel", "checked"), rows, none="No node is registered")
     for host in found:
         if pin := host.get("pin"):
             click.secho(f"{pin['message']} {pin['advice']} Next: {pin['command']}", fg="yellow", err=True)
@@ -250,12 +271,18 @@ def updates(client: Client, refresh: bool, output: str) -> None:
 @host_argument
 @click.argument("mode", type=WordOrHost(MODES))
 @guests_option
-@wait_option
-@yes_option
+@operation_options
 @output_option
 @click.pass_obj
 def maintenance(
-    client: Client, host: str, mode: str, restart_guests: bool, waits: bool, yes: bool, output: str
+    client: Client,
+    host: str,
+    mode: str,
+    restart_guests: bool,
+    dry_run: bool,
+    waits: bool,
+    yes: bool,
+    output: str,
 ) -> None:
     """Migrate the guests off a node, or back.
 
@@ -263,6 +290,11 @@ def maintenance(
     """
     mode, host = word_and_host(MODES, mode, host)
     path = f"/api/hosts/{client.host(host)['id']}/maintenance"
+    if mode == "off" and dry_run:
+        print_dry_run(
+            f"This verifies {idle_host(client, host)['hostname']}, and brings its guests back.", output
+        )
+        return
     if mode == "off":
         finish(client, client.request("DELETE", path), waits, output)
         return
@@ -270,6 +302,9 @@ def maintenance(
     report = client.post(path, request, dry_run="true")
     raise_if_blocked([report])
     print_checks([check for check in report["checks"] if check["result"] != "ok"], err=True)
+    if dry_run:
+        print_dry_run(f"This migrates the guests of {report['hostname']} to other nodes.", output)
+        return
     if any(check["name"] == "quorum" and check["result"] != "ok" for check in report["checks"]):
         confirm(f"Put {report['hostname']} into maintenance anyway?", yes)
     finish(client, client.post(path, request), waits, output)
@@ -286,4 +321,4 @@ def show_plan(verb: str, reports: Sequence[Json], verbose: bool) -> None:
         f"{report['hostname']}: {(report.get('outlook') or report['pending'])['summary']}"
         for report in reports
     ]
-    print_summary({verb.capitalize(): nodes, "Erased": ["Nothing."]})
+    print_summary({kind_words(verb).capitalize(): nodes, "Erased": ["Nothing."]})

@@ -135,6 +135,7 @@ class RecoveryReader(GuestQuery):
             is_template=is_true(guest.config.settings.get("template")),
             is_unfinished=guest.config.settings.get("lock") == "create",
             ha_state=service.state if service else "",
+            starts_at_boot=is_true(guest.config.settings.get("onboot")),
         )
         if not condition.runs and not condition.is_template:
             missing = await self._missing_paths(guest) if condition.is_whole and is_online else []

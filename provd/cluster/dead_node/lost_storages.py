@@ -81,7 +81,7 @@ class Outage:
         is_dead = servers and all(
             server.vmid in self.down and server.proof is not Proof.NAME for server in servers
         )
-        return f"its server, guest {servers[0].label}, does not run" if is_dead else ""
+        return f"its server, {servers[0].label}, does not run" if is_dead else ""
 
     def explain(self, guest: GuestCondition) -> GuestCondition:
         """Add to the guest's state what it serves, and the stopped guests that its disks and backups need."""

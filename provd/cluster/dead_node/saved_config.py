@@ -55,7 +55,7 @@ async def open_first_readable(
         except StoreUnavailable:
             raise
         except (StoreError, ProfileFailed) as exc:
-            unread = unread or f"in the saved settings {backup.id}, {exc}"
+            unread = unread or f"in configuration backup {backup.id}, {exc}"
     return next(iter(choices), None), None, unread
 
 
@@ -75,4 +75,4 @@ def candidate_backups(db: Db, host: Host, wanted: int | None) -> Sequence[Config
         if backup.id == wanted:
             return [backup]
     known = ", ".join(str(backup.id) for backup in kept) or "none"
-    raise Invalid(f"{host.hostname} has no saved settings {wanted}. It has: {known}", "snapshot")
+    raise Invalid(f"{host.hostname} has no configuration backup {wanted}. It has: {known}", "snapshot")

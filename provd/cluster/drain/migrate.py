@@ -255,7 +255,7 @@ class GuestMigration:
                     )
             except (SshFailed, trio.TooSlowError) as exc:
                 raise _not_migrated(guests[0], str(exc) or f"{node} does not answer") from exc
-            busy = next((named(migration.guest) for migration in found.each if migration.under_way), None)
+            busy = next((migration.guest.label for migration in found.each if migration.under_way), None)
             if busy is None or trio.current_time() >= deadline:
                 return found
             if busy != reported:
@@ -278,9 +278,7 @@ class GuestMigration:
         """
         guest, target, restarts = placement.guest, placement.target, placement.way is Way.RESTARTS
         how = f", with a restart: {placement.reason}" if restarts else ""
-        await context.report(
-            Event.GUEST_MOVES, f"migrating {named(guest)} from {guest.node} to {target}{how}"
-        )
+        await context.report(Event.GUEST_MOVES, f"migrating {guest.label} from {guest.node} to {target}{how}")
         command = leave.migrate_command(
             guest, target, shutdown=SHUTDOWN_SECONDS if restarts else None, storages=storages, shares=shares
         )
@@ -289,7 +287,7 @@ class GuestMigration:
                 async with self._admin.open_node(guest.node) as session:
                     done = await session.run(command)
                 if done.exit_status == leave.STILL_RUNS:
-                    late = f"{named(guest)} did not shut down within {duration(SHUTDOWN_SECONDS)}"
+                    late = f"{guest.label} did not shut down within {duration(SHUTDOWN_SECONDS)}"
                     raise ClusterFailed(late, advice=[STOP_IT])
                 if leave.NOT_RESTARTED in done.stdout:
                     raise _not_migrated(guest, f"it is stopped now: {errors_in(done.stdout)}")
@@ -303,7 +301,7 @@ class GuestMigration:
             raise _not_migrated(guest, str(exc), advice) from exc
         except trio.TooSlowError as exc:
             raise DeadlinePassed(
-                f"{named(guest)} did not migrate to {target} within two hours", advice=[MOVE_IT]
+                f"{guest.label} did not migrate to {target} within two hours", advice=[MOVE_IT]
             ) from exc
 
     async def _wait_until_moved(self, context: OperationContext, guest: Guest) -> bool:
@@ -336,7 +334,7 @@ def _require_places(placements: Sequence[Placement], *, may_restart: bool) -> No
     if not may_restart:
         prefixes[Way.RESTARTS] = "it must restart to migrate, which was not allowed, because "
     problems = [
-        f"{named(move.guest)} cannot migrate away from {move.guest.node}: {prefixes[move.way]}{move.reason}"
+        f"{move.guest.label} cannot migrate away from {move.guest.node}: {prefixes[move.way]}{move.reason}"
         for move in placements
         if move.way in prefixes
     ]
@@ -349,7 +347,7 @@ def _require_places(placements: Sequence[Placement], *, may_restart: bool) -> No
 
 def _not_migrated(guest: Guest, why: str, advice: str = MOVE_IT) -> ClusterFailed:
     """Return the error for a guest that could not be migrated."""
-    return ClusterFailed(f"{named(guest)} could not be migrated: {why}", advice=[advice])
+    return ClusterFailed(f"{guest.label} could not be migrated: {why}", advice=[advice])
 
 
 def _is_on_own_node(context: OperationContext, guest: Guest) -> bool:
@@ -375,11 +373,6 @@ async def _forget(context: OperationContext, guest: Guest) -> None:
     await context.fleet.change(
         lambda change: unfinished_steps.forget_guest(change.db, context.host_id, guest.vmid)
     )
-
-
-def named(guest: Guest) -> str:
-    """Return the guest's ID and name for messages, like `101 (files)`."""
-    return f"{guest.vmid} ({guest.name})" if guest.name else str(guest.vmid)
 
 
 def errors_in(output: str) -> str:

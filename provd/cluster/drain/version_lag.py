@@ -64,4 +64,4 @@ async def _pinned_machine(context: Context, guest: Guest) -> str:
                 r"(?:^|,)(?:type=)?([\w-]+-\d[\w.+]*)", stored.config.settings.get("machine", "")
             )
             return found[1] if found else ""
-    raise ClusterFailed(f"{context.node} does not have the configuration of guest {guest.vmid}")
+    raise ClusterFailed(f"{context.node} does not have the configuration of {guest.label}")

@@ -104,9 +104,7 @@ async def _back_up(context: Context, backed_up_guest: BackedUpGuest) -> None:
         backed_up_guest = evolve(backed_up_guest, ran=True, backup="")
     await _save(context, backed_up_guest)
     if runs:
-        await context.report(
-            Event.GUEST_STAYS, f"guest {backed_up_guest.label} shuts down until its node is back"
-        )
+        await context.report(Event.GUEST_STAYS, f"{backed_up_guest.label} shuts down until its node is back")
     await commands.shut_down(context.run, backed_up_guest)
     await temporary_options.undo(context.fleet, context.services.admin, backed_up_guest.vmid)
     guest = await _read_unchanged(context, backed_up_guest)
@@ -120,12 +118,10 @@ async def _back_up(context: Context, backed_up_guest: BackedUpGuest) -> None:
     ):
         return
     await _save(context, evolve(backed_up_guest, backup=""))
-    await context.report(Event.OPERATION_WAITS, f"backing up guest {backed_up_guest.label} to {plan.storage}")
+    await context.report(Event.OPERATION_WAITS, f"backing up {backed_up_guest.label} to {plan.storage}")
     attempt = sha256(f"{context.run_name} {last_start}".encode()).hexdigest()[:16]
     await temporary_options.record(context, guest.vmid, commands.options_for(guest, backed_up_guest.erased))
-    async with reporting_stall(
-        context, context.ask, BACKUP_PROBE, f"the backup of guest {backed_up_guest.label}"
-    ):
+    async with reporting_stall(context, context.ask, BACKUP_PROBE, f"the backup of {backed_up_guest.label}"):
         volume = await commands.back_up(context.run, guest, backed_up_guest.erased, plan.storage, attempt)
     await temporary_options.undo(context.fleet, context.services.admin, guest.vmid)
     await context.report(Event.OPERATION_WAITS, f"verifying {volume} on {plan.reader}")
@@ -220,7 +216,7 @@ async def verify_final_backups(context: Context, *, opens_backups: bool = True) 
 def _abort_error(context: Context, backed_up_guest: BackedUpGuest, exc: Exception) -> CannotInstall:
     """Return the error that ends the operation because of this guest, before anything is erased."""
     return CannotInstall(
-        f"Nothing was erased, and {context.node} stays in the cluster. Guest {backed_up_guest.label}: {exc}",
+        f"Nothing was erased, and {context.node} stays in the cluster. {backed_up_guest.label}: {exc}",
         advice=["Remove the cause, or choose another storage for the backups. Then start again."],
     )
 

@@ -20,7 +20,7 @@ _OF_THE_INSTALLER = ("", "pve", "rpool", "rpool/data")
 
 
 def final_backup(stop_request: StopRequest, facts: StopFacts) -> Check | None:
-    """Return the check of the final backups: why they are impossible, or a warning that describes the plan.
+    """Check that the final backups are possible. A warning describes their plan.
 
     Once the plan is decided, it only waits until the guests are listed as stopped. None means that there is
     nothing to report.
@@ -94,9 +94,9 @@ def _obstacles(plan: BackupPlan) -> Iterator[tuple[str, str]]:
     for guest in plan.guests.sitting_out:
         lock = plan.places.configs[guest.vmid].settings.get("lock", "")
         if guest.status not in ("running", "stopped") or lock == "suspended":
-            yield f"Guest {guest.label} is paused or hibernated, or its state is unknown.", "Resume it."
+            yield f"{guest.label} is paused or hibernated, or its state is unknown.", "Resume it."
         elif lock:
-            yield f"Guest {guest.label} is locked ({one_line(lock)}).", "Wait for its task, or unlock it."
+            yield f"{guest.label} is locked ({one_line(lock)}).", "Wait for its task, or unlock it."
 
 
 def _backup_obstacles(plan: BackupPlan) -> Iterator[tuple[str, str]]:
@@ -115,10 +115,10 @@ def _backup_obstacles(plan: BackupPlan) -> Iterator[tuple[str, str]]:
     owners: dict[str, Guest] = {}
     for guest in plan.backed_up:
         if refusal := why_id_is_refused(rules.next_id, guest.vmid):
-            yield f"Guest {guest.label} could not be restored.", refusal
+            yield f"{guest.label} could not be restored.", refusal
         for volume in plan.saved(guest):
             if (other := owners.setdefault(volume.name, guest)) != guest:
-                message = f"Guests {other.label} and {guest.label} would each get a copy of {volume.name}."
+                message = f"{other.label} and {guest.label} would each get a copy of {volume.name}."
                 yield message, "Take it from one of them until they are back."
 
 
@@ -138,7 +138,7 @@ def _no_storage(plan: BackupPlan) -> tuple[str, str]:
 
 
 def left_out(stop_request: StopRequest, facts: StopFacts) -> Check | None:
-    """Return the check of what the final backups will lack, or None if they lack nothing.
+    """Check what the final backups will lack. None if they lack nothing.
 
     Lost data is a blocker, a smaller loss such as snapshots a warning. An override accepts the loss of these
     things. It discards no guest.
@@ -146,7 +146,7 @@ def left_out(stop_request: StopRequest, facts: StopFacts) -> Check | None:
     if (plan := BackupPlan.of(stop_request, facts)) is None:
         return None
     data = [
-        f"{use.key} of {guest.vmid} ({use.name})"
+        f"{use.key} ({use.name}) of {guest.label}"
         for guest in plan.guests.sitting_out
         for use in plan.lost(guest)
         if use.is_data

@@ -130,4 +130,4 @@ class BackupPlan:
         needed = self.places.present_servers.needed_for(storage.id)
         for guest in (*plan.sitting_out, *plan.staying, *plan.left):
             if guest.vmid in needed or guest == place.guest:
-                yield f"it needs guest {guest.label}, which is off meanwhile"
+                yield f"it needs {guest.label}, which is off meanwhile"

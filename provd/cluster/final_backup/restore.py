@@ -49,7 +49,7 @@ async def _bring_back(context: Context) -> str:
             guest_orders.remove(change.db, context.host_id, vmid)
 
     for gone in (guest for guest in guests.values() if guest.backup and guest.vmid not in here):
-        message = f"guest {gone.label} is not on {context.node}, so provd does not restore {gone.backup}"
+        message = f"{gone.label} is not on {context.node}, so provd does not restore {gone.backup}"
         await context.report(Event.GUEST_STAYS, message, Level.WARNING)
     await context.fleet.change(settle)
     result = ", ".join(guests[vmid].label for vmid in sorted(back))

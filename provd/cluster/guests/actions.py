@@ -104,7 +104,7 @@ class GuestActions:
                     refusal = one_line(done.stderr.strip()) if done.exit_status != 0 else ""
                     raise ClusterFailed(refusal or "it does not run after its start. See its task log")
         await self.remove_from_task_list()
-        await context.report(Event.GUEST_STARTED, f"guest {guest.vmid} runs")
+        await context.report(Event.GUEST_STARTED, f"{guest.label} runs")
         return node
 
     async def remove_from_task_list(self) -> None:
@@ -255,7 +255,8 @@ class GuestActions:
             raise ClusterFailed(
                 f"provd has found no usable backup that is newer than its replica on {replica.node}. "
                 f"{observed.found.message} "
-                f"The plan of `provd host rescue {context.host.hostname}` now offers the best copy"
+                f"The plan of `provd host rescue {context.host.hostname}` now offers the best "
+                "backup or replica"
             )
         if guest.backup is None or set(parts.doubtful) - set(order.without):
             raise ClusterFailed(f"provd does not restore it. {observed.found.message}")
@@ -305,7 +306,7 @@ class GuestActions:
         """
         context = self.context
         await self.show(GuestStage.RESTORING, guest.node)
-        await context.report(Event.GUEST_RESTORED, f"restoring guest {guest.vmid} from {backup.volume}")
+        await context.report(Event.GUEST_RESTORED, f"restoring {guest.label} from {backup.volume}")
         notes = await restore(
             partial(run_on_node, context, guest.node),
             guest,
@@ -315,7 +316,10 @@ class GuestActions:
             is_home=guest.node == context.node,
             progress=partial(self.show, GuestStage.RESTORING, guest.node),
         )
-        await context.report(Event.GUEST_RESTORED, f"guest {guest.vmid} was restored")
+        former = f"/etc/pve/nodes/{guest.node}/*/{guest.vmid}.conf.before-restore-*"
+        await context.report(
+            Event.GUEST_RESTORED, f"{guest.label} was restored. Its former configuration stays as {former}"
+        )
         await unfinished.report_notes(context, guest.vmid, notes)
 
     async def _move(
@@ -370,7 +374,7 @@ class GuestActions:
                 )
             raise ClusterFailed(f"its configuration was not moved: {done.last_lines}")
         if dropped:
-            message = f"guest {guest.vmid} moves to {target} without {', '.join(dropped)}"
+            message = f"{guest.label} moves to {target} without {', '.join(dropped)}"
             await context.report(Event.GUEST_MOVES, message, Level.WARNING)
 
     async def _has_stayed(self, guest: StoredGuest, keys: Collection[str]) -> bool:

@@ -141,7 +141,7 @@ async def _start_all(context: Context, guests: Sequence[StoredGuest]) -> Mapping
     for guest in await _stopped(context, guests):
         errors = [line for line in done.stdout.splitlines() if f" {guest.vmid} failed: " in line]
         why = "".join(errors[-1:]).partition(" failed: ")[2] or done.last_lines or "see its task log"
-        problems[guest.vmid] = f"guest {guest.vmid} did not start: {one_line(why)}"
+        problems[guest.vmid] = f"{guest.label} did not start: {one_line(why)}"
     return problems
 
 

@@ -153,7 +153,10 @@ async def _run_with_progress(run: Run, vmid: int, command: str, progress: Progre
     if failure is not None:
         raise failure
     if done.exit_status != 0:
-        why = one_line(done.stderr.strip()[-600:], 600) or "it was interrupted"
+        why = (
+            one_line(" / ".join(filter(None, done.stderr.strip()[-600:].splitlines())), 640)
+            or "it was interrupted"
+        )
         raise RestoreFailed(
             " ".join([f"its restore failed: {why}", *orphan_warnings(done.stdout)]), done.stdout
         )

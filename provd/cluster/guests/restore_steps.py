@@ -12,7 +12,7 @@ from provd.cluster.dead_node.guests import read_recoveries
 from provd.cluster.guests.recheck import run_on_node
 from provd.cluster.guests.restore_volumes.commands import settle_command
 from provd.cluster.guests.run_orders import carry_out
-from provd.cluster.guests.task_list import known_guests, record
+from provd.cluster.guests.task_list import is_settled, known_guests, record
 from provd.domain.activity import Event, Level
 from provd.domain.errors import ClusterFailed
 from provd.domain.guests.guest_orders import GuestAction, GuestOrder
@@ -78,7 +78,7 @@ async def list_discarded_guests(context: Context) -> None:
     vmids = ", ".join(map(str, sorted(context.safeguards.given_up)))
     if vmids and context.services.admin.key is not None:
         await context.mark_unfinished(
-            RESTORE_GUESTS.name, f"These guests were given up, and have not been checked: {vmids}."
+            RESTORE_GUESTS.name, f"These guests were discarded, and have not been checked: {vmids}."
         )
         await context.include(RESTORE_GUESTS.name)
 
@@ -145,11 +145,11 @@ async def _restore(context: Context) -> str:
         raise context.incomplete(Event.GUEST_WITHOUT_DISKS, message) from exc
     for recovery in recoveries:
         if not recovery.guest.is_whole and not recovery.guest.runs:
-            message = f"guest {recovery.guest.vmid} keeps its configuration. {recovery.message}"
+            message = f"{recovery.guest.label} keeps its configuration. {recovery.message}"
             await context.report(Event.GUEST_WITHOUT_DISKS, message, Level.WARNING)
         elif recovery.guest.start_obstacles and any(order.vmid == recovery.guest.vmid for order in orders):
             await context.report(
-                Event.GUEST_NOT_STARTED, f"guest {recovery.guest.vmid}: {recovery.message}", Level.WARNING
+                Event.GUEST_NOT_STARTED, f"{recovery.guest.label}: {recovery.message}", Level.WARNING
             )
     if problems:
         raise context.incomplete(Event.GUEST_WITHOUT_DISKS, "; ".join(problems))
@@ -185,14 +185,23 @@ def _record(
 
     Unless the node has died, a guest that has all its disks and was not discarded is off on purpose.
     """
-    has_died = replace.current(change.db, context.host_id) is not None
+    past = replace.current(change.db, context.host_id)
+    has_died, stopped = (
+        past is not None,
+        {restore.vmid for restore in (past.restores if past else ()) if restore.was_off},
+    )
     for recovery in recoveries:
         is_hit = (
             has_died
             or recovery.guest.vmid in lost
             or not (recovery.guest.is_whole or recovery.guest.has_moved)
         )
-        record(change, context.host_id, [recovery], adds=adds and is_hit)
+        record(
+            change, context.host_id, [recovery], adds=adds and is_hit, were_off=past.stopped if past else ()
+        )
+        for task in guest_orders.of(change.db, context.host_id, recovery.guest.vmid):
+            if is_settled(recovery, task, stopped):
+                guest_orders.remove(change.db, context.host_id, task.vmid)
 
 
 async def read_guests_and_volumes(context: Context) -> tuple[Sequence[StoredGuest], Volumes]:

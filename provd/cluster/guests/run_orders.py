@@ -141,6 +141,9 @@ class Schedule:
             job.problem = str(exc).removesuffix(".") or "no response"
             job.problem = ". ".join([job.problem, *await left_disabled.read(self.observer, job.order)])
             await job.actions.show(GuestStage.FAILED, detail=job.problem)
+            await self.context.report(
+                Event.GUEST_NOT_STARTED, f"guest {job.order.vmid}: {job.problem}", Level.WARNING
+            )
         job.tried.set()
         job.ended.set()
 
@@ -215,7 +218,10 @@ class Schedule:
                 if other.problem:
                     problem, order = f"it needs guest {vmid}, which has not come up", job.order
                     if order.target and order.action is GuestAction.RESTORE and not order.backup:
-                        problem += f". If it has another copy, a rescue that leaves {vmid} out can use that"
+                        problem += (
+                            ". If it has another backup or replica, "
+                            f"a rescue that leaves {vmid} out can use that"
+                        )
                     raise ClusterFailed(problem)
         coming = self._earlier(job, used)
         for server in coming:

@@ -23,7 +23,7 @@ async def reporting_stall(
         await wait_until_stalled(run, probe)
         message = (
             f"provd has seen no progress of {title} for {duration(STALLED_SECONDS)}, and keeps waiting. "
-            "Check its storages. To give up, stop its task in Proxmox VE."
+            "Check its storages. To end it, stop its task in Proxmox VE."
         )
         context.fleet.note_soon(context.activity(Event.OPERATION_STALLED, message, Level.WARNING))
         if on_stall is not None:

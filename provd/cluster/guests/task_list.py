@@ -10,7 +10,7 @@ from provd.cluster.dead_node.guests import read_recoveries
 from provd.cluster.dead_node.saved_config import dead_node
 from provd.domain.activity import Event, NewActivity
 from provd.domain.errors import ClusterFailed, Conflict, NotFound
-from provd.domain.guests.guest_orders import finding_of, is_open
+from provd.domain.guests.guest_orders import GuestTask, finding_of, is_open
 from provd.domain.guests.recovery_options import GuestRecovery
 from provd.domain.hosts import Host, HostId
 from provd.host_os.config_backup.read_node import SystemReader
@@ -20,6 +20,7 @@ from provd.store.database import Db
 from provd.store.guests import guest_orders
 from provd.store.host_changes import Change, Fleet
 from provd.store.host_os import config_backup
+from provd.store.monitoring import node_readings
 
 
 def record(
@@ -29,23 +30,33 @@ def record(
     *,
     adds: bool,
     provisional: bool = False,
+    were_off: Collection[int] = (),
 ) -> None:
     """Update a host's task list from these recovery options, and remove the guests that need nothing more.
 
-    Without `adds`, only guests that are already on the list count.
+    Without `adds`, only guests that are already on the list count. `were_off` has the guests that were
+    off before the death of a node that is back.
     """
+    stopped = node_readings.stopped_guests(change.db, hosts.get(change.db, host_id).hostname)
     for recovery in recoveries:
         vmid = recovery.guest.vmid
         task = next(iter(guest_orders.of(change.db, host_id, vmid)), None)
         if task is not None and not provisional:
             task = evolve(task, is_provisional=False)
         is_placeholder = recovery.guest.is_unfinished and not recovery.guest.volumes
-        if not is_open(recovery, task):
+        if not is_open(recovery, task) or (recovery.guest.has_moved and is_settled(recovery, task, stopped)):
             guest_orders.remove(change.db, host_id, vmid)
         elif (task is None and adds) or (task is not None and not is_placeholder):
-            guest_orders.put(
-                change.db, host_id, vmid, finding_of(recovery), change.at, provisional=provisional
-            )
+            known = [vmid] if task is not None and task.finding.was_off else []
+            was_off = recovery.guest.is_off_on_purpose({*stopped, *were_off, *known})
+            finding = evolve(finding_of(recovery), was_off=was_off)
+            guest_orders.put(change.db, host_id, vmid, finding, change.at, provisional=provisional)
+
+
+def is_settled(recovery: GuestRecovery, task: GuestTask | None, stopped: Collection[int]) -> bool:
+    """Whether a guest that was off before is back with all its data, so that nothing is left to do."""
+    has_all = recovery.guest.is_whole and recovery.guest.is_node_online and not (task and task.came_without)
+    return has_all and recovery.guest.vmid in stopped and recovery.guest.is_off_on_purpose(stopped)
 
 
 def known_guests(db: Db, host_id: HostId) -> Collection[int]:

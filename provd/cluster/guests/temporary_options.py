@@ -74,7 +74,7 @@ async def _undo_in(
     node = (await admin.cluster(None)).node(guest.node)
     if (lock := settings.get("lock")) and node is not None and node.online:
         raise ClusterFailed(
-            f"guest {guest.vmid} still has {options[0]}, and is locked ({lock}). "
+            f"{guest.label} still has {options[0]}, and is locked ({lock}). "
             f"If no task uses it, run `{guest.program} unlock {guest.vmid}` on {guest.node}"
         )
     await admin.run(move_config.set_lines_command(guest, lines))

@@ -30,7 +30,7 @@ from provd.domain.text.wording import duration, listed
 from provd.host_os.config_backup.etc_pve.prepare import CLUSTER_ID, HA, REPLICATION, STORAGE, ClusterFiles
 from provd.host_os.config_backup.etc_pve.save import cluster_part
 from provd.host_os.config_backup.read_node import SystemReader
-from provd.proxmox.read.guest_config import Volume
+from provd.proxmox.read.guest_config import Volume, is_true
 from provd.proxmox.read.guests import StoredGuest
 from provd.store import hosts
 from provd.store.database import Db
@@ -126,7 +126,7 @@ def _dropped(chosen: ClusterFiles, newer: ClusterFiles) -> Iterator[str]:
 def _why_not(backup: ConfigBackup, files: ClusterFiles | None, host: Host) -> str:
     """Return why a newer configuration backup is not used: it is unreadable or lacks the host."""
     if files is None:
-        return f"The newer saved settings {backup.id} have none that can be read."
+        return f"The newer configuration backup {backup.id} has none that can be read."
     return f"A newer one is of a cluster without {host.hostname}: replace {listed(files.nodes)} first."
 
 
@@ -221,7 +221,8 @@ def check_saved_configuration(last: LastNode, at: datetime) -> Check:
         return blocked("cluster configuration", f"{message} {last.passed_over}", advice=advice)
     if last.newer is not None and (dropped := ", ".join(map(one_line, _dropped(last.files, last.newer)))):
         advice = (
-            "Use the newest saved settings, and get older files afterwards: see `provd manual saved-files`. "
+            "Use the newest configuration backup, and get older files afterwards: "
+            "see `provd manual saved-files`. "
             "If you override this check, all later changes of the configuration are lost."
         )
         return blocked(
@@ -229,7 +230,7 @@ def check_saved_configuration(last: LastNode, at: datetime) -> Check:
         )
     if held := " ".join(held_back(last.files)):
         return warning("cluster configuration", f"{message} {held}", advice="The host's page reminds you.")
-    return ok("cluster configuration", message, f"from the saved settings {last.revival.snapshot_id}")
+    return ok("cluster configuration", message, f"from configuration backup {last.revival.snapshot_id}")
 
 
 def held_back(files: ClusterFiles) -> Iterator[str]:
@@ -298,6 +299,7 @@ def saved_recoveries(
             volumes=volumes,
             machine=guest.machine,
             identity=guest.config.identity,
+            starts_at_boot=is_true(guest.config.settings.get("onboot")),
         )
         recovery = recovery_of(outage.explain(evolve(condition, unsearched=unsearched)), at)
         if not with_backups and any(volume.place in GONE for volume in volumes):

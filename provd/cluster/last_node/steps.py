@@ -168,7 +168,7 @@ class LastNode:
         backup = context.store.read(lambda db: config_backup.find(db, self.revival.snapshot_id))
         saved = await open_cluster_files(context.services[SystemReader], backup) if backup else None
         if saved is None:
-            cause = f"The cluster's files in the saved settings {self.revival.snapshot_id} cannot be read."
+            cause = f"The cluster's files in configuration backup {self.revival.snapshot_id} cannot be read."
             raise JoinFailed(cause, advice=["Replace the host again."])
         old = await context.services[SystemReader].settings(context, context.config_backup)
         if old is None:

@@ -81,7 +81,7 @@ class ClusterLeave:
                     await context.report(Event.MAINTENANCE_PROGRESS, f"still on {node}: {reported}")
                 await pauses.wait()
             stay = ", ".join(
-                f"{service}, given up" if service.vmid in given_up else str(service) for service in services
+                f"{service}, discarded" if service.vmid in given_up else str(service) for service in services
             )
             await context.report(
                 Event.MAINTENANCE_DRAINED,
@@ -99,7 +99,7 @@ class ClusterLeave:
         restarted = await self._leave_running(context, leave_commands.pxe_reboot_command(context.host.mac))
         if restarted:
             await context.report(
-                Event.HOST_RESTARTED, f"{context.node} was restarted, to boot from the network"
+                Event.HOST_RESTARTED, f"{context.node} was rebooted, to boot from the network"
             )
         return restarted
 
@@ -173,7 +173,7 @@ class ClusterLeave:
             if removed:
                 await context.report(
                     Event.HOST_POWER_OFF_NEEDED,
-                    f"{context.node} has left the cluster, but provd could not restart it or switch it off "
+                    f"{context.node} has left the cluster, but provd could not reboot it or switch it off "
                     f"({exc}). Do that by hand",
                 )
             else:
@@ -197,7 +197,7 @@ class ClusterLeave:
                 if service.vmid in given_up and not service.stays:
                     await self._admin.run(leave_commands.ignore_command(service.sid), avoid=context.node)
                     undo = f"ha-manager set {service.sid} --state started"
-                    message = f"HA now ignores {service.sid}, which is given up. To undo that, run `{undo}`"
+                    message = f"HA now ignores {service.sid}, which is discarded. To undo that, run `{undo}`"
                     await context.report(Event.MAINTENANCE_PROGRESS, message, Level.WARNING)
 
     async def _until_offline(self, context: OperationContext) -> None:

@@ -47,10 +47,11 @@ def begin_config_backup(change: Change, host: Host, operation: Operation, option
         config_backup.set_facts(db, pinned.id, evolve(pinned.facts, membership=entry))
 
 
-def choose_restore(change: Change, host: Host, restore: Restore) -> None:
+def choose_restore(change: Change, host: Host, restore: Restore, *, keep_root_password: bool) -> None:
     """Store in the pinned configuration backup what to restore, so that a retry or a repair knows it."""
     if (pinned := config_backup.pinned(change.db, host.id)) is not None:
-        config_backup.set_facts(change.db, pinned.id, evolve(pinned.facts, restore=restore, revival=None))
+        facts = evolve(pinned.facts, restore=restore, keep_root_password=keep_root_password, revival=None)
+        config_backup.set_facts(change.db, pinned.id, facts)
 
 
 async def _take(context: Context) -> str:
@@ -137,7 +138,7 @@ async def _unpin(context: Context) -> None:
 
 SAVE_CONFIG = Step(
     name="snapshot",
-    title="Save its settings",
+    title="Back up its configuration",
     do=_take,
     when=lambda situation: situation.is_member,
     undo=Undo(_unpin, 5, is_harmless=True),

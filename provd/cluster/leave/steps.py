@@ -150,7 +150,7 @@ RELEASE = Step(
     undo=Undo(lambda context: context.services[ClusterLeave].undo(context), 30, if_skipped=_if_skipped),
     on_cancel=_on_cancel,
 )
-LEAVE = Step(name="leave", title="Leave the cluster and restart", do=_leave, when=RELEASE.when)
+LEAVE = Step(name="leave", title="Leave the cluster and reboot", do=_leave, when=RELEASE.when)
 LEAVE_OFFLINE = Step(
     name="leave_offline", title="Make sure that it has left", do=_leave_offline, when=RELEASE.when
 )

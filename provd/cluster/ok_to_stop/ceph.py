@@ -14,7 +14,7 @@ from provd.host_os.scripts import Run
 REMOVE_FIRST = (
     "First remove its OSDs and services from Ceph. Mark each OSD as out, and stop and destroy it only when "
     "`ceph osd safe-to-destroy ID` agrees. That needs as many other nodes with OSDs as a pool has copies. "
-    "With fewer, or with its only monitor, see `provd manual cluster-types`."
+    "With fewer, or with its only monitor, see `provd manual leave-ceph`."
 )
 
 
@@ -81,9 +81,7 @@ def ceph(stop_request: StopRequest, facts: StopFacts) -> Check | None:
         if facts.others_away and not facts.others_off:
             return waiting(title, f"{message} provd waits until it agrees.")
         advice = f"End the maintenance of {listed(sorted(facts.others_off))}. " * bool(facts.others_off)
-        advice += (
-            "Check `ceph status`. If it is healthy, it may be too small: see `provd manual cluster-types`."
-        )
+        advice += "Check `ceph status`. If it is healthy, it may be too small: see `provd manual small-ceph`."
         if stop_request.purpose is Purpose.REBUILD and not stop_request.is_due:
             advice += " A forced rebuild still waits until Ceph agrees."
         return evolve(blocked(title, message, advice=advice), final=stop_request.is_due)

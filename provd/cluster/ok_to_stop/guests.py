@@ -79,17 +79,17 @@ def immovable(stop_request: StopRequest, facts: StopFacts) -> Sequence[Guest]:
 
 
 def shut_down_guests(stop_request: StopRequest, facts: StopFacts) -> Check | None:
-    """Return a passing check that names the guests which are shut down for the reboot, or None."""
+    """Check which guests are shut down for the reboot. It always passes, and is None without any."""
     if not (down := plan_guests(stop_request, facts).shut_down):
         return None
     names = listed([guest.label for guest in down], 20)
     return ok(
-        "shut down", f"These guests cannot migrate, so they are off while {facts.name} restarts: {names}."
+        "shut down", f"These guests cannot migrate, so they are off while {facts.name} reboots: {names}."
     )
 
 
 def stopped_guests(stop_request: StopRequest, facts: StopFacts) -> Check | None:
-    """Return a check that names the stopped guests which stay on the node, or None without any.
+    """Check which stopped guests stay on the node. None without any.
 
     It warns if their CD images, or symbolic links to their data, may be erased.
     """
@@ -159,8 +159,8 @@ def _not_moved(stop_request: StopRequest, facts: StopFacts, left: Sequence[Guest
         advice = MOVE_FIRST if facts.credentials.ssh_key else MOVE_BY_HAND
         check = blocked(
             "guests",
-            f"{count} would be lost with the local disks, {running} of them running: {names}.",
-            evidence,
+            f"{count} would stop, and lose what is on the erased disks, {running} of them running: {names}.",
+            "" if evidence == names else evidence,
             advice if facts.targets else NO_TARGET,
         )
     elif not facts.is_online:

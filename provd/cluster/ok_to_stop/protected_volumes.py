@@ -74,7 +74,7 @@ def copies_on(name: str, survey: Survey | str | None, away: Away) -> list[Copy]:
 
 
 def check_protected_volumes(stop_request: StopRequest, facts: StopFacts) -> Check | None:
-    """Check that stopping the node erases, removes or overwrites no protected copy. None without any."""
+    """Check that stopping the node erases, removes or overwrites no protected volume. None without any."""
     if facts.node_survey is None or facts.only_removes_entry(stop_request):
         return None
     if (moved := moved_by_ha(stop_request, facts)) is not None:
@@ -153,8 +153,8 @@ def refusal(copies: Sequence[Copy], outcome: str) -> Check:
     commands = " and ".join(dict.fromkeys(f"`{copy.discard_command}`" for copy in copies))
     return impossible(
         NAME,
-        f"This data is set aside, and {outcome}: {_named(copies)}.",
-        advice=f"It can have newer data. Save what you need, then give it up for good with {commands}.",
+        f"This data is protected, and {outcome}: {_named(copies)}.",
+        advice=f"It can have newer data. Save what you need, then discard it for good with {commands}.",
     )
 
 
@@ -180,4 +180,4 @@ def _is_lost(places: Places, copy: Copy) -> bool:
 
 def _named(copies: Sequence[Copy]) -> str:
     """Return one phrase that names each copy by its guest and node."""
-    return listed(dict.fromkeys(f"the copy of guest {copy.vmid} on {copy.node}" for copy in copies), 20)
+    return listed(dict.fromkeys(f"the volumes of guest {copy.vmid} on {copy.node}" for copy in copies), 20)

@@ -27,7 +27,7 @@ REMOVE_QDEVICE = (
 
 
 def maintenance(stop_request: StopRequest, facts: StopFacts) -> Check | None:
-    """Return an unknown check if provd could not read which nodes are in HA maintenance, or else None.
+    """Check that provd could read which nodes are in HA maintenance. None if it could.
 
     Without that list, the votes cannot be counted.
     """
@@ -35,7 +35,7 @@ def maintenance(stop_request: StopRequest, facts: StopFacts) -> Check | None:
 
 
 def unread_maintenance(facts: StopFacts) -> Check | None:
-    """Return an unknown check if provd could not read which nodes are in HA maintenance, or else None."""
+    """Check that provd could read which nodes are in HA maintenance. None if it could."""
     if (survey := facts.node_survey) is None or survey.ha_maintenance is not None:
         return None
     message = "provd could not read which nodes are in HA maintenance."
@@ -80,7 +80,7 @@ def quorum(stop_request: StopRequest, facts: StopFacts) -> Check | None:
                 f"{listed([node.name for node in rest.nodes])} will have no quorum for a few seconds when "
                 f"{name} leaves, until provd lowers the expected votes ({_lower_expected(rest)}).",
                 votes,
-                f"Restart no node while {name} is off: it would start no guest."
+                f"Reboot no node while {name} is off: it would start no guest."
                 if stop_request.is_move
                 else "",
             )
@@ -92,17 +92,17 @@ def quorum(stop_request: StopRequest, facts: StopFacts) -> Check | None:
             back = listed(sorted(facts.away.returning))
             return waiting("quorum", f"{name} will go once provd has brought {back} back.", votes)
         case Quorum.LAST_MEMBER if stop_request.restores_cluster and facts.is_only_node:
-            message = f"{name} is the only node. provd saves the cluster's configuration, and restores it."
-            return ok("quorum", message, votes)
+            message = f"{name} is the only node. provd saves /etc/pve, and restores it."
+            return ok("quorum", message)
         case Quorum.LAST_MEMBER if stop_request.purpose is Purpose.RESTART:
-            return ok("quorum", f"{name} is the only node.", votes)
+            return ok("quorum", f"{name} is the only node.")
         case Quorum.VOTE_EXPECTED if _goes_without_quorum(stop_request, facts):
             if facts.others_away:
                 return waiting("quorum", f"{name} {after_others(facts, 'go')}", votes)
             return warning(
                 "quorum",
                 f"{listed([node.name for node in rest.nodes])} has no quorum for the minutes in which {name} "
-                "restarts. Its guests keep running, but none can be started, changed or backed up.",
+                "reboots. Its guests keep running, but none can be started, changed or backed up.",
                 votes,
             )
         case Quorum.NONE:
@@ -175,7 +175,7 @@ def unexpected_restart(facts: StopFacts, advice: str) -> Check | None:
         return None
     return warning(
         "quorum",
-        f"If a package requests a restart of {facts.name}, "
+        f"If a package requests a reboot of {facts.name}, "
         f"{listed([node.name for node in facts.rest.nodes])} has no quorum for those minutes.",
         advice=advice,
     )
@@ -196,15 +196,15 @@ def without_quorum(stop_request: StopRequest, facts: StopFacts) -> Check | None:
         case Fencing.ARMED:
             return ok(NO_QUORUM, "provd disarms HA meanwhile, so that it resets no node.")
         case Fencing.GOING_IDLE:
-            message = "HA has no services, but keeps its watchdog for up to 15 minutes. The restart waits."
+            message = "HA has no services, but keeps its watchdog for up to 15 minutes. The reboot waits."
             return waiting(NO_QUORUM, message)
         case Fencing.ALWAYS_ARMED:
             return impossible(
                 NO_QUORUM,
-                f"HA would reset the other nodes while {facts.name} restarts, because they have no "
+                f"HA would reset the other nodes while {facts.name} reboots, because they have no "
                 "quorum. It can only be disarmed from Proxmox VE 9.2 on.",
                 advice=f"{MORE_VOTES} Or run `{SUSPEND_HA}` on one node and try again: the guests keep "
-                f"running without HA. After the last restart, run `{RESUME_HA}`.",
+                f"running without HA. After the last reboot, run `{RESUME_HA}`.",
             )
     return unknown(NO_QUORUM, "provd could not read whether HA is armed.", str(facts.fencing), "Check again.")
 
@@ -232,7 +232,7 @@ def _loss(outcome: Quorum, stop_request: StopRequest, facts: StopFacts, rest: Cl
         if stop_request.purpose is Purpose.REMOVAL:
             advice += (
                 f" `provd host remove {facts.name} --cluster keep` removes it from provd only, with its "
-                "saved settings."
+                "configuration backups."
             )
         return "it is the only node", advice
     if not stop_request.leaves:

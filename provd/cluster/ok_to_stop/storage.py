@@ -87,7 +87,7 @@ def storage(stop_request: StopRequest, facts: StopFacts) -> Check | None:
 
 
 def shares(stop_request: StopRequest, facts: StopFacts) -> Check | None:
-    """Return a blocking check if erasing the node loses a backup storage that it or a guest serves, or None.
+    """Check that erasing the node loses no backup storage that it or a guest serves. None if so.
 
     It is a check of its own, because whoever discards a guest has not discarded any backups.
     """
@@ -141,7 +141,7 @@ def _is_lost(places: Places, plan: GuestPlan, place: Place) -> bool:
 def _outcome(places: Places, plan: GuestPlan, share: ProvidedStorage) -> str:
     """Return a sentence that says where a storage is, and what becomes of it when the node stops."""
     name, server = places.facts.name, share.place.guest
-    where = f"is served by guest {server.label}, which stops with {name}" if server else f"is on {name}"
+    where = f"is served by {server.label}, which stops with {name}" if server else f"is on {name}"
     if not _is_lost(places, plan, share.place):
         effect = "so it is not available meanwhile" if server else f"so it is not shared while {name} is away"
     else:

@@ -107,7 +107,7 @@ class Away:
         """Return why a rescue must not put guests on this node, or an empty string if it may."""
         if not without([node], self.closed | self.in_maintenance):
             return f"{node} is in maintenance"
-        return "" if without([node], self.changing) else f"an operation restarts or removes {node}"
+        return "" if without([node], self.changing) else f"an operation reboots or removes {node}"
 
     def drained_by_operator(self, ha_maintenance: Collection[str]) -> frozenset[str]:
         """The nodes that an operator has put into maintenance, with provd or with HA."""

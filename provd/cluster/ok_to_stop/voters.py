@@ -47,7 +47,7 @@ def dependent_votes(stop_request: StopRequest, facts: StopFacts) -> DependentVot
         """
         for guest in filter(None, (place.guest for place in found)):
             if guest.status != "stopped" and guest.vmid not in moving:
-                return f"guest {guest.label}, which stops with {facts.name}"
+                return f"{guest.label}, which stops with {facts.name}"
         return ""
 
     votes = facts.votes if isinstance(facts.votes, Votes) else Votes(spare=0)

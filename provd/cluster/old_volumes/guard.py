@@ -165,15 +165,13 @@ class ReplicationGuard:
     async def adopt_undo_files(self) -> None:
         """Correct the records of paused jobs by those in /etc/pve, which may be newer, unless that is done.
 
-        It has to be repeated if there is no quorum, or provd is busy with a guest.
+        It has to be repeated if provd is busy with a guest, or without quorum: /etc/pve can be old then.
         """
-        if self.has_adopted:
+        if self.has_adopted or not (await ClusterView.read(self.admin)).is_quorate:
             return
         found = await self._undo_files.read(self.admin)
         vmids = {undo.paused.vmid for undo in found if not self._undo_files.is_known(undo)}
         vmids.update(self._undo_files.removed_without_file(found))
-        if vmids and not (await ClusterView.read(self.admin)).is_quorate:
-            return
         is_complete = True
         for vmid in sorted(vmids):
             if self._locks[vmid].locked():

@@ -210,7 +210,7 @@ def _why_never(guest: RescuedGuest, line: Line, home: HomeNode) -> str:
         return ""
     old = next((volume for volume in guest.volumes if volume.name == disk), None)
     if disk in home.in_use or home.has(disk) is False or (old is None and _is_local(disk, home)):
-        return f"{home.node} no longer has that volume, or you have given it up"
+        return f"{home.node} no longer has that volume, or you have discarded it"
     return "the volume with that name is newer than the rescue" if old and old.is_newer else ""
 
 

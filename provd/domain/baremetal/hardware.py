@@ -49,6 +49,16 @@ class Link:
         return str(self.mac)
 
     @property
+    def has_local_address(self) -> bool:
+        """Whether its MAC address is locally administered, and not one of a manufacturer."""
+        return bool(int(str(self.mac)[:2], 16) & 2)
+
+    @property
+    def may_be_random(self) -> bool:
+        """Whether it is a USB card with a locally administered address, like the one of many BMCs."""
+        return self.has_local_address and bool(re.fullmatch(r"usb\d+|enx\w+|en\w*\du\d\w*", self.name))
+
+    @property
     def described(self) -> str:
         """The name with the MAC address, like `eno1 (1c:69:7a:aa:bb:cc)`."""
         return f"{self.name} ({self.mac})"
@@ -197,6 +207,18 @@ def with_listed(known: tuple[Disk, ...] | None, listed: Iterable[Disk]) -> tuple
     return (*merged, *(disk for disk in unmatched if not _LISTED.fullmatch(disk.device)))
 
 
+def _comparable_links(hardware: Hardware, other: Hardware) -> tuple[Link, ...]:
+    """Return the cards of `hardware` without those that may have a random address.
+
+    Before udev runs, a USB card can have a name like `eth1`. Only the `other` report then identifies it.
+    """
+    links = tuple(link for link in hardware.links if not link.may_be_random)
+    known = {link.key for link in other.links}
+    unknown = [link for link in links if link.has_local_address and link.key not in known]
+    unnamed = sum(link.may_be_random for link in other.links) - (len(hardware.links) - len(links))
+    return tuple(link for link in links if link not in unknown) if len(unknown) <= unnamed else links
+
+
 def differences(before: Hardware, after: Hardware) -> Iterator[str]:
     """Yield a phrase for each change of hardware, like `16 GiB less memory`. Unknown values are skipped."""
     if before.identity and after.identity and before.identity != after.identity:
@@ -212,7 +234,7 @@ def differences(before: Hardware, after: Hardware) -> Iterator[str]:
         if old and new and old != new:
             yield f"{name} {new} instead of {old}"
     yield from _exchanged("disk", before.disks or (), after.disks or ())
-    yield from _exchanged("network card", before.links, after.links)
+    yield from _exchanged("network card", _comparable_links(before, after), _comparable_links(after, before))
     versions = {disk.key: disk.firmware for disk in before.disks or ()}
     for disk in after.disks or ():
         last = versions.get(disk.key)

@@ -44,7 +44,7 @@ LABELS = {
     PowerAction.ON: "Power on",
     PowerAction.OFF: "Power off",
     PowerAction.RESET: "Reset",
-    PowerAction.NETWORK_BOOT: "Network boot once",
+    PowerAction.NETWORK_BOOT: "PXE boot once",
 }
 
 

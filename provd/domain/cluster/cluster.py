@@ -154,13 +154,19 @@ class Guest:
 
     @property
     def label(self) -> str:
-        """The ID and name, like `100 web`."""
-        return guest_label(self.vmid, self.name)
+        """The guest as Proxmox VE names it, like `VM 100 (web)`."""
+        return guest_label(self.kind, self.vmid, self.name)
+
+    @property
+    def id_and_name(self) -> str:
+        """The guest as the lists of the API have it, like `100 web`."""
+        return f"{self.vmid} {self.name}".rstrip()
 
     @property
     def described(self) -> str:
-        """The ID and name with the status or `template`, like `100 web (running)`."""
-        return f"{self.label} ({'template' if self.template else self.status})"
+        """The label with the status or `template`, like `VM 100 (web, running)`."""
+        state = "template" if self.template else self.status
+        return guest_label(self.kind, self.vmid, ", ".join(filter(None, (self.name, state))))
 
 
 @frozen(kw_only=True)

@@ -17,7 +17,7 @@ OUTDATED_AFTER = timedelta(days=3)
 
 CONFIG_BACKUP_JOB = BackgroundJob(
     name="snapshots",
-    done="saved the settings of {subject}",
+    done="backed up the configuration of {subject}",
     every=timedelta(days=1),
     overdue_after=timedelta(hours=26),
     deadline=timedelta(minutes=20),
@@ -75,6 +75,7 @@ class NodeFacts:
     ceph: CephServices = CephServices()
     restore: Restore = Restore.ESSENTIALS
     """How much of the configuration backup the operator wants back."""
+    keep_root_password: bool = False
     guests: tuple[int, ...] = ()
     cards: dict[str, str] | None = None
     """On other hardware: the MAC address of the NIC that takes each old name."""

@@ -8,7 +8,7 @@ from attrs import frozen
 
 from provd.domain.cluster.cluster import Cluster
 
-WITHOUT_QDEVICE = "If a QDevice is lost too, that command gives no quorum: see `provd manual replace`"
+WITHOUT_QDEVICE = "If a QDevice is lost too, that command gives no quorum: see `provd manual lost-qdevice`"
 """Follows the advice `pvecm expected`, because corosync always expects the votes of a QDevice."""
 
 RESET_VOTES = "corosync-cfgtool -R"
@@ -32,7 +32,7 @@ def reboot_warning(cluster: Cluster) -> str:
     """
     survivors = " or ".join(node.name for node in cluster.nodes if node.online)
     return (
-        f"If {survivors} restarts, it has no quorum and starts no guest, not even a router or provd itself. "
+        f"If {survivors} reboots, it has no quorum and starts no guest, not even a router or provd itself. "
         f"Then make sure that the offline nodes are still off, "
         f"and run `{regain_quorum_command(cluster)}` at its "
         "console."

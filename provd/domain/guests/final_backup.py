@@ -37,7 +37,7 @@ class BackedUpGuest:
 
     @property
     def label(self) -> str:
-        return guest_label(self.vmid, self.name)
+        return guest_label(self.kind, self.vmid, self.name)
 
     @property
     def program(self) -> str:

@@ -7,6 +7,7 @@ from enum import StrEnum
 from attrs import field, frozen
 
 from provd.domain.guests.recovery_options import GuestCondition, GuestRecovery, RecoveryOption
+from provd.domain.text.wording import guest_label
 
 
 class GuestAction(StrEnum):
@@ -48,7 +49,8 @@ class GuestOrder:
 class GuestOrders:
     guests: tuple[GuestOrder, ...]
     old_system_is_off: bool = False
-    """Your word that the offline node is off and stays off. Needed unless a power driver reports it."""
+    """Your confirmation that the offline node is off and stays off. Needed unless a power driver reports it.
+    """
     lower_expected_votes: bool = False
     """In a cluster of two, the survivor may decide alone."""
 
@@ -71,6 +73,9 @@ class Finding:
     replica_lacks: tuple[str, ...] = ()
     is_start_blocked: bool = False
     """It has its disks, and `message` says what the owner has to do before a start."""
+    kind: str = ""
+    was_off: bool = False
+    """It was off on purpose before its node died."""
 
     def accepts(self, action: GuestAction, backup: str = "") -> bool:
         """Whether an order may ask for this action on the guest.
@@ -99,6 +104,10 @@ class GuestTask:
     is_provisional: bool
     """The node was only offline. If it comes back with the guest's disks, nothing is left to do."""
 
+    @property
+    def label(self) -> str:
+        return guest_label(self.finding.kind, self.vmid, self.finding.name)
+
 
 def finding_of(recovery: GuestRecovery) -> Finding:
     """Summarize a guest's recovery option as the stored finding, with the actions that are possible now."""
@@ -112,6 +121,7 @@ def finding_of(recovery: GuestRecovery) -> Finding:
         GuestAction.RESCUE: not guest.is_node_online and not guest.has_moved and _may_have_source(guest),
     }
     return Finding(
+        kind=guest.kind,
         name=guest.name,
         node=guest.node,
         fate=recovery.fate,

@@ -6,6 +6,7 @@ from attrs import frozen
 
 NOT_STARTED = "it was not started"
 """The detail of a guest that is done, and was not meant to run."""
+NOT_RESCUED = "Not rescued: {}."
 
 
 class GuestStage(StrEnum):
@@ -15,12 +16,14 @@ class GuestStage(StrEnum):
     STARTING = "starting"
     DONE = "done"
     FAILED = "failed"
+    STAYS = "stays"
+    """The confirmed plan has said that it cannot be rescued."""
     INTERRUPTED = "interrupted"
     """The operation has ended first."""
 
     @property
     def has_ended(self) -> bool:
-        return self in (GuestStage.DONE, GuestStage.FAILED, GuestStage.INTERRUPTED)
+        return self in (GuestStage.DONE, GuestStage.FAILED, GuestStage.STAYS, GuestStage.INTERRUPTED)
 
 
 @frozen

@@ -15,7 +15,7 @@ from ipaddress import ip_address
 from pathlib import PurePosixPath
 from typing import Self
 
-from attrs import Factory, evolve, frozen
+from attrs import Factory, evolve, field, frozen
 
 from provd.domain.text.wording import guest_label
 
@@ -32,7 +32,9 @@ class Role(StrEnum):
     @property
     def noun(self) -> str:
         """The role as people read it, like `storage server`."""
-        return {"qdevice": "QDevice", "storage": "storage server"}.get(self, self.replace("_", " "))
+        return {"name_server": "DNS server", "qdevice": "QDevice", "storage": "storage server"}.get(
+            self, self.replace("_", " ")
+        )
 
 
 NETWORK = (Role.GATEWAY, Role.NAME_SERVER)
@@ -109,6 +111,7 @@ class Candidate:
     """A guest, with the MAC and IP addresses by which it can be recognized."""
 
     vmid: int
+    kind: str = ""
     name: str = ""
     configured: frozenset[str] = frozenset()
     reported: frozenset[str] = frozenset()
@@ -119,7 +122,7 @@ class Candidate:
 
     @property
     def label(self) -> str:
-        return guest_label(self.vmid, self.name)
+        return guest_label(self.kind, self.vmid, self.name)
 
     def proof_for(self, service: Service) -> Proof | None:
         """Return the evidence that this guest provides the service: MAC, IP address or name.
@@ -153,6 +156,8 @@ class Server:
 
     role: Role
     vmid: int
+    kind: str = field(default="", eq=False)
+    """`qemu` or `lxc`. Records of earlier releases lack it."""
     name: str = ""
     address: str = ""
     """Empty: it is unknown."""
@@ -163,7 +168,7 @@ class Server:
 
     @property
     def label(self) -> str:
-        return guest_label(self.vmid, self.name)
+        return guest_label(self.kind, self.vmid, self.name)
 
     @property
     def can_be_probed(self) -> bool:
@@ -177,7 +182,7 @@ class Server:
         return f"the {self.role.noun}" + (f" of {served}" if served else "")
 
     def __str__(self) -> str:
-        return f"guest {self.label} ({self.job})"
+        return guest_label(self.kind, self.vmid, f"{self.name}, {self.job}".removeprefix(", "))
 
 
 @frozen(kw_only=True, slots=False)
@@ -254,6 +259,7 @@ class Servers:
             Server(
                 role=service.role,
                 vmid=vmid,
+                kind=self.candidates[vmid].kind,
                 name=self.candidates[vmid].name,
                 address=address,
                 storage=service.storage,
@@ -401,6 +407,7 @@ class Servers:
             yield Server(
                 role=correction.role,
                 vmid=correction.vmid,
+                kind=self.candidates[correction.vmid].kind,
                 name=self.candidates[correction.vmid].name,
                 address=correction.address,
                 storage=correction.storage,
@@ -409,7 +416,7 @@ class Servers:
         for vmid, guest in self.candidates.items():
             for role, names in _TELLING_NAMES.items():
                 if names.search(guest.name) and not self._is_denied(vmid, role):
-                    yield Server(role=role, vmid=vmid, name=guest.name, proof=Proof.NAME)
+                    yield Server(role=role, vmid=vmid, kind=guest.kind, name=guest.name, proof=Proof.NAME)
 
 
 def _ordered(servers: Iterable[Server]) -> tuple[Server, ...]:

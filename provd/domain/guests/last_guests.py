@@ -14,6 +14,7 @@ from provd.domain.text.wording import counted, guest_label, listed
 @frozen(kw_only=True)
 class LastGuest:
     vmid: int
+    kind: str = ""
     name: str = ""
     was_off: bool = False
     """It was stopped when provd last saw it on its running node."""
@@ -22,7 +23,7 @@ class LastGuest:
 
     @property
     def label(self) -> str:
-        return guest_label(self.vmid, self.name)
+        return guest_label(self.kind, self.vmid, self.name)
 
     @property
     def is_down(self) -> bool:
@@ -49,6 +50,7 @@ def track_guests(
         found.append(
             LastGuest(
                 vmid=guest.vmid,
+                kind=guest.kind,
                 name=guest.name or old.name,
                 was_off=guest.status == "stopped" if is_online and guest.status != "unknown" else old.was_off,
                 moved_to="" if is_here else guest.node,

@@ -1,13 +1,13 @@
 """The state and the recovery options of each guest of a dead node, volume by volume."""
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from datetime import datetime
 from enum import StrEnum
 
 from attrs import Factory, evolve, frozen
 
 from provd.domain.guests.infrastructure_guests import HOLD_DATA, Proof, Server
-from provd.domain.text.wording import age
+from provd.domain.text.wording import age, guest_label
 
 
 class RecoveryOption(StrEnum):
@@ -156,6 +156,7 @@ class GuestCondition:
     """A restore runs, or was interrupted."""
     ha_state: str = ""
     """Empty: it is no HA service."""
+    starts_at_boot: bool = False
     replica: Replica | None = None
     backup: Backup | None = None
     """The newest one that is sound and belongs to this guest."""
@@ -186,6 +187,18 @@ class GuestCondition:
     """The guests that do not run, and without which one of its volumes cannot be reached."""
     backups_wait_for: tuple[Server, ...] = ()
     """The same for the storages that may have a backup. It can be among them itself."""
+
+    def is_off_on_purpose(self, stopped: Collection[int]) -> bool:
+        """Whether it should not run. `stopped` has the guests that were off when their node was last seen.
+
+        A node that shuts down stops its guests first, so `onboot` and HA know better.
+        """
+        should_run = self.starts_at_boot or self.ha_state == "started"
+        return (self.vmid in stopped and not should_run) or self.ha_state == "stopped"
+
+    @property
+    def label(self) -> str:
+        return guest_label(self.kind, self.vmid, self.name)
 
     @property
     def waits_for(self) -> tuple[int, ...]:
@@ -342,7 +355,7 @@ def _intact(guest: GuestCondition) -> tuple[RecoveryOption, str]:
     """Return the recovery option and message for a guest that has all its disks, or runs on another node."""
     if guest.has_moved and guest.ha_state:
         state = "runs" if guest.runs else f"does not run (HA state: {guest.ha_state})"
-        return RecoveryOption.RECOVERED, f"HA has recovered it on {guest.node}, where it {state}."
+        return RecoveryOption.RECOVERED, f"It is an HA service on {guest.node}, where it {state}."
     if guest.has_moved:
         return RecoveryOption.MOVED, f"It is on {guest.node}."
     if _has(guest, Place.PRESENT):
@@ -458,7 +471,7 @@ def _doubts(guest: GuestCondition, option: RecoveryOption) -> Iterator[str]:
         yield f"provd does not use {'; '.join(guest.passed_over)}."
         yield guest.backup_advice
     if guest.unsearched:
-        yield f"provd could not look for a copy on {', '.join(guest.unsearched)}."
+        yield f"provd could not look for a backup or replica on {', '.join(guest.unsearched)}."
         yield from _way_to_copies(guest)
     if option is RecoveryOption.LOST:
         yield "provd found no replica and no backup that has this data."
@@ -474,17 +487,20 @@ def _way_to_copies(guest: GuestCondition) -> Iterator[str]:
     """Yield advice on how to reach the backups on storages that provd could not search."""
     others = dict.fromkeys(str(server) for server in guest.backups_wait_for if server.vmid != guest.vmid)
     if others:
-        yield f"A copy there may be intact, and can be read when {' and '.join(others)} is back."
+        yield f"A backup or replica there may be intact, and can be read when {' and '.join(others)} is back."
     elif guest.unsearched_in_node and not guest.backups_wait_for:
         storages = ", ".join(guest.unsearched_in_node)
         yield f"{storages} is on a data disk or share of {guest.node}. provd looks there when it is back."
     elif not guest.backups_wait_for:
-        yield "A copy there may be intact. If its server is a guest, bring that back first, and check again."
+        yield (
+            "A backup or replica there may be intact. If its server is a guest, bring that back first, "
+            "and check again."
+        )
     elif guest.holds_own_backup:
         yield "provd cannot restore it from a storage that needs this guest itself."
         if any(server.role in HOLD_DATA for server in guest.backups_wait_for):
             yield _survivors(guest)
-        yield "`provd manual servers` shows how to reach the backups. Never remove and add the storage."
+        yield "`provd manual backup-server` shows how to reach the backups. Never remove and add the storage."
 
 
 def _survivors(guest: GuestCondition) -> str:

@@ -7,6 +7,7 @@ from datetime import datetime
 from attrs import evolve, frozen
 
 from provd.domain.recovery.old_volume_names import dated, stem
+from provd.domain.text.wording import guest_label
 
 Line = tuple[str, str]
 """A key of a guest's configuration with its value."""
@@ -76,6 +77,10 @@ class RescuedGuest:
     owed: PendingUndo = PendingUndo()
     is_swap: bool = False
     """It has returned before. This record only holds `owed` while it gets an old volume."""
+
+    @property
+    def label(self) -> str:
+        return guest_label(self.kind, self.vmid, self.name)
 
     @property
     def taken_along(self) -> set[str]:

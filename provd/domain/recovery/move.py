@@ -36,7 +36,7 @@ def next_steps(name: str) -> list[str]:
         f"{name} was shut down for its move.",
         "When its power is off, take the old system disk out and keep it. Put the new one in, or move the "
         "data disks to the new machine.",
-        f"For network boot, run `provd host replace {name}`, or on another machine "
+        f"For PXE boot, run `provd host replace {name}`, or on another machine "
         f"`provd host replace {name} --mac MAC`.",
         f"For a USB stick, install Proxmox VE as `provd host sheet {name}` shows, and run "
         f"`provd host replace {name} --onto ADDRESS`.",

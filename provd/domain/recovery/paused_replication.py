@@ -99,7 +99,11 @@ class PausedReplication:
     def is_back(self, existing: ReplicationJob) -> bool:
         """Whether an existing job was created again after its removal, and is not one that is still to go."""
         job = self.job(existing.id)
-        return job is not None and job.target == existing.target and (job.is_gone or existing.is_active)
+        has_its_nodes = job is not None and job.target in (
+            existing.target,
+            existing.source,
+        )  # It can have turned.
+        return job is not None and has_its_nodes and (job.is_gone or existing.is_active)
 
     @property
     def warning(self) -> str:

@@ -28,6 +28,8 @@ class GuestRestore:
     """The best one that the plan has found. No older one takes its place."""
     start: bool = False
     """Start it afterwards, unless the backup lacks one of its volumes."""
+    was_off: bool = False
+    """It was off on purpose, so it needs no attention after its restore."""
 
 
 @frozen(kw_only=True)
@@ -52,6 +54,8 @@ class Replacement:
     root_key: str = ""
     """The public SSH key of root on the old system, without type and comment."""
     restores: tuple[GuestRestore, ...] = ()
+    stopped: tuple[int, ...] = ()
+    """The guests that were off when the node was last seen."""
     servers: tuple[Server, ...] = ()
     """The roles of the guests that have died with the node."""
     starts: tuple[int, ...] = ()

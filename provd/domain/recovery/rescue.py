@@ -8,6 +8,7 @@ from attrs import field, frozen
 
 from provd.domain.checks import Check
 from provd.domain.guests.guest_orders import GuestAction, GuestOrder, GuestOrders
+from provd.domain.text.wording import guest_label
 
 
 @frozen(kw_only=True)
@@ -22,7 +23,9 @@ class GuestChoice:
     storages: Mapping[str, str] = field(factory=dict, hash=False)
     """The storage for each volume that is restored, by its key. Default: provd chooses."""
     overcommit: bool = False
-    """Your word that it uses less memory and thin space than it has, so that it fits on a smaller node."""
+    """Your confirmation that it uses less memory and thin space than it has, so that it fits on a smaller
+    node.
+    """
 
 
 @frozen(kw_only=True)
@@ -34,7 +37,8 @@ class RescueRequest:
     only_chosen: bool = False
     """No guest comes that `guests` does not name. The confirmation of a plan sets this."""
     old_system_is_off: bool = False
-    """Your word that the offline node is off and stays off. Needed unless a power driver reports it."""
+    """Your confirmation that the offline node is off and stays off. Needed unless a power driver reports it.
+    """
     lower_expected_votes: bool = False
     """In a cluster of two, the survivor may decide alone."""
 
@@ -121,6 +125,10 @@ class PlannedGuest:
     """The nodes that could take it."""
     backups: tuple[BackupChoice, ...] = ()
     """The backups to choose from, the newest first. provd opens one only when it is chosen."""
+
+    @property
+    def label(self) -> str:
+        return guest_label(self.kind, self.vmid, self.name)
 
     @property
     def stays_behind(self) -> bool:

@@ -7,6 +7,8 @@ STATES: dict[str, str] = {
     State.PXE_BOOTED: "starting installer",
     State.FIRST_BOOT: "setting up",
     "maintenance": "in maintenance",
+    "restarting": "rebooting",
+    "well": "healthy",
 }
 """The labels for the states of hosts, and for the health of nodes."""
 
@@ -14,9 +16,13 @@ CHECKS = {
     "leftovers": "unfinished",
     "member": "node",
     "members": "nodes",
-    "snapshot": "saved settings",
+    "snapshot": "configuration backup",
     "cards": "network cards",
-    "network-boot": "boot from the network",
+    "network-boot": "PXE boot",
+    "network boot": "PXE boot",
+    "restart": "reboot",
+    "restore room": "capacity",
+    "set aside": "protected volumes",
     "nic": "network card",
 }
 

@@ -23,9 +23,10 @@ def release(numbers: tuple[int, ...]) -> str:
     return ".".join(map(str, numbers))
 
 
-def guest_label(vmid: int, name: str) -> str:
-    """Return a guest's ID and name, like `100 web`."""
-    return f"{vmid} {name}".rstrip()
+def guest_label(kind: str, vmid: int, name: str) -> str:
+    """Return a guest as Proxmox VE names it, like `CT 101 (files)`. `kind` is `lxc`, `qemu` or empty."""
+    noun = {"lxc": "CT", "qemu": "VM"}.get(kind, "guest")
+    return f"{noun} {vmid} ({name})" if name else f"{noun} {vmid}"
 
 
 def age(moment: datetime, at: datetime) -> str:

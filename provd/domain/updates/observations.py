@@ -133,6 +133,7 @@ def interrupted(
         results.append(
             GuestResult(
                 vmid=guest.vmid,
+                kind=guest.kind,
                 name=guest.name,
                 interruption=how or Interruption.UNKNOWN,
                 off_seconds=_off_seconds(tasks or ()) if how is Interruption.OFF else None,

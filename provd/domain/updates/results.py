@@ -9,7 +9,7 @@ from enum import StrEnum
 
 from attrs import field, frozen
 
-from provd.domain.operations import Kind, Operation, Outcome
+from provd.domain.operations import Kind, Operation, Outcome, kind_words
 from provd.domain.text.wording import counted, duration, ending, guest_label, listed
 from provd.domain.updates.packages import Package
 
@@ -44,6 +44,8 @@ _HAPPENED = {
 @frozen(kw_only=True)
 class GuestResult:
     vmid: int
+    kind: str = field(default="", eq=False)
+    """`qemu` or `lxc`. Records of earlier releases lack it."""
     name: str = ""
     interruption: Interruption
     off_seconds: int | None = None
@@ -52,10 +54,10 @@ class GuestResult:
     """The other node on which it was at the end."""
 
     def __str__(self) -> str:
-        """Describe what happened to the guest, like `104 files was off for 40 s`."""
+        """Describe what happened to the guest, like `CT 104 (files) was off for 40 s`."""
         time = f" for {duration(self.off_seconds)}" if self.off_seconds is not None else ""
         place = f" (last seen on {self.left_on})" if self.left_on else ""
-        return f"{guest_label(self.vmid, self.name)} {_HAPPENED[self.interruption]}{time}{place}"
+        return f"{guest_label(self.kind, self.vmid, self.name)} {_HAPPENED[self.interruption]}{time}{place}"
 
 
 @frozen(kw_only=True)
@@ -104,14 +106,16 @@ class UpdateResult:
     def restart_words(self) -> str:
         """The reboot in words, like `restarted, kernel 6.17.2-1-pve → 6.17.4-2-pve`."""
         if self.restarted is None:
-            return f"restart {NOT_RECORDED}"
+            return f"reboot {NOT_RECORDED}"
         if self.old_kernel != self.new_kernel:
-            return f"restarted, kernel {self.old_kernel} → {self.new_kernel}"
-        return f"restarted with the same kernel, {self.new_kernel}" if self.restarted else "no restart"
+            return f"rebooted, kernel {self.old_kernel} → {self.new_kernel}"
+        return f"rebooted with the same kernel, {self.new_kernel}" if self.restarted else "no reboot"
 
     @property
     def guest_words(self) -> str:
-        """The interruptions of guests in words, like `104 files was off for 40 s, 2 guests migrated live`."""
+        """The interruptions of guests in words, like `CT 104 (files) was off for 40 s, 2 guests migrated
+        live`.
+        """
         if self.guests is None:
             return f"guests {NOT_RECORDED}"
         live = [
@@ -243,7 +247,7 @@ class UpdateRun:
                 who = f"{len(nodes)} of {len(nodes) + len(self.not_reached)} nodes"
             else:
                 who = counted(nodes, "node") if len(nodes) > 1 else nodes.pop()
-            yield who if self.kind is Kind.UPDATE else f"{self.kind} of {who}"
+            yield who if self.kind is Kind.UPDATE else f"{kind_words(self.kind)} of {who}"
             if self.ended_at is not None:
                 seconds = max(0.0, (self.ended_at - self.started_at).total_seconds())
                 yield duration(seconds if seconds < 60 else round(seconds / 60) * 60)

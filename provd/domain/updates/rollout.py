@@ -14,7 +14,7 @@ from attrs import frozen
 from provd.domain.cluster.untested import Untested
 from provd.domain.errors import Invalid
 from provd.domain.hosts import HostId, OperationId
-from provd.domain.operations import Kind, Operation, Outcome
+from provd.domain.operations import Kind, Operation, Outcome, kind_words
 from provd.domain.provisioning.restore import Restore
 
 
@@ -105,6 +105,9 @@ class NodeOptions(Protocol):
     def restore(self) -> Restore: ...
 
     @property
+    def keep_root_password(self) -> bool: ...
+
+    @property
     def accept_untested(self) -> tuple[Untested, ...]: ...
 
     @property
@@ -114,13 +117,13 @@ class NodeOptions(Protocol):
     def shut_down_guests(self) -> bool: ...
 
 
-ROLLOUT_KINDS = {Kind.REBUILD: "rebuilt", Kind.UPDATE: "updated", Kind.RESTART: "restarted"}
+ROLLOUT_KINDS = {Kind.REBUILD: "rebuilt", Kind.UPDATE: "updated", Kind.RESTART: "rebooted"}
 """The kinds that a rollout can have, each with what becomes of the cluster."""
 
 
 def title_of(kind: Kind) -> str:
     """Return what messages call a rollout of this kind, like `the update of the cluster`."""
-    return f"the {kind} of the cluster"
+    return f"the {kind_words(kind)} of the cluster"
 
 
 @frozen(kw_only=True)
@@ -135,6 +138,7 @@ class Rollout:
     """False: an update only installs."""
     shut_down_guests: bool = False
     restore: Restore = Restore.ESSENTIALS
+    keep_root_password: bool = False
     accept_untested: tuple[Untested, ...] = ()
     window: Window | None = None
     closes_at: datetime | None = None
@@ -219,7 +223,7 @@ def next_step(rollout: Rollout, at: datetime) -> Rebuild | Wait | Pause | Finish
             ended = "was cancelled"
         elif cause and rollout.kind is not Kind.REBUILD:  # It may threaten the next node too.
             ended += f": {cause}"
-        return Pause(f"the {current.operation.kind} of {current.hostname} {ended}")
+        return Pause(f"the {current.operation.noun} of {current.hostname} {ended}")
     for node in rollout.turns:
         if node.problem and node.operation is not None:
             return Pause(node.problem, node.operation.id)

@@ -79,9 +79,9 @@ class Schedule:
     def options(self) -> str:
         """Which reboots and guest shutdowns the schedule allows, in words and without full stop."""
         if not self.restart_hosts:
-            return "no node restarts"
+            return "no node reboots"
         allowed = {
-            "nodes restart if needed": True,
+            "nodes reboot if needed": True,
             "guests that cannot migrate live may restart": self.restart_guests,
             "guests that cannot migrate at all may be shut down": self.shut_down_guests,
         }

@@ -74,7 +74,7 @@ def _check_repositories(name: str, updates: Updates) -> Check:
             )
         elif any(map(_NO_NETWORK.search, updates.repository_errors)):
             advice = (
-                f"Check the name server and the gateway of {name}. If one is a guest, start or restore that "
+                f"Check the DNS server and the gateway of {name}. If one is a guest, start or restore that "
                 f"first. If both work, correct the address of the repository. {REPOSITORIES}"
             )
         return impossible("repositories", f"A repository of {name} fails: {errors}.", advice=advice)

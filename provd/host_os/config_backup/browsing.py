@@ -140,7 +140,7 @@ async def find(
     similar = ", ".join(f"/{escaped(other)}" for other in matches.paths) + " and more" * matches.has_more
     hint = similar and f". These have its name: {similar}"
     if not hint and path.partition("/")[0] != "etc" and "archive" not in map(kind_of, among):
-        hint = ". Saved settings have the configuration. Other files are only in the archive of a rebuild"
+        hint = ". Files outside the configuration are only in the archive of a rebuild"
     raise NotFound(f"/{escaped(path)} is not in {where}{hint}")
 
 

@@ -22,7 +22,7 @@ CLEAN = BackgroundJob(
 )
 VERIFY = BackgroundJob(
     name="verification",
-    done="checked its saved settings for damage",
+    done="checked its configuration backups for damage",
     every=timedelta(days=1),
     deadline=timedelta(hours=1),
     overdue_after=timedelta(days=2),

@@ -135,7 +135,7 @@ class DailyConfigBackups:
             new = config_backup.add(change.db, host_id, None, facts, change.at)
             config_backup.set_tree(change.db, new, tree)
             config_backup.set_changes(change.db, new, changed)
-            message = f"saved its settings: {'; '.join(changed)}"
+            message = f"backed up its configuration: {'; '.join(changed)}"
             change.note(NewActivity(event=Event.SNAPSHOT_SAVED, message=message, host_id=host_id))
             if lost and before is not None:
                 config_backup.set_lost(change.db, new, lost, before.id)
@@ -282,7 +282,7 @@ def _lost_files_warning(host: Host, lost: Sequence[str], before: ConfigBackup) -
     """Return the warning that a host has lost essential files, which the backup `before` still has."""
     message = (
         f"{host.hostname} has lost essential files: {shown(lost)}. "
-        f"provd keeps the saved settings {before.id}, which have them"
+        f"provd keeps configuration backup {before.id}, which has them"
     )
     return NewActivity(event=Event.SNAPSHOT_LOST_FILES, message=message, level=Level.WARNING, host_id=host.id)
 

@@ -57,7 +57,7 @@ class SystemReader:
             raise
         except StoreError as exc:
             problem = "damaged" if isinstance(exc, ContentDamaged) else "encrypted with another database key"
-            message = f"the saved settings of the old system are {problem}"
+            message = f"the configuration backup of the old system is {problem}"
             raise context.incomplete(Event.SETTINGS_MISSING, message) from exc
 
     async def open(self, snapshot: ConfigBackup) -> Settings:

@@ -42,7 +42,7 @@ def advise(pin: Pin, failed: Mapping[str, str]) -> str:
         return f"First install proxmox-headers-{pin.newer} there, and run `dkms autoinstall -k {pin.newer}`."
     if pin.newer in failed:
         return "Wait for a newer kernel, or try this one again while you can reach the console."
-    return "A restart can try it, and ends the pin only if the node then has a network."
+    return "A reboot can try it, and ends the pin only if the node then has a network."
 
 
 def check_unpin(name: str, found: Updates) -> Check:

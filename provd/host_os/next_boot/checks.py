@@ -33,11 +33,11 @@ def check_next_boot(name: str, found: NextBoot) -> list[Check]:
     if found.unread:
         message = f"provd could not read {listed(found.unread)} on {name}."
         checks.append(
-            unknown("next boot", message, advice=f"Check that it can boot, and restart it by hand. {BY_HAND}")
+            unknown("next boot", message, advice=f"Check that it can boot, and reboot it by hand. {BY_HAND}")
         )
     elif not found.has_menu:  # It does not block, because such a node could then never restart.
         message = f"provd does not know the boot loader of {name}, so it is unknown which kernel starts."
-        advice = "Restart it only while you can reach its console: it may not return from a failed kernel."
+        advice = "Reboot it only while you can reach its console: it may not return from a failed kernel."
         checks.append(warning("next boot", message, f"provd has checked kernel {found.kernel}", advice))
     evidence = "it is a container" if found.is_container else f"kernel {found.kernel}"
     return checks or [ok("next boot", f"{name} has what its next boot needs.", evidence)]
@@ -187,13 +187,13 @@ def _check_passphrases(name: str, boot: NextBoot) -> Iterator[Check]:
         yield blocked(
             "passphrase",
             f"{name} would wait at boot for the passphrase of {listed(boot.locked_at_boot)}.",
-            advice=f"Let a key file, clevis or a TPM unlock it, or restart and unlock it yourself. {BY_HAND}",
+            advice=f"Let a key file, clevis or a TPM unlock it, or reboot and unlock it yourself. {BY_HAND}",
         )
     if boot.locked_later:
         yield warning(
             "locked volumes",
-            f"After a restart of {name}, {listed(boot.locked_later)} needs its passphrase again.",
-            advice="Unlock it after the restart, unless a service of yours does that.",
+            f"After a reboot of {name}, {listed(boot.locked_later)} needs its passphrase again.",
+            advice="Unlock it after the reboot, unless a service of yours does that.",
         )
 
 
@@ -204,26 +204,26 @@ def _check_pending_changes(name: str, boot: NextBoot) -> Iterator[Check]:
     if boot.pending_sdn:
         yield blocked(
             "SDN changes",
-            f"A restart of {name} would apply the pending changes of the SDN {listed(boot.pending_sdn)}.",
+            f"A reboot of {name} would apply the pending changes of the SDN {listed(boot.pending_sdn)}.",
             advice="In Proxmox VE, select Datacenter → SDN, and apply or undo them.",
         )
     if boot.renamed_cards:
         yield blocked(
             "network changes",
-            f"A restart of {name} would rename its network cards: {listed(boot.renamed_cards)}.",
-            advice="Restart it yourself while you can reach its console. Do not apply or revert its pending "
+            f"A reboot of {name} would rename its network cards: {listed(boot.renamed_cards)}.",
+            advice="Reboot it yourself while you can reach its console. Do not apply or revert its pending "
             f"network changes before. {BY_HAND}",
         )
     elif boot.has_new_interfaces:
         yield blocked(
             "network changes",
-            f"A restart of {name} would apply the untested changes in /etc/network/interfaces.new.",
+            f"A reboot of {name} would apply the untested changes in /etc/network/interfaces.new.",
             advice="In Proxmox VE, select the node, then System → Network, and apply or revert them.",
         )
     if boot.network_changes:
         yield blocked(
             "management address",
-            f"{name} could be unreachable after a restart: /etc/network/interfaces "
+            f"{name} could be unreachable after a reboot: /etc/network/interfaces "
             f"{listed(boot.network_changes)}.",
             advice="Correct the file, or apply it with `ifreload -a` while you can reach the console. "
             f"{BY_HAND}",

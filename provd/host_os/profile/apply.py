@@ -62,7 +62,9 @@ class HostProfiles:
         return link_addresses(interfaces, await read_management(partial(ssh.run_command, context)))
 
 
-async def run_profile_steps(context: OperationContext, run: Run, steps: Sequence[Step]) -> str:
+async def run_profile_steps(
+    context: OperationContext, run: Run, steps: Sequence[Step], verb: str = "setting up"
+) -> str:
     """Run those profile steps on the host that this operation has not run yet, and return a summary.
 
     A failed step does not stop the others. Raises `Incomplete` at the end if any has failed.
@@ -74,7 +76,7 @@ async def run_profile_steps(context: OperationContext, run: Run, steps: Sequence
     def plan(change: Change) -> None:
         """Record the steps as planned, and log that the setup begins."""
         profile_steps.plan(change.db, context.operation.id, [(title, state) for title in titles])
-        change.note(context.activity(Event.PROFILE_STARTED, f"setting up: {', '.join(titles)}"))
+        change.note(context.activity(Event.PROFILE_STARTED, f"{verb}: {', '.join(titles)}"))
 
     await context.fleet.change(plan)
     taken = {record.title for record in context.profile_steps if record.outcome is not None}

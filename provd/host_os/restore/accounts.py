@@ -1,14 +1,15 @@
 """Adds the users and groups of the old system to those of the new one, which stay as they are."""
 
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from itertools import chain, count
 
 from provd.host_os.config_backup.saved_system import Settings
 
 Table = dict[str, list[str]]
 
-_COLUMNS = {"etc/passwd": 7, "etc/shadow": 9, "etc/group": 4, "etc/gshadow": 4}
+SHADOW = "etc/shadow"
+_COLUMNS = {"etc/passwd": 7, SHADOW: 9, "etc/group": 4, "etc/gshadow": 4}
 
 
 def names(system: Settings) -> tuple[Sequence[str], Sequence[str]]:
@@ -24,6 +25,17 @@ def root_shell(system: Settings) -> str:
     It is not restored: provd could not log in if that shell were missing.
     """
     return _table(system, "etc/passwd").get("root", [""])[-1]
+
+
+def has_root_password(system: Settings) -> bool:
+    """Whether the system has a password hash for root. A locked account has none."""
+    return _table(system, SHADOW).get("root", ["", ""])[1].startswith("$")
+
+
+def with_root_password(old: Settings, shadow: Iterable[str]) -> str:
+    """Return these lines of /etc/shadow as text, with the line for root from the old system."""
+    others = (line for line in shadow if not line.startswith("root:"))
+    return "".join(f"{line}\n" for line in (":".join(_table(old, SHADOW)["root"]), *others))
 
 
 def merged(old: Settings, new: Settings) -> Mapping[str, str]:

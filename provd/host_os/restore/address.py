@@ -44,7 +44,7 @@ def choose_address(
     """
     option, used_at = host.options.address, host.address_used_at
     own = address_of(system, option) if system is not None else None
-    known = [("the option `address`", option), ("the saved settings" if snapshot else "the node", own)]
+    known = [("the option `address`", option), ("the configuration backup" if snapshot else "the node", own)]
     is_wish = option is not None and used_at is None and own != option
     current = _addresses([str(member.address), *member.links.values()]) if member is not None else []
     is_older = snapshot is not None and used_at is not None and snapshot.taken_at < used_at

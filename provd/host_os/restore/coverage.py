@@ -132,7 +132,7 @@ def files(plan: Plan, release: str) -> Mapping[str, DiskItem]:
     for path in _by_importance(items):
         if room and items[path].size <= room:
             room = max(room - items[path].size, 1)
-        elif plan.is_saved and path in plan.old.files:
+        elif plan.is_saved and path in plan.old.files and not items[path].is_usual:
             items[path] = evolve(items[path], fate=Coverage.SAVED)
         else:
             items[path] = evolve(items[path], fate=Coverage.LOST, lacks_room=plan.archive_room > 0)

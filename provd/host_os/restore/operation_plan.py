@@ -1,5 +1,7 @@
 """Finds out what an operation restores on its host."""
 
+from attrs import evolve
+
 from provd.host_os.config_backup.read_node import SystemReader
 from provd.host_os.restore.plan import Plan
 from provd.operations.context import Context
@@ -17,4 +19,5 @@ async def restore_plan(context: Context) -> Plan | None:
     old = await reader.settings(context, backup)
     if old is None:
         return None
-    return reader.plan(context.host, old, backup.facts.restore, context.safeguards.archive_room)
+    plan = reader.plan(context.host, old, backup.facts.restore, context.safeguards.archive_room)
+    return evolve(plan, keep_root_password=backup.facts.keep_root_password)

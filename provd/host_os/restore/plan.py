@@ -33,7 +33,7 @@ DAMAGED = "whose saved copies are damaged"
 CONFIGURED = "replaced by the profile or the host's options"
 OLD_RELEASE = "for another release of Debian"
 NO_DRIVER = "because they block a driver whose replacement does not come back"
-NO_NAME_SERVER = "because the new system could not reach its name server"
+NO_NAME_SERVER = "because the new system could not reach its DNS server"
 NO_KEY = "because their key does not come back"
 NO_TARGET = "because what they need does not come back"
 
@@ -62,6 +62,18 @@ class Plan:
     """How many bytes of the other files provd can keep."""
     is_saved: bool = False
     """Whether `old` is from a configuration backup, whose files the owner can download."""
+    keep_root_password: bool = False
+    """Whether the owner wants the old root password. See `keeps_root_password`."""
+
+    @property
+    def can_keep_root_password(self) -> bool:
+        """Whether provd knows the old root password. A clean system gets nothing of the old one."""
+        return not self.is_clean and accounts.has_root_password(self.old)
+
+    @property
+    def keeps_root_password(self) -> bool:
+        """Whether root gets its old password in place of the one from the answer file."""
+        return self.keep_root_password and self.can_keep_root_password
 
     @cached_property
     def topics(self) -> Mapping[str, Topic]:
@@ -445,6 +457,9 @@ class Plan:
         These are the account files, /etc/hosts, root's authorized_keys2 and /etc/crypttab.
         """
         texts = dict(accounts.merged(old, new)) if self.has_additions else {}
+        if self.keeps_root_password:
+            lines = texts.get(accounts.SHADOW, new.read(accounts.SHADOW)).splitlines()
+            texts[accounts.SHADOW] = accounts.with_root_password(old, lines)
         if network.HOSTS in files:
             texts[network.HOSTS] = network.hosts(old, new)
         if KEYS in files:  # The new file has the key with which provd is logged in.

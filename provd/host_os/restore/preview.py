@@ -27,8 +27,8 @@ MOST_SHOWN = 6
 LONGEST_NAME = 1000
 
 NO_ROOM = "for which the archive has no room"
-ONLY_SAVED = "only for download from the saved settings"
-LOST_NAME_SERVERS = "name servers that need a service of the old system"
+ONLY_SAVED = "only for download from the configuration backup"
+LOST_NAME_SERVERS = "DNS servers that need a service of the old system"
 
 _TOO_WIDE = re.compile(r"[^/]+|usr/[^/]+|var/lib(/vz)?")
 """Matches directories that are too general to stand for their files: the name would not tell what is in them.
@@ -107,7 +107,10 @@ def forecast(plan: Plan, release: str) -> Forecast:
         _add_unreadable(plan, preview)
     elif "provd/stock" not in plan.old.entries:
         preview.lost.append(
-            Item("all data outside /etc, /root, /home and /usr/local, which these saved settings do not list")
+            Item(
+                "all data outside /etc, /root, /home and /usr/local, "
+                "which this configuration backup does not list"
+            )
         )
     for outcome in Coverage:
         preview.of(outcome).sort(key=lambda item: item.is_usual)

@@ -134,7 +134,7 @@ def _next_step(host: Host | None, reading: Reading, *, was_rescued: bool, may_st
         return CHECK_CLUSTER
     name = host.hostname
     if contact is Contact.UNLISTED:
-        advice = "If no machine will take its place, remove the host instead, with its saved settings."
+        advice = "If no machine will take its place, remove the host instead, with its configuration backups."
     elif reading.is_locked_out:
         advice = f"The old system of {name} is locked out of the cluster. Finish its replacement."
     elif contact is not Contact.OFFLINE or not any(guest.is_down for guest in reading.guests):
@@ -147,16 +147,16 @@ def _next_step(host: Host | None, reading: Reading, *, was_rescued: bool, may_st
         why = f"`provd host rescue {name} --dry-run` shows what the remaining guests need."
         advice = f"{why} Keep the disks of {name} when you fix or replace it."
         # Those disks may have the only copy of a guest, so the button does not open the dialog that erases.
-        return host_action(host, "Bring the node back", "replace", "#outage", advice)
+        return host_action(host, "Bring the node back", "recover", "#outage", advice)
     else:
         start = f"Start {name}. If it" if may_start else f"If {name}"
         return _rescue(host, f"{start} is dead, rescue its guests now, and replace it later.")
-    return host_action(host, "Replace…", "replace", "#replace", advice)
+    return host_action(host, "Replace…", "recover", "#replace", advice)
 
 
 def _rescue(host: Host, advice: str) -> Action:
     """Return the action that rescues the guests of the host."""
-    return host_action(host, "Rescue its guests…", "rescue", "#rescue", advice)
+    return host_action(host, "Rescue its guests…", "recover", "#rescue", advice)
 
 
 def with_guests(message: str, reading: Reading) -> str:

@@ -26,7 +26,7 @@ AGAIN, GRACE = timedelta(minutes=40), timedelta(hours=1)
 A kernel may have been half installed.
 """
 
-_MANUAL = "Follow “Boot disks” in `provd manual monitoring`."
+_MANUAL = "Follow `provd manual boot-disks`."
 _SCRIPT = files(__package__).joinpath("boot_disks.sh").read_text()
 COMMAND = shell('r="${PROVD_ROOT:-}"\n' + LOADER + _SCRIPT, ESP)
 

@@ -122,7 +122,7 @@ class SshChecks:
         Unhealthy pools are a reason, because zpool can hang with them.
         """
         if self._last(name).degraded or self._last(name).pools_error:
-            return "its pools are not well"
+            return "its pools are not healthy"
         return node_deferral(self.fleet.store, name)
 
     async def _read_pools(self, name: str) -> str:

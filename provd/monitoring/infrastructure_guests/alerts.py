@@ -13,13 +13,13 @@ def own_backup_alerts(record: Servers) -> Iterator[Alert]:
     """Yield an alert for each infrastructure guest whose backups can only be read while that guest runs."""
     for guest in record.locked_in:
         advice = (
-            f"Add a backup job that saves guest {guest.vmid} to a storage that needs neither a guest nor "
+            f"Add a backup job that saves {guest.label} to a storage that needs neither a guest nor "
             "its node, and run it once."
         )
         yield Alert(
             name="own_backup",
             subject=str(guest.vmid),
-            message=f"provd finds backups of guest {guest.label} only on {listed(sorted(guest.backups_on))}. "
+            message=f"provd finds backups of {guest.label} only on {listed(sorted(guest.backups_on))}. "
             "If its node dies, they cannot be read before that guest runs again.",
             action=evolve(CHECK_CLUSTER, href="/cluster#servers", advice=advice),
             can_accept=True,

@@ -38,7 +38,7 @@ GUEST_SECONDS = 5.0
 RECORDING = evolve(
     POOLS,
     name="servers",
-    done="learned which guests are servers",
+    done="looked for infrastructure guests",
     every=timedelta(days=1),
     retry=timedelta(hours=1),
     overdue_after=timedelta(days=2),

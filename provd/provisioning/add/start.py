@@ -22,6 +22,7 @@ from provd.domain.lifecycle import State
 from provd.domain.operations import Kind, Operation, Outcome
 from provd.domain.provisioning.install_plan import parse_filesystem, parse_raid
 from provd.domain.provisioning.root_system import Proposal, RootSystem, propose
+from provd.host_os.config_backup.read_node import SystemReader
 from provd.operations.runner import Operations
 from provd.provisioning.add.create_cluster import ClusterCreator, ClusterRequest
 from provd.provisioning.add.install_choices import (
@@ -30,9 +31,11 @@ from provd.provisioning.add.install_choices import (
     options_with_root_system,
     planned_system,
 )
+from provd.provisioning.add.network_proposal import NetworkProposal, propose_network
 from provd.provisioning.hosts.register import HostDefinition, HostRegistry
 from provd.provisioning.hosts.server_type import choose_server_type
 from provd.provisioning.preflight.checks.membership import other_node
+from provd.provisioning.preflight.facts import Facts
 from provd.provisioning.preflight.run import run_checks
 from provd.provisioning.rebuild.start import RebuildRequest, RebuildStarter
 from provd.proxmox.access import ClusterAccess
@@ -68,6 +71,19 @@ class InstallRequest:
     """The new name, typed to continue although a check blocks the rebuild. Not for a new cluster."""
     accept_untested: tuple[Untested, ...] = ()
     """Your consent to the parts that were not tested on real systems, as for a rebuild."""
+    network_like: str = ""
+    """The node whose network the host gets in its profile, as a dry run has proposed in `network`."""
+
+
+@frozen
+class InstallCheck:
+    """What an installation would do."""
+
+    system: RootSystem | None
+    checks: Sequence[Check]
+    """Those that are not OK."""
+    network: NetworkProposal | None
+    """What the host lacks to join, or gets with `network_like`."""
 
 
 @frozen(kw_only=True, eq=False)
@@ -83,6 +99,7 @@ class MachineAdder:
     installer_access: InstallerAccess
     rebuilds: RebuildStarter
     creator: ClusterCreator
+    systems: SystemReader
 
     async def inspect_discovered(self, mac: Mac, server_type: str | None, by: str) -> Operation:
         """Register a discovered machine under a free name, and start its inspection.
@@ -113,7 +130,7 @@ class MachineAdder:
         lookup = await self.rebuilds.preflight.look_up(host, None)
         if host.state is State.READY or lookup.node(host.hostname) is not None:
             raise Conflict(
-                f"{host.hostname} is in use, and an inspection would restart it. `provd host hardware "
+                f"{host.hostname} is in use, and an inspection would reboot it. `provd host hardware "
                 f"{host.hostname}` shows what provd knows"
             )
         other = other_node(host.hostname, lookup)
@@ -136,7 +153,7 @@ class MachineAdder:
         layouts = self.fleet.store.read(lambda db: layouts_to_follow(db, self.config, server_type, host))
         return propose(self.configured_system(host), layouts if self.access.joins(host) else (), inspection)
 
-    async def check(self, host_id: HostId, request: InstallRequest) -> tuple[RootSystem | None, list[Check]]:
+    async def check(self, host_id: HostId, request: InstallRequest) -> InstallCheck:
         """Return the root file system that `install` would set up, and the preflight checks that are not OK.
         It changes nothing. Raises `Refused`.
         """
@@ -148,11 +165,32 @@ class MachineAdder:
         self.fleet.store.read(lambda db: _check_free(db, host, request))
         facts = await self.rebuilds.preflight.collect(host_id, future=future)
         self.fleet.store.read(lambda db: _check_free(db, host, request))
+        network = await self._network_like(facts, request)
+        if network is not None:
+            future = evolve(future, options=network.given_to(future.options))
+            facts = await self.rebuilds.preflight.collect(host_id, future=future)
         facts = evolve(facts, accept_untested=request.accept_untested, chooses_system=True)
         checks = [check for check in run_checks(facts).checks if check.name not in ANSWERED_CHECKS]
+        if facts.profile.network is None and any(check.name == "links" and check.blocks for check in checks):
+            network = await propose_network(self.systems, facts)
         results = [*checks, check_subnet(request.address, inspection.lease)]
-        system = planned_system(self.config, facts.server_type, facts.host)
-        return system, [check for check in results if check is not None and check.result is not Result.OK]
+        return InstallCheck(
+            planned_system(self.config, facts.server_type, facts.host),
+            [check for check in results if check is not None and check.result is not Result.OK],
+            network,
+        )
+
+    async def _network_like(self, facts: Facts, request: InstallRequest) -> NetworkProposal | None:
+        """Return the network that the request asks for. Raises `Invalid` if the host cannot get it."""
+        if not request.network_like:
+            return None
+        if (network := await propose_network(self.systems, facts, request.network_like)) is None:
+            raise Invalid(
+                f"provd cannot give {request.hostname} the network of {request.network_like[:80]!r}. "
+                "`provd manual profile` shows how to write one",
+                "network_like",
+            )
+        return network
 
     def _options(self, host: Host, request: InstallRequest) -> HostOptions:
         """Return the host's options with the address, disks, file system and RAID level of the request."""
@@ -180,7 +218,10 @@ class MachineAdder:
         lookup = await self.rebuilds.preflight.look_up(self.fleet.host(host_id), None)
         if lookup.node(request.hostname) is not None:
             raise Invalid(f"{request.hostname} is in the cluster: choose another name", "hostname")
-        host, identity = await self.fleet.change(lambda change: self._prepare(change, host_id, request, by))
+        network = (await self.check(host_id, request)).network if request.network_like else None
+        host, identity = await self.fleet.change(
+            lambda change: self._prepare(change, host_id, request, network, by)
+        )
         try:
             if request.new_cluster is None:
                 wanted = RebuildRequest(force=request.force, accept_untested=request.accept_untested)
@@ -195,7 +236,12 @@ class MachineAdder:
             raise
 
     def _prepare(
-        self, change: Change, host_id: HostId, request: InstallRequest, by: str
+        self,
+        change: Change,
+        host_id: HostId,
+        request: InstallRequest,
+        network: NetworkProposal | None,
+        by: str,
     ) -> tuple[Host, HostIdentity]:
         """Validate the request, store its name and options, and confirm the inspected machine as the host.
 
@@ -208,7 +254,8 @@ class MachineAdder:
         _check_disks(inspection, request.disks)
         _check_free(db, before, request)
         hosts.rename(db, host_id, request.hostname)
-        hosts.set_options(db, host_id, self._options(before, request))
+        options = self._options(before, request)
+        hosts.set_options(db, host_id, network.given_to(options) if network else options)
         if (server_type := self.server_types.of(before)) is not None:
             make_plan(self.config, server_type, hosts.get(db, host_id))
         identities.put(db, host_id, HostIdentity(known=inspection.machine, confirmed=True))

@@ -258,14 +258,14 @@ def _lost_copies(host: Host, vmids: Sequence[int], erased: Sequence[Disk]) -> It
     The preflight checks have not seen these disks.
     """
     if vmids and (disks := [disk for disk in erased if may_have_zfs(disk.contents)]):
-        copies = " and ".join(f"the copy of guest {vmid}" for vmid in vmids)
+        copies = " and ".join(f"the volumes of guest {vmid}" for vmid in vmids)
         commands = " and ".join(
             f"`provd host unfinished {host.hostname} "
             f"--dismiss {unfinished_steps.paused_replication_step(vmid)}`"
             for vmid in vmids
         )
         yield (
-            f"this data is set aside, and may be on {_listed(disks)}: {copies}. It can have newer data. "
+            f"this data is protected, and may be on {_listed(disks)}: {copies}. It can have newer data. "
             f"Keep that disk, or give the data up for good with {commands}. "
             "That does not enable the replication again"
         )
@@ -280,7 +280,7 @@ def _lost_old_volumes(host: Host, old: Sequence[Spare], erased: Sequence[Disk]) 
         commands = " and ".join(f"`provd host volumes {host.hostname} --give-up {name}`" for name in names)
         yield (
             f"old volumes of rescued guests may be on {_listed(erased)}. They can have data that no backup "
-            f"has. Keep that disk, or give them up with {commands}"
+            f"has. Keep that disk, or discard them with {commands}"
         )
 
 
@@ -299,7 +299,7 @@ def _lost_final_backups(vmids: Sequence[int], erased: Sequence[Disk]) -> Iterato
 
 def _question_message(active: ActiveHost, selection: DiskSelection) -> str:
     """Return the log message that asks the operator to decide about the disks, and says where to answer."""
-    restart = ", then restart the machine" if selection.needs_restart else ""
+    restart = ", then reboot the machine" if selection.needs_restart else ""
     answer = "Answer" if selection.obstacles else "Select the disk to erase"
     return (
         f"nothing is erased yet: {selection.question}. {answer} on the page of the "

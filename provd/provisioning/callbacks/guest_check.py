@@ -41,7 +41,7 @@ class GuestCheck:
         except CannotInstall as exc:
             error = exc
         except ClusterFailed as exc:
-            return f"{exc}. Restart the machine when the cluster responds"
+            return f"{exc}. Reboot the machine when the cluster responds"
         else:
             return ""
         await self.runner.fail(operation.id, error)

@@ -82,7 +82,7 @@ def _no_answer(hostname: str, log: InstallerLog) -> CannotInstall:
             "Usual causes: the switch port forwards late, so make it an edge port (PortFast); the DHCP "
             "server did not answer; another network card got its address first, and cannot reach provd; or "
             "provd was not running.",
-            "Fix the cause, rebuild the host, and restart the machine.",
+            "Fix the cause, rebuild the host, and reboot the machine.",
         ],
     )
 

@@ -12,6 +12,7 @@ from attrs import Factory, evolve, frozen
 
 from provd import __version__
 from provd.baremetal.installer.reports import LiveInfo, parse_live_info
+from provd.baremetal.progress.timeline import OTHER_MAC
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.baremetal.identity import Match, compare
 from provd.domain.baremetal.wipe import DiskState, Wipe, WipedDisk
@@ -19,6 +20,7 @@ from provd.domain.errors import MachineRefused
 from provd.domain.hosts import Host
 from provd.domain.lifecycle import Fact
 from provd.domain.text.untrusted_json import one_line
+from provd.domain.text.wording import listed
 from provd.provisioning.callbacks.active_host import ActiveHost
 from provd.provisioning.callbacks.identity_check import MachineIdentity
 from provd.store import hosts, operations
@@ -121,8 +123,10 @@ class WipeReports:
         """
         links = [link.mac for link in info.links]
         known = self.fleet.store.read(lambda db: identities.get(db, host.id)).known
+        advice = ""
         if host.mac not in links:
-            problem = f"has no network card {host.mac}"
+            problem = f"has no network card {host.mac}, only {listed(list(map(str, links)))}"
+            advice = f". {OTHER_MAC}"
         elif sender := self.identity.foreign_sender(host, links, address):
             problem = f"sent its request from the network card {sender}, which is not in {host.hostname}"
         elif compare(known, info.identity) is Match.OTHER and known is not None:
@@ -130,7 +134,7 @@ class WipeReports:
         else:
             return
         if self._refusals.allows(host.id):
-            message = f"{address} runs the live system, but {problem}. None of its disks was changed"
+            message = f"{address} runs the live system, but {problem}. None of its disks was changed{advice}"
             self.fleet.note_soon(
                 NewActivity(
                     event=Event.HOST_OTHER_MACHINE, message=message, level=Level.WARNING, host_id=host.id

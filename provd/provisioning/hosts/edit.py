@@ -15,7 +15,7 @@ from provd.domain.cluster.recognition import NodeMachine
 from provd.domain.errors import Conflict, Invalid
 from provd.domain.hosts import Host, HostId, Mac, StaticAddress, parse_hostname
 from provd.domain.lifecycle import State
-from provd.domain.operations import Kind
+from provd.domain.operations import Kind, kind_words
 from provd.provisioning.preflight import address_conflicts
 from provd.proxmox.access import ClusterAccess
 from provd.store import hosts, operations, unfinished_steps
@@ -188,7 +188,9 @@ def _check_idle(db: Db, host: Host) -> None:
         and any(entry.host_id == host.id and not entry.done for entry in rollout.turns)
     ):
         page = "Cluster" if rollout.kind is Kind.REBUILD else "Updates"
-        raise Conflict(f"{host.hostname} waits for its {rollout.kind}: leave it out on the page {page} first")
+        raise Conflict(
+            f"{host.hostname} waits for its {kind_words(rollout.kind)}: leave it out on the page {page} first"
+        )
 
 
 def _check_unique(host: Host, others: list[Host]) -> None:

@@ -160,7 +160,7 @@ ADAPT = (
         "It keeps the network of its installation. Check that the node's address is free, and that its "
         "switch port carries the node's network.",
     ),
-    _step("cards", "Name its network cards", _name_nics, "Restart it."),
+    _step("cards", "Name its network cards", _name_nics, "Reboot it."),
     _step("name", "Give it the node's name", _set_name, "Read `journalctl -u pve-cluster` there."),
 )
 """The steps that adapt the system, in order.

@@ -68,7 +68,7 @@ def release(facts: Facts, target: Target) -> Check:
         return warning("release", message, advice=advice)
     if installed > newest and facts.cluster is not None:
         return warning("release", message, advice="Update the other nodes before you migrate guests to them.")
-    return ok("release", f"{summary}, which fits the cluster.")
+    return ok("release", f"{summary}, which provd can use.")
 
 
 def old_disk(facts: Facts, target: Target) -> Check | None:

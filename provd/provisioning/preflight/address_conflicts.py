@@ -68,7 +68,7 @@ def recorded_conflicts(
         yield AddressConflict(address, "provd", is_certain=True)
     for guest in servers.candidates.values():
         if text in guest.configured | guest.reported and guest.configured.isdisjoint(map(str, own)):
-            yield AddressConflict(address, f"guest {guest.label}", is_certain=text in guest.configured)
+            yield AddressConflict(address, guest.label, is_certain=text in guest.configured)
     for service in servers.services:
         if service.role is not None and text in service.addresses:
             yield AddressConflict(address, f"the {service.role.noun}")

@@ -4,6 +4,7 @@ from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from datetime import datetime
 from types import MappingProxyType
+from typing import Self
 
 from attrs import Factory, evolve, field, frozen
 
@@ -112,6 +113,14 @@ class Restoration:
     """Whether an unfinished operation brings the host back with the saved configuration of its cluster."""
     released_disks: tuple[str, ...] = ()
     """The names of the system disks with which an unfinished rebuild has passed the ok-to-stop gate."""
+
+    def choosing(self, *, keep_root_password: bool) -> Self:
+        """Return it with the owner's choice of the root password."""
+        return evolve(self, plan=self.plan and evolve(self.plan, keep_root_password=keep_root_password))
+
+    @property
+    def keeps_root_password(self) -> bool:
+        return self.plan is not None and self.plan.keeps_root_password
 
     @property
     def newest(self) -> Settings | None:

@@ -10,6 +10,7 @@ from provd.domain.checks import Check, Result, most_urgent_first
 from provd.domain.cluster.cluster import Guest
 from provd.domain.errors import Conflict
 from provd.domain.hosts import HostId
+from provd.domain.lifecycle import State
 from provd.domain.text.labels import check_words
 from provd.domain.updates.packages import Outlook
 from provd.provisioning.manual_install.checks import check_target
@@ -218,9 +219,11 @@ def run_checks(facts: Facts) -> PreflightReport:
     for condition in conditions.check(facts.stop_request, facts):
         if condition.blocks or condition.name not in checks or not checks[condition.name].blocks:
             checks[condition.name] = condition
+    is_new = facts.host.state is State.REGISTERED and facts.member is None and facts.host.layout is None
     return PreflightReport(
         host_id=facts.host.id,
         hostname=facts.name,
         at=facts.at,
         checks=tuple(with_usb_stick(check, facts) for check in checks.values()),
+        participle="installed" if is_new else "rebuilt",
     )

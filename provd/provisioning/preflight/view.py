@@ -1,6 +1,6 @@
 """The result of a preflight, for the API and the command line."""
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from datetime import datetime
 from typing import Annotated, TypedDict
 
@@ -62,6 +62,14 @@ class GivenUpView(TypedDict):
     """For people. It names the node of a guest that is on another node."""
 
 
+class RootPasswordView(TypedDict):
+    message: str
+    """Which password root has on the new system."""
+    can_keep: bool
+    """`keep_root_password` in the request gives it the old one."""
+    is_kept: bool
+
+
 class PreflightView(TypedDict):
     host_id: HostId
     hostname: str
@@ -84,13 +92,15 @@ class PreflightView(TypedDict):
     guests: Sequence[str]
     """On that node, as far as they are known."""
     given_up: Sequence[GivenUpView]
-    """The guests that are given up if you override the blocked checks. The others move, or lose nothing."""
+    """The guests that are discarded if you override the blocked checks. The others move, or lose nothing."""
     restarting: Sequence[str]
     """The guests that must restart to migrate, and need `restart_guests` for that."""
     interrupted: Sequence[str]
     """All running guests that restart if they migrate, also the containers of HA."""
     sitting_out: Sequence[str]
     """The guests that go through a backup, or that need `back_up_guests` for that."""
+    labels: Mapping[str, str]
+    """Each guest of these lists as Proxmox VE names it, like `VM 100 (web)` for `100 web`."""
     back_up_guests: bool
     backup_storage: str
     """It takes their backups. Empty: none is needed, or none is fit."""
@@ -101,6 +111,7 @@ class PreflightView(TypedDict):
     can_drain: bool
     restart_guests: bool
     restore: Restore
+    root_password: RootPasswordView
     untested: Sequence[Untested]
     """The parts of this rebuild that need your consent, in `accept_untested` of the request."""
     accept_untested: Sequence[Untested]
@@ -117,6 +128,8 @@ def report_view(report: PreflightReport, facts: Facts, steps: Sequence[str] = ()
     selection, guests = facts.disk_selection, plan_guests(facts.stop_request, facts)
     backups = BackupPlan.of(facts.stop_request, facts)
     serials = [stable_name(disk, selection.latest.disks) for disk in selection.chosen]
+    restarting = [move.guest for move in guests.moves if move.way is Way.RESTARTS]
+    backed_up = guests.sitting_out or immovable(facts.stop_request, facts)
     return {
         "host_id": report.host_id,
         "hostname": report.hostname,
@@ -129,11 +142,15 @@ def report_view(report: PreflightReport, facts: Facts, steps: Sequence[str] = ()
         "serials": serials if all(serials) else [],
         "member": facts.member is not None,
         "only_node": facts.is_only_node,
-        "guests": [guest.label for guest in facts.guests],
+        "guests": [guest.id_and_name for guest in facts.guests],
         "given_up": discarded_guests_view(report),
-        "restarting": [move.guest.label for move in guests.moves if move.way is Way.RESTARTS],
-        "interrupted": [guest.label for guest in guests.restarted],
-        "sitting_out": [guest.label for guest in guests.sitting_out or immovable(facts.stop_request, facts)],
+        "restarting": [guest.id_and_name for guest in restarting],
+        "interrupted": [guest.id_and_name for guest in guests.restarted],
+        "sitting_out": [guest.id_and_name for guest in backed_up],
+        "labels": {
+            guest.id_and_name: guest.label
+            for guest in (*facts.guests, *restarting, *guests.restarted, *backed_up)
+        },
         "back_up_guests": facts.sit_out is not None,
         "backup_storage": backups.decided().storage if backups else "",
         "backup_storages": list(backups.choices) if backups else [],
@@ -143,10 +160,29 @@ def report_view(report: PreflightReport, facts: Facts, steps: Sequence[str] = ()
         "restart_guests": facts.restart_guests,
         "steps": steps,
         "restore": facts.restoration.restore,
+        "root_password": root_password_view(facts),
         "untested": untested_parts(report.checks),
         "accept_untested": facts.accept_untested,
         "forecast": forecast_view(forecast, report) if (forecast := rebuild_forecast(facts)) else None,
         "checks": [preflight_check_view(check) for check in report.checks],
+    }
+
+
+def root_password_view(facts: Facts) -> RootPasswordView:
+    """Say which password root has on the new system, and whether it can keep the old one."""
+    plan = facts.restoration.plan
+    if facts.onto is not None:
+        message = "root has the password that you have chosen in the installer."
+        return {"message": message, "can_keep": False, "is_kept": False}
+    if facts.restoration.keeps_root_password:
+        return {"message": "root keeps its password.", "can_keep": True, "is_kept": True}
+    message = "root gets the password that is set in provd for new hosts."
+    if plan is not None or facts.member is not None:
+        message += f" The old one no longer works on {facts.name}."
+    return {
+        "message": message,
+        "can_keep": plan is not None and plan.can_keep_root_password,
+        "is_kept": False,
     }
 
 
@@ -197,7 +233,7 @@ def forecast_view(forecast: Forecast, report: PreflightReport) -> ForecastView:
         ]
 
     names = tuple(guest["text"] for guest in discarded_guests_view(report))
-    guests = [Item("guests that you give up", names, breaks=True)] if names else []
+    guests = [Item("guests that an override discards", names, breaks=True)] if names else []
     return {
         "comes_back": views(forecast.comes_back),
         "changes": views([*forecast.changes, *forecast.saved]),

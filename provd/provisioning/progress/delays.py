@@ -155,7 +155,7 @@ def _not_booted(evidence: Evidence) -> Iterator[LikelyCause]:
         )
     if last is not None:
         yield LikelyCause(
-            "The machine still runs the system that it booted before the rebuild. Restart it, to boot from "
+            "The machine still runs the system that it booted before the rebuild. Reboot it, to boot from "
             "the network.",
             last.at,
         )
@@ -231,7 +231,7 @@ def _not_come_up(evidence: Evidence) -> Iterator[LikelyCause]:
         )
     else:
         yield LikelyCause(
-            "The machine has sent nothing since the installation. It did not restart, or its local disk does "
+            "The machine has sent nothing since the installation. It did not reboot, or its local disk does "
             "not start.",
             evidence.since,
         )

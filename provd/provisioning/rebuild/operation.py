@@ -104,9 +104,13 @@ def _start(
         departures.put(change.db, operation.id, Departure.of(options.member, options))
         safeguards.put(change.db, operation.id, options.safeguards)
         save_config.begin_config_backup(change, host, operation, options)
+        message = (
+            f"{operation.started_by} has started the {operation.noun}; {host.hostname} prepares to leave"
+        )
+        change.note(NewActivity(event=Event.OPERATION_WAITS, message=message, host_id=host.id))
     elif options.manual_install is None:
         boot_steps.offer_installer(services, change, host, operation)
-    save_config.choose_restore(change, host, options.restore)
+    save_config.choose_restore(change, host, options.restore, keep_root_password=options.keep_root_password)
 
 
 def prepare_installation(
@@ -254,7 +258,7 @@ def _choose_image(change: Change, host: Host, operation: Operation, product: Pro
             NewActivity(
                 event=Event.HOST_MEMORY_LOW,
                 message=f"{host.hostname} has {host.memory_mib} MiB of memory, but the installer of "
-                f"{image.release} needs {memory.memory_needed(installer)} MiB for a network boot",
+                f"{image.release} needs {memory.memory_needed(installer)} MiB for a PXE boot",
                 level=Level.WARNING,
                 host_id=host.id,
             )

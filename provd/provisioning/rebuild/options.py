@@ -34,6 +34,7 @@ class RebuildOptions(OperationOptions):
     """The disks that the checks have shown."""
     trust_first_machine: bool = False
     """Whether the machine that gets the answer file joins without a confirmation."""
+    keep_root_password: bool = False
 
     @property
     def starts_servers(self) -> bool | None:

@@ -51,7 +51,7 @@ class RebuildRequest:
     force_only: tuple[str, ...] = ()
     """The names of the checks that `force` overrides. Empty: all, also those that no dry run has shown."""
     give_up: tuple[int, ...] | None = None
-    """The IDs of the guests that `force` may give up: `given_up` of a dry run. Default: all that block."""
+    """The IDs of the guests that `force` may discard: `given_up` of a dry run. Default: all that block."""
     drain: bool | None = None
     """Default: as configured."""
     restart_guests: bool = False
@@ -74,6 +74,8 @@ class RebuildRequest:
     confirmation. A machine with another serial number than the known one is still refused."""
     restore: Restore | None = None
     """What a node gets back. Default: `essentials`, or the choice of a rebuild that is not complete."""
+    keep_root_password: bool = False
+    """Root gets its old password back. Otherwise it gets the one that is set for new hosts."""
     accept_untested: tuple[Untested, ...] = ()
     """Your consent to the parts that a dry run lists in `untested`."""
 
@@ -112,7 +114,8 @@ class RebuildStarter:
             disks=request.disks,
             restore=request.restore,
         )
-        facts = evolve(facts, accept_untested=request.accept_untested)
+        restoration = facts.restoration.choosing(keep_root_password=request.keep_root_password)
+        facts = evolve(facts, restoration=restoration, accept_untested=request.accept_untested)
         return run_checks(facts), facts
 
     async def start(
@@ -163,7 +166,8 @@ class RebuildStarter:
             )
         if facts.restoration.unused is not None:
             raise Conflict(
-                f"{facts.name} has left the cluster, and a rebuild would not restore its saved settings. Run "
+                f"{facts.name} has left the cluster, "
+                "and a rebuild would not restore its configuration backup. Run "
                 f"`provd host replace {facts.host.hostname}`, and then {go_on}"
             )
 
@@ -204,6 +208,7 @@ def _node_request(options: NodeOptions) -> RebuildRequest:
         drain=True,
         restart_guests=options.restart_guests,
         restore=options.restore,
+        keep_root_password=options.keep_root_password,
         accept_untested=options.accept_untested,
     )
 
@@ -225,6 +230,7 @@ def options_of(request: RebuildRequest, report: PreflightReport, facts: Facts) -
         kept_address=kept_address(facts),
         first_network=facts.first_network,
         restore=facts.restoration.restore,
+        keep_root_password=facts.restoration.keeps_root_password,
         accepted_boot_doubts=accepted_boot_doubts(facts),
         overridden=report.blockers,
         qdevice=has_qdevice(facts),

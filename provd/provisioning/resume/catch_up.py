@@ -80,7 +80,7 @@ def _mark_restore_unfinished(context: Context, runs_ceph: bool, change: Change) 
         config_backup.set_facts(db, copy, evolve(pinned.facts, ceph=latest.facts.ceph))
         config_backup.pin(db, host_id, copy)
     if pinned.facts.restore is not Restore.CLEAN:
-        message = "It has left the cluster. Rebuild it, and it gets its saved settings back."
+        message = "It has left the cluster. Rebuild it, and it gets its configuration back."
         unfinished_steps.put(db, host_id, restore.FILES.name, message)
     if runs_ceph:
         unfinished_steps.put(db, host_id, START_CEPH.name, "Its Ceph services are not running.")

@@ -272,7 +272,7 @@ class SelftestChecks:
         if not config.network_confirmed:
             checks.append(unconfirmed_network("network boot"))
         elif not config.pxe.enabled:
-            message = "provd's network boot is off, so your own DHCP server must send the machine to provd."
+            message = "provd's PXE boot is off, so your own DHCP server must send the machine to provd."
             checks.append(warning("network boot", message))
         return checks
 

@@ -91,7 +91,7 @@ def proof_of(test: Selftest, seen: Collection[Event]) -> Proof:
     }
     return Proof(
         proven=(
-            f"an address from your DHCP server, and a network boot with {model.firmware}",
+            f"an address from your DHCP server, and a PXE boot with {model.firmware}",
             *(text for text, is_seen in optional.items() if is_seen),
             f"the answer file, and the installer of {test.image}",
             f"a new system with {model.layout}, on the selected disks",

@@ -125,7 +125,7 @@ class DiskWipe:
             remaining = silent_since + (RESTARTED_FOR if restarted else SILENT_FOR) - now()
             if remaining <= timedelta():
                 raise WipeFailed(
-                    "The machine was restarted before all disks were erased."
+                    "The machine was rebooted before all disks were erased."
                     if restarted
                     else f"The machine has sent nothing for {duration(SILENT_FOR.total_seconds())}.",
                     evidence=list(unfinished(wipe)),

@@ -15,6 +15,7 @@ from provd.domain.cluster.cluster import program_of
 from provd.domain.disks.file_systems import is_shared
 from provd.domain.errors import ClusterFailed
 from provd.domain.text.untrusted_json import one_line
+from provd.domain.text.wording import guest_label
 from provd.proxmox.api.responses import parse_rows, with_underscores
 from provd.proxmox.read.guest_config import GuestConfig, Volume
 from provd.proxmox.read.survey_parse import StorageSettings
@@ -91,6 +92,10 @@ class StoredGuest:
 
     `config` is then the one from before, with a lock.
     """
+
+    @property
+    def label(self) -> str:
+        return guest_label(self.kind, self.vmid, self.name)
 
     @property
     def name(self) -> str:

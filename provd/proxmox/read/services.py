@@ -99,6 +99,7 @@ def candidates(
         if not guest.template and not is_true(settings.get("template")):
             yield Candidate(
                 vmid=guest.vmid,
+                kind=guest.kind,
                 name=guest.name or settings.get("name") or settings.get("hostname", ""),
                 configured=config.addresses if config is not None else frozenset(),
                 is_off=old.is_off if old and guest.status == "unknown" else guest.status == "stopped",

@@ -72,7 +72,7 @@ def discard(change: Change, host_id: HostId, words: Collection[str], by: str) ->
     name = _idle_host(change.db, host_id)
     for spare in chosen(failback.old_volumes(change.db, host_id), words, name):
         failback.forget_volume(change.db, host_id, spare.volume.name)
-        message = f"{by} gave up the old volume {spare.volume.name} on {name}. provd has not deleted it"
+        message = f"{by} discarded the old volume {spare.volume.name} on {name}. provd has not deleted it"
         change.note(NewActivity(event=Event.HOST_CONFIGURED, message=message, host_id=host_id))
 
 

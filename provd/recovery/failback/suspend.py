@@ -79,7 +79,9 @@ class GuestSuspension:
         for sid in states:
             await admin.run(ignore_command(sid))
         for client in reversed(clients):
-            message = f"shutting guest {client.vmid} down while its storage server {self.vmid} restarts"
+            message = (
+                f"shutting {client.label} down while guest {self.vmid}, which serves its storage, restarts"
+            )
             await self.context.report(Event.GUEST_MOVES, message)
             await self.output(client.node, commands.shutdown_command(client, SHUTDOWN_SECONDS))
 

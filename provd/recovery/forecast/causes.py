@@ -100,7 +100,12 @@ class Causes:
         if not guest.runs and any(
             (disk.key, disk.place) == (volume.key, Place.ABSENT) for disk in await today.disks(stored)
         ):
-            return Cause(Reason.MISSING)
+            may_have_copy = (
+                guest.way is not Way.NONE or today.view.jobs is None or today.view.jobs_of(guest.vmid)
+            )
+            return Cause(
+                Reason.MISSING, is_final=not (may_have_copy or any(await list_backups(today, stored)))
+            )
         if is_old and self._needs_node(volume.name, stored):
             return None  # The gap is that of its server.
         if volume.origin is Origin.REPLICA and (jobs := today.view.jobs_of(guest.vmid)):
@@ -172,8 +177,35 @@ class Causes:
             return Cause(Reason.STORAGE_DISABLED, disabled[0])
         dying = next((name for backup in listed if (name := backup.volume.partition(":")[0]) not in safe), "")
         if not usable:
-            return Cause(Reason.NO_STORAGE, dying)
-        return Cause(Reason.STORAGE_DIES if dying else Reason.NO_JOB, dying, usable[0])
+            return Cause(Reason.NO_STORAGE, dying, job="" if dying else await self._nearby_job(guest))
+        existing = next((job for job in await self._other_jobs(guest) if job.storage in usable), None)
+        reason = Reason.STORAGE_DIES if dying else Reason.NO_JOB
+        return (
+            Cause(reason, dying, existing.storage, job=existing.id)
+            if existing
+            else Cause(reason, dying, usable[0])
+        )
+
+    async def _other_jobs(self, guest: StoredGuest) -> list[BackupJob]:
+        """Return the enabled backup jobs that run on the guest's node, and leave the guest out."""
+        answer = await self.death.today.probe.ask(self.death.today.view.online, read_jobs)
+        if isinstance(answer, NoAnswer):
+            return []
+        others = (job for job in answer.jobs if job not in answer.of(guest.vmid))
+        return [job for job in others if job.enabled and job.node in ("", guest.node)]
+
+    async def _nearby_job(self, guest: StoredGuest) -> str:
+        """Return a job whose storage is large enough for the guest, and survives the node's system disk."""
+        names = {storage.storage for storage in self._storages(guest.node)}
+        for job in await self._other_jobs(guest):
+            if (
+                job.storage in names
+                and not self._needs_node(job.storage, guest)
+                and await self._survives(job.storage, guest.node, Failure.SYSTEM_DISK)
+                and not await backup_capacity.has_oversized_disk(self.death, guest, job.storage)
+            ):
+                return job.id
+        return ""
 
     async def _jobs(self, guest: StoredGuest) -> list[BackupJob]:
         """Return the backup jobs that cover the guest, or none if they cannot be read."""

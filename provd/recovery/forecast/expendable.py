@@ -20,7 +20,9 @@ async def mark(fleet: Fleet, vmid: int, volume: str | None, by: str) -> None:
 
     def write(change: Change) -> None:
         guest, old = _guest(change.db, vmid), forecast.record(change.db)
-        whole = Mark(vmid=vmid, name=guest.name, identity=identity_of(guest), by=by, at=change.at)
+        whole = Mark(
+            vmid=vmid, kind=guest.kind, name=guest.name, identity=identity_of(guest), by=by, at=change.at
+        )
         new = dict.fromkeys(
             evolve(whole, key=part.key, volume=part.name) if part else whole
             for part in ([None] if volume is None else _volumes(guest, volume))

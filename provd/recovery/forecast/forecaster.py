@@ -36,6 +36,8 @@ from provd.recovery.replace.collect import ReplacementReader
 from provd.recovery.rescue.collect import RescueReader
 from provd.recovery.rescue.decide import decide
 from provd.recovery.rescue.facts import RescueFacts
+from provd.store.admin import first_steps
+from provd.store.admin.first_steps import Guide
 
 SPARE_SECONDS = 10.0
 """How long before its caller's deadline the forecast stops and returns what it has."""
@@ -155,13 +157,16 @@ class Forecaster:
     async def _foresee_replacement(
         self, host: Host, death: AssumedDeath
     ) -> tuple[tuple[Effect, ...], datetime | None]:
-        """Return what would hinder the node's replacement, and the time of its saved settings, if any."""
+        """Return what would hinder the node's replacement, and the time of its configuration backup."""
         if self.live_settings is not None:
             return (), None
         facts = await self.replacements.foresee(
             host.id, death.afterwards if death.survivors else "no node is left"
         )
-        in_the_way = tuple(obstacles.of_replacement(facts, loses_qdevice=death.loses_qdevice))
+        uses_pxe = self.rescues.old_system.store.read(first_steps.chosen) is not Guide.WITHOUT_NETWORK_BOOT
+        in_the_way = tuple(
+            obstacles.of_replacement(facts, loses_qdevice=death.loses_qdevice, uses_pxe=uses_pxe)
+        )
         return in_the_way, facts.current_at if facts.old is not None else None
 
     async def _of_node(self, host: Host, death: AssumedDeath, own: OwnFacts | None) -> NodeForecast:
@@ -171,6 +176,8 @@ class Forecaster:
         plans = _Plans()
         followed = [await self._follow(host, death, failure, plans) for failure in Failure]
         causes = Causes(death, {ways.failure: ways.moment(Way.REPLACEMENT) for ways, _ in followed})
+        [without_machine] = (ways for ways, _ in followed if ways.failure is Failure.MACHINE)
+        limited = tuple(obstacles.of_limited_storages(death, without_machine.known))
         scenarios = [
             evolve(
                 scenario,
@@ -183,6 +190,7 @@ class Forecaster:
                 obstacles=(
                     *scenario.obstacles,
                     *obstacles.of_restores(await ways.missing_room(), ways.known),
+                    *limited,
                     *in_the_way,
                 ),
             )
@@ -221,6 +229,7 @@ class Forecaster:
             stops=tuple(obstacles.of_quorum(death, plan)),
             obstacles=tuple(obstacles.of_rescue(facts, plan, ways.known)),
             fits=not obstacles.unplaced_guests(facts, plan),
+            resets=obstacles.reset_by_ha(death),
         )
 
 

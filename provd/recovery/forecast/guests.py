@@ -31,7 +31,7 @@ from provd.domain.recovery.forecast.result import (
 )
 from provd.domain.recovery.forecast.steps import shared_id_advice
 from provd.domain.recovery.rescue import Loss, PlannedGuest, Source, Verdict
-from provd.domain.text.wording import guest_label, listed
+from provd.domain.text.wording import listed
 from provd.proxmox.read.guest_config import is_runtime_path, is_true
 from provd.proxmox.read.guests import StoredGuest, needed_paths
 from provd.proxmox.read.probe import NoAnswer, each
@@ -247,6 +247,8 @@ def _as_planned(forecast: GuestForecast, row: PlannedGuest, guest: GuestConditio
         if volume.key not in there | copied
     )
     by_ha = "HA recovers it, and can choose another node." if row.verdict is Verdict.BY_HA else ""
+    if guest.is_managed_by_ha and row.source is Source.BACKUP and guest.replica is None:
+        by_ha = "HA cannot recover it, because it has a local disk without a replica. It needs the rescue."
     return evolve(
         forecast,
         target=row.target,
@@ -427,7 +429,11 @@ async def _with_doubts(moment: SimulatedRecoveryReader, forecast: GuestForecast)
         evolve(volume, origin=Origin.UNKNOWN) if volume.key in open_keys else volume
         for volume in forecast.volumes
     )
-    note = f"provd could not look for a copy on {listed(guest.unsearched)}." if guest.unsearched else ""
+    note = (
+        f"provd could not look for a backup or replica on {listed(guest.unsearched)}."
+        if guest.unsearched
+        else ""
+    )
     return evolve(forecast, volumes=tuple(volumes), message=f"{forecast.message} {note}".strip())
 
 
@@ -440,7 +446,7 @@ def _assumptions(moment: SimulatedRecoveryReader, places: Sequence[str], node: s
         name = place.partition(":")[0]
         if (server := moment.server_of(place, node)) is not None:
             keys = listed([holder.key for holder in moment.holders(server, place)])
-            yield f"provd assumes that guest {guest_label(server.vmid, server.name)} keeps {name} in {keys}."
+            yield f"provd assumes that {server.label} keeps {name} in {keys}."
         elif moment.death.is_server_of(place, node):
             yield f"provd assumes that {moment.node} keeps {name} on its own disks."
 
@@ -466,7 +472,7 @@ def _notes(
         yield guest.restore_obstacle
     yield from _assumptions(moment, places, guest.node)
     if forecast.way is Way.BY_HAND and moment.way is Way.BY_HAND:
-        yield "You would have to reach its data yourself, as in `provd manual servers`."
+        yield "You would have to reach its data yourself, as in `provd manual backup-server`."
     if forecast.way is Way.REPLACEMENT and moment.failure is Failure.MACHINE:
         gone = {
             volume.name.partition(":")[0] for volume in guest.volumes if not volume.is_found

@@ -29,7 +29,9 @@ _MOVE_QDEVICE = (
 )
 
 
-def of_replacement(facts: ReplacementFacts, *, loses_qdevice: bool = False) -> Iterator[Effect]:
+def of_replacement(
+    facts: ReplacementFacts, *, loses_qdevice: bool = False, uses_pxe: bool = True
+) -> Iterator[Effect]:
     """Run the replacement checks, and yield the obstacles and notes that the owner can address today.
 
     Checks that pass by themselves, or that the forecast shows elsewhere, are skipped.
@@ -39,6 +41,8 @@ def of_replacement(facts: ReplacementFacts, *, loses_qdevice: bool = False) -> I
     is_last_and_unsaved = facts.cluster is None and any(check.name == "snapshot" for check in report.blockers)
     for check in report.checks:
         if check.name in _PASSING | _SHOWN_APART or (lacks_votes and check.name == "joining"):
+            continue
+        if blocks_pxe_boot(check) and not uses_pxe:
             continue
         if check.name in ("cluster", "member") and is_last_and_unsaved:
             continue  # They describe the assumed failure, and `snapshot` has the cause.
@@ -77,14 +81,41 @@ def _of_refusal(check: Check, facts: ReplacementFacts) -> Effect:
     return Effect(name=check.name, severity=severity, message=check.message, advice=advice, href=check.href)
 
 
+def reset_by_ha(death: AssumedDeath) -> tuple[str, ...]:
+    """Return the nodes whose watchdog would expire, because they have HA services and lose quorum."""
+    cluster = death.afterwards.cluster
+    if cluster is None or cluster.quorate:
+        return ()
+    active = {service.node for service in death.survey.ha_services or () if service.state != "ignored"}
+    return tuple(sorted(active.intersection(death.survivors)))
+
+
+def of_limited_storages(death: AssumedDeath, guests: Mapping[int, GuestForecast]) -> Iterator[Effect]:
+    """Yield a note for each backup storage on another machine that only the dead node may use.
+
+    `guests` are the results after the loss of the whole machine.
+    """
+    waiting = [guest for guest in guests.values() if guest.way is Way.REPLACEMENT and not guest.after]
+    for name, storage in death.today.storages.items():
+        saved = [guest for guest in waiting if guest.backup.partition(":")[0] == name]
+        if saved and storage.is_shared and death.survivors and not any(map(storage.is_on, death.survivors)):
+            yield Effect(
+                name="limited storage",
+                severity=Severity.NOTE,
+                message=f"A rescue cannot take {listed([guest.label for guest in saved], 8)}, because no "
+                f"other node may use the backup storage {name}.",
+                advice=f"Under Datacenter > Storage in Proxmox VE, edit {name}, and add the other nodes.",
+                guests=tuple(guest.vmid for guest in saved),
+            )
+
+
 def of_quorum(death: AssumedDeath, plan: RescuePlan) -> Iterator[Effect]:
     """Yield an effect with advice if the cluster would have no quorum without the node."""
     cluster, before = death.afterwards.cluster, death.survey.cluster
     if cluster is None or before is None or cluster.quorate:
         return
     message = f"Without {death.node}, the cluster has no quorum, so no guest can start."
-    active = {service.node for service in death.survey.ha_services or () if service.state != "ignored"}
-    if fenced := sorted(active.intersection(death.survivors)):
+    if fenced := reset_by_ha(death):
         message += f" HA resets {listed(fenced)} after a minute, which stops the guests there too."
     if death.takes_qdevice:
         message += f" The QDevice fails with {death.node}."
@@ -97,7 +128,9 @@ def of_quorum(death: AssumedDeath, plan: RescuePlan) -> Iterator[Effect]:
         advice = "Add a QDevice on another machine with `pvecm qdevice setup ADDRESS`."
     if plan.lowers_votes:
         advice += " Otherwise the rescue asks whether it may lower the expected votes."
-    severity = Severity.OBSTACLE if plan.is_blocked else Severity.NOTE
+    if fenced:
+        advice += " To prevent only the reset, take all guests out of HA."
+    severity = Severity.OBSTACLE if plan.is_blocked or fenced else Severity.NOTE
     yield Effect(name=QUORUM, severity=severity, message=message, advice=advice)
 
 
@@ -116,7 +149,7 @@ def of_rescue(facts: RescueFacts, plan: RescuePlan, guests: Mapping[int, GuestFo
             yield Effect(
                 name="room",
                 severity=Severity.OBSTACLE if guest.way is Way.BY_HAND else Severity.NOTE,
-                message=f"A rescue leaves guest {guest.label} behind. {row.message}",
+                message=f"A rescue leaves {guest.label} behind. {row.message}",
                 advice="Give another node what it lacks, or give guests less memory.",
                 guests=(row.vmid,),
             )
@@ -140,7 +173,7 @@ def of_restores(short: Mapping[int, MissingRoom], guests: Mapping[int, GuestFore
         yield Effect(
             name="restore room",
             severity=Severity.OBSTACLE if missing.is_known else Severity.NOTE,
-            message=f"Guest {guests[vmid].label} may stay off. {missing.message}",
+            message=f"{guests[vmid].label} may stay off. {missing.message}",
             advice=missing.advice if missing.is_known else "",
             guests=(vmid,),
         )

@@ -295,7 +295,7 @@ def _with_servers_unread(forecast: NodeForecast, why: str) -> NodeForecast:
     doubt = Effect(
         name="servers",
         severity=Severity.UNKNOWN,
-        message=f"provd could not read all about the guests that are servers: {why.rstrip('.')}.",
+        message=f"provd could not read all about the infrastructure guests: {why.rstrip('.')}.",
         advice="Remove that cause, and check again. `provd cluster check` shows more.",
     )
     scenarios = (evolve(scenario, stops=(*scenario.stops, doubt)) for scenario in forecast.scenarios)

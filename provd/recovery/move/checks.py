@@ -74,7 +74,7 @@ def _can_begin(facts: Facts, earlier: Move | None, *, is_half_restored: bool) ->
         return cluster.reached(facts)
     if not (check := check_running_node(facts)).blocks and is_half_restored:
         advice = f"See `provd host unfinished {name}`, and repair or dismiss those steps."
-        return impossible("move", f"{name} has not got all its saved settings back yet.", advice=advice)
+        return impossible("move", f"{name} has not got all of its configuration back yet.", advice=advice)
     return check
 
 

@@ -27,7 +27,7 @@ class MoveRequest:
     backup_storage: str = ""
     """The storage for these backups. Default: provd chooses one."""
     leave_behind: bool = False
-    """Go on although files, keys or backups will only be on the old disk. It gives up no guest."""
+    """Go on although files, keys or backups will only be on the old disk. It discards no guest."""
 
 
 @frozen(eq=False)

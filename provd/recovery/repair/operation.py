@@ -93,7 +93,7 @@ def _other_way(host: Host, unfinished: frozenset[str]) -> str:
         return (
             f". Correct the cause, and run `provd host restart {host.hostname}`. "
             f"If an old kernel is pinned, run `provd host restart --unpin-kernel {host.hostname}` instead. "
-            f"To do without that restart, run `provd host unfinished {host.hostname} --dismiss {step}`"
+            f"To do without that reboot, run `provd host unfinished {host.hostname} --dismiss {step}`"
         )
     return ". Each step says what it waits for"
 

@@ -91,7 +91,7 @@ def access(facts: ReplacementFacts) -> Check | None:
         message = "The cluster does not respond, and provd has no saved configuration of it with this node."
         return impossible("member", message, advice="Start a node, and run `provd cluster check`.")
     if facts.member is None and facts.snapshot is None:
-        message = f"The cluster does not list {facts.name}, and provd has no saved settings of it."
+        message = f"The cluster does not list {facts.name}, and provd has no configuration backup of it."
         return impossible("member", message, advice="Rebuild it instead.")
     if not facts.newcomer.credentials.ssh_key:
         message = "provd needs its own SSH key to give the cluster a new corosync key."
@@ -177,7 +177,7 @@ def _start_or_remove(name: str, cluster: Cluster) -> str:
     steps = (f"`{regain}` and `{removal}`" for removal in removals)
     return (
         f"Bring {_missing(name, cluster)} back. {MAY_STAY_OFF}. If the votes cannot come back, read "
-        "`provd manual replace`, and switch all offline nodes off: their old systems must never "
+        "`provd manual two-dead-nodes`, and switch all offline nodes off: their old systems must never "
         f"start in this network again. On a surviving node, run {', then at once '.join(steps)}. "
         "HA resets it after a minute without quorum. "
         "Repeat a pair that reports no quorum or a lock, which lasts two minutes. "
@@ -218,16 +218,16 @@ def configuration_backup(facts: ReplacementFacts) -> Check:
     It blocks if there is no readable one, and warns if it is incomplete, outdated or not the newest.
     """
     if facts.snapshot is None or facts.old is None:
-        problem = f"cannot be read: {facts.unread}" if facts.unread else "are missing"
+        problem = f"cannot be read: {facts.unread}" if facts.unread else "is missing"
         return blocked(
             "snapshot",
-            f"The saved settings of {facts.name} {problem}. It would get only its name, node ID and "
+            f"The configuration backup of {facts.name} {problem}. It would get only its name, node ID and "
             "profile back.",
             advice="Before you override this, set its option `address` and the `network` of its profile.",
         )
     unconfirmed = facts.newcomer.at - (facts.current_at or facts.snapshot.taken_at)
     age = duration(max(0, unconfirmed.total_seconds()))
-    gets = f"{facts.name} gets the saved settings {facts.snapshot.id}, which were current {age} ago."
+    gets = f"{facts.name} gets configuration backup {facts.snapshot.id}, which was current {age} ago."
     if facts.snapshot.facts.half_restored:
         message = f"{gets} They were saved while it was only half restored."
         return warning(
@@ -244,7 +244,9 @@ def configuration_backup(facts: ReplacementFacts) -> Check:
             "snapshot", message, advice="To get them back, choose older ones with `--saved-settings`."
         )
     if (newest := facts.newest) and newest.facts.half_restored and newest.taken_at >= facts.snapshot.taken_at:
-        message = f"{gets} The saved settings {newest.id} are newer, but it was only half restored then."
+        message = (
+            f"{gets} Configuration backup {newest.id} is newer, but the node was only half restored then."
+        )
         return warning(
             "snapshot",
             message,
@@ -271,7 +273,9 @@ def settings(facts: ReplacementFacts) -> Check | None:
         advice = ["If the old system disk can still be read, keep it."] if lost else []
         advice += [f"`provd host files {facts.name}` has the saved files."] if saved else []
         return warning("settings", message, advice=" ".join(advice))
-    return ok("settings", f"provd found no setting or data of {facts.name} that the saved settings lack.")
+    return ok(
+        "settings", f"provd found no setting or data of {facts.name} that the configuration backup lacks."
+    )
 
 
 def nic_mapping(facts: ReplacementFacts) -> Check | None:

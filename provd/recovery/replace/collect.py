@@ -152,7 +152,8 @@ class ReplacementReader:
                 links=links,
                 script_problem=facts.restoration.script_problem,
             )
-            newcomer = evolve(newcomer, restoration=restoration)
+            keeps = request.keep_root_password and target is None
+            newcomer = evolve(newcomer, restoration=restoration.choosing(keep_root_password=keeps))
         found = ReplacementFacts(
             request=request,
             move=move,

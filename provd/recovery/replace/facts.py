@@ -35,7 +35,7 @@ from provd.recovery.replace.guest_outlook import GuestOutlook
 @frozen(kw_only=True)
 class ReplaceRequest:
     onto: ManualLogin | None = None
-    """Use this system, which you have installed. Default: provd installs one by network boot."""
+    """Use this system, which you have installed. Default: provd installs one by PXE boot."""
     mac: Mac | None = None
     """The card from which another machine boots. Default: the same machine, with a new system disk."""
     cards: Mapping[str, Mac] | None = None
@@ -49,19 +49,23 @@ class ReplaceRequest:
     disks: tuple[Annotated[str, parse_disk], ...] = ()
     """The serial numbers of the disks to install on. Without them, provd erases only blank disks, or asks."""
     old_system_is_off: bool = False
-    """Your word that the old system is off and stays off. Needed unless a power driver reports it."""
+    """Your confirmation that the old system is off and stays off. Needed unless a power driver reports it."""
     all_nodes_are_off: bool = False
-    """Your word that all old nodes are off and stay off. Needed if no node of the cluster answers."""
+    """Your confirmation that all old nodes are off and stay off. Needed if no node of the cluster answers."""
     lower_expected_votes: bool = False
     """Let provd give quorum back to the rest of the cluster, as in a cluster of two."""
     restore_guests: tuple[int, ...] = ()
     """Restore these guests from their backups. A dry run shows which ones are `restorable`."""
     start_restored: bool = False
     """Start those guests, unless their backups lack a volume. Servers start without this."""
+    start_as_before: bool = False
+    """Like `start_restored`, but leave off the guests that were off and have no `onboot`."""
     snapshot: int | None = None
-    """The ID of the saved settings to restore. Default: the newest."""
+    """The ID of the configuration backup to restore. Default: the newest."""
     restore: Restore | None = None
     """What the node gets back. Default: `everything`, or the choice of an attempt that is not complete."""
+    keep_root_password: bool = False
+    """Root gets its old password back. Otherwise it gets the one that is set for new hosts."""
     accept_untested: tuple[Untested, ...] = ()
     force: tuple[str, ...] = ()
     """The names of blocked checks to override."""

@@ -59,9 +59,8 @@ def guests(facts: ReplacementFacts) -> Check | None:
     if facts.last_node is not None:
         sentences.append(f"It can only look for backups when {facts.name} is back.")
     for title, some in groups.items():
-        sentences.append(
-            f"{title}{_age(some, facts.newcomer.at)}: {listed(list(map(_label, some)), MOST_NAMED)}."
-        )
+        names = listed([found.guest.label for found in some], MOST_NAMED)
+        sentences.append(f"{title}{_age(some, facts.newcomer.at)}: {names}.")
     advice = KEEP_DISK
     if any(found.replica for found in facts.guests):
         advice += f" `provd host rescue {facts.name}` starts a guest from its replica."
@@ -87,7 +86,7 @@ def final_backups(facts: ReplacementFacts) -> Check | None:
 
     saved = {guest.vmid for guest in facts.backed_up_guests.values() if guest.erased}
     if not (
-        names := [_label(found) for found in plan.fates if found.guest.vmid in saved and lacks_it(found)]
+        names := [found.guest.label for found in plan.fates if found.guest.vmid in saved and lacks_it(found)]
     ):
         return None
     return blocked(
@@ -103,13 +102,13 @@ def restore_room(facts: ReplacementFacts) -> Check | None:
     The node and its other guests do not wait for them.
     """
     short = {
-        _label(found): missing
+        found.guest.label: missing
         for found in facts.outlook.fates
         if found.backup and (missing := found.guest.missing_room)
     }
     if not short:
         return None
-    message = " ".join(f"Guest {label} may stay off. {missing.message}" for label, missing in short.items())
+    message = " ".join(f"{label} may stay off. {missing.message}" for label, missing in short.items())
     advice = dict.fromkeys(missing.advice for missing in short.values())
     return warning("restore room", message, advice=" ".join(advice))
 
@@ -117,9 +116,7 @@ def restore_room(facts: ReplacementFacts) -> Check | None:
 def _left_on_system_disk(facts: ReplacementFacts) -> str:
     """Return a sentence naming the rescued guests whose last data is only on the old system disk, or ""."""
     names = [
-        guest_label(guest.vmid, guest.name)
-        for guest in facts.rescued.values()
-        if any(volume.may_be_dead for volume in guest.volumes)
+        guest.label for guest in facts.rescued.values() if any(volume.may_be_dead for volume in guest.volumes)
     ]
     if not names:
         return ""
@@ -161,14 +158,11 @@ def _age(some: Sequence[GuestRecovery], at: datetime) -> str:
     return f" that is {'up to ' if len(times) > 1 else ''}{age(min(times), at)} old"
 
 
-def _label(found: GuestRecovery) -> str:
-    """Return the label of a guest, made of its ID and its name."""
-    return guest_label(found.guest.vmid, found.guest.name)
-
-
 def _with_jobs(found: GuestRecovery) -> str:
-    """Return a guest's label, followed by its infrastructure roles in parentheses."""
-    return f"guest {_label(found)} ({' and '.join(dict.fromkeys(role.job for role in found.guest.serves))})"
+    """Return a guest's label, with its infrastructure roles after its name."""
+    guest = found.guest
+    jobs = " and ".join(dict.fromkeys(role.job for role in guest.serves))
+    return guest_label(guest.kind, guest.vmid, f"{guest.name}, {jobs}".removeprefix(", "))
 
 
 def servers(facts: ReplacementFacts) -> Check | None:
@@ -207,8 +201,11 @@ def _stays_off(facts: ReplacementFacts, found: GuestRecovery) -> tuple[str, str]
     if found.replica is not None or found.backup is not None:
         verdict = "needs its replica" if found.replica else "has a backup that lacks some of its data"
         return verdict, f"Bring guest {vmid} up first, with `provd host rescue {facts.name}`."
-    step = f"Set guest {vmid} up again as in `provd manual servers`. The page of {facts.name} lists the rest."
-    return "has no copy that provd can restore", step
+    step = (
+        f"Set guest {vmid} up again as in `provd manual backup-server`. "
+        f"The page of {facts.name} lists the rest."
+    )
+    return "has no backup that provd can restore", step
 
 
 def _beforehand(facts: ReplacementFacts) -> Iterator[str]:
@@ -221,7 +218,7 @@ def _beforehand(facts: ReplacementFacts) -> Iterator[str]:
         return
     first = "connect another router" if facts.last_node else f"run `provd host rescue {facts.name}`"
     if facts.newcomer.onto is None:
-        yield f"Network boot needs DHCP: if such a guest is also your DHCP server, {first} first."
+        yield f"PXE boot needs DHCP: if such a guest is also your DHCP server, {first} first."
     if facts.old is not None and uses_open_vswitch(facts.old):
         yield f"In any case, {first} first, because its bridges need the package of Open vSwitch."
 
@@ -244,7 +241,7 @@ def machine_types(facts: ReplacementFacts) -> Check | None:
         stuck := [found for found in own if may_lack_machine(found.guest.machine, onto.fresh.versions, had)]
     ):
         return None
-    names = listed([f"{_label(found)} with {found.guest.machine}" for found in stuck], MOST_NAMED)
+    names = listed([f"{found.guest.label} with {found.guest.machine}" for found in stuck], MOST_NAMED)
     message = f"Until it is updated, the new system may be too old to start these guests: {names}."
     advice = "Update it first, or install a newer ISO."
     if not any(role.role in NETWORK for found in stuck for role in found.guest.serves):

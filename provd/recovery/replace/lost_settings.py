@@ -21,6 +21,6 @@ def as_sentence(item: Item, node: str) -> str:
     subject, because, reason = title.partition(", because ")
     size = wording.size(item.size) if item.size and item.size >= NOTABLE_SIZE else ""
     details = "; ".join(filter(None, (names, size)))
-    download = " The saved settings have a copy to download." if title != item.title else ""
+    download = " You can download it from the configuration backup." if title != item.title else ""
     in_parentheses = f" ({details})" if details else ""
     return f"provd does not restore {subject}{in_parentheses}{because}{reason}.{download}"

@@ -48,7 +48,13 @@ def _start(
     pinned = config_backup.pinned(db, host.id)
     assert pinned is not None
     entry = Membership(nodeid=node.nodeid or None, votes=votes, links=dict(node.links))
-    facts = evolve(pinned.facts, membership=entry, restore=options.restore, revival=replacement.revival)
+    facts = evolve(
+        pinned.facts,
+        membership=entry,
+        restore=options.restore,
+        keep_root_password=options.keep_root_password,
+        revival=replacement.revival,
+    )
     config_backup.set_facts(db, own, facts)
 
 

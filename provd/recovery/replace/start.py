@@ -1,6 +1,6 @@
 """Checks the request to replace a dead node, and starts it. Its steps are in `operation.py`."""
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 
 from attrs import frozen
 
@@ -23,6 +23,7 @@ from provd.recovery.replace.facts import ReplacementFacts, ReplaceRequest
 from provd.recovery.replace.options import ReplaceOptions
 from provd.store import operations
 from provd.store.host_changes import Fleet
+from provd.store.monitoring import node_readings
 
 
 @frozen(kw_only=True, eq=False)
@@ -53,7 +54,8 @@ class ReplaceStarter:
             raise Invalid(
                 f"confirm which network card takes which old name. provd proposes {proposal}", "cards"
             )
-        options = options_of(report, facts, _restores(facts))
+        stopped = self.fleet.store.read(lambda db: node_readings.stopped_guests(db, facts.host.hostname))
+        options = options_of(report, facts, _restores(facts, stopped), stopped)
         await self._end_inspection(facts, by)
         async with with_temporary_key(self.reader.onto, request.onto, options) as ready:
             operation = await self.operations.start(host_id, Kind.REPLACE, by, ready)
@@ -75,7 +77,10 @@ class ReplaceStarter:
 
 
 def options_of(
-    report: PreflightReport, facts: ReplacementFacts, restores: Sequence[GuestRestore] = ()
+    report: PreflightReport,
+    facts: ReplacementFacts,
+    restores: Sequence[GuestRestore] = (),
+    stopped: Collection[int] = (),
 ) -> ReplaceOptions:
     """Build the options of the replace operation from the checked facts and the guests to restore."""
     request, host = facts.request, facts.newcomer.host
@@ -98,6 +103,7 @@ def options_of(
         kept_address=host.options.address,
         first_network=facts.newcomer.first_network,
         restore=facts.newcomer.restoration.restore,
+        keep_root_password=facts.newcomer.restoration.keeps_root_password,
         overridden=report.blockers,
         safeguards=Safeguards(ceph=bool(facts.ceph.release)),
         replacement=Replacement(
@@ -111,6 +117,7 @@ def options_of(
             or bool(facts.cluster and facts.cluster.has_lowered_votes),
             root_key="".join(root_key),
             restores=tuple(restores),
+            stopped=tuple(sorted(stopped)),
             servers=tuple(role for server in facts.outlook.servers for role in server.guest.serves),
             starts=facts.outlook.starts,
             revival=facts.last_node.revival if facts.last_node is not None else None,
@@ -137,7 +144,7 @@ def _new_machine(facts: ReplacementFacts) -> NewMachine | None:
     )
 
 
-def _restores(facts: ReplacementFacts) -> Sequence[GuestRestore]:
+def _restores(facts: ReplacementFacts, stopped: Collection[int]) -> Sequence[GuestRestore]:
     """Return a restore order for each guest that the request names. Raises `Invalid` if one is impossible."""
     recoveries = (
         {} if isinstance(facts.guests, str) else {recovery.guest.vmid: recovery for recovery in facts.guests}
@@ -153,7 +160,7 @@ def _restores(facts: ReplacementFacts) -> Sequence[GuestRestore]:
         is_open = guest.guest.waits_for or (guest.guest.unsearched and vmid not in facts.backed_up_guests)
         backup = guest.backup.volume if guest.backup is not None and not is_open else ""
         shown = ShownBackup(newest.volume, int(newest.at.timestamp())) if (newest := guest.backup) else None
-        restores.append(
-            GuestRestore(vmid=vmid, backup=backup, shown=shown, start=facts.request.start_restored)
-        )
+        was_off = guest.guest.is_off_on_purpose(stopped) and not facts.request.start_restored
+        start = facts.request.start_restored or (facts.request.start_as_before and not was_off)
+        restores.append(GuestRestore(vmid=vmid, backup=backup, shown=shown, start=start, was_off=was_off))
     return restores

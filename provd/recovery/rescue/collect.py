@@ -25,7 +25,6 @@ from provd.host_os.config_backup.read_node import SystemReader
 from provd.proxmox.read import guests as guest_reader
 from provd.proxmox.read.backups import read_bound_jobs
 from provd.proxmox.read.capacity import read_capacities
-from provd.proxmox.read.guest_config import is_true
 from provd.proxmox.read.guests import StoredGuest
 from provd.proxmox.read.probe import ClusterView, NoAnswer, each, run_on
 from provd.proxmox.read.resources import Inactive, Offers, read_free_space, read_offers
@@ -234,9 +233,7 @@ async def _affected_guests(
         listed, _ = (
             ([], []) if found.guest.is_whole or found.guest.runs else await list_backups(reader, guest)
         )
-        # A node that shuts down stops its guests first, so `onboot` and HA know better.
-        should_run = is_true(guest.config.settings.get("onboot")) or found.guest.ha_state == "started"
-        was_off = (guest.vmid in stopped and not should_run) or found.guest.ha_state == "stopped"
+        was_off = found.guest.is_off_on_purpose(stopped)
         return AffectedGuest(stored=guest, found=found, backups=listed, was_off=was_off)
 
     async with trio.open_nursery() as nursery:

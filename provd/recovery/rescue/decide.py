@@ -35,7 +35,9 @@ def decide(facts: RescueFacts, request: RescueRequest) -> RescuePlan:
     name, cluster = facts.node.lower(), facts.cluster
     if isinstance(cluster, str):
         advice = (
-            "A rescue needs another node that runs: see `provd cluster check`. "
+            "A rescue needs another node that runs. "
+            "If the others have HA services and have lost quorum, HA has "
+            "probably reset them: try again in three minutes. Otherwise see `provd cluster check`. "
             f"If none is left, run `provd host replace {name} --dry-run`."
         )
         return evolve(
@@ -114,18 +116,18 @@ def _check_request(facts: RescueFacts, request: RescueRequest) -> None:
             raise Invalid(message, "guests")
         affected = known[choice.vmid]
         if keys := sorted(choice.storages.keys() - {disk.key for disk in affected.stored.disks}):
-            raise Invalid(f"guest {affected.vmid} has no volume “{one_line(keys[0])}”", "guests")
+            raise Invalid(f"{affected.guest.label} has no volume “{one_line(keys[0])}”", "guests")
         if not choice.backup or (
             affected.guest.has_moved and (affected.guest.is_whole or affected.guest.runs)
         ):
             continue
         if affected.guest.is_whole:
             raise Invalid(
-                f"the disks of guest {affected.vmid} have survived, so provd restores no backup", "guests"
+                f"the disks of {affected.guest.label} have survived, so provd restores no backup", "guests"
             )
         may_exist = choice.backup.partition(":")[0] in affected.guest.unsearched
         if not may_exist and choice.backup not in {backup.volume for backup in affected.backups}:
-            raise Invalid(f"guest {affected.vmid} has no backup “{one_line(choice.backup)}”", "guests")
+            raise Invalid(f"{affected.guest.label} has no backup “{one_line(choice.backup)}”", "guests")
 
 
 @frozen(kw_only=True)

@@ -26,6 +26,7 @@ from provd.recovery.rescue.facts import AffectedGuest, RescueFacts
 BACKUPS_OFFERED = 30
 
 _AGAIN = "Then start the rescue again."
+UNCONFIRMED = "It was not in the confirmed plan."
 
 
 def settled(affected: AffectedGuest, request: RescueRequest) -> PlannedGuest | None:
@@ -68,7 +69,7 @@ def unconfirmed(affected: AffectedGuest, possible: PlannedGuest) -> PlannedGuest
     """
     if possible.verdict is Verdict.CANNOT_COME:
         return possible
-    return _row(affected, Verdict.CANNOT_COME, "It was not in the confirmed plan.", "Start the rescue again.")
+    return _row(affected, Verdict.CANNOT_COME, UNCONFIRMED, "Start the rescue again.")
 
 
 def without_place(facts: RescueFacts, affected: AffectedGuest, place: Placement) -> PlannedGuest:
@@ -116,7 +117,7 @@ def without_source(facts: RescueFacts, affected: AffectedGuest, request: RescueR
         )
         if any(volume.place in (Place.DATA_DISK, Place.UNKNOWN) for volume in guest.volumes):
             advice += f" {replace} brings back what is on its data disks."
-    message = f"No running node has a usable copy of it. {affected.found.message}"
+    message = f"No running node has a usable backup or replica of it. {affected.found.message}"
     return _row(affected, Verdict.CANNOT_COME, message, advice)
 
 
@@ -165,9 +166,9 @@ def _about_guest(guest: GuestCondition, servers: Sequence[PlannedGuest]) -> Iter
     }
     for server in (server for server in servers if server.vmid in holders):
         if keys := [loss.key for loss in real_losses(server.losses)]:
-            yield f"Guest {server.vmid} comes without {listed(keys)}, so it may lack the data of this guest."
+            yield f"{server.label} comes without {listed(keys)}, so it may lack the data of this guest."
         elif server.source is not Source.SHARED:
-            yield f"Guest {server.vmid} comes from a {server.source}, so its restored disks have older data."
+            yield f"{server.label} comes from a {server.source}, so its restored disks have older data."
 
 
 def _about_copy(
@@ -182,7 +183,7 @@ def _about_copy(
     if copy.is_chosen_later:
         yield "provd looks for its backup when that can be read. If there is none, the guest stays."
     elif guest.unsearched:
-        yield f"provd could not look for a newer copy on {listed(guest.unsearched)}."
+        yield f"provd could not look for a newer backup or replica on {listed(guest.unsearched)}."
     if guest.passed_over and not copy.is_chosen_later:
         yield f"provd does not use {'; '.join(guest.passed_over)}. {guest.backup_advice}".strip()
     if guest.replica is not None and copy.at is not None and guest.replica.at > copy.at:

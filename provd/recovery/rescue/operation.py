@@ -5,14 +5,14 @@ from collections.abc import Iterator
 from provd.cluster.dead_node import confirmation
 from provd.cluster.guests import unfinished
 from provd.cluster.guests.run_orders import carry_out
-from provd.domain.activity import Event, Level, NewActivity
+from provd.domain.activity import Event, NewActivity
 from provd.domain.errors import ClusterFailed, Conflict, Invalid
-from provd.domain.guests.guest_orders import Finding, GuestAction, GuestOrder
-from provd.domain.guests.guest_progress import GuestProgress, GuestStage
+from provd.domain.guests.guest_orders import Finding, GuestAction, GuestOrder, GuestOrders
+from provd.domain.guests.guest_progress import NOT_RESCUED, GuestProgress, GuestStage
 from provd.domain.hosts import Host
 from provd.domain.lifecycle import State
 from provd.domain.operations import Operation
-from provd.domain.text.wording import capitalized
+from provd.domain.text.wording import capitalized, listed
 from provd.operations.context import Context, Services
 from provd.operations.definition import Definition, Phase
 from provd.operations.step import Step
@@ -65,9 +65,10 @@ def _require_offered(host: Host, order: GuestOrder, finding: Finding | None) -> 
 
 
 async def _recover(context: Context) -> str:
-    """Lower the expected votes if ordered, start or restore the ordered guests, and return their IDs.
+    """Lower the expected votes if ordered, and start or restore the ordered guests.
 
-    Raises `ClusterFailed` at the end if any guest has failed or stays behind.
+    Returns a warning about the guests that stay as the confirmed plan has said. Raises `ClusterFailed` at the
+    end if any other guest has failed or stays behind.
     """
     read, operation = context.store.read, context.operation.id
     orders = read(lambda db: guest_orders.orders(db, operation))
@@ -77,18 +78,30 @@ async def _recover(context: Context) -> str:
         await lower_votes(context, declared_off=is_off)
     problems = await carry_out(context, orders.guests, declared_off=declared_off)
     ordered = [order.vmid for order in orders.guests]
-    again = f"To do what is left, run `provd host rescue {context.host.hostname}`."
+    again = f"To do what is left, run `{_command_of(context.host, orders)}`."
     advice = [again] if problems and any(order.target for order in orders.guests) else []
     progress = read(lambda db: guest_progress.of(db, operation))
     for guest in progress:
-        if guest.vmid not in ordered:
+        if guest.vmid not in ordered and guest.stage is not GuestStage.STAYS:
             problems.append(f"guest {guest.vmid} stays behind: {guest.detail.removesuffix('.')}")
     if problems:
-        await context.report(Event.GUEST_NOT_STARTED, "; ".join(problems), Level.WARNING)
         done = ", ".join(str(guest.vmid) for guest in progress if guest.stage is GuestStage.DONE)
         good = f"These guests are done: {done}. " if done else ""
         raise ClusterFailed(f"{good}{capitalized('; '.join(problems))}.", advice=advice)
-    return ", ".join(map(str, ordered))
+    staying = {guest.vmid for guest in progress if guest.stage is GuestStage.STAYS}
+    labels = {task.vmid: task.label for task in read(lambda db: guest_orders.of(db, context.host_id))}
+    names = listed([labels.get(vmid, f"guest {vmid}") for vmid in sorted(staying)])
+    return NOT_RESCUED.format(names) if staying else ""
+
+
+def _command_of(host: Host, orders: GuestOrders) -> str:
+    """Return the command that repeats a rescue, with the consents that it has needed."""
+    flags = {
+        "--old-system-is-off": orders.old_system_is_off,
+        "--lower-expected-votes": orders.lower_expected_votes,
+        "--accept-missing": any(order.without for order in orders.guests),
+    }
+    return " ".join([f"provd host rescue {host.hostname}", *(flag for flag in flags if flags[flag])])
 
 
 def _on_cancel(context: Context) -> Iterator[str]:
@@ -113,4 +126,5 @@ GUESTS = Definition(
     phases=[Phase(State.READY, "Start or restore the guests", [RECOVER_GUESTS])],
     options=RescueOptions,
     on_start=_start,
+    warns=True,
 )

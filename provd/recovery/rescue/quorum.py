@@ -56,7 +56,8 @@ def _by_hand(name: str, cluster: Cluster) -> str:
         "If the votes cannot come back, switch "
         f"{listed(cluster.offline)} off, run `{regain_quorum_command(cluster)}` on a node that runs, "
         "and start the "
-        "rescue again. HA may then start guests of the offline nodes. Read `provd manual rescue` first."
+        "rescue again. HA may then start guests of the offline nodes. "
+        "Read `provd manual missing-votes` first."
     )
 
 

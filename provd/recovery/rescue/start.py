@@ -12,13 +12,14 @@ from provd.domain.guests.guest_orders import GuestAction, GuestOrders
 from provd.domain.guests.guest_progress import GuestProgress, GuestStage
 from provd.domain.hosts import Host, HostId
 from provd.domain.operations import Kind, Operation
-from provd.domain.recovery.rescue import GuestChoice, RescuePlan, RescueRequest
+from provd.domain.recovery.rescue import GuestChoice, PlannedGuest, RescuePlan, RescueRequest
 from provd.operations.context import ASK_SECONDS
 from provd.operations.runner import Operations
 from provd.provisioning.preflight.run import BlockedByChecks
 from provd.proxmox.read import guests
 from provd.recovery.rescue.collect import RescueReader
 from provd.recovery.rescue.decide import decide
+from provd.recovery.rescue.explain import UNCONFIRMED
 from provd.recovery.rescue.facts import RescueFacts
 from provd.recovery.rescue.options import RescueOptions
 from provd.store import hosts, operations
@@ -120,7 +121,7 @@ class Rescues:
             raise BlockedByChecks(f"The guests of {plan.node} cannot be rescued now. {reasons}", blockers)
         behind = [guest for guest in plan.guests if guest.stays_behind]
         if not plan.has_work:
-            reasons = " ".join(f"Guest {guest.vmid} stays. {guest.why_it_stays}" for guest in behind)
+            reasons = " ".join(f"{guest.label} stays. {guest.why_it_stays}" for guest in behind)
             raise Conflict(reasons or f"no guest of {plan.node} is left to rescue")
 
         def list_guests(change: Change) -> Host:
@@ -129,8 +130,16 @@ class Rescues:
             record(change, host_id, [guest.found for guest in facts.guests], adds=True, provisional=True)
             return host
 
-        failed = tuple(
-            GuestProgress(guest.vmid, GuestStage.FAILED, detail=guest.why_it_stays) for guest in behind
+        staying = (
+            GuestProgress(guest.vmid, _stage_behind(plan, guest), detail=guest.why_it_stays)
+            for guest in behind
         )
-        options = RescueOptions(orders=orders, stay_behind=failed)
+        options = RescueOptions(orders=orders, stay_behind=tuple(staying))
         return await self.operations.start_on(list_guests, Kind.GUESTS, by, options)
+
+
+def _stage_behind(plan: RescuePlan, guest: PlannedGuest) -> GuestStage:
+    """Return `STAYS` if the owner has confirmed a plan in which the guest cannot come, and else `FAILED`."""
+    is_chosen = any(choice.vmid == guest.vmid for choice in plan.request.guests)
+    is_announced = plan.request.only_chosen and not is_chosen and guest.message != UNCONFIRMED
+    return GuestStage.STAYS if is_announced else GuestStage.FAILED

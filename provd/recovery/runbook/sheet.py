@@ -25,11 +25,11 @@ class RecoverySheetNode(TypedDict):
     address: str
     """With its prefix length, if that is saved. Empty: unknown."""
     details: Sequence[str]
-    """Its gateway, name server, VLAN, release and file system, as far as they are known."""
+    """Its gateway, DNS server, VLAN, release and file system, as far as they are known."""
     disks: Sequence[SparedDisk]
     """Keep these. Empty: provd does not know them."""
     unsaved: str
-    """The guests and volumes that are in no known copy if the machine is lost."""
+    """The guests and volumes that are in no known backup or replica if the machine is lost."""
 
 
 class RecoverySheetList(TypedDict):
@@ -57,7 +57,7 @@ def recovery_sheet(facts: ClusterFacts) -> RecoverySheet:
     lists = (
         ("servers", "Servers, in the order of their start", list(_servers(facts))),
         ("backups", "Backups of the guests", list(_backups(facts)) or ["provd knows none."]),
-        ("copies", "Copies of provd", list(_copies(facts)) or ["There are none."]),
+        ("copies", "Backups of provd", list(_copies(facts)) or ["There are none."]),
         ("ready", "Keep ready", NEEDED_OFFLINE),
     )
     return RecoverySheet(
@@ -90,7 +90,7 @@ def _warnings(facts: ClusterFacts) -> Iterator[str]:
     if fatal := [node.name for node in facts.nodes if node.severities("provd") - {Severity.NOTE}]:
         yield f"provd itself may not survive the death of {listed(fatal)}. See the page Recovery."
     if bare := [node.name for node in facts.nodes if not node.installer.has_settings]:
-        yield f"provd has no readable saved settings of {listed(bare)}."
+        yield f"provd has no readable configuration backup of {listed(bare)}."
 
 
 def _node(node: NodeFacts) -> RecoverySheetNode:

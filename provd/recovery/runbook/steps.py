@@ -60,7 +60,7 @@ def steps_for(facts: ClusterFacts) -> list[RecoveryStep]:
         _step(
             "guests",
             "Restore and start the guests" + ("" if is_alone else " that are left"),
-            ("Begin with the servers, in the order below. " if facts.servers else "")
+            ("Begin with the infrastructure guests, in the order below. " if facts.servers else "")
             + "This shows what you can do for each guest:",
             f"provd host guests {node}",
         ),
@@ -110,10 +110,11 @@ def _restore_provd_step(facts: ClusterFacts) -> RecoveryStep:
         text += "You need the recovery key, the cluster's root password, and any node that runs:"
         return _step("provd", title, text, f"provd recovery restore {holder.ip}")
     if any(copy.kind is not Kind.NODE for copy in kept):
-        text += "You need the recovery key, and your newest copy:"
+        text += "You need the recovery key, and your newest backup:"
         return _step("provd", title, text, "provd recovery restore --file FILE")
     text += (
-        "No copy of provd is known to survive its machine, so the node's saved settings would be lost. "
+        "No backup of provd is known to survive its machine, "
+        "so the node's configuration backup would be lost. "
         "Prevent it today, as in `provd manual recovery`, and print this sheet again."
     )
     return _step("provd", title, text)
@@ -121,10 +122,10 @@ def _restore_provd_step(facts: ClusterFacts) -> RecoveryStep:
 
 def _rescue_text(facts: ClusterFacts) -> str:
     """Return the text of the step that rescues the guests, with advice on quorum where it is needed."""
-    text = "They start on the other nodes" + (", servers first. " if facts.servers else ". ")
+    text = "They start on the other nodes" + (", infrastructure guests first. " if facts.servers else ". ")
     if any(node.forecast.lowers_votes for node in facts.nodes):
         text += (
-            "The surviving node needs lowered votes. If it restarts while the dead one is off, run "
+            "The surviving node needs lowered votes. If it reboots while the dead one is off, run "
             "`pvecm expected 1` at its console. "
         )
     if stuck := [

@@ -26,10 +26,13 @@ SLOT_SECONDS = 60.0
 async def run_background_jobs(fleet: Fleet) -> None:
     """Run all jobs that have no loop of their own, and save the records of all, until cancelled."""
     async with trio.open_nursery() as nursery:
-        nursery.start_soon(keep_running, fleet, "the record of duties", fleet.background_jobs.serve)
+        nursery.start_soon(keep_running, fleet, "the record of background jobs", fleet.background_jobs.serve)
         for name, scheduled in fleet.background_jobs.scheduled_jobs.items():
             nursery.start_soon(
-                keep_running, fleet, f"the duty {name}", partial(run_background_job, fleet, scheduled)
+                keep_running,
+                fleet,
+                f"the background job {name}",
+                partial(run_background_job, fleet, scheduled),
             )
 
 
@@ -108,7 +111,7 @@ async def _attempt(
         except* ProvdError as group:
             error = str(flatten_errors(group)[0]) or "it failed"
         except* Exception as group:
-            error = report_failure(fleet, f"the duty {job.name}", group)
+            error = report_failure(fleet, f"the background job {job.name}", group)
     if not error or scheduled_job.is_owed(subject):
         # The clock may have been set back meanwhile.
         await fleet.background_jobs.report(job, subject, error=error, began=min(began, now()))

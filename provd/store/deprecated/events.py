@@ -14,7 +14,7 @@ _ROWS: Mapping[Event, tuple[Event, str]] = {
     Event.HOST_MEMORY_LOW: (Event.REBUILD_NOTE, "the installer may not start"),
     Event.JOIN_NEEDS_LOGIN: (Event.REBUILD_NOTE, "the operation waits for an operator"),
     Event.JOIN_STARTED: (Event.REBUILD_NOTE, "the host has the cluster's configuration"),
-    Event.KEY_REMOVED: (Event.REBUILD_NOTE, "provd has ended its work on the host"),
+    Event.KEY_REMOVED: (Event.REBUILD_NOTE, "the temporary SSH key is no longer needed"),
     Event.KEY_REMAINS: (Event.REBUILD_NOTE, "the clean-up on the host is incomplete"),
     Event.CLUSTER_NODE_REMOVED: (Event.CLUSTER_LEAVE, "the host leaves the cluster"),
 }

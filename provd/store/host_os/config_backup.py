@@ -47,7 +47,7 @@ def copy(db: Db, snapshot_id: int, operation_id: OperationId) -> int:
         (operation_id, snapshot_id),
     )
     if not cursor.rowcount:
-        raise NotFound(f"the saved settings {snapshot_id} were deleted")
+        raise NotFound(f"configuration backup {snapshot_id} was deleted")
     return cursor.lastrowid or 0
 
 
@@ -119,7 +119,7 @@ def files(db: Db, snapshot_id: int) -> int | tuple[bytes, str]:
     """
     query = f"SELECT tree_id, sealed_archive, seal_context FROM snapshots WHERE id = ? AND {_HAS_FILES}"
     if (row := db.execute(query, (snapshot_id,)).fetchone()) is None:
-        raise ContentDamaged(f"the saved settings {snapshot_id} were deleted")
+        raise ContentDamaged(f"configuration backup {snapshot_id} was deleted")
     tree: int | None = row["tree_id"]
     return tree if tree is not None else (row["sealed_archive"], row["seal_context"])
 

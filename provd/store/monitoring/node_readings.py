@@ -2,7 +2,7 @@
 
 from collections.abc import Mapping
 
-from provd.domain.health import Reading
+from provd.domain.health import Contact, Reading
 from provd.store.database import Db
 from provd.store.json_columns import from_plain_json, to_plain_json
 
@@ -19,3 +19,10 @@ def replace_all(db: Db, readings: Mapping[str, Reading]) -> None:
         "INSERT INTO node_readings VALUES (?, ?)",
         [(name, to_plain_json(reading)) for name, reading in readings.items()],
     )
+
+
+def stopped_guests(db: Db, name: str) -> set[int]:
+    """Return the guests that were off when a node was last seen. There are none while it is online."""
+    reading = everyone(db).get(name)
+    is_away = reading is not None and reading.contact is not Contact.ONLINE
+    return {guest.vmid for guest in reading.guests if guest.was_off} if reading and is_away else set()

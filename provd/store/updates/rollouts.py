@@ -30,6 +30,7 @@ def start(
     kind: Kind = Kind.REBUILD,
     restore: Restore = Restore.ESSENTIALS,
     accept_untested: Sequence[Untested] = (),
+    keep_root_password: bool = False,
     restart_hosts: bool = True,
     shut_down_guests: bool = False,
     unarchived: Mapping[HostId, frozenset[str] | None] = MappingProxyType({}),
@@ -45,9 +46,10 @@ def start(
     nodes = {hosts.get(db, host_id).hostname: "" for host_id in host_ids} | dict.fromkeys(offline, "offline")
     cursor = db.execute(
         "INSERT INTO renewals"
-        " (started_by, started_at, restart_guests, window, kind, restore, accept_untested, restart_hosts,"
-        " shut_down_guests, closes_at, accepted_troubles, nodes, after_operation)"
-        " SELECT ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, coalesce(max(id), 0) FROM operations",
+        " (started_by, started_at, restart_guests, window, kind, restore, accept_untested, "
+        "keep_root_password,"
+        " restart_hosts, shut_down_guests, closes_at, accepted_troubles, nodes, after_operation)"
+        " SELECT ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, coalesce(max(id), 0) FROM operations",
         (
             started_by,
             timestamp(at),
@@ -56,6 +58,7 @@ def start(
             kind,
             restore,
             " ".join(accept_untested),
+            keep_root_password,
             restart_hosts,
             shut_down_guests,
             timestamp(closes_at) if closes_at is not None else None,
@@ -97,6 +100,7 @@ def latest(db: Db) -> Rollout | None:
         window=Window.parse(row["window"]) if row["window"] else None,
         closes_at=parse_optional_timestamp(row["closes_at"]),
         restore=Restore(row["restore"]),
+        keep_root_password=bool(row["keep_root_password"]),
         accept_untested=tuple(map(Untested, row["accept_untested"].split())),
         paused=row["paused"],
         accepted_troubles=set_from_json(row["accepted_troubles"]) or frozenset(),

@@ -54,7 +54,7 @@ async def _disarm(context: Context) -> str:
     await context.report(Event.OPERATION_WAITS, "waiting until HA has released its watchdogs")
     if not await _wait_for_ha(context, disarmed=True):
         raise DeadlinePassed(
-            f"HA was not disarmed within {duration(SWITCH_SECONDS)}, so {context.node} was not restarted.",
+            f"HA was not disarmed within {duration(SWITCH_SECONDS)}, so {context.node} was not rebooted.",
             advice=["Look at `ha-manager status`."],
         )
     await context.report(Event.HA_DISARMED, "HA is disarmed: its guests keep running, and it resets no node")

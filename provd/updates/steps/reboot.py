@@ -73,7 +73,7 @@ async def _restart(context: Context) -> None:
     if update_progress(context).shut_down_guests:
         guests = await shutdown.mark_start_unfinished(context, await restart.running_guests())
     first = f"shutting down {', '.join(map(str, sorted(guests)))}, then " if guests else ""
-    await context.report(Event.HOST_RESTARTED, f"{first}restarting {node}")
+    await context.report(Event.HOST_RESTARTED, f"{first}rebooting {node}")
     with suppress(ClusterFailed):  # The restart can end the connection. The next step sees whether it did.
         await restart.begin(running.boot_id, guests, SHUTDOWN_SECONDS, passed.votes)
 
@@ -141,7 +141,7 @@ async def _undo_restart(context: Context) -> None:
 
 def _restart_if_skipped(context: Context) -> str:
     """Return the warning that the node may still reboot if the undo is skipped. Empty once it has booted."""
-    return "" if context.has_done(WAIT_FOR_BOOT.name) else f"{context.node} may still restart."
+    return "" if context.has_done(WAIT_FOR_BOOT.name) else f"{context.node} may still reboot."
 
 
 def _restart_on_cancel(context: Context) -> Iterator[str]:
@@ -158,9 +158,9 @@ async def _wait_for_boot(context: Context) -> None:
     """
     node, before = context.node, update_progress(context).before_restart
     if before is None:  # provd was restarted after the refusal.
-        raise context.incomplete(Event.UPDATE_NOTE, f"{node} was not restarted")
+        raise context.incomplete(Event.UPDATE_NOTE, f"{node} was not rebooted")
     pauses, seen, silent_since = Pauses(POLL_SECONDS), "it does not answer", trio.current_time()
-    await context.report(Event.OPERATION_WAITS, f"waiting until {node} has restarted")
+    await context.report(Event.OPERATION_WAITS, f"waiting until {node} has rebooted")
     seconds = BOOT_SECONDS + SHUTDOWN_SECONDS * len(shutdown.unfinished_starts(context))
     with trio.move_on_after(seconds) as timeout:
         while True:
@@ -178,7 +178,7 @@ async def _wait_for_boot(context: Context) -> None:
                     return
                 if (progress.refusal or not progress.has_begun) and await _withdraw(context, before):
                     why = progress.refusal or "it did not get the request"
-                    raise context.incomplete(Event.UPDATE_NOTE, f"{node} was not restarted, because {why}")
+                    raise context.incomplete(Event.UPDATE_NOTE, f"{node} was not rebooted, because {why}")
                 seen = "it still shuts its guests down" if progress.is_busy else "it has not shut down"
                 silent_since = trio.current_time()
             await pauses.wait()
@@ -235,7 +235,7 @@ def _console_advice(context: Context) -> Iterator[str]:
         yield f"Reset it at its console, and choose kernel {progress.old_kernel} in the boot menu."
     if context.plans("disarm_ha"):
         yield "Until it is back, the other nodes have no quorum, and cannot start guests."
-    yield f"Then {context.operation.kind} it again, or repair it."
+    yield f"Then {context.operation.noun} it again, or repair it."
 
 
 async def _check_kernel(context: Context) -> str:
@@ -245,7 +245,7 @@ async def _check_kernel(context: Context) -> str:
     """
     node, ask = context.node, partial(context.ask, seconds=SLOW_SECONDS)
     if (progress := update_progress(context)).before_restart is None:
-        return "it was not restarted"
+        return "it was not rebooted"
     trial, current = await kernel_trial.read_trial(ask), await packages.read_updates(context, refresh=False)
     if current.kernel == progress.old_kernel:
         journal = f" Its journal says: {' '.join(trial.journal)}" if trial.journal else ""
@@ -265,7 +265,7 @@ async def _check_kernel(context: Context) -> str:
     # A pin for one boot has ended with that boot, so the next kernel can be another one by now.
     if (expected := progress.next_kernel or current.next_kernel) not in ("", current.kernel):
         message = (
-            f"{node} has restarted, but runs kernel {current.kernel} instead of {expected}: "
+            f"{node} has rebooted, but runs kernel {current.kernel} instead of {expected}: "
             "check its boot loader"
         )
         raise context.incomplete(Event.UPDATE_NOTE, message)
@@ -274,7 +274,7 @@ async def _check_kernel(context: Context) -> str:
 
 RESTART_NODE = Step(
     name="restart_member",
-    title="Restart it when the cluster can do without it",
+    title="Reboot it when the cluster can do without it",
     do=_restart,
     is_irreversible=True,
     undo=Undo(_undo_restart, OFFLINE_SECONDS + 5, if_skipped=_restart_if_skipped),

@@ -56,7 +56,7 @@ async def _expect_reboot(context: Context) -> str:
     updates = await packages.read_updates(context, refresh=False)
     if not (updates.packages and updates.restart_expected and update_progress(context).may_restart):
         return "its guests stay for the installation"
-    packages.refuse_if_blocked(await _reboot_checks(context, updates), f"{context.node} could not restart. ")
+    packages.refuse_if_blocked(await _reboot_checks(context, updates), f"{context.node} could not reboot. ")
     await context.include(*(step.name for step in _drain_steps(context)))
     return updates.restart_expected
 
@@ -74,11 +74,11 @@ async def _decide_reboot(context: Context, *, anyway: bool = False) -> str:
     await _take_over_installation(context, cancelled)
     is_wanted = updates.restart_due or update_progress(context).unpin_kernel
     if not is_wanted and await _take_over_restart(context, cancelled):
-        return "the cancelled attempt has restarted it"
+        return "the cancelled attempt has rebooted it"
     if not updates.restart_due and not anyway:
         return "none is needed"
     if not update_progress(context).may_restart:
-        message = f"{node} needs a restart, because {updates.restart_due}"
+        message = f"{node} needs a reboot, because {updates.restart_due}"
         await context.report(Event.UPDATE_NOTE, message, Level.WARNING)
         return message
     await VERIFY_NODE.do(context)  # apt may just have restarted its services, or broken something.
@@ -86,8 +86,8 @@ async def _decide_reboot(context: Context, *, anyway: bool = False) -> str:
     if blocked := [check for check in checks if check.blocks]:
         reasons = " ".join(f"{check.message} {check.advice}".strip() for check in blocked)
         if anyway:
-            raise ClusterFailed(f"provd does not restart {node}. {reasons}")
-        message = f"the updates are installed, but {node} cannot restart. {reasons}"
+            raise ClusterFailed(f"provd does not reboot {node}. {reasons}")
+        message = f"the updates are installed, but {node} cannot reboot. {reasons}"
         raise context.incomplete(Event.UPDATE_NOTE, message)
     if update_progress(context).unpin_kernel:
         updates = updates.unpinned
@@ -188,9 +188,9 @@ def _maintenance_on_cancel(context: Context) -> Iterator[str]:
 EXPECT_RESTART = Step(
     name="expect_restart", title="Check whether its guests must migrate first", do=_expect_reboot
 )
-DECIDE_RESTART = Step(name="decide_restart", title="Check whether it needs a restart", do=_decide_reboot)
+DECIDE_RESTART = Step(name="decide_restart", title="Check whether it needs a reboot", do=_decide_reboot)
 CHECK_RESTART = evolve(
-    DECIDE_RESTART, title="Check that it can restart", do=partial(_decide_reboot, anyway=True)
+    DECIDE_RESTART, title="Check that it can reboot", do=partial(_decide_reboot, anyway=True)
 )
 START_MAINTENANCE = evolve(
     guests.START_MAINTENANCE, undo=Undo(_undo_maintenance, 15), on_cancel=_maintenance_on_cancel

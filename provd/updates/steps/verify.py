@@ -113,7 +113,7 @@ async def _verify(context: Context) -> None:
     """
     node, admin = context.node, context.services.admin
     progress = update_progress(context)
-    before, change = progress.before_restart, "the restart"
+    before, change = progress.before_restart, "the reboot"
     if before is None:
         before, change = progress.before_apt, "the update"
     pauses, problem, reported = Pauses(POLL_SECONDS), "it does not answer", set[str]()

@@ -79,7 +79,8 @@ class FirstStepsView(TypedDict):
 @frozen(kw_only=True)
 class GuideChoice:
     guide: Guide
-    """`without_network_boot` only asks for the cluster. That is enough for updates and saved settings."""
+    """`without_network_boot` only asks for the cluster. That is enough for updates and configuration backups.
+    """
 
 
 def blueprint(parts: Parts) -> Blueprint:
@@ -95,7 +96,7 @@ def blueprint(parts: Parts) -> Blueprint:
     @routes.put("/api/first-steps")
     @endpoint
     async def choose_first_steps(body: GuideChoice) -> FirstStepsView:
-        """Skip network boot, close the guide, or open it again."""
+        """Skip PXE boot, close the guide, or open it again."""
         await parts.store.write(lambda db: guide.choose(db, body.guide))
         return first_steps_view(parts)
 

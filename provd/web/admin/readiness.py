@@ -124,7 +124,7 @@ def interface(parts: Parts) -> Check:
         return evolve(address, name="Network")
     if parts.baremetal.boot.trouble:
         return blocked(
-            "Network", f"Network boot is off: {parts.baremetal.boot.trouble}.", advice="provd keeps trying."
+            "Network", f"PXE boot is off: {parts.baremetal.boot.trouble}.", advice="provd keeps trying."
         )
     return ok("Network", f"provd answers {subnet} from {address.ip} on {name}.")
 

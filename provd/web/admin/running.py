@@ -7,6 +7,7 @@ from provd.baremetal.images.jobs import JobState
 from provd.config.provisioning import Config, read_credential
 from provd.config.server_types import ServerTypes
 from provd.domain.errors import ConfigError
+from provd.domain.operations import kind_words
 from provd.monitoring.notifications.notifier import read_targets
 from provd.parts import Parts
 from provd.proxmox.credentials.files import credentials_dir, read_cluster_credentials
@@ -23,7 +24,7 @@ def reload_blocker(parts: Parts, *, with_paused: bool = True) -> str:
     correction of a file. Without `with_paused`, rollouts and paused operations do not count.
     """
     if with_paused and (rollout := parts.store.read(rollouts.latest)) is not None and rollout.active:
-        return f"the end of the {rollout.kind} of the cluster's nodes"
+        return f"the end of the {kind_words(rollout.kind)} of the cluster's nodes"
     for operation in parts.store.read(operations.active):
         if with_paused or not operation.paused:
             return f"the end of {operation.noun} {operation.id} of {operation.hostname}"

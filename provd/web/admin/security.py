@@ -68,7 +68,7 @@ def security_checks(config: Config) -> Iterator[Check]:
         f"{SHARED_BURST:,} more, then {1 / SHARED_SECONDS:.0f} per second. Others get status 429.",
     )
     yield warning(
-        "Network boot",
+        "PXE boot",
         "Firmware cannot verify who sends its boot files. During a rebuild, anyone on the hosts' network can "
         "send other files to the machine, or pretend to be the machine and request its answer file.",
         advice="Close this network, as described below. Start rebuilds only when you are ready.",

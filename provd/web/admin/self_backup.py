@@ -44,9 +44,9 @@ class CopyPlaceView(TypedDict):
     name: str
     kind: Kind
     taken_at: Annotated[str, datetime] | None
-    """Of its newest verified copy."""
+    """Of its newest verified backup."""
     is_elsewhere: bool
-    """Whether that copy is known to be on another machine than provd."""
+    """Whether that backup is known to be on another machine than provd."""
     problem: str
     """Why the last attempt has failed."""
 
@@ -55,15 +55,15 @@ class RecoveryView(TypedDict):
     on: bool
     declined: bool
     check: CheckView | None
-    """None: provd would survive its machine, or copies are declined."""
+    """None: provd would survive its machine, or backups are declined."""
     directory: str
     places: Sequence[CopyPlaceView]
     outdated: bool
-    """Whether provd has found copies that its state has not written. Recover them, or keep this state."""
+    """Whether provd has found backups that its state has not written. Recover them, or keep this state."""
     newer_copies: Sequence[str]
     """The places that have them."""
     other_copies: Sequence[str]
-    """The nodes that had copies of another provd at the last search."""
+    """The nodes that had backups of another provd at the last search."""
     other_access: Sequence[str]
     """The users, tokens and SSH keys of another provd."""
     recovered_at: Annotated[str, datetime] | None
@@ -122,54 +122,54 @@ def blueprint(parts: Parts) -> Blueprint:
     @routes.get("/api/recovery")
     @endpoint
     async def show_recovery() -> RecoveryView:
-        """Show whether provd would survive its machine, and where its copies are."""
+        """Show whether provd would survive its machine, and where its backups are."""
         return recovery_view(parts)
 
     @routes.post("/api/recovery/key")
     @endpoint
     async def create_recovery_key() -> RecoveryKeyView:
-        """Create a recovery key. provd does not keep it. Save it, and then turn copies on with it."""
+        """Create a recovery key. provd does not keep it. Save it, and then turn backups on with it."""
         key = new_recovery_key()
         return {"recovery_key": key.reveal(), "file_name": FILE_NAME, "file": key_file(key)}
 
     @routes.put("/api/recovery")
     @endpoint
     async def turn_on_copies(body: RecoveryKeyRequest) -> RecoveryView:
-        """Turn copies on with this recovery key, and make one. It replaces those with a former key."""
+        """Turn backups on with this recovery key, and make one. It replaces those with a former key."""
         await copies.turn_on(parse_recovery_key(body.recovery_key), g.actor)
         return recovery_view(parts)
 
     @routes.delete("/api/recovery")
     @endpoint
     async def decline_copies() -> NotRemovedView:
-        """Turn copies and their warning off, and remove them from the nodes."""
+        """Turn backups and their warning off, and remove them from the nodes."""
         return not_removed_view(await copies.decline(g.actor))
 
     @routes.put("/api/recovery/directory")
     @endpoint
     async def set_copy_directory(body: CopyDirectoryRequest) -> RecoveryView:
-        """Also write copies to this directory, such as the mount of a NAS."""
+        """Also write backups to this directory, such as the mount of a NAS."""
         await copies.set_directory(body.directory.strip(), g.actor)
         return recovery_view(parts)
 
     @routes.post("/api/recovery/copies")
     @endpoint
     async def make_copy() -> RecoveryView:
-        """Make a copy now."""
+        """Make a backup now."""
         await copies.make()
         return recovery_view(parts)
 
     @routes.post("/api/recovery/keep")
     @endpoint
     async def keep_outdated_state() -> RecoveryView:
-        """Go on with this state, although there are newer copies. Its own copies then replace them."""
+        """Go on with this state, although there are newer backups. Its own backups then replace them."""
         await copies.keep_state(g.actor)
         return recovery_view(parts)
 
     @routes.get("/api/recovery/file")
     @endpoint
     async def download_copy() -> Annotated[Response, Media(BYTES)]:
-        """Download a new copy."""
+        """Download a new backup."""
         path = await copies.export()
         sent = partial(copies.exported, g.actor, is_elsewhere=is_other_machine(request.remote_addr))
         response = Response(BackupDownloadBody(path, sent), content_type=BYTES)
@@ -182,13 +182,13 @@ def blueprint(parts: Parts) -> Blueprint:
     async def upload_copy(
         body: bytes, *, offset: Annotated[int, Header("Upload-Offset"), "0 begins a new file."]
     ) -> CopyUploadView:
-        """Send a piece of a copy, of up to 1 MiB."""
+        """Send a piece of a backup, of up to 1 MiB."""
         return {"offset": await recovery.restorer.receive(offset, body)}
 
     @routes.post("/api/recovery/restore")
     @endpoint
     async def restore_from_copy(body: RestoreRequest) -> Accepted[RestoredView]:
-        """Take over from the newest good copy on the nodes, or from the uploaded file."""
+        """Take over from the newest good backup on the nodes, or from the uploaded file."""
         done: Restored | Refused
         # An outdated state must not have to resume or cancel its operations first.
         busy = partial(reload_blocker, parts, with_paused=not copies.state.is_outdated)
@@ -212,14 +212,14 @@ def blueprint(parts: Parts) -> Blueprint:
     @routes.post("/api/recovery/others")
     @endpoint
     async def search_other_provds() -> RecoveryView:
-        """Look for copies, users and SSH keys of another provd in the cluster."""
+        """Look for backups, users and SSH keys of another provd in the cluster."""
         await recovery.search.observe()
         return recovery_view(parts)
 
     @routes.delete("/api/recovery/others")
     @endpoint
     async def remove_other_provds(
-        *, with_copies: Annotated[bool, "Also delete their copies on the nodes."] = False
+        *, with_copies: Annotated[bool, "Also delete their backups on the nodes."] = False
     ) -> NotRemovedView:
         """Remove the users, tokens and SSH keys of other provds from the cluster."""
         return not_removed_view(await recovery.search.remove(g.actor, with_copies=with_copies))
@@ -259,7 +259,7 @@ def recovery_view(parts: Parts) -> RecoveryView:
 
 def not_removed_view(problems: Mapping[str, str]) -> NotRemovedView:
     """Return the JSON that says on which nodes backups of provd may remain, from the error of each node."""
-    return {"left": [f"Copies may remain in {DIRECTORY} on {node}: {why}" for node, why in problems.items()]}
+    return {"left": [f"Backups may remain in {DIRECTORY} on {node}: {why}" for node, why in problems.items()]}
 
 
 def is_other_machine(address: str | None) -> bool:

@@ -29,7 +29,7 @@ class BootOnceRequest:
     minutes: int = 60
     """The host boots its local disk again if it does not start within this time."""
     switch_on: bool = False
-    """Switch the machine on now. A running machine is not restarted."""
+    """Switch the machine on now. A running machine is not rebooted."""
 
 
 class BootOnceView(TypedDict):
@@ -53,16 +53,16 @@ def blueprint(tool_starter: ToolStarter) -> Blueprint:
     @routes.get("/hosts/<id:host_id>/boot-once")
     @endpoint
     async def show_boot_once(host_id: HostId) -> BootOnceView:
-        """Show which tool a host boots at its next network boot."""
+        """Show which tool a host boots at its next PXE boot."""
         boot = tool_starter.find(host_id)
         if boot is None:
-            raise NotFound("no tool is set for the next network boot of this host")
+            raise NotFound("no tool is set for the next PXE boot of this host")
         return boot_once_view(boot)
 
     @routes.put("/hosts/<id:host_id>/boot-once")
     @endpoint
     async def set_boot_once(host_id: HostId, body: BootOnceRequest) -> BootOnceResult:
-        """Let a host boot a tool at its next network boot, once.
+        """Let a host boot a tool at its next PXE boot, once.
 
         After that, it boots its local disk again. A rebuild takes precedence.
         """

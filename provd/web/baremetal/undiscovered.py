@@ -77,8 +77,8 @@ def _causes_in_settings(parts: Parts) -> Iterator[Cause]:
         yield Cause(title, network.message, network.advice, "/settings#network", is_certain=True)
     elif not parts.config.pxe.enabled:
         yield Cause(
-            "provd is set not to answer network boot requests",
+            "provd is set not to answer PXE boot requests",
             "A machine appears only if your own DHCP server sends it to provd.",
-            "If yours does not, turn on “Answer network boot requests”.",
+            "If yours does not, turn on “Answer PXE boot requests”.",
             "/settings#network",
         )

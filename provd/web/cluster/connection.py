@@ -64,7 +64,7 @@ class ImportView(TypedDict):
     problem: str
     """Why provd could not list the nodes. It tries again by itself."""
     other_copies: Sequence[str]
-    """The nodes with copies of a former provd. `POST /api/recovery/restore` recovers it."""
+    """The nodes with backups of a former provd. `POST /api/recovery/restore` recovers it."""
     other_access: Sequence[str]
     """The users, tokens and SSH keys of another provd."""
 

@@ -24,6 +24,8 @@ _REASONS = {
 class ServerGuestView(TypedDict):
     vmid: int
     name: str
+    label: str
+    """The guest as Proxmox VE names it."""
     role: Role
     address: str
     storage: str
@@ -57,7 +59,7 @@ def blueprint(parts: Parts) -> Blueprint:
     @routes.get("")
     @endpoint
     async def list_server_guests() -> ServerGuestList:
-        """List the guests that are a gateway, name server, storage, backup server or QDevice."""
+        """List the guests that are a gateway, DNS server, storage, backup server or QDevice."""
         return infrastructure_guests_view(parts)
 
     @routes.post("/<id:vmid>")
@@ -96,6 +98,7 @@ def infrastructure_guests_view(parts: Parts) -> ServerGuestList:
             {
                 "vmid": guest.vmid,
                 "name": guest.name,
+                "label": guest.label,
                 "role": guest.role,
                 "address": guest.address,
                 "storage": guest.storage,

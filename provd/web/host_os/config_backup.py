@@ -24,14 +24,14 @@ class SavedSnapshotView(TypedDict):
     pinned: bool
     """The host is being restored from it."""
     changes: Sequence[str]
-    """Since the regular saved settings before these."""
+    """Since the regular configuration backup before this one."""
     lost: Sequence[str]
-    """The essential files that these lack, and that the regular saved settings before them had."""
+    """The essential files that it lacks, and that the regular one before it had."""
     held: bool
     """It is kept longer, because the one after it has lost essential files."""
     damaged: bool
     half_restored: bool
-    """The host had unfinished steps that restore something. A replacement prefers other saved settings."""
+    """The host had unfinished steps that restore something. A replacement prefers another backup."""
 
 
 class SavedSnapshotList(TypedDict):
@@ -40,7 +40,7 @@ class SavedSnapshotList(TypedDict):
     archives: Sequence[FileSourceView]
     """Of its rebuilds, newest first."""
     checked_at: Time | None
-    """When the host was last found to be as in its newest regular saved settings."""
+    """When the host was last found to be as in its newest regular configuration backup."""
     error: str | None
     """Why the last attempt failed."""
     paused: str | None
@@ -88,7 +88,7 @@ def blueprint(parts: Parts) -> Blueprint:
     @api.get("/hosts/<id:host_id>/snapshots")
     @endpoint
     async def list_snapshots(host_id: HostId) -> SavedSnapshotList:
-        """List the saved settings from which a dead node can be replaced."""
+        """List the configuration backups from which a dead node can be replaced."""
         return config_backups_view(parts, parts.fleet.host(host_id))
 
     @api.post("/hosts/<id:host_id>/snapshots")

@@ -21,7 +21,7 @@ class FileSourceView(TypedDict):
     kind: Literal["archive", "snapshot"]
     taken_at: Time
     operation_id: OperationId | None
-    """The operation that saved it. null: these are regular saved settings."""
+    """The operation that saved it. null: it is a regular configuration backup."""
     expires_at: Time | None
     """Of an archive."""
     files: int | None
@@ -29,12 +29,12 @@ class FileSourceView(TypedDict):
     size: int | None
     """Of an archive, in bytes."""
     damaged: bool
-    """Of saved settings, when they were read last."""
+    """Of a configuration backup, when it was read last."""
 
 
 class FileSourceList(TypedDict):
     sources: Sequence[FileSourceView]
-    """The archives, then the saved settings, each newest first."""
+    """The archives, then the configuration backups, each newest first."""
     error: str | None
     """Why the archives cannot be listed."""
 
@@ -68,7 +68,8 @@ class SavedFileListing(TypedDict):
     entries: Sequence[SavedFileView]
     """Directly in the folder, by name."""
     others: Sequence[OtherCopyView]
-    """Other archives and the newest saved settings that have the folder, or another version of the file."""
+    """Other archives and the newest configuration backup that has the folder, or another version of the file.
+    """
     next: str | None
     """The path of the next page."""
 
@@ -86,7 +87,7 @@ class FileMatchList(TypedDict):
     """By path."""
     has_more: bool
     unread: Sequence[str]
-    """Why some saved settings or archives could not be searched."""
+    """Why some configuration backups or archives could not be searched."""
 
 
 class SavedFileChanges(TypedDict):

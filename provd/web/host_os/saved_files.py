@@ -35,7 +35,7 @@ FilePath = Annotated[str, "Such as `/opt/app/config.yml`, in the form in which i
 Source = Annotated[
     str | None,
     "A name such as `snapshot-12`, or `archive` or `snapshot` for the newest one that has the path. "
-    "Default: the newest archive that has it, else the newest saved settings.",
+    "Default: the newest archive that has it, else the newest configuration backup.",
 ]
 
 
@@ -48,7 +48,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
     @routes.get("/api/hosts/<id:host_id>/files/sources")
     @endpoint
     async def list_file_sources(host_id: HostId) -> FileSourceList:
-        """List the saved settings and archives that have files of a host."""
+        """List the configuration backups and archives that have files of a host."""
         return sources_view(files, parts.fleet.host(host_id))
 
     @routes.get("/api/hosts/<id:host_id>/files")
@@ -73,7 +73,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         source: Annotated[str | None, "Such as `snapshot-12`, `snapshot` or `archive`. Default: all."] = None,
         limit: Limit = ROWS,
     ) -> FileMatchList:
-        """Find files by their name in all saved settings and archives, also those that were deleted since."""
+        """Find files by their name in all configuration backups and archives, also deleted ones."""
         return await matches_view(files, parts.fleet.host(host_id), name, source, limit)
 
     @routes.get("/api/hosts/<id:host_id>/files/changes")

@@ -159,7 +159,7 @@ def blueprint(parts: Parts) -> Blueprint:
     async def configure_host(host_id: HostId, body: OptionsRequest) -> HostView:
         """Replace the options of a host.
 
-        Boot options apply from the next network boot, the others from the next rebuild.
+        Boot options apply from the next PXE boot, the others from the next rebuild.
         """
         return single_host_view(
             parts, await parts.provisioning.registry.configure(host_id, body.options, g.actor)

@@ -46,7 +46,7 @@ from provd.web.updates.api import node_updates_view
 DISCOVERIES = (
     ("", "Named in the DHCP offer (default)"),
     (Discovery.BOOT_SERVER.value, "Requested on port 4011, for UEFI that ignores offers with option 43"),
-    (Discovery.OFF.value, "None: provd does not answer its network boot"),
+    (Discovery.OFF.value, "None: provd does not answer its PXE boot"),
 )
 LOCAL_BOOTS = (
     ("", "Return to the firmware (default)"),
@@ -102,6 +102,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             note=summary.why or ("" if is_reason else note),
             late=late,
             system=system,
+            can_inspect=read(parts.baremetal.installer_access.find_live_image) is not None,
             can_drain=parts.proxmox.access.credentials.key is not None,
             blocked=blocked_actions(facts),
             type_name=f"{server_type.display_name} ({server_type.key})" if server_type else host.server_type,

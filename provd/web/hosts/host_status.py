@@ -90,7 +90,7 @@ def status_line(facts: Facts) -> StatusLine:
 def _hint_while_running(facts: Facts, running: Operation) -> str:
     """Return the hint for a running operation: why it is paused, what it does, or a password request."""
     if running.paused:
-        return f"It is paused: {running.paused}. Resume or cancel it on its page."
+        return f"It is paused: {running.paused}. Continue or cancel it on its page."
     unchanged = TRAITS[running.kind].running if facts.host.state in SETTLED else ""
     asks = f"Enter the cluster's root password on the page of {running.noun} {running.id}."
     return " ".join(filter(None, [unchanged, asks if facts.lacks_password else ""]))
@@ -100,14 +100,16 @@ def _failed_outlook(facts: Facts) -> StatusLine:
     """Return the status line of a failed host: the operation that failed, why, and what to press next."""
     ended = facts.ended
     if facts.host.retry_until is not None:
-        ahead = "“Retry from join” joins the installed system without reinstalling it."
+        ahead = "“Continue” joins the installed system without reinstalling it."
     elif ended is not None and ended.kind is Kind.ADD and facts.has_joined:
         ahead = f"It has joined the cluster. {MARK_AS_READY}"
     elif ended is not None and ended.kind is Kind.ADD:
         ahead = "Fix the cause, then press “Add again”. You do not have to install it again."
     else:
         button = "Replace" if ended is not None and ended.kind is Kind.REPLACE else "Rebuild"
-        ahead = f"The host boots from its local disk. Fix the cause, then press {button}."
+        is_cancelled = ended is not None and ended.outcome is Outcome.CANCELLED
+        first = "To start again," if is_cancelled else "Fix the cause, then"
+        ahead = f"The host boots from its local disk. {first} press {button}."
         if facts.has_joined:
             ahead += " If it works in the cluster as it should, press “Mark as ready” instead."
     if ended is None:

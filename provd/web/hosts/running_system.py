@@ -47,6 +47,8 @@ class RunningSystem:
 class GuestView(TypedDict):
     vmid: int
     name: str
+    label: str
+    """The guest as Proxmox VE names it."""
     status: str
 
 
@@ -135,7 +137,8 @@ def _with_contact(system: RunningSystem, contact: Contact) -> RunningSystem:
 
 def _view(system: RunningSystem) -> SystemView:
     guests = [
-        GuestView(vmid=guest.vmid, name=guest.name, status=guest.status) for guest in system.guests or ()
+        GuestView(vmid=guest.vmid, name=guest.name, label=guest.label, status=guest.status)
+        for guest in system.guests or ()
     ]
     return {
         "address": str(system.address) if system.address is not None else None,

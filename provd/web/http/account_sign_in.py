@@ -150,6 +150,8 @@ class AccountSignIn:
             with self._log_refusal(f"a sign-in as {account or 'an account without a role'}", browser):
                 if account is not None and password and not _TICKET.search(password.reveal()):
                     found, ticket = await self._ask_any_node(found, account, password)
+                    if ticket is None and account == ROOT:
+                        found, ticket = await self._ask_other_system(found, password)
                     if ticket is not None and ticket.NeedTFA:
                         return self._keep_half_login(
                             HalfLogin(account=account, node=found.node, ticket=ticket)
@@ -159,10 +161,21 @@ class AccountSignIn:
                     ):
                         return session
                 await trio.sleep_until(refuse_at)
-                raise NotSignedIn(
-                    f"Sign-in failed on {found.node.name or found.node.address}. Check the user name, realm "
-                    "and password. Accounts other than root@pam also need a role from an administrator."
-                )
+                raise NotSignedIn(self._refusal(found.node, name))
+
+    def _refusal(self, node: Candidate, name: str) -> str:
+        """Return the message for a refused password. It does not depend on whether the account has a role."""
+        failed = f"Sign-in failed on {node.name or node.address}."
+        if realm_of(name) == realm_of(ROOT) and self.cluster.was_reinstalled(node):
+            return (
+                f"{failed} provd has installed {node.name}. Unless you kept the old root password then, root "
+                "has the one that is set in provd for new hosts. Other Linux users may be gone. For a link "
+                "that needs no password, run `provd sign-in` on provd's machine."
+            )
+        return (
+            f"{failed} Check the user name, realm and password. Accounts other than root@pam also need a "
+            "role from an administrator."
+        )
 
     def half_login(self, secret: Secret) -> HalfLogin | None:
         """Return the sign-in with this cookie that waits for its second factor.
@@ -223,6 +236,25 @@ class AccountSignIn:
             failed.append(found.node)
             found = await self.cluster.find(failed) if len(failed) < MOST_NODES else None
         raise NoNode
+
+    async def _ask_other_system(
+        self, refused: LoginNode, password: Secret
+    ) -> tuple[LoginNode, Ticket | None]:
+        """Try root's password on one more node: one that provd has installed if `refused` is not, or the
+        reverse.
+
+        Root has its own password on each node. Returns that node and its ticket, or else `refused` and None.
+        """
+        was_reinstalled = self.cluster.was_reinstalled
+        alike = [
+            node for node in self.cluster.nodes() if was_reinstalled(node) == was_reinstalled(refused.node)
+        ]
+        with suppress(NoNode):
+            if (other := await self.cluster.find(alike)) and (
+                ticket := await self._ask_node(other.node, ROOT, password)
+            ):
+                return other, ticket
+        return refused, None
 
     async def _ask_node(
         self, node: Candidate, account: str, secret: Secret, challenge: str = ""

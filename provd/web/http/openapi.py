@@ -24,6 +24,7 @@ from werkzeug.routing import Rule
 from provd.domain.hosts import HostOptions, Mac
 from provd.domain.text.input_parser import is_list, key_of
 from provd.domain.text.secrets import Secret
+from provd.web.http import boot_routes
 from provd.web.http.endpoints import REQUIRED, STATUS, Argument, Media, Signature, routes_of
 from provd.web.http.idempotency import HEADER, LONGEST_KEY
 from provd.web.http.request_bodies import OPTION_TYPES
@@ -99,7 +100,7 @@ IDEMPOTENCY_KEY: Schema = {
 def document(app: Quart, version: str) -> Schema:
     """Return the OpenAPI 3.1 document that describes all API endpoints of `app`."""
     schemas = Schemas()
-    paths: dict[str, Schema] = {}
+    paths: dict[str, Schema] = dict(boot_routes.PATHS)
     for rule, route, signature in routes_of(app):
         if signature is None:
             continue

@@ -106,7 +106,7 @@ def about_health(parts: Parts) -> Iterator[Metric]:
     yield family(
         GaugeMetricFamily,
         "provd_node_settings_saved_timestamp_seconds",
-        "When the saved settings were last known to be current.",
+        "When the configuration backup was last known to be current.",
         "node",
         {report.name: report.saved_at.timestamp() for report in reports if report.saved_at is not None},
     )
@@ -130,7 +130,7 @@ def about_background_jobs(parts: Parts) -> Iterator[Metric]:
     """Yield the metric that has the time of each background job's last success."""
     successes = GaugeMetricFamily(
         "provd_duty_success_timestamp_seconds",
-        "When regular work last succeeded; 0 if never. Overdue work is in provd_concern.",
+        "When a background job last succeeded; 0 if never. A late job is in provd_concern.",
         labels=["name", "subject"],
     )
     for status in parts.fleet.background_jobs.statuses():

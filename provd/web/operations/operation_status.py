@@ -8,7 +8,8 @@ from attrs import evolve
 from provd.baremetal.progress.failures import explain, with_erased
 from provd.baremetal.progress.timeline import MILESTONES
 from provd.domain.activity import Activity, Event
-from provd.domain.guests.guest_progress import GuestStage
+from provd.domain.guests.guest_progress import GuestProgress, GuestStage
+from provd.domain.guests.last_guests import LastGuest
 from provd.domain.health import Contact
 from provd.domain.hosts import Host
 from provd.domain.lifecycle import State
@@ -100,6 +101,8 @@ class ProfileStepView(TypedDict):
 class GuestProgressView(TypedDict):
     vmid: int
     name: str
+    label: str
+    """The guest as Proxmox VE names it."""
     stage: GuestStage
     node: str | None
     """The node on which it is to run."""
@@ -138,11 +141,12 @@ def _guest_views(db: Db, operation: Operation) -> list[GuestProgressView]:
     """Return the progress of each guest that the operation moves, restores or starts."""
     if not (guests := guest_progress.of(db, operation.id)):
         return []
-    names = _guest_names(db)
+    known = _known_guests(db, guests)
     return [
         {
             "vmid": guest.vmid,
-            "name": names.get(guest.vmid, ""),
+            "name": known[guest.vmid].name,
+            "label": known[guest.vmid].label,
             "stage": guest.stage,
             "node": guest.node or None,
             "detail": guest.detail,
@@ -151,21 +155,23 @@ def _guest_views(db: Db, operation: Operation) -> list[GuestProgressView]:
     ]
 
 
-def _guest_names(db: Db) -> dict[int, str]:
-    """Return the names of the guests that were last seen on any node, by VMID."""
+def _known_guests(db: Db, guests: Sequence[GuestProgress]) -> dict[int, LastGuest]:
+    """Return these guests as they were last seen on any node, by VMID. An unknown one only has its ID."""
     readings = node_readings.everyone(db).values()
-    return {guest.vmid: guest.name for reading in readings for guest in reading.guests if guest.name}
+    seen = {guest.vmid: guest for reading in readings for guest in reading.guests if guest.name}
+    return {guest.vmid: seen.get(guest.vmid, LastGuest(vmid=guest.vmid)) for guest in guests}
 
 
 def _result(parts: Parts, operation: Operation, rows: Sequence[StepRow], *, is_latest: bool) -> Result | None:
     """Return the headline and problems of a finished operation, or None if it has no result to show.
 
-    A failed rescue has one if it saved some guests. The latest rescue of an offline node also names the lost
-    guests.
+    A rescue has its own if it saved only some guests. The latest rescue of an offline node also names the
+    lost guests.
     """
     read, host_id, result = parts.store.read, operation.host_id, result_of(operation, rows)
-    if operation.kind is Kind.GUESTS and operation.outcome is Outcome.FAILED:
-        result = read(lambda db: partly_rescued(guest_progress.of(db, operation.id), _guest_names(db)))
+    if operation.kind is Kind.GUESTS and operation.outcome in (Outcome.DONE, Outcome.FAILED):
+        guests = read(lambda db: guest_progress.of(db, operation.id))
+        result = partly_rescued(guests, read(lambda db: _known_guests(db, guests))) or result
     if result and is_latest and host_id is not None and _is_rescue_of_offline_node(parts, operation):
         return with_lost_guests(result, operation.hostname, read(lambda db: guest_orders.of(db, host_id)))
     return result

@@ -4,13 +4,14 @@ from collections import Counter
 from collections.abc import Collection, Sequence
 from enum import StrEnum
 
-from attrs import frozen
+from attrs import evolve, frozen
 
 from provd.domain.health import AT_WORK, Contact, Status
 from provd.domain.recovery.forecast import words
 from provd.domain.recovery.forecast.result import NodeForecast, Outcome
-from provd.domain.text.wording import capitalized, counted, listed
+from provd.domain.text.wording import age, capitalized, counted, listed
 from provd.monitoring.health.nodes import NodeReport
+from provd.store.database import now
 from provd.web.overview.guests import GuestState, NodeGuests
 from provd.web.updates.pending import Pending
 from provd.web.updates.schedule import ScheduleStatus
@@ -94,16 +95,22 @@ def _schedule_text(status: ScheduleStatus) -> str:
 def recovery_summary(forecasts: Sequence[NodeForecast], guests: Collection[NodeGuests]) -> Answer:
     """Summarize how many guests would come back if their node died, according to the forecasts.
 
-    A guest only counts as coming back if the node that has it now has a current result for it.
+    A guest only counts as coming back if the node that has it now has a result for it. One that is out of
+    date counts too, but then the answer gives its age, and is never good.
     """
     current = [forecast for forecast in forecasts if not forecast.problem]
+    known = [forecast for forecast in forecasts if forecast.scenarios]
     detail = capitalized(words.overall(forecasts)) if forecasts else ""
-    if not current:
+    if not known:
         return Answer(Tone.UNKNOWN, "Unknown", detail)
-    outcomes = words.worst_outcomes([scenario for forecast in current for scenario in forecast.scenarios])
+    if stale := [forecast.at for forecast in known if forecast.problem]:
+        risky = words.overall([evolve(forecast, problem="") for forecast in known])
+        risk = f"; {risky}" if words.at_risk(known) else ""
+        detail = f"Out of date: checked {age(min(stale), now())} ago{risk}"
+    outcomes = words.worst_outcomes([scenario for forecast in known for scenario in forecast.scenarios])
     seen = {
         (guest.vmid, guest.node.lower())
-        for forecast in current
+        for forecast in known
         for scenario in forecast.scenarios
         for guest in scenario.guests
     }
@@ -120,6 +127,8 @@ def recovery_summary(forecasts: Sequence[NodeForecast], guests: Collection[NodeG
     if expendable := counts[Outcome.EXPENDABLE]:
         detail += f"; {expendable} expendable"
     text = f"{counts[Outcome.COMES_BACK]} of {counted(present, 'guest')} would come back"
-    if counts[None]:
+    if counts[None] and counts[None] == len(present):
         text = f"No current forecast for {counted(counts[None], 'guest')}"
+    elif counts[None]:
+        detail += f"; no forecast for {counted(counts[None], 'guest')}"
     return Answer(tone, text if present else "No guest is known", detail)

@@ -43,6 +43,7 @@ class Chip:
     state: GuestState
     is_at_risk: bool = False
     moved_to: str = ""
+    is_lost: bool = False
 
     @property
     def remark(self) -> str:
@@ -52,6 +53,8 @@ class Chip:
         """
         if self.moved_to:
             return f"now on {self.moved_to}"
+        if self.is_lost and self.state is not GuestState.RUNNING:
+            return "lost"
         words = [self.state.value] if self.state is not GuestState.RUNNING else []
         return ", ".join([*words, "at risk"] if self.is_at_risk else words)
 
@@ -80,11 +83,13 @@ def guests_by_node(
     at_risk: Collection[int],
     failed: Collection[int],
     at: datetime,
+    lost: Collection[int] = (),
 ) -> dict[str, NodeGuests]:
     """Return the chips for each node's tile, from the cluster's list of guests or else the last readings.
 
     A guest that has left a dead node appears on both nodes. `known` has the names that the cluster has
-    forgotten. `failed` has the guests that HA has given up on.
+    forgotten. `failed` has the guests that HA has given up on, and `lost` those without
+    disk and backup.
     """
     last_known_guests = [guest for report in reports.values() for guest in report.reading.guests]
     names = {guest.vmid: guest.name for guest in last_known_guests} | {
@@ -110,7 +115,7 @@ def guests_by_node(
         state = _guest_state(guest.status if is_current else "", node)
         if state is GuestState.STOPPED and vmid in should_run:
             state = GuestState.DOWN
-        chips[node.name].append(Chip(vmid, name, state, vmid in at_risk))
+        chips[node.name].append(Chip(vmid, name, state, vmid in at_risk, is_lost=vmid in lost))
         if vmid in orphans and (home := orphans[vmid][0]) != node.name:
             chips[home].append(Chip(vmid, name, GuestState.MOVED, moved_to=node.name))
     return {

@@ -67,6 +67,13 @@ def overview_of(parts: Parts, nodes: Mapping[str, NodeReport], alerts: Sequence[
         at_risk=at_risk,
         failed={service.vmid for service in services if service.state == "error"},
         at=at,
+        lost={
+            guest.vmid
+            for forecast in forecasts
+            for scenario in forecast.scenarios
+            for guest in scenario.guests
+            if guest.is_gone and not forecast.problem
+        },
     )
     rows = attention_rows(
         alerts,
@@ -119,9 +126,9 @@ def _update_words(node: NodeReport, *, is_vouched: bool) -> str:
         return ""
     phrases = [counted(updates.count, "update") if updates.count else "No updates"] if is_vouched else []
     if is_vouched and updates.count and updates.restart_expected:
-        phrases.append("with a restart")
+        phrases.append("with a reboot")
     elif updates.restart_due:
-        phrases.append("restart due")
+        phrases.append("reboot due")
     if updates.pin:
         phrases.append("kernel pinned")
     return capitalized(", ".join(phrases))

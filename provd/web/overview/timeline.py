@@ -200,7 +200,7 @@ def _noun(operation: Operation) -> str:
     """Return the label of an operation, like `update`, or `failed update` if it did not succeed."""
     if operation.outcome is Outcome.DONE:
         return operation.noun
-    return f"{operation.outcome or 'unfinished'} {operation.noun}"
+    return f"{operation.outcome or 'running'} {operation.noun}"
 
 
 def _shape(operation: Operation) -> str:

@@ -51,6 +51,12 @@ class SystemProposalView(TypedDict):
     """What the other nodes use. Empty: the proposal is the configured file system."""
 
 
+class NetworkProposalView(TypedDict):
+    like: str
+    """The value for `network_like`."""
+    message: str
+
+
 class InstallCheckView(TypedDict):
     system: RootSystemView | None
     """None: a check says what is wrong with the request."""
@@ -58,6 +64,8 @@ class InstallCheckView(TypedDict):
     """Those that are not OK. `subnet` is about an address outside the network of the inspection."""
     untested: Sequence[Untested]
     """The parts that need your consent, in `accept_untested` of the request."""
+    network: NetworkProposalView | None
+    """A network with which the host has an address for each corosync link."""
 
 
 class InspectionView(TypedDict):
@@ -80,6 +88,8 @@ class InspectionView(TypedDict):
     """The usual choices for `filesystem` and `raid`."""
     proposal: SystemProposalView
     """Like the other nodes. It only applies if you send its values."""
+    can_create_cluster: bool
+    """provd has no cluster yet, so the request can have `new_cluster`."""
 
 
 def blueprint(parts: Parts, pages: Pages) -> Blueprint:
@@ -125,11 +135,13 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
     ) -> Accepted[OperationView] | InstallCheckView:
         """Confirm the inspected machine, erase the selected disks, and install it."""
         if dry_run:
-            system, checks = await parts.provisioning.machine_adder.check(host_id, body)
+            checked = await parts.provisioning.machine_adder.check(host_id, body)
+            network = checked.network
             return {
-                "system": _system_view(system) if system is not None else None,
-                "checks": [preflight_check_view(check) for check in checks],
-                "untested": untested_parts(checks),
+                "system": _system_view(checked.system) if checked.system is not None else None,
+                "checks": [preflight_check_view(check) for check in checked.checks],
+                "untested": untested_parts(checked.checks),
+                "network": {"like": network.node, "message": network.message} if network else None,
             }
         return accepted(await parts.provisioning.machine_adder.install(host_id, body, g.actor))
 
@@ -141,7 +153,6 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         except NotFound as exc:
             return await pages.missing(exc)
         current = parts.store.read(lambda db: inspections.current(db, host_id))
-        created = parts.proxmox.access.created
         return page.draw(
             host=host,
             operation=current[0] if current else None,
@@ -153,12 +164,15 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             has_power=bool(parts.baremetal.power.drivers(host)),
             untested=list(Untested),
             joins=parts.proxmox.access.joins(host),
-            can_create=not parts.proxmox.access.exists
-            and created is None
-            and not parts.server_types.is_standalone(host),
+            can_create=_can_create_cluster(parts, host),
         )
 
     return routes
+
+
+def _can_create_cluster(parts: Parts, host: Host) -> bool:
+    access = parts.proxmox.access
+    return not access.exists and access.created is None and not parts.server_types.is_standalone(host)
 
 
 def _has_booted(parts: Parts, host: Host, operation: Operation) -> bool:
@@ -190,6 +204,7 @@ def inspection_view(parts: Parts, host: Host, operation: Operation, inspection: 
             "disks": [inspection.key(disk) for disk in proposal.disks],
             "reason": proposal.reason,
         },
+        "can_create_cluster": _can_create_cluster(parts, host),
     }
 
 

@@ -113,7 +113,7 @@ def blueprint(fleet: Fleet, trail: BootTrail, recorder: PacketRecorder) -> Bluep
     @trails.get("/hosts/<id:host_id>/trail")
     @endpoint
     async def show_trail(host_id: HostId) -> TrailView:
-        """Show the steps of a host's last network boot."""
+        """Show the steps of a host's last PXE boot."""
         host = fleet.host(host_id)
         attempt = fleet.store.read(lambda db: last_attempt(db, host.id))
         return trail_view(host, trail, recorder, attempt)

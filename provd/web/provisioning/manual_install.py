@@ -81,7 +81,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
     async def show_installer_sheet(
         host_id: HostId,
         *,
-        snapshot: Annotated[int | None, "The ID of the saved settings. Default: the newest."] = None,
+        snapshot: Annotated[int | None, "The ID of the configuration backup. Default: the newest."] = None,
     ) -> InstallerSheet | Response:
         """Show what to enter in the installer for this node, and which disks to leave alone."""
         host = parts.fleet.host(host_id)

@@ -1,6 +1,6 @@
 """Checks the removal of a host from the cluster, before an operator confirms it."""
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from typing import TypedDict
 
 from attrs import frozen
@@ -42,6 +42,8 @@ class RemovalView(TypedDict):
     """They move to other nodes first."""
     lost_guests: Sequence[str]
     """They stay on a node that is offline."""
+    labels: Mapping[str, str]
+    """Each guest of these two lists as Proxmox VE names it."""
     remaining: Sequence[str]
     """The other nodes."""
     spare_votes: int | None
@@ -50,7 +52,8 @@ class RemovalView(TypedDict):
     forgets: Sequence[str]
     """What provd deletes or no longer looks after, as sentences."""
     ends_replacement: bool
-    """It does not run in the cluster, and provd deletes the saved settings that its replacement needs."""
+    """It does not run in the cluster, and provd deletes the configuration backup that its replacement needs.
+    """
 
 
 def blueprint(parts: Parts) -> Blueprint:
@@ -75,7 +78,7 @@ def removal_warnings(parts: Parts, host: Host) -> list[str]:
     saved, read, name = config_backups_view(parts, host), parts.store.read, host.hostname
     sentences = []
     if saved["snapshots"]:
-        sentences.append("provd deletes its saved settings, which a replacement needs.")
+        sentences.append("provd deletes its configuration backups, which a replacement needs.")
     if saved["archives"]:
         sentences.append(
             "provd deletes the archives of its rebuilds, which may have the only copy of files of the old "
@@ -115,6 +118,7 @@ async def removal_view(parts: Parts, host_id: HostId, request: RemovalCheckReque
         member=False,
         moved_guests=[],
         lost_guests=[],
+        labels={},
         remaining=[],
         spare_votes=None,
         steps=[],
@@ -139,7 +143,8 @@ async def removal_view(parts: Parts, host_id: HostId, request: RemovalCheckReque
     departing = options.member
     if departing is None or survey is None or survey.cluster is None:
         return view
-    guests = [guest.label for guest in survey.guests or () if guest.node == departing.name]
+    labels = {guest.id_and_name: guest.label for guest in survey.guests or () if guest.node == departing.name}
+    guests = list(labels)
     if survey.guests is None:
         guests = ["All guests that provd could not read"]
     rest, moves = survey.cluster.without_node(departing.name), options.guests is not Guests.STAY
@@ -148,6 +153,7 @@ async def removal_view(parts: Parts, host_id: HostId, request: RemovalCheckReque
         "member": True,
         "moved_guests": guests if moves else [],
         "lost_guests": [] if moves else guests,
+        "labels": {guest: labels.get(guest, guest) for guest in guests},
         "remaining": sorted(node.name for node in rest.nodes),
         "spare_votes": rest.spare_votes(),
     }

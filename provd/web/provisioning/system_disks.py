@@ -37,7 +37,7 @@ class SystemDisksView(TypedDict):
     count: int
     """How many disks the system needs."""
     needs_restart: bool
-    """The installer does not wait for the selection: restart the machine afterwards."""
+    """The installer does not wait for the selection: reboot the machine afterwards."""
     disks: Sequence[InspectedDiskView]
     """All disks of the machine, as far as they are known."""
     in_the_way: Sequence[str]

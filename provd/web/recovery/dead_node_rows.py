@@ -11,7 +11,7 @@ from provd.domain.guests.last_guests import LastGuest
 from provd.domain.recovery.forecast import words
 from provd.domain.recovery.forecast.result import Failure, GuestForecast, NodeForecast, Origin, Way
 from provd.domain.recovery.rescue import PlannedGuest, RescuePlan, Source, Verdict, real_losses
-from provd.domain.text.wording import age, guest_label, listed
+from provd.domain.text.wording import age, listed
 from provd.recovery.replace.checks import QUORUM
 
 _KEEP = "Keep the old disk."
@@ -22,7 +22,7 @@ class Row:
     """One guest in the table on the page of a dead node."""
 
     vmid: int
-    name: str
+    label: str
     source: str = ""
     """Where the guest would come back from, with the age of that data, or where it is now."""
     loses_since: datetime | None = None
@@ -50,7 +50,7 @@ def stored_rows(
     for guest in sorted(
         last_known_guests, key=lambda guest: (not guest.is_down, order.get(guest.vmid, len(order)))
     ):
-        row = Row(vmid=guest.vmid, name=guest.name)
+        row = Row(vmid=guest.vmid, label=guest.label)
         if guest.moved_to:
             row = evolve(
                 row, source=f"It {'runs' if guest.runs_there else 'is stopped'} on {guest.moved_to}."
@@ -60,7 +60,7 @@ def stored_rows(
             if guest.vmid in milder and milder[guest.vmid].origin is Origin.DATA_DISK:
                 row = evolve(row, note="If its data disk has survived, the replacement uses that.")
         else:
-            row = evolve(row, warning=f"Its copies are unknown. {_KEEP}")
+            row = evolve(row, warning=f"Its backups are unknown. {_KEEP}")
         rows.append(row)
     return rows
 
@@ -75,7 +75,9 @@ def _guest_forecasts(forecast: NodeForecast | None, failure: Failure) -> dict[in
 def _from_forecast(row: Row, guest: GuestForecast, at: datetime) -> Row:
     """Fill a guest's row from its forecast: the copy that it would come from, its age, and what it lacks."""
     if guest.way is Way.NONE:
-        return evolve(row, warning=f"No {'known ' if guest.origin is Origin.UNKNOWN else ''}copy. {_KEEP}")
+        return evolve(
+            row, warning=f"No {'known ' if guest.origin is Origin.UNKNOWN else ''}backup or replica. {_KEEP}"
+        )
     lacks = [
         *(volume.key for volume in guest.volumes if not volume.is_saved),
         *(loss.key for loss in real_losses(guest.without)),
@@ -116,7 +118,7 @@ def _from_plan(
     guest: PlannedGuest, guests: Mapping[int, PlannedGuest], at: datetime, *, has_moved: bool
 ) -> Row:
     """Return the row for a guest of a rescue plan: its source, losses, notes and the label of its button."""
-    row = Row(vmid=guest.vmid, name=guest.name)
+    row = Row(vmid=guest.vmid, label=guest.label)
     if guest.verdict is Verdict.CANNOT_COME:
         return evolve(row, warning=f"Cannot be rescued. {_KEEP}", why=f"{guest.message} {guest.advice}")
     if guest.source is None:
@@ -133,7 +135,7 @@ def _from_plan(
     elif guest.source is Source.SHARED:
         source = "Its own disks" if has_moved else "Shared storage"
     if guest.after:
-        servers = listed([guest_label(vmid, guests[vmid].name) for vmid in guest.after])
+        servers = listed([guests[vmid].label for vmid in guest.after])
         notes += [f"Comes after {servers}.", guest.message]
     elif guest.verdict is Verdict.BY_HA:
         notes.append("HA is about to recover it.")

@@ -13,7 +13,7 @@ from provd.domain.errors import Conflict
 from provd.domain.hosts import Host, HostId
 from provd.domain.operations import Kind
 from provd.domain.recovery.failback import ReturnOrders, Spare
-from provd.domain.text.wording import guest_label, listed
+from provd.domain.text.wording import listed
 from provd.parts import Parts
 from provd.recovery.failback import choices as record
 from provd.recovery.failback.operation import resolve_orders
@@ -32,6 +32,8 @@ from provd.web.rendering import fragment, wants_fragment
 class ReturningGuestView(TypedDict):
     vmid: int
     name: str
+    label: str
+    """The guest as Proxmox VE names it."""
     node: str | None
     """Where it is now."""
     can_return: bool
@@ -49,6 +51,8 @@ class OldVolumeView(TypedDict):
     volume: str
     vmid: int
     name: str
+    label: str
+    """The guest as Proxmox VE names it."""
     key: str
     used_until: Time
     """The time of the rescue."""
@@ -80,7 +84,7 @@ def return_card(parts: Parts, host: Host) -> dict[str, object]:
     if host.id not in parts.store.read_cached(failback.hosts) or host.hostname not in online_nodes(parts):
         return {}
     guests, spares = read(lambda db: (failback.of(db, host.id), failback.spares(db, host.id)))
-    names = listed([guest_label(guest.vmid, guest.name) for guest in guests.values()])
+    names = listed([guest.label for guest in guests.values()])
     return {"guests": len(guests), "names": names, "volumes": len(spares)}
 
 
@@ -130,6 +134,7 @@ def _guest_view(planned_failback: PlannedFailback) -> ReturningGuestView:
     return {
         "vmid": planned_failback.guest.vmid,
         "name": planned_failback.guest.name,
+        "label": planned_failback.guest.label,
         "node": planned_failback.stored.node if planned_failback.stored else None,
         "can_return": not planned_failback.obstacle,
         "restarts": planned_failback.restarts,
@@ -160,6 +165,7 @@ def _volume_view(spare: Spare, planner: Planner, *, is_spare: bool) -> OldVolume
         "volume": old.name,
         "vmid": guest.vmid,
         "name": guest.name,
+        "label": guest.label,
         "key": old.key,
         "used_until": rfc3339(guest.at),
         "in_use": in_use,
@@ -172,14 +178,15 @@ def _volume_view(spare: Spare, planner: Planner, *, is_spare: bool) -> OldVolume
 def _comparison(spare: Spare, observed: HomeObservation, in_use: str | None) -> str:
     """Return the sentences that compare a rescued guest's old volume with the volume that it uses now."""
     guest, stored = spare.guest, observed.stored(spare.guest)
-    state = "was created or changed after" if spare.volume.is_newer else "has the data from before"
+    failure = f"has the data from the time when {observed.home.node} failed, before"
+    state = "was created or changed after" if spare.volume.is_newer else failure
     old = f"{spare.volume.name} on {observed.home.node} {state} the rescue of {guest.at:%F %R} UTC."
     if not observed.home.has(spare.volume.name):
         old += " Its storage does not answer, so it may be gone."
     if stored is None or in_use is None:
         return f"{old} The guest {'has nothing in its place' if stored else 'no longer exists'}."
     since = (
-        f": the copy of {guest.data_at:%F %R} UTC, with all changes since the rescue" if guest.data_at else ""
+        f": the data of {guest.data_at:%F %R} UTC, with all changes since the rescue" if guest.data_at else ""
     )
     return f"{old} The guest uses {in_use} on {stored.node}{since}."
 

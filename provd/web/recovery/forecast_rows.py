@@ -1,13 +1,13 @@
 """Arranges a node's forecast for the page. What is the same after both failures appears once."""
 
 from collections import defaultdict
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from datetime import datetime
 from itertools import pairwise
 from math import log
 from typing import TypeVar
 
-from attrs import frozen
+from attrs import evolve, frozen
 
 from provd.domain.recovery.forecast import words
 from provd.domain.recovery.forecast.gaps import Gap, risk_of
@@ -82,7 +82,8 @@ class NodeRow:
     """The forecast of one node, arranged for the page Recovery."""
 
     forecast: NodeForecast
-    headline: str
+    answers: Mapping[str, str]
+    """What would become of its guests, by failure."""
     risk: Severity | None
     guests: Sequence[GuestRow]
     settings: Age | None
@@ -90,6 +91,16 @@ class NodeRow:
     stops: Sequence[tuple[str, Effect]]
     obstacles: Sequence[tuple[str, Effect]]
     fits: Sequence[tuple[str, str]]
+
+    @property
+    def lines(self) -> list[list[GuestRow]]:
+        """The guests by the line that they share: those that need no action and have the same result."""
+        lines = defaultdict[object, list[GuestRow]](list)
+        for row in self.guests:
+            result = tuple((failure, evolve(shown, age=Age(shown.age.text))) for failure, shown in row.fates)
+            is_alone = row.is_exposed or row.guest.is_expendable or any(shown.volumes for _, shown in result)
+            lines[row.guest.vmid if is_alone else result].append(row)
+        return list(lines.values())
 
 
 def node_rows(forecasts: Sequence[NodeForecast], gaps: Sequence[Gap]) -> list[NodeRow]:
@@ -128,7 +139,7 @@ def _node_row(forecast: NodeForecast, gaps: Sequence[Gap]) -> NodeRow:
     rows = [_guest_row(cases, outcomes[vmid], at, gaps) for vmid, cases in guests.items()]
     return NodeRow(
         forecast=forecast,
-        headline=words.headline(forecast),
+        answers=words.answers(forecast),
         risk=risk_of(forecast),
         guests=sorted(rows, key=lambda row: (list(Outcome).index(row.outcome), not row.is_exposed)),
         settings=Age(age(saved, at), bar(saved, at)) if saved else None,
@@ -139,7 +150,7 @@ def _node_row(forecast: NodeForecast, gaps: Sequence[Gap]) -> NodeRow:
             (scenario.failure, effect) for scenario in scenarios for effect in scenario.obstacles
         ),
         fits=_label_by_failure(
-            (scenario.failure, words.ROOM[scenario.fits]) for scenario in scenarios if scenario.guests
+            (scenario.failure, text) for scenario in scenarios if (text := words.capacity(scenario))
         ),
     )
 
@@ -173,7 +184,7 @@ def _shown_recovery(guest: GuestForecast, at: datetime) -> ShownRecovery:
         ),
         volumes=tuple(
             Volume(volume.key, volume.name, volume.origin, volume.is_expendable, words.exposure(volume))
-            for volume in words.exposed(guest)
+            for volume in words.remarkable(guest)
         ),
         notes=tuple(words.notes(guest)),
     )

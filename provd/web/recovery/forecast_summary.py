@@ -2,7 +2,7 @@
 
 from collections.abc import Sequence
 
-from provd.domain.recovery.forecast.result import GuestForecast, Outcome
+from provd.domain.recovery.forecast.result import Outcome
 from provd.domain.text.wording import age, listed
 from provd.web.recovery.forecast_rows import NodeRow
 
@@ -20,17 +20,23 @@ def loss_sentences(nodes: Sequence[NodeRow]) -> list[str]:
 
     They only promise that nothing is lost if no node is at risk.
     """
-    current = [node for node in nodes if node.forecast.scenarios and not node.forecast.problem]
-    rows = [row for node in current for row in node.guests]
+    known = [node for node in nodes if node.forecast.scenarios]
+    current = [node for node in known if not node.forecast.problem]
+    rows = [row for node in known for row in node.guests if not row.guest.is_gone]
     names = {
-        outcome: listed(dict.fromkeys(_name(row.guest) for row in rows if row.outcome is outcome), _NAMED)
+        outcome: listed(dict.fromkeys(row.guest.label for row in rows if row.outcome is outcome), _NAMED)
         for outcome in Outcome
     }
     sentences, start = [], f"If {'a' if nodes[1:] else 'your'} node died tonight,"
     if losses := [text.format(names[outcome]) for outcome, text in _LOSSES.items() if names[outcome]]:
         sentences.append(f"{start} you could lose {', and '.join(losses)}.")
-    if unknown := [node.forecast.node for node in nodes if node not in current]:
+    gone = (row.guest for node in known for row in node.guests if row.guest.is_gone)
+    if lost := dict.fromkeys(guest.label for guest in gone if not guest.is_expendable):
+        sentences.append(f"Lost already: {listed(lost, _NAMED)}.")
+    if unknown := [node.forecast.node for node in nodes if node not in known]:
         sentences.append(f"provd cannot tell what you would lose with {listed(unknown, _NAMED)}.")
+    if stale := [node.forecast.node for node in known if node not in current]:
+        sentences.append(f"The result for {listed(stale, _NAMED)} is out of date.")
     sentences += [text.format(names[outcome]) for outcome, text in _DOUBTS.items() if names[outcome]]
     if sentences:
         return sentences
@@ -43,18 +49,13 @@ def loss_sentences(nodes: Sequence[NodeRow]) -> list[str]:
     return [answer, *_oldest_copy(current)]
 
 
-def _name(guest: GuestForecast) -> str:
-    """Return the guest's name in quotes with its VMID, because "112 photos" would read as an amount."""
-    return f"“{guest.name}” ({guest.vmid})" if guest.name else f"guest {guest.vmid}"
-
-
 def _oldest_copy(nodes: Sequence[NodeRow]) -> list[str]:
     """Return a sentence about the needed guest with the oldest backup or replica, in a list.
 
     Empty if none has one.
     """
     copies = [
-        (guest.data_at, node.forecast.at, _name(guest))
+        (guest.data_at, node.forecast.at, guest.label)
         for node in nodes
         for scenario in node.forecast.scenarios
         for guest in scenario.guests
@@ -63,4 +64,7 @@ def _oldest_copy(nodes: Sequence[NodeRow]) -> list[str]:
     if not copies:
         return []
     data_at, at, label = min(copies)
-    return [f"Changes since the last copy would be lost: {age(data_at, at)} for {label} at the last check."]
+    return [
+        "Changes since the last backup or replication would be lost: "
+        f"{age(data_at, at)} for {label} at the last check."
+    ]

@@ -21,6 +21,7 @@ from provd.domain.recovery.forecast.result import (
     VolumeForecast,
     Way,
 )
+from provd.domain.text.wording import guest_label
 from provd.web.json_views import Time, rfc3339
 
 
@@ -30,6 +31,8 @@ class GapCauseView(TypedDict):
     """The job or the storage that is at fault."""
     storage: str
     """One for backups that survives the node."""
+    is_final: bool
+    """The volume is missing even now, and its guest has no backup."""
 
 
 class VolumeForecastView(TypedDict):
@@ -68,7 +71,7 @@ class GuestForecastView(TypedDict):
     without: Sequence[MissingPartView]
     """What it lacks after a rescue."""
     after: Sequence[int]
-    """The servers that have to run first."""
+    """The infrastructure guests that have to run first."""
     message: str
     is_expendable: bool
 
@@ -88,7 +91,9 @@ class ScenarioView(TypedDict):
     stops: Sequence[EffectView]
     obstacles: Sequence[EffectView]
     fits: bool | None
-    """Whether the other nodes can take each guest that has a copy. null: no other node runs."""
+    """Whether the other nodes can take each guest whose data they reach. null: no other node runs."""
+    resets: Sequence[str]
+    """The other nodes that HA would reset, because they lose quorum."""
 
 
 class BackupPlaceView(TypedDict):
@@ -129,6 +134,8 @@ class GapView(EffectView):
 class ExpendableView(TypedDict):
     vmid: int
     name: str
+    label: str
+    """The guest as Proxmox VE names it."""
     key: str
     """Empty: the whole guest."""
     volume: str
@@ -204,6 +211,7 @@ def _scenario_view(scenario: Scenario) -> ScenarioView:
         "stops": [_effect_view(effect) for effect in scenario.stops],
         "obstacles": [_effect_view(effect) for effect in scenario.obstacles],
         "fits": scenario.fits,
+        "resets": scenario.resets,
     }
 
 
@@ -239,7 +247,12 @@ def _volume_view(volume: VolumeForecast) -> VolumeForecastView:
         "data_at": _time(volume.data_at),
         "older_backup": volume.older_backup,
         "survives": volume.survives,
-        "cause": {"reason": cause.reason, "subject": cause.subject, "storage": cause.storage}
+        "cause": {
+            "reason": cause.reason,
+            "subject": cause.subject,
+            "storage": cause.storage,
+            "is_final": cause.is_final,
+        }
         if (cause := volume.cause)
         else None,
         "is_expendable": volume.is_expendable,
@@ -285,6 +298,7 @@ def _expendable_view(mark: Mark) -> ExpendableView:
     return {
         "vmid": mark.vmid,
         "name": mark.name,
+        "label": guest_label(mark.kind, mark.vmid, mark.name),
         "key": mark.key,
         "volume": mark.volume,
         "by": mark.by,

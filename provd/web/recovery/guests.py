@@ -19,9 +19,13 @@ from provd.web.json_views import OperationView, Time, operation_view, rfc3339
 class GuestTaskView(TypedDict):
     vmid: int
     name: str
+    label: str
+    """The guest as Proxmox VE names it."""
     node: str
     """The node that has its configuration."""
     template: bool
+    was_off: bool
+    """It was off on purpose before its node died."""
     fate: RecoveryOption
     message: str
     checked_at: Time
@@ -61,8 +65,10 @@ def _task_view(task: GuestTask) -> GuestTaskView:
     return {
         "vmid": task.vmid,
         "name": finding.name,
+        "label": task.label,
         "node": finding.node,
         "template": finding.is_template,
+        "was_off": finding.was_off,
         "fate": finding.fate,
         "message": finding.message,
         "checked_at": rfc3339(task.checked_at),

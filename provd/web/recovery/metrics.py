@@ -21,9 +21,9 @@ _FAMILIES = {
         ("failure",),
     ),
     "unsaved_volumes": ("Needed volumes and directories that would not come back, or may not.", ("failure",)),
-    "fits": ("1 if the other nodes can take each guest that has a copy.", ("failure",)),
+    "fits": ("1 if the other nodes can take each guest whose data they reach.", ("failure",)),
     "stops": ("1 for each thing that stops with the node, or may stop.", ("failure", "name", "severity")),
-    "obstacles": ("1 for each thing in the way of a rescue or replacement.", ("failure", "name", "severity")),
+    "obstacles": ("1 for each blocker of a rescue or replacement.", ("failure", "name", "severity")),
 }
 
 

@@ -22,8 +22,10 @@ from provd.provisioning.preflight.run import PreflightReport
 from provd.provisioning.preflight.view import (
     ForecastView,
     PreflightCheckView,
+    RootPasswordView,
     forecast_view,
     preflight_check_view,
+    root_password_view,
     untested_parts,
 )
 from provd.recovery.replace.facts import ReplacementFacts, ReplaceRequest
@@ -63,6 +65,8 @@ class VolumeFateView(TypedDict):
 class GuestFateView(TypedDict):
     vmid: int
     name: str
+    label: str
+    """The guest as Proxmox VE names it."""
     fate: RecoveryOption
     message: str
     backup: str | None
@@ -88,8 +92,9 @@ class ReplacementView(TypedDict):
     snapshot_current_at: Time | None
     """When these settings were saved, or last found unchanged."""
     restore: Restore
+    root_password: RootPasswordView
     forecast: ForecastView | None
-    """What comes back from the saved settings, and what does not."""
+    """What comes back from the configuration backup, and what does not."""
     cards: Sequence[CardMappingView]
     """Empty for the same machine."""
     new_cards: Mapping[str, str]
@@ -123,6 +128,7 @@ def replacement_view(parts: Parts, report: PreflightReport, facts: ReplacementFa
         "snapshot_at": rfc3339(facts.snapshot.taken_at) if facts.snapshot is not None else None,
         "snapshot_current_at": rfc3339(facts.current_at) if facts.current_at is not None else None,
         "restore": facts.newcomer.restoration.restore,
+        "root_password": root_password_view(facts.newcomer),
         "forecast": forecast_view(lists, report) if (lists := facts.newcomer.restoration.forecast) else None,
         "cards": [
             {
@@ -156,6 +162,7 @@ def _guest_recovery_view(facts: ReplacementFacts, recovery: GuestRecovery) -> Gu
     return {
         "vmid": guest.vmid,
         "name": guest.name,
+        "label": guest.label,
         "fate": recovery.fate,
         "message": f"{recovery.message} provd restores its final backup {final}."
         if final
@@ -211,7 +218,7 @@ def blueprint(parts: Parts) -> Blueprint:
             bool, "Only check, and show the proposed network cards and the fate of each guest."
         ] = False,
     ) -> Accepted[OperationView] | ReplacementView | Response:
-        """Replace a dead cluster node with a new disk or another machine, from its saved settings.
+        """Replace a dead cluster node with a new disk or another machine, from its configuration backup.
 
         A replacement that is blocked gets status 409 with the blocking `checks`.
         """

@@ -10,7 +10,7 @@ from provd.domain.checks import Result
 from provd.domain.hosts import HostId
 from provd.domain.recovery.rescue import PlannedGuest, RescuePlan, RescueRequest, Source, Verdict
 from provd.domain.text.labels import check_words
-from provd.domain.text.wording import age, counted, guest_label, listed
+from provd.domain.text.wording import age, counted, listed
 from provd.parts import Parts
 from provd.provisioning.preflight.view import PreflightCheckView, preflight_check_view
 from provd.web.http.endpoints import Accepted, endpoint
@@ -43,6 +43,8 @@ class BackupChoiceView(TypedDict):
 class PlannedGuestView(TypedDict):
     vmid: int
     name: str
+    label: str
+    """The guest as Proxmox VE names it."""
     verdict: Verdict
     """With `needs_consent`, it comes only if the request names its losses in `without`."""
     summary: str
@@ -136,9 +138,7 @@ def _conclusion(plan: RescuePlan) -> str:
     if blocking := dict.fromkeys(check_words(check.name) for check in plan.checks if check.blocks):
         return f"The rescue is blocked ({', '.join(blocking)})."
     coming = plan.accepted()
-    stuck = [
-        guest_label(guest.vmid, guest.name) for guest in plan.guests if guest.verdict is Verdict.CANNOT_COME
-    ]
+    stuck = [guest.label for guest in plan.guests if guest.verdict is Verdict.CANNOT_COME]
     partly = sum(guest.has_real_loss for guest in plan.guests)
     losses = f", {partly} of them with losses" if partly else ""
     sentences = [
@@ -167,6 +167,7 @@ def _guest_view(guest: PlannedGuest, at: datetime) -> PlannedGuestView:
     return {
         "vmid": guest.vmid,
         "name": guest.name,
+        "label": guest.label,
         "verdict": guest.verdict,
         "summary": _summary(guest, at),
         "message": guest.message,

@@ -5,23 +5,22 @@ from collections.abc import Mapping, Sequence
 from attrs import evolve
 
 from provd.domain.guests.guest_orders import GuestTask
-from provd.domain.guests.guest_progress import NOT_STARTED, GuestProgress, GuestStage
+from provd.domain.guests.guest_progress import NOT_RESCUED, NOT_STARTED, GuestProgress, GuestStage
+from provd.domain.guests.last_guests import LastGuest
 from provd.domain.guests.recovery_options import RecoveryOption
-from provd.domain.text.wording import guest_label, listed
+from provd.domain.text.wording import listed
 from provd.web.operations.result import Result
 
-_NOT_RESCUED = "Not rescued: {}."
 
+def partly_rescued(guests: Sequence[GuestProgress], known: Mapping[int, LastGuest]) -> Result | None:
+    """Return the result of a rescue that saved some guests, and had no target node for the others.
 
-def partly_rescued(guests: Sequence[GuestProgress], names: Mapping[int, str]) -> Result | None:
-    """Return the result of a failed rescue that saved some guests, and had no target node for the others.
-
-    Such a rescue counts as failed. None if it saved all or none, or if a guest with a target node failed.
+    None if it saved all or none, or if a guest with a target node failed.
     """
 
     def named(some: Sequence[GuestProgress]) -> str:
         """Return the labels of these guests as a list in words."""
-        return listed([guest_label(guest.vmid, names.get(guest.vmid, "")) for guest in some])
+        return listed([known[guest.vmid].label for guest in some])
 
     left = [guest for guest in guests if guest.stage is not GuestStage.DONE]
     if len(left) in (0, len(guests)) or any(guest.node for guest in left):
@@ -29,7 +28,7 @@ def partly_rescued(guests: Sequence[GuestProgress], names: Mapping[int, str]) ->
     started = [guest for guest in guests if guest not in left and guest.detail != NOT_STARTED]
     return Result(
         f"Guests rescued: {len(guests) - len(left)} of {len(guests)}",
-        [_NOT_RESCUED.format(named(left))],
+        [NOT_RESCUED.format(named(left))],
         achieved=f"Running again: {named(started)}." if started else "",
     )
 
@@ -43,7 +42,9 @@ def with_lost_guests(result: Result, node: str, tasks: Sequence[GuestTask]) -> R
     lost = [task for task in tasks if task.finding.fate is RecoveryOption.LOST and not task.finding.actions]
     if not lost:
         return result
-    names = listed([guest_label(task.vmid, task.finding.name) for task in lost])
-    others = [problem for problem in result.problems if problem != _NOT_RESCUED.format(names)]
-    warning = f"Not rescued: {names}, of which provd found no copy. Keep the old disks of {node}."
+    names = listed([task.label for task in lost])
+    others = [problem for problem in result.problems if problem != NOT_RESCUED.format(names)]
+    warning = (
+        f"Not rescued: {names}, of which provd found no backup or replica. Keep the old disks of {node}."
+    )
     return evolve(result, problems=[*others, warning], is_final=len(lost) == len(tasks))

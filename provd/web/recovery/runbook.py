@@ -21,7 +21,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
     @routes.get("/api/recovery/sheet")
     @endpoint
     async def show_recovery_sheet() -> RecoverySheet:
-        """Show the addresses, disks, copies and steps for the day when a node dies. It has no secret."""
+        """Show the addresses, disks, backups and steps for the day when a node dies. It has no secret."""
         return recovery_sheet(await _facts(parts))
 
     @routes.get("/recovery/sheet")

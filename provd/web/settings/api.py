@@ -64,7 +64,7 @@ def blueprint(parts: Parts) -> Blueprint:
     @api.post("/network")
     @endpoint
     async def confirm_network(body: NetworkRequest) -> SettingsView:
-        """Confirm the network, and start to answer network boot requests.
+        """Confirm the network, and start to answer PXE boot requests.
 
         provd's proposal fills in what is not given.
         """

@@ -30,7 +30,7 @@ class OwnAddressView(TypedDict):
 class SettingsView(TypedDict):
     settings: Sequence[SettingView]
     network_confirmed: bool
-    """False: provd answers no DHCP request, because nobody has decided about network boot."""
+    """False: provd answers no DHCP request, because nobody has decided about PXE boot."""
     public_url_outdated: bool
     """It has an address that provd's machine no longer has. Confirming the network replaces it."""
     proposal: Mapping[str, str]

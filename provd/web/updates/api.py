@@ -46,7 +46,7 @@ class PinView(TypedDict):
     holds_back: str
     """The newest kernel that is installed or pending."""
     can_try: bool
-    """A restart with `unpin_kernel` tries that kernel."""
+    """A reboot with `unpin_kernel` tries that kernel."""
     message: str
     advice: str
     command: str
@@ -66,7 +66,7 @@ class PendingView(TypedDict):
     pin: PinView | None
     """null: provd knows of none that holds a kernel back."""
     old_kernels: Sequence[str]
-    """The next update or restart removes them."""
+    """The next update or reboot removes them."""
     restart_due: bool | None
     restart_reason: str | None
     restart_expected: bool
@@ -81,12 +81,12 @@ class PendingList(TypedDict):
 
 class OutlookView(TypedDict):
     summary: str
-    """For people: what is installed, whether it restarts, and which guests are interrupted."""
+    """For people: what is installed, whether it reboots, and which guests are interrupted."""
     restarts: bool
     moved_with_restart: Sequence[int]
     """These guests restart on their way to another node, and again on their way back."""
     shut_down: Sequence[int]
-    """These guests are off while the node restarts."""
+    """These guests are off while the node reboots."""
 
 
 class MemberCheckView(TypedDict):
@@ -126,7 +126,7 @@ def blueprint(parts: Parts) -> Blueprint:
     @api.get("/hosts/<id:host_id>/updates")
     @endpoint
     async def show_host_updates(host_id: HostId) -> PendingView:
-        """Show the pending updates of a node as of the last check, and whether a restart is due."""
+        """Show the pending updates of a node as of the last check, and whether a reboot is due."""
         return pending_view(parts, parts.fleet.host(host_id))
 
     @api.get("/cluster/updates")
@@ -148,7 +148,7 @@ def blueprint(parts: Parts) -> Blueprint:
     async def update_host(
         host_id: HostId, body: UpdateRequest, *, dry_run: DryRun = False
     ) -> Accepted[OperationView] | MemberCheckView | Response:
-        """Install the updates of a node. If they need a restart, its guests migrate away and back.
+        """Install the updates of a node. If they need a reboot, its guests migrate away and back.
 
         An update that is blocked gets status 409 with the blocking `checks`.
         """
@@ -172,9 +172,9 @@ def blueprint(parts: Parts) -> Blueprint:
     async def restart_host(
         host_id: HostId, body: RestartRequest, *, dry_run: DryRun = False
     ) -> Accepted[OperationView] | MemberCheckView | Response:
-        """Restart a node as an update would: its guests migrate away and back.
+        """Reboot a node as an update would: its guests migrate away and back.
 
-        A restart that is blocked gets status 409 with the blocking `checks`.
+        A reboot that is blocked gets status 409 with the blocking `checks`.
         """
         if not dry_run:
             return _started(await parts.updates.restart_starter.start_node(host_id, g.actor, body))
@@ -186,7 +186,7 @@ def blueprint(parts: Parts) -> Blueprint:
     async def restart_cluster(
         body: ClusterRestartRequest, *, dry_run: DryRun = False
     ) -> Accepted[RenewalStatus] | MemberCheckList | Response:
-        """Restart nodes one at a time. `/api/cluster/renewal` shows, pauses, resumes and ends it."""
+        """Reboot nodes one at a time. `/api/cluster/renewal` shows, pauses, resumes and ends it."""
         if dry_run:
             return await check_each(body, Kind.RESTART)
         await parts.updates.rollouts.start(body, g.actor, Kind.RESTART)
@@ -248,8 +248,8 @@ def _outlook_view(outlook: Outlook, installs: str, old_kernels: Sequence[str] = 
         )
         if guests
     ]
-    restart = ["It restarts", *(interrupted or ["No guest is interrupted"])]
-    otherwise = "It restarts only if a package requests that" if outlook.may_restart else "No restart"
+    restart = ["It reboots", *(interrupted or ["No guest is interrupted"])]
+    otherwise = "It reboots only if a package requests that" if outlook.may_restart else "No reboot"
     sentences = [installs, *(restart if outlook.restarts else [otherwise])]
     if old_kernels:
         sentences.append(f"Old kernels are removed: {listed(old_kernels)}")

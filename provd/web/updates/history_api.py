@@ -101,7 +101,7 @@ def blueprint(parts: Parts) -> Blueprint:
         limit: Limit = 20,
         offset: Annotated[int, "Leave out so many runs."] = 0,
     ) -> UpdateHistoryView:
-        """List updates and restarts with their results, newest first, also failed and skipped ones."""
+        """List updates and reboots with their results, newest first, also failed and skipped ones."""
         if offset < 0:
             raise Invalid("the offset must not be negative", "offset")
         found = read(lambda db: history.history(db, package=package, limit=limit, offset=offset))
@@ -115,10 +115,10 @@ def blueprint(parts: Parts) -> Blueprint:
     @api.get("/operations/<id:operation_id>/result")
     @endpoint
     async def show_update_result(operation_id: OperationId) -> UpdateResultView:
-        """Show what an update or a restart has changed."""
+        """Show what an update or a reboot has changed."""
         operation = read(lambda db: operations.get(db, operation_id))
         if operation.kind not in RECORDED_KINDS:
-            raise NotFound(f"operation {operation_id} is no update and no restart")
+            raise NotFound(f"operation {operation_id} is no update and no reboot")
         return _result_view(Attempt(operation, read(lambda db: results.of(db, operation_id))))
 
     return api

@@ -53,7 +53,7 @@ class Row:
         if updates.packages:
             return counted(updates.packages, "package") + (", new kernel" if self.new_kernel else "")
         if updates.restart_due:
-            return "Restart due"
+            return "Reboot due"
         if self.pin:
             return "Kernel held back"
         return f"{counted(updates.held_back, 'package')} held back" if updates.held_back else "Up to date"
@@ -106,7 +106,7 @@ class Pending:
         idle = [row for row in self.rows if not row.found.packages and not row.is_current]
         groups = (
             ([row.host.hostname for row in self.rows if row.found.packages], "has", "have", "updates"),
-            ([row.host.hostname for row in idle if row.found.restart_due], "needs", "need", "a restart"),
+            ([row.host.hostname for row in idle if row.found.restart_due], "needs", "need", "a reboot"),
             (
                 [row.host.hostname for row in idle if not row.found.restart_due],
                 "holds",
@@ -177,7 +177,10 @@ def _why_unchecked(node: NodeReport, at: datetime) -> Unchecked | None:
         unchecked = Unchecked(cause=OBSTACLES[last.obstacle], advice=check.advice, evidence=(check.message,))
         if last.obstacle in (Obstacle.SUBSCRIPTION, Obstacle.NO_REPOSITORY):
             return evolve(
-                unchecked, label="How to change it", href="/manual/no-subscription", lacks_repository=True
+                unchecked,
+                label="How to change it",
+                href="/manual/updates#updates-without-a-subscription",
+                lacks_repository=True,
             )
         return unchecked
     if (ended := node.ended_support) is not None:
@@ -210,7 +213,7 @@ def guest_words(plan: GuestPlan | str) -> str:
         (plan.busy, "is busy with a task", "are busy with tasks"),
     )
     phrases = [
-        f"{listed([guest.name or str(guest.vmid) for guest in guests], 4)} {many if guests[1:] else single}"
+        f"{listed([guest.label for guest in guests], 4)} {many if guests[1:] else single}"
         for guests, single, many in groups
         if guests
     ]

@@ -65,7 +65,7 @@ def blueprint(parts: Parts) -> Blueprint:
     @routes.get("")
     @endpoint
     async def show_renewal() -> RenewalStatus:
-        """Show the current rollout (an update, restart or rebuild of the cluster), or else the last one."""
+        """Show the current rollout (an update, reboot or rebuild of the cluster), or else the last one."""
         return {"renewal": rollout_view(parts)}
 
     @routes.post("")

@@ -43,7 +43,7 @@ class LastRunView(TypedDict):
 class SuspensionView(TypedDict):
     reason: str
     operation_ids: Sequence[OperationId]
-    """The updates and restarts that did not succeed."""
+    """The updates and reboots that did not succeed."""
 
 
 class ScheduleStatus(TypedDict):
@@ -91,7 +91,7 @@ def blueprint(parts: Parts) -> Blueprint:
     @routes.post("/resume")
     @endpoint
     async def resume_update_schedule() -> ScheduleStatus:
-        """Allow scheduled updates again, after an update or a restart did not succeed."""
+        """Allow scheduled updates again, after an update or a reboot did not succeed."""
         await scheduler.resume(g.actor)
         return schedule_status(parts)
 

@@ -19,8 +19,8 @@ OFFLINE = "any words for a node that is off"
     [
         (Kind.NODE, 1, True, "", None),
         (Kind.FILE, 29, True, "", None),
-        (Kind.NODE, 0, False, "", "would not survive"),
-        (Kind.NODE, 0, True, OFFLINE, "would not survive"),
+        (Kind.NODE, 0, False, "", "no backup on another"),
+        (Kind.NODE, 0, True, OFFLINE, "no backup on another"),
         (Kind.NODE, 3, True, "", "too old"),
         (Kind.FILE, 31, True, "", "too old"),
         (Kind.DIRECTORY, 1, True, "it is not mounted", "was not saved"),

@@ -46,7 +46,7 @@ async def test_dhcp_begins_after_the_confirmation(tmp_path):
             assert "confirm-network" in await provd("settings", "guide", "open")
             await provd("settings", "confirm-network", "--yes")
             await provd("settings", "root-password", "--password-file", "-", stdin=b"correct horse\n")
-            await appears(daemon, log, "network boot on eth0, address 192.0.2.5")
+            await appears(daemon, log, "PXE boot on eth0, address 192.0.2.5")
             with trio.socket.from_stdlib_socket(lan.udp(interface="br0", port=68)) as machine:
                 xid, architecture = next(iter(TRANSACTIONS.items()))
                 await machine.sendto(build_discover(architecture, xid), ("255.255.255.255", 67))

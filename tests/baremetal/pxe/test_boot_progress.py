@@ -375,3 +375,13 @@ async def test_waits_for_running_downloads(world: World, clock: trio.testing.Moc
     clock.jump(121)
     await world.written()
     assert len(world.lines("boot.missing_hop")) == 1
+
+
+async def test_a_machine_that_boots_the_live_system_in_a_loop_is_reported_once(world: World) -> None:
+    await world.start_rebuild()
+    warnings = []
+    for _ in range(trails.LOOP_BOOTS + 1):
+        world.contact(Hop.SCRIPT, Hop.KERNEL, Hop.LIVE_SYSTEM)
+        await world.written()
+        warnings.append(sum("found no network card" in line.message for line in world.lines()))
+    assert warnings == [0, 0, 1, 1]

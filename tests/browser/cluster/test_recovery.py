@@ -47,7 +47,7 @@ def test_a_single_node_gets_copies_and_a_new_provd_recovers(tmp_path, visit, scr
         expect(page.get_by_role("heading", name="Cluster home")).to_be_visible()
 
         open_page(page, "/recovery")
-        expect(page.get_by_text("would not survive its machine")).to_be_visible()
+        expect(page.get_by_text("provd has no backup.")).to_be_visible()
         screenshots.observe(page, "recovery: off")
         with page.expect_download() as key:
             page.get_by_role("button", name="Turn on and download the key").click()
@@ -55,11 +55,11 @@ def test_a_single_node_gets_copies_and_a_new_provd_recovers(tmp_path, visit, scr
         text = key.value.path().read_text()
         assert page.locator("#new-key-value").inner_text() in text
         with page.expect_download() as copy:
-            page.get_by_role("link", name="Download a copy").click()
+            page.get_by_role("link", name="Download a backup").click()
         copy.value.save_as(tmp_path / "copy")
         screenshots.observe(page, "recovery: on")
         with page.expect_response("**/api/recovery/copies"):
-            page.get_by_role("button", name="Copy now").click()
+            page.get_by_role("button", name="Back up now").click()
 
         page.goto("about:blank")
         lab.do(world.kill)
@@ -69,12 +69,12 @@ def test_a_single_node_gets_copies_and_a_new_provd_recovers(tmp_path, visit, scr
         page.wait_for_url("**/")
         connect(page, world)
         page.locator("#restore-key").fill(text)
-        page.get_by_label("Copy from a file").set_input_files(tmp_path / "copy")
+        page.get_by_label("Backup from a file").set_input_files(tmp_path / "copy")
         screenshots.observe(page, "recovery: a former provd")
         witness.tolerate("net::ERR_")  # provd closes its connections for the takeover.
         page.get_by_role("button", name="Recover", exact=True).click()
         expect(page.locator("#recovered")).to_contain_text("What this provd had before")
-        page.get_by_label("Give up the newer copies").check()
+        page.get_by_label("Discard the newer backups").check()
         screenshots.observe(page, "recovery: an older state")
         page.get_by_role("button", name="Keep this state").click()
         expect(page.locator("#survives")).to_be_visible()

@@ -28,7 +28,7 @@ def test_a_schedule_is_set_resumed_and_turned_off(tmp_path, visit):
         page.locator("#schedule-timezone").fill("Asia/Tokyo")
         page.get_by_role("button", name="Save the schedule").click()
         expect(card).to_contain_text(
-            "The last Friday of each month, 22:00-06:00: nodes restart if needed, guests"
+            "The last Friday of each month, 22:00-06:00: nodes reboot if needed, guests"
         )
         expect(card).to_contain_text("Time zone: Asia/Tokyo")
 

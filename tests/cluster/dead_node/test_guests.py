@@ -193,7 +193,7 @@ async def test_a_target_that_cannot_be_asked_may_have_a_replica(lab):
     lab.replicate("fast/data/vm-100-disk-0")
     lab.refuses = "pve2"
     found = await lab.recovery("scsi0: fast:vm-100-disk-0\n")
-    assert (found.fate, "copy on pve2" in found.message) == ("unknown", True)
+    assert (found.fate, "or replica on pve2" in found.message) == ("unknown", True)
 
 
 @pytest.mark.parametrize(

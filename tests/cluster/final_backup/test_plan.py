@@ -30,7 +30,7 @@ async def test_an_older_backup_does_not_take_the_place_of_one_on_a_data_disk(lab
     lab.storages["usb"] = {"type": "dir", "path": "/mnt/data", "content": "backup"}
     older = lab.backup(200, SAVED)
     facts = await after_move(lab, "usb:backup/vzdump-qemu-100-1.zst")
-    assert [one.backup for one in _restores(facts)] == [""]
+    assert [one.backup for one in _restores(facts, ())] == [""]
     assert older not in facts.guests[0].message
     assert guest_checks.final_backups(facts) is None
 
@@ -42,7 +42,7 @@ async def test_a_final_backup_that_is_gone_keeps_the_way_back_open(lab, final):
     assert "final backup" not in guest_checks.guests(facts).message
     check = guest_checks.final_backups(facts)
     assert (check.blocks, check.final, "move pve3 --back" in check.advice) == (True, False, True)
-    assert [one.backup for one in _restores(facts)] == [older]
+    assert [one.backup for one in _restores(facts, ())] == [older]
 
 
 async def test_a_final_backup_on_a_file_server_must_answer(lab):
@@ -61,5 +61,5 @@ async def test_a_plan_fixes_no_backup_while_a_data_disk_may_have_a_newer_one(lab
     ):
         lab.storages |= more
         facts = evolve(dead(restore_guests=(100,)), guests=await lab.fates(VM))
-        assert [(one.backup, one.shown.volume) for one in _restores(facts)] == [(expected, older)]
-    assert [one.backup for one in _restores(await after_move(lab, "removed:backup/a.zst"))] == [older]
+        assert [(one.backup, one.shown.volume) for one in _restores(facts, ())] == [(expected, older)]
+    assert [one.backup for one in _restores(await after_move(lab, "removed:backup/a.zst"), ())] == [older]

@@ -111,7 +111,7 @@ async def test_a_failed_listing_is_no_erased_volume(context, db, monkeypatch, in
 )
 async def test_no_node_goes_if_its_guest_may_have_changed(context, step, question, answer):
     getattr(context.answers, question).side_effect = [answer]
-    with pytest.raises(CannotInstall, match="Guest 100"):
+    with pytest.raises(CannotInstall, match="CT 100"):
         await step(context)
     context.services[ClusterLeave].leave_and_restart.assert_not_called()
 

@@ -228,7 +228,7 @@ async def test_a_removed_member_that_does_not_restart(world: World) -> None:
     assert not await world.cluster_leave.leave_and_restart(member)
     assert world.nodes() == ["pve1", "pve3"]
     *_, advice, left = world.lab.told()
-    assert advice.startswith("pve2 has left the cluster, but provd could not restart it or switch it off (")
+    assert advice.startswith("pve2 has left the cluster, but provd could not reboot it or switch it off (")
     assert left == "pve2 has left the cluster"
 
 

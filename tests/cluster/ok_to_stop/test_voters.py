@@ -35,9 +35,9 @@ async def with_qdevice(read, stop_request, host, router="", nodes=TWO, **more):
 @pytest.mark.parametrize(
     ("host", "router", "needs"),
     [
-        ("10.0.0.60", "", "guest 100 router"),
-        ("qnetd.lan", "", "guest 100 router"),
-        ("10.7.0.1", "10.0.0.60", "guest 100 router"),
+        ("10.0.0.60", "", "VM 100 (router)"),
+        ("qnetd.lan", "", "VM 100 (router)"),
+        ("10.7.0.1", "10.0.0.60", "VM 100 (router)"),
         ("10.9.0.3", "", "pve3"),
         ("10.0.0.50", "", ""),
         ("10.7.0.1", "10.0.0.50", ""),
@@ -70,7 +70,7 @@ async def test_a_node_in_a_guest_goes_away_with_it(read):
     one, two, three = cluster(3).nodes
     nested = evolve(cluster(3), nodes=(one, evolve(two, links={0: "10.0.0.60"}), three))
     check = found(SHUTS_DOWN, await read(SHUTS_DOWN, ROUTER, cluster=nested, fixed=[100]), "quorum")
-    assert (check.final, "pve2 is guest 100" in check.message) == (True, True)
+    assert (check.final, "pve2 is VM 100" in check.message) == (True, True)
 
 
 async def test_a_route_that_cannot_be_read_is_not_a_direct_one(read):

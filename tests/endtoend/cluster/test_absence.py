@@ -21,7 +21,7 @@ async def run(world, method, path, body=None):
 
 
 async def moved(world, operation):
-    return [line.split()[1] for line in await world.messages(operation) if line.startswith("migrating")]
+    return [line.split()[2] for line in await world.messages(operation) if line.startswith("migrating")]
 
 
 async def test_an_override_gives_up_only_the_guest_that_cannot_move(tmp_path):
@@ -47,8 +47,8 @@ async def test_an_override_gives_up_only_the_guest_that_cannot_move(tmp_path):
             state.guests.append(Guest(vmid=102, node="pve3", name="gpu", config=config))
         command = ("host", "rebuild", "pve3", "--drain", "--force")
         question = await provd(*command, config=world.lab.configuration)
-        assert "gives up the guests 102 gpu. Continue?" in question.err
-        assert "Lost Guests that you give up: 102 gpu" in " ".join(question.err.split())
+        assert "discards the guests VM 102 (gpu). Continue?" in question.err
+        assert "Lost Guests that you discard: VM 102 (gpu)" in " ".join(question.err.split())
         await world.call("POST", path, {"drain": True, "force": "pve3", "give_up": [101]}, expect=409)
         world.judge.data.accept_loss(102)
         started = await provd(*command, "-y", "-o", "json", config=world.lab.configuration)
@@ -74,13 +74,16 @@ async def test_an_override_of_an_unreadable_cluster_names_the_last_known_guests(
             await world.call("POST", f"{path}/rebuild?dry_run=true"),
             await world.call("GET", f"{path}/wipe"),
         ]
-        assert [[one["text"] for one in report["given_up"]] for report in reports] == [["100 db"], ["100 db"]]
+        assert [[one["text"] for one in report["given_up"]] for report in reports] == [
+            ["VM 100 (db)"],
+            ["VM 100 (db)"],
+        ]
         assert "guests" in await blockers(
             world, f"{path}/rebuild", {"force": "pve3", "force_only": ["cluster"]}
         )
         for command in ("rebuild", "wipe"):
             question = await provd("host", command, "pve3", "--force", config=world.lab.configuration)
-            assert "gives up the guests 100 db" in question.err
+            assert "discards the guests VM 100 (db)" in question.err
 
 
 async def test_a_parked_guest_has_one_home(tmp_path):
@@ -113,7 +116,7 @@ async def test_a_restart_waits_for_the_backup_that_locks_a_guest(tmp_path):
         with world.cluster.edit() as state:
             state.tasks.append(Task(node="pve3"))
         report = await world.call("POST", f"{path}?dry_run=true", {})
-        assert "101 guest101 (running) migrates to pve2" in {one["evidence"] for one in report["checks"]}
+        assert "VM 101 (guest101, running) migrates to pve2" in {one["evidence"] for one in report["checks"]}
         operation = await world.call("POST", path, {}, expect=202)
         await world.reported(operation, Event.OPERATION_WAITS, "vzdump")
         assert set(places(world).values()) == {"pve3"}
@@ -185,7 +188,7 @@ async def test_nobody_is_asked_to_give_up_a_guest_that_only_has_to_restart(tmp_p
         with world.cluster.edit() as state:
             state.guests.append(Guest(vmid=100, node="pve3", type="lxc"))
         said = await provd("host", "rebuild", "pve3", "--drain", "--force", config=world.lab.configuration)
-        assert (said.status, "use --restart-guests" in " ".join(said.err.split())) == (3, True)
+        assert (said.status, "To go on, add: --restart-guests" in " ".join(said.err.split())) == (3, True)
 
 
 async def test_the_page_of_a_maintenance_does_not_offer_to_forget_it(tmp_path):

@@ -39,7 +39,7 @@ async def test_a_download_that_fails_after_the_checks_keeps_the_member(tmp_path)
         await world.stop()
         (world.database.parent / "sealing.key").unlink()
         await world.start()
-        assert "saved settings of pve3" in (await problems(world))["Database key"]
+        assert "configuration backups of pve3" in (await problems(world))["Database key"]
 
 
 async def test_a_restore_on_a_new_machine_names_what_is_missing(tmp_path):

@@ -31,18 +31,18 @@ async def answered(world, answer, *words, terminal=True):
 async def test_a_renewal_of_all_members_needs_the_name_of_the_cluster(tmp_path):
     async with cluster_with(tmp_path, 2, 3, members=1) as (world, _, _):
         name = world.cluster.read().name
-        status, said = await answered(world, "y", "cluster", "renew")
+        status, said = await answered(world, "y\ny", "cluster", "renew")
         question = said[said.index("This erases /dev/nvme0n1") :]
         assert status == 130
         assert all(words in question for words in ("of pve2", "of pve3", f"To erase, type {name}"))
 
-        status, said = await answered(world, "n", "cluster", "renew", "pve2")
+        status, said = await answered(world, "y\nn", "cluster", "renew", "pve2")
         assert (status, "of pve2. Rebuild them in this order? [y/N]" in said) == (130, True)
         status, said = await answered(world, name, "cluster", "renew", terminal=False)
         assert (status, "Confirm it with --yes" in said) == (2, True)
         assert (await world.call("GET", RENEWAL))["renewal"] is None
 
-        assert (await answered(world, name, "cluster", "renew"))[0] == 0
+        assert (await answered(world, f"y\n{name}", "cluster", "renew"))[0] == 0
         await world.call("POST", f"{RENEWAL}/pause")
         assert "If you resume, provd erases the system disks of" in (await world.client.get("/cluster")).text
 

@@ -60,7 +60,7 @@ async def test_an_offline_member_comes_back_before_its_removal(tmp_path):
         await world.reported(operation, Event.OPERATION_WAITS, HOLDS)
         await world.power_on_member(machine)
         (tmp_path / "hold").unlink()
-        await world.reported(operation, Event.OPERATION_WAITS, "has guests: 101")
+        await world.reported(operation, Event.OPERATION_WAITS, "has guests: VM 101")
         assert Event.CLUSTER_RELEASED not in await world.events(operation)
 
 
@@ -74,7 +74,7 @@ async def test_a_guest_that_arrives_after_the_gate_is_not_erased(tmp_path):
         world.power_on(machine)
         over = await world.until_over(operation)
         assert (over["outcome"], machine.wipes()) == ("failed", 0)
-        assert "after the checks: 101" in over["detail"]
+        assert "after the checks: VM 101" in over["detail"]
 
 
 async def test_a_return_overtakes_an_operation_that_waits_for_it(tmp_path):
@@ -104,4 +104,4 @@ async def test_ha_ignores_a_service_that_is_given_up_before_its_node_leaves(tmp_
         operation = await world.rebuild(host, drain=True, force="pve3", give_up=[102])
         await world.reported(operation, Event.CLUSTER_SERVICES_DISABLED)
         assert [one.state for one in world.cluster.read().ha_resources] == ["ignored"]
-        await world.reported(operation, Event.MAINTENANCE_DRAINED, "given up")
+        await world.reported(operation, Event.MAINTENANCE_DRAINED, "discarded")

@@ -1,4 +1,4 @@
-"""Retry from join: provd undoes a failed join, and the host can join without another installation."""
+"""provd undoes a failed join, and the host can join without another installation."""
 
 from pathlib import Path
 
@@ -25,7 +25,7 @@ async def failed_join(world: World) -> tuple[Machine, Json]:
         await world.time_out_join(operation)
     over = await world.until_over(operation)
     assert over["outcome"] == "failed", await world.messages(over)
-    assert "Retry from join" in over["detail"]
+    assert "“Continue”" in over["detail"]
     assert not alone or "seen last: waiting for quorum" in over["detail"]
     return machine, await world.host({"id": over["host_id"]})
 

@@ -53,7 +53,7 @@ async def test_another_machine_takes_the_place_of_a_dead_member(tmp_path):
         (old.root / "etc/cron.d/backup").write_text(files["etc/cron.d/backup"])
         (old.root / "etc/modprobe.d/gone.conf").unlink()
         listed = await provd("host", "snapshots", "pve3", "--take", config=config)
-        assert "have lost essential files: /etc/modprobe.d/gone.conf" in listed.err
+        assert "has lost essential files: /etc/modprobe.d/gone.conf" in listed.err
         assert "changed files: /etc/cron.d/backup" in listed.out
         assert b"root backup" not in world.database.read_bytes()
 

@@ -131,7 +131,7 @@ async def test_a_backup_without_progress_is_reported_and_can_still_finish(tmp_pa
         async with held([machine.root], "vzdump", "140*") as reached:
             operation = await world.rebuild(host, **CONSENT)
             await reached()
-            await world.reported(operation, Event.OPERATION_STALLED, "the backup of guest 140")
+            await world.reported(operation, Event.OPERATION_STALLED, "the backup of CT 140")
             assert machine.wipes() == 0
         assert ((await world.until_over(operation))["outcome"], machine.wipes()) == ("done", 1)
         assert (await world.events(operation)).count(Event.OPERATION_STALLED) == 1

@@ -242,10 +242,10 @@ TROUBLES = {
         (REFUSED, REFUSED, WARNS, WARNS),
         (WAITS, WAITS, GOES_ON, GOES_ON),
     ),
-    "it has a copy that is set aside": Trouble(
+    "it has a protected volume": Trouble(
         protected_volumes.check_protected_volumes,
         added(replication=[ReplicationJob(id="8-0", guest=8, source="pve1", target="pve3", disable=True)]),
-        "copy of guest 8 on pve3",
+        "volumes of guest 8 on pve3",
         (REFUSED, REFUSED, WARNS, WARNS),
         (WAITS, WAITS, GOES_ON, GOES_ON),
     ),

@@ -89,7 +89,7 @@ def provd_access(world):
 async def test_gets_provd_and_its_node_back_with_the_root_password_and_the_key(tmp_path):
     async with handmade(tmp_path / "lab") as (world, old, host, files):
         config, key_file, path = world.lab.configuration, tmp_path / "key.txt", f"/api/hosts/{host['id']}"
-        assert "would not survive" in (await provd("recovery", "status", config=config)).out
+        assert "provd has no backup" in (await provd("recovery", "status", config=config)).out
         await world.call("POST", f"{path}/snapshots")
         assert (await provd("recovery", "on", str(key_file), config=config)).status == 0
         assert all(copies_on(world, name) for name in ("pve1", "pve2", "pve3"))
@@ -335,7 +335,7 @@ async def test_a_wrong_key_does_not_hide_the_former_provd(protected):
     await world.call("POST", f"{PATH}/copies")
     await lose_provd(world)
     await restore(world, new_recovery_key().reveal(), 422, login=login(world))
-    assert "copies of a former provd" in (await world.call("GET", PATH))["check"]["message"]
+    assert "backups of a former provd" in (await world.call("GET", PATH))["check"]["message"]
     await world.call("DELETE", PATH)
     assert "Another provd" in (await world.call("GET", PATH))["check"]["message"]
 
@@ -366,7 +366,7 @@ async def test_a_copy_on_a_dead_node_does_not_count_and_is_not_forgotten(protect
     for name in ("pve1", "pve2"):
         await world.member_down(name)
     await world.call("POST", "/api/cluster")
-    assert "no other machine" in (await world.call("GET", PATH))["check"]["message"]
+    assert "no backup on another machine" in (await world.call("GET", PATH))["check"]["message"]
     key = await world.call("POST", f"{PATH}/key")
     await world.call("PUT", PATH, {"recovery_key": key["file"]})
     assert len((await world.call("DELETE", PATH))["left"]) == 2

@@ -124,7 +124,7 @@ async def test_after_the_replacement_each_guest_has_its_action(tmp_path):
         dialog = await world.client.post(
             "/api/hosts/1/replace?dry_run=true", json={}, headers={"X-Fragment": "1"}
         )
-        assert "Its settings were saved" in dialog.text
+        assert "Its configuration was backed up" in dialog.text
         assert "DEADDISK1" not in str(plan["checks"])
         assert [one["in_backup"] for one in plan["guests"][2]["volumes"]] == [True, False]
         operation = await world.call("POST", "/api/hosts/1/replace", {"old_system_is_off": True}, expect=202)
@@ -191,7 +191,7 @@ async def test_a_removal_is_checked_first_and_names_what_provd_forgets(tmp_path)
             "host", "remove", "pve3", "--cluster", "keep", "-y", config=world.lab.configuration
         )
         assert done.status == 0
-        assert "deletes its saved settings" in done.err
+        assert "deletes its configuration backups" in done.err
         assert "need attention: 100, 101" in done.err
 
 

@@ -77,10 +77,10 @@ async def test_a_dead_node_is_noticed_and_notified_once_and_so_is_its_return(tmp
         assert (after["state"], after["attention"]) == (before["state"], None)
         assert after["health"] == nodes["pve3"]
         assert (nodes["pve3"]["status"], nodes["pve3"]["online"]) == ("offline", False)
-        assert next(iter(attention.values()))["action"]["command"] == "provd host rescue pve3"
+        assert next(iter(attention.values()))["action"]["command"] == "provd host recover pve3"
         [(told,)] = world.rows("SELECT message FROM activity WHERE event = 'node.offline' ORDER BY id")[-1:]
-        assert all("down: 102 photos" in one for one in (told, attention["offline"]["message"]))
-        assert "`provd host rescue pve3`" in told
+        assert all("102 (photos)" in one for one in (told, attention["offline"]["message"]))
+        assert "`provd host recover pve3`" in told
         assert attention["offline"]["since"] == nodes["pve3"]["since"] is not None
 
         page = (await world.client.get("/")).text
@@ -90,7 +90,7 @@ async def test_a_dead_node_is_noticed_and_notified_once_and_so_is_its_return(tmp
         assert 'provd_node_health{node="pve3",status="offline"} 1.0' in metrics
         assert 'provd_node_health{node="pve3",status="well"} 0.0' in metrics
         status = await provd("status", config=config)
-        assert (status.status, "provd host rescue pve3" in " ".join(status.out.split())) == (0, True)
+        assert (status.status, "provd host recover pve3" in " ".join(status.out.split())) == (0, True)
         assert "; 1 of them offline" in status.out
         assert "offline for" in (await provd("host", "list", config=config)).out
         checked = json.dumps(await world.call("GET", "/api/cluster"))

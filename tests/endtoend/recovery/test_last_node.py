@@ -77,7 +77,7 @@ async def test_the_container_of_a_single_node_runs_again_on_a_blank_machine(unco
     await world.call("POST", f"/api/operations/{cancelled['id']}/cancel")
     await world.until_over(cancelled)
     first, *_ = (await world.call("GET", "/api/health"))["attention"]
-    assert first["action"]["command"] == "provd host replace pve2"
+    assert first["action"]["command"] == "provd host recover pve2"
     plan = await world.call("POST", f"{path}/replace?dry_run=true", {"force": ["last node"]})
     assert (plan["last_node"], blockers(plan), plan["overridable"]) == (True, {"last node"}, False)
     assert [(one["vmid"], one["fate"], one["restorable"]) for one in plan["guests"]] == [
@@ -133,7 +133,7 @@ async def test_the_other_nodes_are_replaced_as_usual_afterwards(tmp_path):
 
         await world.call("POST", "/api/cluster")
         attention = (await world.call("GET", "/api/health"))["attention"]
-        assert {"provd host replace pve3", "provd host guests pve2"} <= {
+        assert {"provd host recover pve3", "provd host guests pve2"} <= {
             one["action"]["command"] for one in attention
         }
         request = {"old_system_is_off": True, "restore_guests": [103]}

@@ -97,9 +97,10 @@ async def test_jobs_come_back_although_provd_has_lost_their_record(tmp_path):
         await lab.use_old()
 
 
-@pytest.mark.parametrize("is_enabled", [True, False])
+@pytest.mark.parametrize("disabled", ["", "100-0", "100-1"])
 @pytest.mark.parametrize("knows_it", [True, False])
-async def test_an_outdated_record_changes_no_job_that_is_back(tmp_path, is_enabled, knows_it):
+async def test_an_outdated_record_changes_no_job_that_is_back(tmp_path, disabled, knows_it):
+    """100-1 comes back turned around."""
     async with replicated(tmp_path) as lab:
         await turn_on(world := lab.world)
         with world.cluster.edit() as state:
@@ -111,7 +112,7 @@ async def test_an_outdated_record_changes_no_job_that_is_back(tmp_path, is_enabl
         await world.power_on_member(lab.machine)
         await lab.until_nothing_is_left()
         lab.run_jobs()
-        assert is_enabled or lab.type("pvesr disable 100-0") == 0
+        assert not disabled or lab.type(f"pvesr disable {disabled}") == 0
         before = lab.targets
         if knows_it:
             await world.call("POST", "/api/recovery/copies")
@@ -135,6 +136,30 @@ async def test_a_restart_after_the_return_of_the_node_removes_no_job_again(tmp_p
         await lab.until_nothing_is_left()
         assert (lab.targets, world.rows(REMOVALS)) == ({"pve1": True, "pve3": True}, [(2,)])
         assert undo_files(lab) == []
+
+
+async def test_the_undo_files_are_only_trusted_with_quorum(tmp_path):
+    async with replicated(tmp_path) as lab:
+        with (world := lab.world).cluster.edit() as state:
+            state.ha_resources.append(HaResource(sid="vm:100", node="pve3"))
+        start_replica = await replicate_provd(world)
+        await lab.die()
+        await lab.until_targets()
+        lab.take_over("pve2")
+        await world.kill()
+        world.expected_violations = UNTIL_ADOPTED
+        with world.cluster.edit() as state:
+            state.ha_resources.clear()
+            state.nodes["pve2"].online = False
+        files = world.cluster.pve / "priv/provd-paused-replication"
+        files.rename(tmp_path / "unseen")  # as on a node that was away when they were written
+        await start_replica()
+        await world.when(partial(checks_of_jobs, world), partial(ne, await checks_of_jobs(world)))
+        (tmp_path / "unseen").rename(files)
+        with world.cluster.edit() as state:
+            state.nodes["pve2"].online = True
+        await world.power_on_member(lab.machine)
+        await lab.until_targets(pve1=True, pve3=True)
 
 
 async def checks_of_jobs(world):

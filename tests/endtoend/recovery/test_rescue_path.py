@@ -84,7 +84,7 @@ async def test_one_request_brings_all_guests_up_although_provd_is_killed(tmp_pat
         assert ended["outcome"] == "done", ended["cause"]
         assert running(world) == {100, 101, 102, 103, 110}
         assert [guest(world, vmid).node for vmid in (100, 101, 102, 110)] == ["pve2", "pve1", "pve2", "pve1"]
-        assert sum(line.startswith("restoring guest 110") for line in await world.messages(operation)) == 1
+        assert sum(line.startswith("restoring CT 110") for line in await world.messages(operation)) == 1
         assert unfinished.SETTLE_RESCUE.name not in await owed(world)
 
 

@@ -87,7 +87,7 @@ async def test_a_retry_and_a_repair_keep_the_order_if_a_server_was_not_chosen(tm
         assert (await world.until_over(await post(world, host, "rejoin")))["outcome"] == "done"
         left = dict(world.rows("SELECT step, failure FROM leftovers"))
         for step in ("start_network_servers", "match_versions", "connect_qdevice"):
-            assert "guest 153" in left[step]
+            assert "CT 153" in left[step]
         assert "repositor" not in str(left)
         orders = {"guests": [{"vmid": 153, "action": "restore", "start": True}]}
         for action, body in (("guests", orders), ("repair", {})):

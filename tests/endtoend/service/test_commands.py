@@ -189,13 +189,13 @@ async def test_boots_a_tool_once(world: World) -> None:
     assert re.search(r"memtest.bin +program", (await run("image", "list")).out)
 
     boot = await run("host", "boot-once", host["hostname"], "memtest.bin", "--arguments", "nosmp")
-    assert (boot.status, "boots memtest.bin at its next network boot" in boot.err) == (0, True), boot.err
+    assert (boot.status, "boots memtest.bin at its next PXE boot" in boot.err) == (0, True), boot.err
     script = (await world.client.get(f"/ipxe/{machine.mac}")).text
     [base] = re.findall("(?m)^set base (.+)$", script)
     assert (await world.client.get(f"{base}/program")).content == kernel
     assert "set base" not in (await world.client.get(f"/ipxe/{machine.mac}")).text
     late = await run("host", "boot-once", host["hostname"], "--cancel")
-    assert (late.status, "tool is set for the next network boot" in late.err) == (1, True)
+    assert (late.status, "tool is set for the next PXE boot" in late.err) == (1, True)
     assert (await run("image", "remove-tool", "memtest.bin", "--yes")).status == 0
 
 

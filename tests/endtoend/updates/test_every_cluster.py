@@ -31,7 +31,8 @@ async def test_exactly_the_guests_that_ran_start_again_in_their_order(tmp_path):
         report, problems = await dry_run(world, path, SHUT_DOWN)
         assert problems == {}
         assert report["outlook"]["summary"] == (
-            "2 updates. It restarts. Guests that restart: 104 wiki. Off meanwhile: 100 media, 101 zigbee."
+            "2 updates. It reboots. Guests that restart: CT 104 (wiki). Off meanwhile: "
+            "VM 100 (media), VM 101 (zigbee)."
         )
 
         over = await run(world, path, SHUT_DOWN)
@@ -62,7 +63,7 @@ async def test_a_guest_that_does_not_shut_down_keeps_its_member_on(tmp_path):
             state.ha_resources.append(HaResource(sid="vm:100", node="pve3"))
         boots = machine.boots
         over = await run(world, f"/api/hosts/{host['id']}/restart", SHUT_DOWN, outcome="failed")
-        assert "was not restarted, because these guests did not shut down: 101" in over["cause"]
+        assert "was not rebooted, because these guests did not shut down: 101" in over["cause"]
         state = world.cluster.read()
         assert (machine.boots, running(world), state.starts) == (boots, {100, 101}, [100])
         assert (state.ha_maintenance, state.ha_resources[0].state) == ([], "started")
@@ -74,8 +75,8 @@ async def test_a_guest_that_does_not_start_is_no_success(tmp_path):
         with world.cluster.edit() as state:
             state.guests += [with_gpu(100, "pve3"), with_gpu(101, "pve3", starts_on=["pve1"])]
         over = await run(world, f"/api/hosts/{host['id']}/restart", SHUT_DOWN, outcome="failed")
-        assert "guest 101 did not start" in over["cause"]
-        assert "101 guest101 was not back at the end" in (await result_of(world, over))["summary"]
+        assert "101 did not start" in over["cause"]
+        assert "101 (guest101) was not back at the end" in (await result_of(world, over))["summary"]
 
         # The owner has shut 100 down since, and has given 101 its device back.
         with world.cluster.edit() as state:
@@ -170,7 +171,7 @@ async def test_the_only_member_is_updated_and_restarted(tmp_path):
         started = await provd(
             "host", "restart", "pve2", "--shut-down-guests", "-y", "-o", "json", config=config
         )
-        assert "pve2: It restarts. Off meanwhile: 100 guest100, 101 guest101." in started.err
+        assert "pve2: It reboots. Off meanwhile: VM 100 (guest100), CT 101 (guest101)." in started.err
         assert (await world.until_over(json.loads(started.out)))["outcome"] == "done"
         assert (machine.boots, running(world)) == (boots + 2, {100, 101})
 
@@ -187,6 +188,6 @@ async def test_a_cluster_is_restarted_one_member_at_a_time(tmp_path):
         assert (ended["kind"], [one["state"] for one in ended["hosts"]]) == ("restart", ["done", "done"])
         await returned(world, before)
         assert [machine.boots for machine in machines] == boots
-        assert running_kernel(machines[0].root) != NEW_KERNEL, "a restart installs nothing"
+        assert running_kernel(machines[0].root) != NEW_KERNEL, "a reboot installs nothing"
         assert never_below_quorum(world)
         assert not any(moment.down or moment.stopped for moment in moments(world))

@@ -67,7 +67,7 @@ async def test_a_window_updates_the_cluster_and_leaves_provd_running(tmp_path, m
         assert [one["state"] for one in (await until(world, "ended_at"))["hosts"]] == ["done", "done"]
         status = json.loads(await command(world, "show", "-o", "json"))
         assert status["last_run"]["result"] == "done"
-        assert "pve3 was not restarted" in status["last_run"]["message"]
+        assert "pve3 was not rebooted" in status["last_run"]["message"]
         assert datetime.fromisoformat(status["next_run"]["opens_at"]) > clock.now().astimezone()
         assert ([two.boots, three.boots], running_kernel(two.root)) == ([boots[0] + 1, boots[1]], NEW_KERNEL)
         assert calls(three, "--force-confold")

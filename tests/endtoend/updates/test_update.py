@@ -88,10 +88,10 @@ async def test_a_cluster_is_updated_one_member_at_a_time(tmp_path):
 
         [run] = (await world.call("GET", "/api/cluster/updates/history"))["runs"]
         assert [one["summary"] for one in run["attempts"]] == [
-            f"3 packages updated, 1 installed; restarted, kernel {FIRST_KERNEL} → {NEW_KERNEL}; "
+            f"3 packages updated, 1 installed; rebooted, kernel {FIRST_KERNEL} → {NEW_KERNEL}; "
             "2 guests migrated live",
-            "cancelled; 2 packages updated; no restart; no guest interrupted",
-            "no package changed; no restart; no guest interrupted",
+            "cancelled; 2 packages updated; no reboot; no guest interrupted",
+            "no package changed; no reboot; no guest interrupted",
         ]
         assert (run["state"], world.rows("SELECT count(looks) FROM update_results")) == ("done", [(0,)])
 
@@ -99,7 +99,7 @@ async def test_a_cluster_is_updated_one_member_at_a_time(tmp_path):
         assert [line for line in said if line.startswith("Setting up")] == [
             f"Setting up {name.removesuffix('-signed')} ..." for name, _, _ in (*TOOLS, *KERNEL)
         ]
-        assert [line.split()[1] for line in said if line.startswith("migrating")] == ["101", "101"]
+        assert [line.split()[2] for line in said if line.startswith("migrating")] == ["101", "101"]
         assert [len(calls(one, "--force-confold dist-upgrade")) for one in (two, three)] == [1, 1]
         assert ([two.boots, three.boots], running_kernel(two.root)) == ([boots[0] + 1, boots[1]], NEW_KERNEL)
         listed = (await world.call("GET", "/api/cluster/updates"))["hosts"]

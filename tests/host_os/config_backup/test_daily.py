@@ -168,7 +168,7 @@ async def test_a_replacement_passes_over_a_damaged_snapshot(member):
     facts = await parts.recovery.replace_starter.reader.collect(member.host.id, ReplaceRequest())
     assert facts.old.read("etc/hosts") == "one"
     check = checks.configuration_backup(facts)
-    assert (check.result, "in the saved settings 2, " in check.message) == (Result.WARNING, True)
+    assert (check.result, "in configuration backup 2, " in check.message) == (Result.WARNING, True)
     assert [one.damaged for one in member.history()] == [True, False]
 
 

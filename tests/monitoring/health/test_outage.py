@@ -32,10 +32,10 @@ BEFORE = track_guests("pve2", (), ALIVE, is_online=True)
 @pytest.mark.parametrize(
     ("guests", "expected"),
     [
-        ([guest(100), guest(101), *ALIVE[2:]], "2 guests are down: 101 dns, 100 old."),
-        ([guest(100, "pve1", "stopped"), guest(101, "pve1", "running")], "pve1 now runs 101 dns."),
-        ([guest(101, "pve1", "stopped")], "1 guest is down: 101 dns."),
-        ([guest(104)], "1 guest is down: 104."),
+        ([guest(100), guest(101), *ALIVE[2:]], "2 guests are down: VM 101 (dns), VM 100 (old)."),
+        ([guest(100, "pve1", "stopped"), guest(101, "pve1", "running")], "pve1 now runs VM 101 (dns)."),
+        ([guest(101, "pve1", "stopped")], "1 guest is down: VM 101 (dns)."),
+        ([guest(104)], "1 guest is down: VM 104."),
         ([], ""),
     ],
 )
@@ -51,11 +51,11 @@ def commands(*nodes):
     return {one.name: one.action.command for one in of_nodes(nodes) if isinstance(one, Alert)}
 
 
-def test_the_rescue_comes_before_the_replacement():
+def test_one_command_leads_on_before_and_after_the_rescue():
     dead = report("pve2", contact=Contact.OFFLINE, guests=BEFORE)
-    assert commands(dead) == {"offline": "provd host rescue pve2"}
+    assert commands(dead) == {"offline": "provd host recover pve2"}
     for one in (evolve(dead, was_rescued=True), report("pve2", contact=Contact.OFFLINE)):
-        assert commands(one) == {"offline": "provd host replace pve2"}
+        assert commands(one) == {"offline": "provd host recover pve2"}
 
 
 @pytest.mark.parametrize(("was_rescued", "part"), [(False, "#rescue"), (True, "#outage")])
@@ -75,7 +75,7 @@ def test_lost_quorum_leads_to_a_rescue_only_if_that_can_lower_the_votes():
     dead, other = (report(name, contact=Contact.OFFLINE, quorate=False) for name in ("pve2", "pve3"))
     survivor = report("pve1", quorate=False)
     unvoted = report("pve1", quorate=False, qdevice=QDevice(vote=Vote.WITHHELD))
-    assert commands(survivor, dead)["quorum"] == "provd host rescue pve2"
+    assert commands(survivor, dead)["quorum"] == "provd host recover pve2"
     assert commands(survivor, dead, other)["quorum"] == "provd cluster check"
     assert commands(unvoted, dead)["quorum"] == "provd cluster check"
 

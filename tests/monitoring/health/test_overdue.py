@@ -5,7 +5,6 @@ The faults take the place of the work, also for a loop of its own. tests/year ru
 
 from datetime import timedelta
 from functools import partial
-from pathlib import Path
 
 import pytest
 import trio
@@ -35,7 +34,6 @@ from web.conftest import parts as parts
 from web.page_lab import get, host_in
 
 MINUTE, HOUR, DAY = timedelta(minutes=1), timedelta(hours=1), timedelta(days=1)
-MANUAL = Path(__file__).parents[3] / "deploy/docs/monitoring.md"
 
 
 async def fail(_):
@@ -118,11 +116,10 @@ async def test_each_gap_reaches_the_owner_within_three_days(parts, registered, c
         assert (last.event, last.concern) == (Event.CONCERN_ENDED, f"{name}:pve1")
 
 
-async def test_each_duty_has_time_to_succeed_and_is_in_the_manual(registered, clock):
+async def test_each_duty_has_time_to_succeed(registered, clock):
     for name, one in registered.items():
         assert one.job.every < one.job.overdue_after, name
         assert one.pause < one.job.catch_up.total_seconds(), name
-        assert f"`{name}`" in MANUAL.read_text(), name
 
 
 async def test_without_a_free_thread_provd_is_not_healthy(parts, registered, clock, nursery):

@@ -100,9 +100,9 @@ def test_one_event(one: News, title: str, text: str, path: str) -> None:
         ),
         (
             Event.CLUSTER_RENEWAL_PAUSED,
-            "the restart of the cluster …",
+            "the reboot of the cluster …",
             "attention",
-            "The restart of the cluster is paused",
+            "The reboot of the cluster is paused",
         ),
         (Event.CLUSTER_SCHEDULE_NOT_STARTED, "…", "attention", "The scheduled update did not start"),
         (Event.CLUSTER_SCHEDULE_UNFINISHED, "…", "attention", "The scheduled update is not complete"),

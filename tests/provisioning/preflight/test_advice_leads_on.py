@@ -62,7 +62,7 @@ def untie(lab, said):
 
 
 def drop_copy(lab, said):
-    assert not lab.disabled or "newer data" in said.string, "it does not name the copy that is set aside"
+    assert not lab.disabled or "newer data" in said.string, "it does not name the protected volume"
     if said[1] == "enable":
         return written(lab, disabled=False)
     assert "deletes their replicas" in said.string

@@ -17,9 +17,9 @@ CURL = (Package("curl", "1", "2"),)
 @pytest.mark.parametrize(
     ("packages", "restart", "summary"),
     [
-        (CURL, True, "It restarts only if a package requests that."),
-        (CURL, False, "No restart."),
-        ((), True, "No restart."),
+        (CURL, True, "It reboots only if a package requests that."),
+        (CURL, False, "No reboot."),
+        ((), True, "No reboot."),
     ],
 )
 async def test_an_update_promises_no_restart_only_if_none_can_follow(packages, restart, summary):
@@ -42,7 +42,7 @@ async def test_an_update_promises_no_restart_only_if_none_can_follow(packages, r
 def test_a_replacement_advises_no_restore_that_was_asked_for(asked, restorable, backup, said):
     guest = {"vmid": 101, "name": "web", "message": "Its fate.", "restorable": restorable, "backup": backup}
     plan = _plan({"cards": [], "new_disks": {}, "guests": [guest]}, {"restore_guests": (asked,)})
-    assert plan["Guests"] == [f"101 web: Its fate.{said}"]
+    assert plan["Guests"] == [f"guest 101 (web): Its fate.{said}"]
 
 
 @pytest.mark.parametrize(

@@ -157,7 +157,7 @@ def test_every_state_has_reasons(state: State) -> None:
             ["its local disk, which does not start", "may not be able to reach"],
             60,
         ),
-        (after(999, state=State.INSTALLED), ["did not restart", "may not be able to reach"], 0),
+        (after(999, state=State.INSTALLED), ["did not reboot", "may not be able to reach"], 0),
         (
             after(
                 999,

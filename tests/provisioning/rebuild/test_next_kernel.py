@@ -107,7 +107,7 @@ async def test_a_repair_advises_a_restart_only_if_the_node_would_come_back(conte
     monkeypatch.setattr(set_up, "keep_nic_drivers", AsyncMock(return_value="removed a blacklist"))
     context.machine.put("run/provd-restart-wanted", "")
     for cause in ("no reply", "lacks nvme"):
-        with pytest.raises(Incomplete, match=f"do not restart pve1 yet.*{cause}"):
+        with pytest.raises(Incomplete, match=f"do not reboot pve1 yet.*{cause}"):
             await set_up.CHECK_RESTART.do(context)
     assert "provd host restart pve1" in await set_up.CHECK_RESTART.do(context)
     assert "removed a blacklist" in context.log()

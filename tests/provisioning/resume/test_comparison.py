@@ -106,7 +106,7 @@ async def test_a_node_that_went_back_to_work_does_not_leave(parts, admin):
         db.execute("UPDATE snapshots SET seal_context = 'a test', sealed_archive = x'00'")
 
     admin.guests.return_value = [Guest(vmid=100, kind="qemu", node="pve1", name="web", status="running")]
-    for write, refusal in ((pass_gate, "100 web"), (save_long_ago, "has run on")):
+    for write, refusal in ((pass_gate, r"VM 100 \(web\)"), (save_long_ago, "has run on")):
         await parts.store.write(write)
         with pytest.raises(Conflict, match=refusal):
             await parts.sequencer.before_resume(operation)

@@ -190,5 +190,5 @@ async def test_a_restart_ends_the_wipe(parts: Parts, monkeypatch: pytest.MonkeyP
 
     await parts.fleet.found(host.id, lambda db: operations.get(db, operation.id).outcome)
     ended = parts.store.read(lambda db: operations.get(db, operation.id))
-    assert ended.reason.cause == "The machine was restarted before all disks were erased."
+    assert ended.reason.cause == "The machine was rebooted before all disks were erased."
     assert "was erased to 10%" in ended.reason.evidence[0]

@@ -87,7 +87,7 @@ async def test_no_step_saves_a_datastore_into_itself(site):
     found = await site.observe()
     [gap] = (one for one in gaps_of([found]) if 139 in one.guests)
     assert (gap.name, gap.commands) == ("holds_backups", ())
-    assert message(found) == "provd assumes that guest 139 ct139 keeps pbs in mp0."
+    assert message(found) == "provd assumes that CT 139 (ct139) keeps pbs in mp0."
     site.jobs[0]["exclude"] = "139"
     assert ("excluded", "", "loss", (139,)) in gaps(await site.observe())
 

@@ -52,8 +52,8 @@ async def test_the_command_says_what_the_page_says(lab, clock):
     )
     printed, page = " ".join(command(view).output.split()), Page(await html(lab.parts, "/recovery")).text
     for text in (
-        *("on pve2", "after the replacement, after guest 100", "/srv/photos", "is in no copy"),
-        *("Rescued without usb0: no other node has it.", "provd assumes this.", "No other node runs"),
+        *("on pve2", "after the replacement, after guest 100", "/srv/photos", "is in no backup"),
+        *("Rescued without usb0: no other node has it.", "provd assumes this.", "The rescued guests fit"),
     ):
         assert text in printed
         assert text in page
@@ -64,7 +64,7 @@ async def test_a_node_that_is_off_is_started_and_then_imported(lab, clock):
         await lab.contacts(pve2=contact, pve3=contact)
         view = await lab.check()
         client = Mock(get=lambda *_: view, post=lambda *_: view, host=Mock(side_effect=Failed("not found")))
-        assert "Next steps" in CliRunner().invoke(forecast.check, ["pve3"], obj=client).output
+        assert "What to do" in CliRunner().invoke(forecast.check, ["pve3"], obj=client).output
         [gap] = view["gaps"]
         return gap["advice"]
 

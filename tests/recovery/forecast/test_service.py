@@ -68,7 +68,7 @@ async def test_new_guests_are_checked_soon_but_not_all_day(lab, clock, nursery):
     await lab.check()
     serve(lab, nursery)
     await lab.has(guest(NOTHING))
-    assert "100 web came there" in lab.parts.recovery.forecasts.current()[0].problem
+    assert "VM 100 (web) came there" in lab.parts.recovery.forecasts.current()[0].problem
     await clock.run(20 * MINUTE, 20)
     assert (await lab.call("GET", "forecast"))["risk"] == "loss"
     for vmid in range(101, 148):
@@ -124,7 +124,7 @@ async def test_the_last_result_serves_when_no_node_is_left(lab, clock):
     for view in (await lab.call("GET", "forecast"), await lab.call("POST", "check")):
         shown = command(view)
         assert (shown.exit_code, lab.rounds) == (1, 1)
-        assert "unknown (last result: 1 guest comes back)" in shown.output
+        assert all(text in shown.output for text in ("? pve1", "out of date", "1 guest comes back"))
         assert "Backup on nas" in shown.output
 
 
@@ -164,7 +164,7 @@ async def test_a_second_look_confirms_an_obstacle(lab, clock, nursery):
     await lab.check(guest(NOTHING))
     lab.obstacles = (NO_IMAGE,)
     await lab.check(guest(NOTHING))
-    assert [one.partition(" `")[0] for one in lab.said()] == ["If pve1 died, 100 web would be lost."]
+    assert [one.partition(" `")[0] for one in lab.said()] == ["If pve1 died, VM 100 (web) would be lost."]
     serve(lab, nursery)
     await clock.run(HOUR, 20)
     assert [one.partition(" `")[0] for one in lab.said()[1:]] == ["No installer."]
@@ -204,9 +204,9 @@ async def test_a_gap_shows_but_is_no_trouble_of_provd(lab, clock):
     assert 'provd_forecast_guests{failure="machine",node="pve1",outcome="lost"} 1.0' in metrics
     assert 'provd_forecast_at_risk{node="pve2"} 0.0' in metrics
     shown = command(view)
-    assert (shown.exit_code, shown.output.count("scsi1 (local:disk-0) is in no copy")) == (3, 1)
-    assert "If pve1 died tonight: 1 guest is lost, 1 guest loses data" in shown.output
-    assert "\n      vzdump 100 101 " in shown.output
+    assert (shown.exit_code, shown.output.count("scsi1 (local:disk-0) is in no backup")) == (3, 1)
+    assert "If its disk or machine dies  1 guest is lost, 1 guest loses data" in shown.output
+    assert "\n         vzdump 100 101 " in shown.output
     assert (await lab.call("POST", "check", json={"host": "PVE2"}))["risk"] is None
     await lab.call("POST", "check", 404, json={"host": "pve9"})
     assert command(await lab.check(guest(UNKNOWN)), "--json").exit_code == 3

@@ -86,8 +86,8 @@ async def read(node, *urls, beat="", places=(), topics=frozenset(Topic)):
 def test_a_router_stops_and_a_name_server_unless_there_is_a_spare():
     assert list(of_network(downtime(NAS))) == []
     router, names = of_network(downtime(ROUTER, DNS))
-    assert "101 opnsense" in router.message
-    assert "second name server" in names.advice
+    assert "101 (opnsense)" in router.message
+    assert "second DNS server" in names.advice
     for spare, left in [(used(Role.NAME_SERVER, 9), 0), (used(Role.NAME_SERVER, 9)[1:], 1)]:
         assert len(list(of_network(downtime(DNS, servers=SERVERS.seeing(services=spare))))) == left
 
@@ -95,7 +95,7 @@ def test_a_router_stops_and_a_name_server_unless_there_is_a_spare():
 def test_a_node_can_be_the_name_server_itself():
     servers = evolve(SERVERS, services=(Service(role=Role.NAME_SERVER, host="10.0.0.11", node="pve2"),))
     [names] = of_network(downtime(servers=servers))
-    assert names.message == "Names would not resolve without pve1, because it is the name server."
+    assert names.message == "Names would not resolve without pve1, because it is the DNS server."
 
 
 def test_the_owner_can_deny_a_router_that_is_only_guessed():
@@ -131,7 +131,7 @@ def test_no_token_is_taken_for_a_server(url, server):
         ("mailtos://anna:s3cret@example.org", "", NAS, ""),
         ("", BEAT, NAS, "no notification target"),
         ("gotify://push.lan/s3cret", "", NTFY, "stops with guest 103"),
-        ("gotify://push.lan/s3cret", "", DNS, "needs the name server"),
+        ("gotify://push.lan/s3cret", "", DNS, "needs the DNS server"),
         ("ntfy://ntfy.lan/s3cret", "", NTFY, "seems to run in guest 103"),
         ("mailto://anna:s3cret@10.0.0.11", "", NAS, "stops with pve1"),
         ("hassio://10.7.0.1/s3cret", "", NAS, "cannot identify"),
@@ -197,7 +197,7 @@ async def test_provd_needs_a_copy_that_survives_the_node(node, monkeypatch, kind
         (OwnFacts(guest=OWN), downtime(restarted={PROVD}), Severity.NOTE, "HA restarts"),
         (OwnFacts(guest=OWN), downtime(PROVD, saved={PROVD}), Severity.OBSTACLE, "provd recovery on"),
         (OwnFacts(guest=OWN, has_declined=True), downtime(PROVD, saved={PROVD}), Severity.NOTE, "by hand"),
-        (OwnFacts(guest=OWN), downtime(PROVD, others=()), Severity.LOSS, "Download a copy"),
+        (OwnFacts(guest=OWN), downtime(PROVD, others=()), Severity.LOSS, "Download a backup"),
         (OwnFacts(guest=evolve(OWN, node="pve2")), downtime(PROVD), Severity.LOSS, "loses its disks"),
         (OwnFacts(doubt="its container hides it"), downtime(), Severity.UNKNOWN, "proxmox.own_guest"),
     ],

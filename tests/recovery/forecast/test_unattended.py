@@ -66,15 +66,15 @@ def test_a_note_migrates_in_silence(name):
 def test_a_loss_that_now_needs_only_the_system_disk_is_news():
     lost = (guest(NOTHING),)
     assert told(result(lost, lost), result((guest(Origin.DATA_DISK),), lost), result(lost, lost)) == [
-        "If pve1 died, 100 web would be lost.",
-        "Even if only the system disk of pve1 died, 100 web would be lost.",
+        "If pve1 died, VM 100 (web) would be lost.",
+        "Even if only the system disk of pve1 died, VM 100 (web) would be lost.",
     ]
 
 
 def test_a_new_backup_that_is_out_of_reach_is_not_called_old():
     locked_in = evolve(volume(BACKUP), cause=Cause(Reason.STORAGE_DIES))
     found = result(machine=(evolve(guest(BACKUP), way=Way.BY_HAND, volumes=(locked_in,)),))
-    assert told(found) == ["If pve1 died, 100 web would only come back with work by hand."]
+    assert told(found) == ["If pve1 died, VM 100 (web) would only come back with work by hand."]
 
 
 async def test_the_last_result_of_a_dead_node_hides_no_new_loss(lab, clock):

@@ -36,14 +36,14 @@ def test_the_advised_options_bring_back_a_router_after_the_server_of_its_backup(
     assert "DHCP server, run `provd host rescue pve3`" in advice
     advised = facts(guests, *map(int, re.findall(r"`--restore-guest (\d+)`", advice)))
     assert advised.outlook.starts == (139, 101)
-    assert re.search("guest 139 .*, then .*guest 101", guest_checks.servers(advised).message)
+    assert re.search("CT 139 .*, then .*CT 101", guest_checks.servers(advised).message)
 
 
 @pytest.mark.parametrize(("unsearched", "is_possible"), [(["pbs"], False), (["pbs", "usb"], True)])
 def test_a_server_needs_a_place_for_its_backup_that_it_does_not_serve(unsearched, is_possible):
     guests = [guest(130, **ON_KEEPER), guest(139, serves=(KEEPER,), **ON_KEEPER | {"unsearched": unsearched})]
     assert list(map(facts(guests).outlook.can_restore, guests)) == [is_possible] * 2
-    assert ("provd manual servers" not in guest_checks.servers(facts(guests)).advice) is is_possible
+    assert ("provd manual backup-server" not in guest_checks.servers(facts(guests)).advice) is is_possible
 
 
 @pytest.mark.parametrize(
@@ -65,9 +65,10 @@ def test_an_intact_server_starts_unasked_if_it_ran_on_the_node(proof, was_off, h
 def test_the_summary_tells_good_news_from_bad():
     guests = [guest(100, Place.SHARED), guest(101, backup=BACKUP), guest(102, backup=BACKUP), guest(103)]
     assert guest_checks.guests(facts(guests, 101)).message == (
-        "provd has found the data of 3 of 4 guests. Without a restore: 100. "
-        "Restored from a backup that is 2 h old: 101. Not chosen, but with a backup that is 2 h old: 102. "
-        "Lost: 103."
+        "provd has found the data of 3 of 4 guests. Without a restore: CT 100. "
+        "Restored from a backup that is 2 h old: CT 101. Not chosen, "
+        "but with a backup that is 2 h old: CT 102. "
+        "Lost: CT 103."
     )
 
 
@@ -77,19 +78,21 @@ def test_the_old_disk_is_worth_keeping_after_a_rescue_from_a_backup(may_be_dead,
     record = RescuedGuest(vmid=101, kind="lxc", name="wiki", at=GOOD.at, settings={}, volumes=(volume,))
     moved = facts([guest(101, Place.PRESENT, has_moved=True)])
     check = guest_checks.guests(evolve(moved, rescued={101: record}))
-    assert (check.advice, "101 wiki" in check.message) == (advice, may_be_dead)
+    assert (check.advice, "CT 101 (wiki)" in check.message) == (advice, may_be_dead)
 
 
 def test_a_guest_is_not_given_up_while_the_server_of_its_disks_sits_out():
     nas = Server(role=Role.STORAGE, vmid=201, storage="nas")
     dead_server = facts([guest(100, Place.UNREACHABLE, disks_wait_for=(nas,)), guest(201, serves=(nas,))])
-    assert "cannot bring back: 100" in guest_checks.guests(dead_server).message
+    assert "cannot bring back: CT 100" in guest_checks.guests(dead_server).message
     moved = evolve(
         dead_server, backed_up_guests={201: BackedUpGuest(vmid=201, kind="lxc", backup="usb:backup/one")}
     )
-    assert "once provd has found their disks: 100" in guest_checks.guests(moved).message
+    assert "once provd has found their disks: CT 100" in guest_checks.guests(moved).message
 
 
 def test_a_rescued_guest_is_not_said_to_have_needed_no_restore():
     guests = [guest(101, Place.PRESENT, has_moved=True), guest(103)]
-    assert guest_checks.guests(facts(guests)).message.endswith("Already on another node: 101. Lost: 103.")
+    assert guest_checks.guests(facts(guests)).message.endswith(
+        "Already on another node: CT 101. Lost: CT 103."
+    )

@@ -27,7 +27,7 @@ def test_a_majority_needs_no_consent(found):
 def test_one_of_two_needs_consent_and_learns_the_remedy_for_a_restart(may_lower):
     check = quorum_for_rescue("pve2", cluster(1, 1), may_lower=may_lower)
     assert check.blocks is not may_lower
-    assert "If pve1 restarts" in check.message
+    assert "If pve1 reboots" in check.message
     assert "a second time" not in check.message
 
 
@@ -62,4 +62,4 @@ def test_an_old_list_of_nodes_is_no_reason_to_lower_votes():
 def test_a_node_that_does_not_wait_for_the_other_must_stay_off(line, starts_alone):
     conf = f"quorum {{\n  two_node: 1\n  {line}\n}}\n"
     said = quorum_for_rescue("pve2", cluster(1, 1, quorate=True), may_lower=False, conf=conf).message
-    assert ("a second time" in said, "If pve1 restarts" in said) == (starts_alone, not starts_alone)
+    assert ("a second time" in said, "If pve1 reboots" in said) == (starts_alone, not starts_alone)

@@ -11,6 +11,7 @@ from provd.domain.errors import ClusterFailed
 from provd.domain.health import Contact, Reading
 from provd.domain.lifecycle import State
 from provd.domain.operations import Departure, Kind, Outcome, Stage
+from provd.domain.text.secrets import Secret
 from provd.proxmox.account_login import AccountLogin
 from provd.store import operations
 from provd.store.cluster import departures
@@ -247,3 +248,25 @@ async def test_a_node_that_cannot_check_passwords_is_passed_over(lab, monkeypatc
     broken |= {"pve2", "pve3"}
     assert "could check the password" in await alert(await lab.browser().sign_in())
     assert lab.logins == [("pve2", "root@pam")]
+
+
+async def test_a_refusal_names_the_reinstallation_and_a_way_in(lab, monkeypatch):
+    monkeypatch.setattr(AccountLogin, "was_reinstalled", lambda _, node: node.name == "pve1")
+    await lab.parts.proxmox.connection.survey(PASSWORD)
+    refusal = await (await lab.browser().sign_in(password="the one from before")).get_data(as_text=True)
+    assert all(text in refusal for text in ("provd has installed pve1", "set in provd", "provd sign-in"))
+    assert [node == "pve1" for node, _ in lab.logins] == [True, False], "it tries one other node"
+
+
+async def test_the_old_root_password_works_through_a_node_that_still_has_it(lab, monkeypatch):
+    request_ticket = AccountLogin.request_ticket
+
+    async def with_new_password_on_pve1(login, node, account, secret, *more):
+        return await request_ticket(
+            login, node, account, Secret("x") if node.name == "pve1" else secret, *more
+        )
+
+    monkeypatch.setattr(AccountLogin, "was_reinstalled", lambda _, node: node.name == "pve1")
+    monkeypatch.setattr(AccountLogin, "request_ticket", with_new_password_on_pve1)
+    await lab.parts.proxmox.connection.survey(PASSWORD)
+    assert (await lab.browser().sign_in()).status_code == 303

@@ -19,7 +19,8 @@ absence add-machine api backups benchmarks changelog cluster-types cluster comma
 dashboard development disks getting-started glossary guests image-cache install machines monitoring
 network-boot next-boot notifications operations power profile rebuild-details rebuild recovery
 replace-details replace restore saved-files scheduled-updates security selftest tested update-details
-updates upgrading
+updates upgrading docker forecast move no-network-boot no-subscription one-machine rescue restore-guest
+servers usb-stick
 """
 
 
@@ -41,7 +42,9 @@ async def test_all_links_of_the_manual_work_without_the_internet(parts):
         links |= set(page.all("src"))
     assert {"/manual/files/deploy/dashboard-hosts.png", "/manual/add-machine#prepare-once"} <= links
     assert await broken(parts, {link for link in links if link.startswith("/manual")}) == []
-    assert [link for link in links if link.endswith(".md") or not link.startswith("/")] == []
+    assert [
+        link for link in links if (link.endswith(".md") and "/files/" not in link) or not link.startswith("/")
+    ] == []
 
 
 async def test_each_link_of_the_dashboard_leads_to_its_section(parts):
@@ -51,7 +54,12 @@ async def test_each_link_of_the_dashboard_leads_to_its_section(parts):
         sections |= set(re.findall(r"{% block manual %}/([^{]+)", text))
         for arguments in re.findall(r"\bmanual\((.*?)\)", text):
             sections |= set(re.findall(r'(?:^|else )"([\w#-]+)"', arguments))
-    assert {"updates", "updates#maintenance", "selftest", "network-boot#images"} <= sections
+    assert {
+        "updates",
+        "updates#maintenance",
+        "add-machine#test-installation",
+        "add-machine#images",
+    } <= sections
     assert await broken(parts, {f"/manual/{section}" for section in sections}) == []
 
 
@@ -59,12 +67,17 @@ def test_each_page_that_a_message_names_exists():
     text = "".join(file.read_text() for file in PACKAGE.rglob("*.py"))
     named = set(re.findall(r"`provd manual ([a-z-]+)`", text))
     assert named
-    assert named <= manual.pages().keys()
+    assert [name for name in named if not manual.text_of(name)] == []
 
 
-def test_the_readme_lists_every_page():
+def test_the_table_of_contents_lists_every_page():
     listed = [page.name for chapter in manual.chapters().values() for page in chapter]
-    assert [manual.START, *listed] == list(manual.pages())
+    assert [manual.START, manual.CONTENTS, *listed] == list(manual.pages())
+    assert {file.stem for file in (manual.root() / manual.DOCS).iterdir()} == {manual.CONTENTS, *listed}
+
+
+def test_the_command_shows_a_former_page_from_its_heading_on():
+    assert CliRunner().invoke(command, ["usb-stick"]).output.startswith("## From a USB stick\n")
 
 
 @pytest.mark.parametrize(
@@ -81,7 +94,7 @@ def test_html_in_a_page_stays_text():
 
 
 @pytest.mark.parametrize(
-    ("query", "expected"), [("Wake-on-LAN", "power"), ("how do I get notified by ntfy?", "notifications")]
+    ("query", "expected"), [("Wake-on-LAN", "profile"), ("how do I get notified by ntfy?", "notifications")]
 )
 async def test_the_search_leads_to_the_page_that_explains_it(parts, query, expected):
     text = await html(parts, f"/manual?{urlencode({'q': query})}")
@@ -111,5 +124,5 @@ async def test_a_query_without_a_match_stays_text(parts, query):
 async def test_the_names_of_former_pages_lead_to_their_subject(parts):
     assert set(RELEASED.split()) <= manual.pages().keys() ^ manual.MERGED.keys()
     links = {(await get(parts, f"/manual/{name}")).headers["Location"] for name in manual.MERGED}
-    assert await broken(parts, links) == []
+    assert await broken(parts, links | {f"/manual/{link}" for link in manual.TOPICS.values()}) == []
     assert [name for name in manual.MERGED if CliRunner().invoke(command, [name]).exit_code] == []

@@ -112,7 +112,7 @@ async def test_a_missing_interface_or_address_is_a_problem(parts: Parts, tmp_pat
         found = interface(evolve(there, config=gone))
         assert found.result == "blocked"
     there.baremetal.boot.trouble = "cannot open UDP port 69"
-    assert interface(there).message == "Network boot is off: cannot open UDP port 69."
+    assert interface(there).message == "PXE boot is off: cannot open UDP port 69."
 
 
 def until_ok(parts: Parts) -> None:

@@ -44,7 +44,7 @@ def test_the_documentation_has_the_steps_to_close_a_network(tmp_path: Path) -> N
 
 def test_the_list_follows_the_configuration(tmp_path: Path) -> None:
     config = secure(tmp_path)
-    always = {"Network boot", "Cluster nodes"}
+    always = {"PXE boot", "Cluster nodes"}
     assert names(config) == always
     weak = evolve(
         config,

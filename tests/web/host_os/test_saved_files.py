@@ -186,7 +186,7 @@ async def test_the_page_shows_names_and_content_as_text(parts, host):
     for query, text in (
         ("path=/srv", '"<b>x'),
         ("path=/etc/hosts&against=snapshot-1", "nas\\x1b[2J<b>"),
-        ("path=/etc/hosts", "Changes from saved settings 1 to saved settings 2"),
+        ("path=/etc/hosts", "Changes from configuration backup 1 to configuration backup 2"),
         ("path=/etc/hosts&source=snapshot-3", "No changes."),
         ("path=/<b>", "/<b> is not in the saved files"),
         ("path=/srv&source=snapshot", "only in the archive of a rebuild"),
@@ -266,7 +266,7 @@ async def test_a_deleted_file_is_found_in_the_last_version_that_has_it(parts, ho
     assert "/usr/local/bin/fan.sh" in (await view(parts, status=404, path="fan.sh"))["detail"]
 
     page = Page(await html(parts, "/hosts/1/files?path=fan.sh"))
-    assert ("in saved settings 5" in page.text, "is not in" in page.text) == (True, False)
+    assert ("in configuration backup 5" in page.text, "is not in" in page.text) == (True, False)
     [link] = [one for one in page.all("href") if "bin%2Ffan.sh" in one]
     assert "+last" in Page(await html(parts, link)).text
 

@@ -115,7 +115,7 @@ BUILT = an_operation(2, Kind.REBUILD, Outcome.DONE)
             ),
             4,
             "cancelled by me",
-            "Retry from join",
+            "“Continue”",
         ),
         (
             Facts(host=a_host(State.READY), past=(an_operation(5, Kind.DECOMMISSION, None), BUILT)),
@@ -319,6 +319,7 @@ async def test_the_checks_decide_what_to_confirm(
         "sitting_out": [],
         "only_node": False,
         "untested": [],
+        "root_password": {"message": "It gets a new one.", "can_keep": False, "is_kept": False},
         "accept_untested": [],
         "checks": [a_check(result, result.name) for result in Result],
     }
@@ -328,7 +329,11 @@ async def test_the_checks_decide_what_to_confirm(
     assert page.all("data-check") == [result.name for result in Result]
     assert ("disabled" in page.by_id("rebuild-go")) == (typed is None)
     fields = [name for name in page.all("name") if name != "cluster_password"]
-    assert fields == ["trust_first_machine", "test_minutes", *([typed] if typed else [])]
+    assert [name for name in fields if name != "where"] == [
+        "trust_first_machine",
+        "test_minutes",
+        *([typed] if typed else []),
+    ]
 
 
 async def test_the_api_sends_the_checks_as_a_form(parts: Parts) -> None:

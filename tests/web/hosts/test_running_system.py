@@ -39,7 +39,7 @@ async def test_shows_address_release_and_guests(parts):
     )
     tile, page = Page(await html(parts, "/?view=table")), Page(await html(parts, f"/hosts/{host.id}"))
     assert f"{EVIL} {EVIL} stopped Proxmox VE 9.1.4" in tile.text
-    assert f"100 {EVIL} running" in page.text
+    assert f"100 ({EVIL}) running" in page.text
     assert "https://[2001:db8::5]:8006/" in set(tile.all("href")) & set(page.all("href"))
     system = (await (await get(parts, f"/api/hosts/{host.id}/system")).get_json())["system"]
     assert [one["vmid"] for one in system["guests"]] == [100, 103]

@@ -55,7 +55,7 @@ async def test_a_cluster_with_one_gap(parts):
     assert found.state == Answer(Tone.GOOD, "3 nodes online, 8 guests running, 1 stopped")
     assert found.updates == Answer(Tone.BUSY, "3 nodes have updates", "No schedule")
     assert found.recovery == Answer(Tone.WARNING, "8 of 9 guests would come back", "pve3 is at risk")
-    assert "108 test" in found.attention[0].message
+    assert "VM 108 (test)" in found.attention[0].message
     assert "test at risk wiki mail photos" in page.text
     assert page.tiles == ["pve1", "pve2", "pve3", "a-new-one"]
     assert "open" not in page.by_id("host-tools")
@@ -108,14 +108,18 @@ async def test_a_guest_that_has_moved_since_the_forecast_is_not_safe(parts):
     parts.monitoring.cluster_monitor.last = evolve(
         last, survey=evolve(last.survey, guests=changed("dns", node="pve2"))
     )
-    assert overview(parts).recovery.text == "No current forecast for 1 guest"
+    answer = overview(parts).recovery
+    assert (answer.text, answer.detail.endswith("no forecast for 1 guest")) == (
+        "7 of 9 guests would come back",
+        True,
+    )
 
 
 @pytest.mark.parametrize(
     ("report", "days", "text"),
     [
         (Updates(), 0, "pve1 is up to date"),
-        (Updates(restart_requested=True), 0, "pve1 needs a restart"),
+        (Updates(restart_requested=True), 0, "pve1 needs a reboot"),
         (Updates(held_back=1), 0, "pve1 holds updates back"),
         (Updates(), 3, "pve1 may be missing updates"),
         (Updates(has_pve_repository=False), 0, "pve1 may be missing updates"),
@@ -135,10 +139,10 @@ async def test_a_tile_shows_the_step_of_an_update(parts):
 
     def start(db):
         update = operations.open_(db, host, Kind.UPDATE, "a test", now())
-        steps.put(db, update.id, [StepRow(name="x", title="Restart the node", phase="", started_at=now())])
+        steps.put(db, update.id, [StepRow(name="x", title="Reboot the node", phase="", started_at=now())])
 
     await parts.store.write(start)
-    assert "Restart the node home-assistant" in Page(await html(parts, "/")).text
+    assert "Reboot the node home-assistant" in Page(await html(parts, "/")).text
     assert (overview(parts).state.tone, overview(parts).updates.text) == (Tone.BUSY, "Updating pve2")
 
 
@@ -239,10 +243,10 @@ async def test_after_the_rescue_of_one_guest_the_button_does_not_skip_the_others
 @pytest.mark.parametrize(
     ("report", "dead", "words"),
     [
-        (PENDING, [], "4 updates, with a restart"),
+        (PENDING, [], "4 updates, with a reboot"),
         (PENDING, ["pve1"], ""),
-        (Updates(restart_requested=True), [], "No updates, restart due"),
-        (Updates(restart_requested=True, held_back=1), [], "Restart due"),
+        (Updates(restart_requested=True), [], "No updates, reboot due"),
+        (Updates(restart_requested=True, held_back=1), [], "Reboot due"),
         (evolve(PENDING, kernel_pinned=True), ["pve1"], "Kernel pinned"),
     ],
 )
@@ -285,3 +289,13 @@ async def test_a_time_in_which_no_node_answered_is_no_outage(parts):
     assert "1 outage" in third.summary
     text = Page(await html(parts, "/")).text
     assert text.count("provd: no contact with the cluster for 2 min") == text.count("its own network") == 1
+
+
+async def test_an_old_forecast_stays_on_the_card_with_its_age(parts):
+    await see(parts, dead=["pve3"])
+    answer = overview(parts).recovery
+    assert answer.tone is not Tone.GOOD
+    assert ("would come back" in answer.text, answer.detail.startswith("Out of date: checked")) == (
+        True,
+        True,
+    )

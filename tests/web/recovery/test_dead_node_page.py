@@ -45,11 +45,11 @@ async def test_the_guests_are_listed_without_asking_a_node(parts):
     assert page.all("data-guest") == ["110", "111", "112", "113", "114", "99"]
     for text in (
         "6 guests are down. Check its power and cable first.",
-        "112 photos Backup on nas, 1",
+        "112 (photos) Backup on nas, 1",
         "Comes without scsi1.",
-        "113 test No copy. Keep the old disk.",
-        f"{EVIL} Its copies are unknown.",
-        "The copies may have changed since.",
+        "113 (test) No backup or replica. Keep the old disk.",
+        f"({EVIL}) Its backups are unknown.",
+        "Backups and replicas may have changed since.",
     ):
         assert text in page.text
     assert (page.by_id("open-rescue")["class"], page.by_id("open-replace")["class"]) == ("primary", "")
@@ -59,7 +59,7 @@ async def test_the_guests_are_listed_without_asking_a_node(parts):
 @pytest.mark.parametrize(("quorate", "main"), [(True, "open-replace"), (False, "open-rescue")])
 async def test_after_the_rescue_comes_the_replacement_unless_quorum_is_missing(parts, quorate, main):
     page = await show(parts, guests=(evolve(GUESTS[0], moved_to="pve1", runs_there=True),), quorate=quorate)
-    assert "110 wiki It runs on pve1." in page.text
+    assert "110 (wiki) It runs on pve1." in page.text
     assert [one for one in ("open-replace", "open-rescue") if page.by_id(one)["class"] == "primary"] == [main]
     assert ("no-quorum" in page.all("id")) is not quorate
 
@@ -78,9 +78,9 @@ async def test_a_node_that_may_run_says_what_its_death_would_cost(parts, contact
     page = await show(parts, contact)
     ids = page.all("id")
     assert "outage" not in ids
-    assert "If pve3 died tonight:" in page.text
+    assert "pve3 died tonight:" in page.text
     assert "/recovery#node-pve3" in page.all("href")
-    assert ids.index("more") < ids.index("open-rebuild")
+    assert ids.index("open-rebuild") < ids.index("more")
     assert "open" not in page.by_id("setup")
 
 
@@ -90,7 +90,7 @@ async def test_a_viewer_sees_the_guests_but_no_action(tmp_path):
         token = await auth.create_token(parts.fleet, "me", by="a test", role=Role.VIEW)
         response = await get(parts, "/hosts/3", Authorization=f"Bearer {token.reveal()}")
         page = Page(await response.get_data(as_text=True))
-    assert "test No copy" in page.text
+    assert "(test) No backup" in page.text
     assert not {"open-rescue", "open-replace", "outage-plan"} & set(page.all("id"))
     assert "hidden" in page.by_id("changes")
 

@@ -32,28 +32,31 @@ def open_rows(page):
     return [one["id"] for tag, one in page.elements if tag == "details" and "open" in one]
 
 
-async def test_the_worst_node_is_open_with_its_worst_guest_first(show):
+async def test_the_worst_node_comes_first_with_its_worst_guest(show):
     page = await show(homelab())
     assert "1 of 3 nodes is at risk" in page.text
-    assert open_rows(page) == ["node-pve3", "provd"]
+    assert (open_rows(page), next(one for one in page.all("id") if one.startswith("node-"))) == (
+        ["provd"],
+        "node-pve3",
+    )
     assert [one for one in page.all("id") if one.startswith("guest-")][:2] == [
         "guest-pve3-113",
         "guest-pve3-112",
     ]
     for text in (
-        "111 mail Comes back from: Replica on pve2 Would run on pve2 Age of data: 5 min",
-        "scsi1 is in no copy tank:vm-112-disk-1",
-        "The node Saved settings 3 h",
+        "111 (mail) Comes back from: Replica on pve2 Would run on pve2 Age of data: 5 min",
+        "scsi1 is in no backup tank:vm-112-disk-1",
+        "The node Configuration backup 3 h",
         "Also stops provd stops",
-        "In the way No installer is downloaded. Next step",
+        "Blockers No installer is downloaded. Next step",
     ):
         assert text in page.text
 
 
 async def test_a_failure_is_named_only_where_it_matters(show):
     text = (await show(homelab())).text
-    assert re.findall(r"node's system disk dies: Comes back from: (.*?) Would run", text) == ["Its data disk"]
-    assert text.count("If the whole machine is lost") == text.count("12 days (old)") == 1
+    assert re.findall(r"its system disk dies: Comes back from: (.*?) Would run", text) == ["Its data disk"]
+    assert text.count("If the machine is lost: Comes") == text.count("12 days (old)") == 1
 
 
 async def test_an_assumption_shows_also_for_a_guest_that_comes_back(show):
@@ -85,7 +88,7 @@ async def test_the_navigation_counts_the_nodes_at_risk(show):
         ([NodeForecast(node="pve1", at=AT, problem="it has not looked yet")], "first forecast is on its way"),
         ([NodeForecast(node="pve1", at=AT, problem="it is offline")], "No result: it is offline."),
         ([evolve(homelab()[0], problem="it is offline")], "Not current: it is offline."),
-        ([node("pve1", guest(100, "a", Origin.UNKNOWN))], "scsi0 is in no known copy"),
+        ([node("pve1", guest(100, "a", Origin.UNKNOWN))], "scsi0 is in no known backup"),
     ],
 )
 async def test_nothing_looks_safe_without_a_current_result(show, results, text):
@@ -138,10 +141,14 @@ def test_all_bars_have_one_scale(hours, expected):
 @pytest.mark.parametrize(
     ("results", "answer"),
     [
-        (homelab(), "If a node died tonight, you could lose “test” (113), and part of “photos” (112)."),
-        (homelab()[:1], "If your node died tonight, you would lose no guest. Changes since the last copy"),
-        ([homelab()[0], evolve(homelab()[1], problem="x")], "cannot tell what you would lose with pve2."),
-        ([node("pve1", guest(100, "a", Origin.UNKNOWN))], "cannot tell whether “a” (100) would come back."),
+        (homelab(), "If a node died tonight, you could lose VM 113 (test), and part of VM 112 (photos)."),
+        (
+            homelab()[:1],
+            "If your node died tonight, you would lose no guest. "
+            "Changes since the last backup or replication",
+        ),
+        ([homelab()[0], evolve(homelab()[1], problem="x")], "The result for pve2 is out of date."),
+        ([node("pve1", guest(100, "a", Origin.UNKNOWN))], "cannot tell whether VM 100 (a) would come back."),
     ],
 )
 async def test_the_first_sentence_names_what_would_be_lost(show, results, answer):
@@ -161,3 +168,27 @@ async def test_many_safe_nodes_share_one_row(show):
 def test_the_summary_counts_the_guests_that_come_back(count, who):
     found = node("pve1", *(guest(100 + it, "web", Origin.SHARED) for it in range(count)))
     assert summary(found.scenarios) == f"{who} guests come back"
+
+
+async def test_the_answer_for_each_failure_is_outside_the_fold(show):
+    text = (await show(homelab())).text
+    assert re.search(r"pve3: \d guests Data loss If its .*? dies: 1 guest is lost", text)
+
+
+async def test_an_old_result_stays_visible_with_its_age(show):
+    text = (await show([evolve(homelab()[2], problem="it is offline")])).text
+    assert all(
+        part in text for part in ("you could lose VM 113 (test)", "out of date, checked", "is out of date")
+    )
+
+
+async def test_guests_with_the_same_result_share_a_line(show):
+    text = (await show([node("pve1", guest(100, "a"), guest(101, "b"))])).text
+    assert "VM 100 (a) , VM 101 (b) Comes back" in text.replace("),", ") ,")
+
+
+async def test_a_guest_that_is_lost_already_is_not_said_to_be_at_stake(show):
+    gone = guest(100, "a", Origin.NOTHING, cause=Cause(Reason.MISSING, is_final=True))
+    text = (await show([node("pve1", gone)])).text
+    assert ("Lost already: VM 100 (a)." in text, "could lose" in text) == (True, False)
+    assert "restore a backup" not in text

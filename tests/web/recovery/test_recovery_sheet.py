@@ -78,7 +78,7 @@ def test_one_host_of_a_larger_cluster_is_not_its_only_node():
 def test_a_copy_that_dies_with_provd_is_no_way_back():
     facts = cluster(homelab())
     step = recovery_sheet(evolve(facts, copies=facts.copies[:1]))["steps"][1]
-    assert "No copy of provd" in step["text"]
+    assert "No backup of provd" in step["text"]
     assert not step["commands"]
 
 
@@ -92,9 +92,9 @@ def test_it_warns_if_the_forecast_doubts_the_copies():
 def test_it_says_what_the_backups_depend_on_and_what_has_none():
     sheet = recovery_sheet(cluster(homelab()))
     lines = {one["name"]: one["lines"] for one in sheet["lists"]}
-    assert lines["servers"][0] == "100 router on pve1: the gateway, the name server, 192.168.20.1"
+    assert lines["servers"][0] == "guest 100 (router) on pve1: the gateway, the DNS server, 192.168.20.1"
     assert lines["backups"][1].endswith("needs 120 pbs; can die with pve2; encrypted, so keep its key")
-    assert [one["unsaved"] for one in sheet["nodes"]] == ["", "", "112 photos (scsi1), 113 test"]
+    assert [one["unsaved"] for one in sheet["nodes"]] == ["", "", "VM 112 (photos) (scsi1), VM 113 (test)"]
 
 
 async def test_each_form_has_the_stored_facts_and_no_secret(member, capsys):

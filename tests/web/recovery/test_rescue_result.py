@@ -57,16 +57,17 @@ async def test_another_rescue_is_offered_unless_no_copy_is_left(tmp_path, fates)
     page = await page_after(
         tmp_path, Outcome.FAILED, [*RESCUED, GuestProgress(903, GuestStage.FAILED)], fates
     )
-    assert "Running again: 901. Not rescued: 903" in page.text
+    assert "Running again: guest 901. Not rescued: guest 903" in page.text
     assert page.text.count("2 of 3") == page.text.count("Not rescued") == 1
-    assert ("903, of which provd found no copy. Keep the old disks" in page.text) == (
+    assert ("903, of which provd found no backup or replica. Keep the old disks" in page.text) == (
         RecoveryOption.LOST in fates
     )
     assert ("/hosts/3#rescue" in page.all("href")) == (fates != [RecoveryOption.LOST])
-    assert ("Next, repair pve3" in page.text) == (fates == [RecoveryOption.LOST])
+    assert ("Next, fix the hardware of pve3" in page.text) == (fates == [RecoveryOption.LOST])
 
 
 async def test_a_lost_guest_that_was_left_out_is_named_too(tmp_path):
     assert (
-        "Not rescued: 903" in (await page_after(tmp_path, Outcome.DONE, RESCUED, [RecoveryOption.LOST])).text
+        "Not rescued: guest 903"
+        in (await page_after(tmp_path, Outcome.DONE, RESCUED, [RecoveryOption.LOST])).text
     )

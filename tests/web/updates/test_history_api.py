@@ -33,12 +33,12 @@ RESULT = UpdateResult(
     old_kernel="6.17.2",
     new_kernel="6.17.4",
     restarted=True,
-    guests=(GuestResult(vmid=104, name="files", interruption=Interruption.OFF, off_seconds=40),),
+    guests=(GuestResult(vmid=104, kind="qemu", name="files", interruption=Interruption.OFF, off_seconds=40),),
     kept_files=("/etc/issue",),
 )
-STAYED_OFF = ", but 104 files was not back at the end"
+STAYED_OFF = ", but VM 104 (files) was not back at the end"
 SAID = (
-    "1 package updated, 1 removed; restarted, kernel 6.17.2 → 6.17.4; 104 files was off for 40 s; "
+    "1 package updated, 1 removed; rebooted, kernel 6.17.2 → 6.17.4; VM 104 (files) was off for 40 s; "
     "1 configuration file kept"
 )
 
@@ -106,7 +106,7 @@ async def test_lists_each_kind_of_run_page_by_page(parts):
         page = await view(parts, following)
         following, runs = page["next"], runs + page["runs"]
     assert [one["summary"] for one in runs] == [
-        "restart of pve2, 5 min, done",
+        "reboot of pve2, 5 min, done",
         "pve1, 6 min, failed: pve1: no answer",
         "unfinished: its window has closed",
         "2 nodes, 24 min, done",

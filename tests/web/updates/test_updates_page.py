@@ -61,7 +61,7 @@ async def test_one_node_is_not_called_a_cluster(parts):
     text = (await look(parts)).text
     assert "pve1 is up to date." in text
     assert "Update pve1…" in text
-    assert "its guests are off while it restarts" in text
+    assert "its guests are off while it reboots" in text
 
 
 async def test_shows_what_each_node_needs(parts):
@@ -84,7 +84,7 @@ async def test_shows_what_each_node_needs(parts):
         (CURRENT, {"contact": Contact.OFFLINE}, "pve1 is offline"),
         (evolve(CURRENT, apt_errors=("broken",)), {}, "dpkg --configure -a"),
         (evolve(CURRENT, has_pve_repository=False), {}, "No repository of Proxmox VE"),
-        (evolve(CURRENT, next_kernel=NEW), {}, "pve1 needs a restart"),
+        (evolve(CURRENT, next_kernel=NEW), {}, "pve1 needs a reboot"),
         (evolve(CURRENT, held_back=2), {}, "2 packages held back"),
     ],
 )
@@ -116,7 +116,8 @@ def test_each_guest_of_a_plan_is_named_once():
     a, b, c, d, e = (Guest(vmid=1, kind="qemu", node="pve1", name=name, status="running") for name in "abcde")
     moves = [Placement(a, Way.MOVES), Placement(evolve(b, kind="lxc"), Way.MOVES), Placement(c, Way.STAYS)]
     assert guest_words(GuestPlan(moves=moves, shut_down=[d], busy=[e])) == (
-        "Guests: c cannot migrate · d must shut down · b restarts · a migrates live · e is busy with a task"
+        "Guests: VM 1 (c) cannot migrate · VM 1 (d) must shut down · CT 1 (b) restarts · VM 1 (a) "
+        "migrates live · VM 1 (e) is busy with a task"
     )
 
 
@@ -176,7 +177,7 @@ async def test_an_update_that_has_left_a_guest_off_is_not_green(parts):
     await past_update(parts, await cluster_of(parts, CURRENT), 2, evolve(RESULT, guests=(off,)))
     page = await look(parts)
     assert page.by_id("rollout-1")["data-state"] == "flawed"
-    assert page.text.count("done, but 104 files was not back at the end") == 2
+    assert page.text.count("done, but guest 104 (files) was not back at the end") == 2
 
 
 async def test_the_last_update_is_open_and_failures_stay(parts):
@@ -189,7 +190,7 @@ async def test_the_last_update_is_open_and_failures_stay(parts):
     assert "open" in page.by_id("rollout-2")
     assert page.by_id("rollout-1")["data-state"] == "failed"
     assert "did not reach pve2" in page.text
-    for words in (f"{OLD} → {NEW}", "9.1.1 → 9.1.4", "files was off for 40 s", "/etc/lvm/lvm.conf"):
+    for words in (f"{OLD} → {NEW}", "9.1.1 → 9.1.4", "(files) was off for 40 s", "/etc/lvm/lvm.conf"):
         assert words in page.text
         assert words in (await look(parts, "/ops/2")).text
 

@@ -3,7 +3,7 @@
 from collections.abc import Collection, Iterable, Iterator
 from datetime import datetime
 
-from attrs import evolve, frozen
+from attrs import evolve, field, frozen
 
 from provd.domain.recovery.forecast.result import GuestForecast, NodeForecast, Reason, VolumeForecast
 from provd.domain.text.wording import guest_label
@@ -17,6 +17,8 @@ class Mark:
     """The owner's statement that a guest, or one of its volumes, is expendable."""
 
     vmid: int
+    kind: str = field(default="", eq=False)
+    """`qemu` or `lxc`. Records of earlier releases lack it."""
     name: str
     identity: str
     key: str = ""
@@ -29,7 +31,7 @@ class Mark:
     @property
     def label(self) -> str:
         """The marked guest or volume as people read it."""
-        guest = guest_label(self.vmid, self.name)
+        guest = guest_label(self.kind, self.vmid, self.name)
         return f"{self.key} of {guest} ({self.volume})" if self.key else guest
 
     def covers(self, guest: GuestForecast, volume: VolumeForecast | None = None) -> bool:

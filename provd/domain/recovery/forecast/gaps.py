@@ -22,12 +22,14 @@ from provd.domain.text.wording import listed
 NOT_YET = "it has not looked yet"
 NO_HOST = "it is no host of provd until you run `provd cluster import`"
 AWAY = "it is not online"
+BUSY = "an operation runs on it"
 
 _CHECK_AGAIN = (
     "Check again, in the dashboard or with `provd recovery check`. "
     "If that fails, `provd cluster check` shows why."
 )
 _OF_PROBLEM = {
+    BUSY: ("Check again when that operation has ended.", ""),
     NO_HOST: ("Run `provd cluster import`, and then `provd recovery check`.", "/cluster"),
     AWAY: ("Bring the node back as `provd status` says, and check again.", "/"),
 }

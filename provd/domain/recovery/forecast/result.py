@@ -109,6 +109,10 @@ class Cause:
     """One for backups that survives the node. Empty: there is none, or none is needed."""
     is_disabled: bool = False
     """The replication job is disabled, so its replica is not used."""
+    job: str = ""
+    """An enabled job that leaves the guest out, and whose storage survives at least the system disk."""
+    is_final: bool = False
+    """The volume is missing, and no storage has a backup of its guest."""
 
 
 @frozen(kw_only=True)
@@ -159,13 +163,13 @@ class GuestForecast:
     without: tuple[Loss, ...] = ()
     """What it lacks after a rescue."""
     after: tuple[int, ...] = ()
-    """The servers that have to run first."""
+    """The infrastructure guests that have to run first."""
     message: str = ""
     is_expendable: bool = False
 
     @property
     def label(self) -> str:
-        return guest_label(self.vmid, self.name)
+        return guest_label(self.kind, self.vmid, self.name)
 
     @property
     def origin(self) -> Origin:
@@ -208,6 +212,11 @@ class GuestForecast:
             return Outcome.COMES_BACK
         return Outcome.EXPENDABLE if self.is_expendable else outcome
 
+    @property
+    def is_gone(self) -> bool:
+        """Whether the guest is lost even now: it lacks a volume that it needs, and has no backup."""
+        return self.way is Way.NONE and any(volume.cause and volume.cause.is_final for volume in self.volumes)
+
     def _has(self, origin: Origin) -> bool:
         """Whether a volume that is not expendable has this origin."""
         return any(volume.origin is origin and not volume.is_expendable for volume in self.volumes)
@@ -236,7 +245,9 @@ class Scenario:
     stops: tuple[Effect, ...] = ()
     obstacles: tuple[Effect, ...] = ()
     fits: bool | None = None
-    """Whether the other nodes can take each guest that has a copy. None: no other node runs."""
+    """Whether the other nodes can take each guest whose data they reach. None: no other node runs."""
+    resets: tuple[str, ...] = ()
+    """The other nodes that HA would reset, because they lose quorum."""
 
 
 @frozen(kw_only=True)

@@ -58,12 +58,19 @@ def step_for(cause: Cause, exposed: Sequence[Exposed]) -> Step:
     match cause.reason:
         case Reason.NO_JOB | Reason.STORAGE_DIES:
             vmids = ",".join(str(guest.vmid) for guest in guests)
+            new_job = (
+                f"add a job that saves {names} to {cause.storage}, and press “Run now”. "
+                "Without a retention in the job or the storage, its backups pile up."
+            )
+            existing = (
+                f"add {names} to the job {cause.job}, which saves to {cause.storage}, and press “Run now”. "
+                "If you run the commands below instead, they add another job. Give that one a retention."
+            )
             return Step(
                 _storage_dies_message(subject, names, nodes)
                 if subject
                 else f"{lack}, and provd found no job for that.",
-                f"{_JOBS}, add a job that saves {names} to {cause.storage}, and press “Run now”. "
-                "Without a retention in the job or the storage, its backups pile up.",
+                f"{_JOBS}, {existing if cause.job else new_job}",
                 pvesh(
                     "create",
                     "/cluster/backup",
@@ -76,6 +83,12 @@ def step_for(cause: Cause, exposed: Sequence[Exposed]) -> Step:
                     "--compress",
                     "zstd",
                 ),
+            )
+        case Reason.NO_STORAGE if cause.job:
+            return Step(
+                f"{lack}.",
+                f"{_JOBS}, add {names} to the job {cause.job}, and press “Run now”. That covers the death of "
+                "the system disk. For the loss of the machine, you need a backup storage on another machine.",
             )
         case Reason.NO_STORAGE:
             return Step(
@@ -137,6 +150,12 @@ def step_for(cause: Cause, exposed: Sequence[Exposed]) -> Step:
                 f"A running container needs a restart for that. {first}Then back the guest up.",
                 (*(command for guest in guests for command in _include(guest, exposed)), *run),
             )
+        case Reason.MISSING if cause.is_final:
+            return Step(
+                f"Lost already, without a backup: {volumes}.",
+                "If you have no backup elsewhere, remove the guest or the volume in Proxmox VE. "
+                "To keep its configuration, mark it as expendable.",
+            )
         case Reason.MISSING:
             return Step(
                 f"No backup can be made of a volume that is missing already: {volumes}.",
@@ -189,7 +208,7 @@ def step_for(cause: Cause, exposed: Sequence[Exposed]) -> Step:
             )
         case Reason.CLOCK:
             return Step(
-                f"The copy that provd would use for {names} has a date in the future, so it may be old.",
+                f"The backup or replica of {names} has a date in the future, so it may be old.",
                 "Compare `date` on the nodes and on provd's machine, and correct the wrong clock. If a "
                 "backup keeps such a date, make a new one, and then move the other one off the storage.",
             )
@@ -213,7 +232,7 @@ def shared_id_advice(storages: str) -> str:
 def _storage_dies_message(storage: str, names: str, nodes: Sequence[str]) -> str:
     """Return a sentence that says that the guests' backups are on a storage that fails with their node."""
     node = "their node" if nodes[1:] else nodes[0]
-    return f"The backups of {names} are on {storage}, which cannot be read without {node}."
+    return f"The backups of {names} are on the storage {storage}, which cannot be read without {node}."
 
 
 def _back_up(guests: Sequence[GuestForecast], storage: str) -> Iterator[Command]:

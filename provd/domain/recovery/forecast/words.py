@@ -13,6 +13,7 @@ from provd.domain.recovery.forecast.result import (
     NodeForecast,
     Origin,
     Outcome,
+    Reason,
     Scenario,
     VolumeForecast,
     Way,
@@ -20,14 +21,10 @@ from provd.domain.recovery.forecast.result import (
 from provd.domain.text.wording import age, counted, listed
 
 FAILURES = {
-    Failure.SYSTEM_DISK: "If the node's system disk dies",
-    Failure.MACHINE: "If the whole machine is lost",
+    Failure.SYSTEM_DISK: "If its system disk dies",
+    Failure.MACHINE: "If the machine is lost",
 }
-ROOM = {
-    True: "The other nodes can take each guest that has a copy.",
-    False: "Not all guests fit on the other nodes.",
-    None: "No other node runs, so the guests wait for the replacement.",
-}
+BOTH_FAILURES = "If its disk or machine dies"
 _WAYS = {
     Way.RESCUE: "on {}",
     Way.REPLACEMENT: "after the replacement",
@@ -52,6 +49,7 @@ _OUTCOMES = {
     Outcome.EXPENDABLE: ("is expendable", "are expendable"),
 }
 _FINE = (Outcome.COMES_BACK, Outcome.EXPENDABLE)
+_STORAGE_FAILS = (Reason.NO_STORAGE, Reason.STORAGE_DIES)
 
 
 def forecast_hint(node: str) -> str:
@@ -80,10 +78,58 @@ def overall(forecasts: Sequence[NodeForecast]) -> str:
 
 def headline(forecast: NodeForecast) -> str:
     """Return the title of a node's forecast, like `If pve3 died tonight: 1 guest is lost`."""
-    result = summary(forecast.scenarios) if forecast.scenarios else "unknown"
-    if forecast.scenarios and forecast.problem:
-        result = f"unknown (last result: {result})"
-    return f"If {forecast.node} died tonight: {result}"
+    if not forecast.scenarios:
+        return f"If {forecast.node} died tonight: unknown"
+    results = {scenario.failure: summary([scenario]) + _reset(scenario) for scenario in forecast.scenarios}
+    disk, machine = results.get(Failure.SYSTEM_DISK), results.get(Failure.MACHINE)
+    text = f"If {forecast.node} died tonight: {disk or machine}"
+    if disk and machine and disk != machine:
+        text = (
+            f"If the system disk of {forecast.node} died tonight: {disk}. {FAILURES[Failure.MACHINE]}: "
+            f"{machine}"
+        )
+    return f"{text} (out of date)" if forecast.problem else text
+
+
+def answers(forecast: NodeForecast) -> dict[str, str]:
+    """Return what would become of a node's guests, by the words for each failure. Equal answers are one."""
+    found = {FAILURES[scenario.failure]: _answer(forecast, scenario) for scenario in forecast.scenarios}
+    texts = set(found.values())
+    return {BOTH_FAILURES: texts.pop()} if len(texts) == 1 else found
+
+
+def _answer(forecast: NodeForecast, scenario: Scenario) -> str:
+    """Return the answer for one failure, like `all 3 guests come back from usb (up to 10 h old)`."""
+    text, outcomes = summary([scenario]), [guest.outcome for guest in scenario.guests]
+    back = [guest for guest in scenario.guests if guest.outcome is Outcome.COMES_BACK]
+    dying = {
+        volume.cause.subject
+        for guest in scenario.guests
+        for volume in guest.volumes
+        if guest.outcome is Outcome.LOST and volume.cause and volume.cause.reason in _STORAGE_FAILS
+    } - {""}
+    if dying:
+        text += f" (the backup storage {listed(sorted(dying))} fails too)"
+    if back and not set(outcomes) <= {*_FINE}:
+        text += f", {len(back)} {_OUTCOMES[Outcome.COMES_BACK][len(back) > 1]}"
+    elif times := [guest.data_at for guest in back if guest.data_at]:
+        storages = {guest.backup.partition(":")[0] for guest in back}
+        place = f" from {min(storages)}" if len(storages) == 1 and "" not in storages else ""
+        text += f"{place} (data up to {age(min(times), forecast.at)} old)"
+    return text + _reset(scenario)
+
+
+def _reset(scenario: Scenario) -> str:
+    """Return the end of an answer that names the other nodes which HA would reset, if there are any."""
+    return f", and HA resets {listed(scenario.resets)}" if scenario.resets else ""
+
+
+def capacity(scenario: Scenario) -> str:
+    """Return whether the guests of a rescue fit on the other nodes. Empty if no rescue takes a guest."""
+    if scenario.fits is False:
+        return "Not all guests fit on the other nodes."
+    is_rescued = any(guest.way is Way.RESCUE for guest in scenario.guests)
+    return "The rescued guests fit on the other nodes." if is_rescued else ""
 
 
 def summary(scenarios: Sequence[Scenario]) -> str:
@@ -141,13 +187,22 @@ def exposed(guest: GuestForecast) -> list[VolumeForecast]:
     return [volume for volume in guest.volumes if not volume.is_saved or volume.is_expendable]
 
 
+def remarkable(guest: GuestForecast) -> list[VolumeForecast]:
+    """Return the exposed volumes of a guest, unless they only repeat that it is lost with all of them."""
+    is_plain = all(
+        volume.origin is Origin.NOTHING and not volume.older_backup and not volume.is_expendable
+        for volume in guest.volumes
+    )
+    return [] if guest.way is Way.NONE and is_plain else exposed(guest)
+
+
 def exposure(volume: VolumeForecast) -> str:
-    """Return the label of an exposed volume, like `expendable` or `in no copy`."""
+    """Return the label of an exposed volume, like `expendable` or `in no backup`."""
     if volume.is_expendable:
         return "expendable"
     if volume.older_backup:
         return "only in an older backup"
-    return "in no copy" if volume.origin is Origin.NOTHING else "in no known copy"
+    return "in no backup" if volume.origin is Origin.NOTHING else "in no known backup"
 
 
 def notes(guest: GuestForecast) -> list[str]:

@@ -84,7 +84,7 @@ async def keep_nic_drivers(run: Run) -> str:
     done: list[str] = []
     while change := await _fix_missing_driver(run):
         if change in done or len(done) == MOST_CHANGES:
-            raise ProfileFailed(f"a network card would still have no driver after a restart: {change}")
+            raise ProfileFailed(f"a network card would still have no driver after a reboot: {change}")
         done.append(change)
     return "; ".join(done)
 
@@ -116,7 +116,7 @@ async def _fix_missing_driver(run: Run) -> str:
     if words := wrong - files.keys():
         await _drop_arguments(run, loaders, words)
     names = shown(f"/{name}" if name in files else name for name in sorted(wrong))
-    return f"{shown(affected)} would have no driver after a restart, so provd has turned off {names}"
+    return f"{shown(affected)} would have no driver after a reboot, so provd has turned off {names}"
 
 
 async def _drop_arguments(run: Run, files: Files, words: Collection[str]) -> None:

@@ -93,7 +93,7 @@ def _warnings(facts: SheetFacts) -> Iterator[str]:
             "same disk, see `provd manual usb-stick`."
         )
     if not facts.is_new and not facts.has_settings:
-        yield f"provd has no readable saved settings of {facts.node}, so this sheet can be incomplete."
+        yield f"provd has no readable configuration backup of {facts.node}, so this sheet can be incomplete."
 
 
 def _entry(name: str, label: str, value: object, otherwise: str, hint: str = "") -> SheetEntry:
@@ -139,4 +139,4 @@ def _network(facts: SheetFacts) -> Iterator[SheetEntry]:
     otherwise = f"{free}, outside the range of DHCP" if facts.is_new else "the one that it had"
     yield _entry("address", "IP Address (CIDR)", own, otherwise)
     yield _entry("gateway", "Gateway", address and address.gateway, "your router", "even if it is down")
-    yield _entry("dns", "DNS Server", address and address.dns, "your name server", "even if it is down")
+    yield _entry("dns", "DNS Server", address and address.dns, "your DNS server", "even if it is down")

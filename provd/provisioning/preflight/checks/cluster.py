@@ -85,7 +85,7 @@ def _standalone_advice(facts: Facts) -> str:
         return keep
     return (
         f"{keep} To take it out, run `provd host remove {facts.name} --cluster remove`, which deletes its "
-        "saved settings, and register it again."
+        "configuration backups, and register it again."
     )
 
 
@@ -110,8 +110,8 @@ def credentials(facts: Facts) -> Check | None:
         return ok("credentials", "provd has all credentials that it needs.", evidence)
     return warning(
         "credentials",
-        "Without an SSH key, provd cannot put the node into HA maintenance, restart it, or clean up under "
-        "/etc/pve. Restart it into its network boot manually.",
+        "Without an SSH key, provd cannot put the node into HA maintenance, reboot it, or clean up under "
+        "/etc/pve. Reboot it into its PXE boot manually.",
         evidence,
         "Run `provd cluster connect`, which creates the key.",
     )

@@ -88,11 +88,11 @@ def _boot_doubts(facts: Facts) -> dict[str, str]:
     doubts = {}
     if not facts.has_network_booted and facts.install_facts.lacks_boot_entry:
         message = (
-            f"{facts.name} has never booted from provd, and shows no UEFI entry for a network boot with "
+            f"{facts.name} has never booted from provd, and shows no UEFI entry for a PXE boot with "
             f"{facts.host.mac}. It could leave the cluster and then start its old system."
         )
         doubts[message] = (
-            "Turn network boot on in its firmware, and choose it once in the boot menu: provd then starts "
+            "Turn PXE boot on in its firmware, and choose it once in the boot menu: provd then starts "
             "the system on the disk."
         )
     if not facts.has_network_booted and facts.install_facts.unread:

@@ -207,7 +207,7 @@ def chosen_address(facts: Facts) -> Check | None:
     values = "; ".join(f"{name}: {_described(value)}" for name, value in choice.sources)
     edit = f"provd host edit {facts.name}"
     if choice.is_outdated:
-        message = f"{facts.name} has moved to another network since provd saved its settings ({values})."
+        message = f"{facts.name} has moved to another network since its configuration backup ({values})."
         advice = f"Name its address with `{edit} --address CIDR --gateway IP --dns IP`."
         return blocked("address", message, advice=advice)
     if choice.is_wish:
@@ -284,7 +284,9 @@ def links(facts: Facts) -> Check | None:
     has = listed([str(address.interface or "one from DHCP") for address in addresses])
     evidence = f"links {', '.join(str(link.number) for link in wanted)}; addresses of the host: {has}"
     adopt = f", or run `provd host adopt {facts.name}`" if facts.install_facts.cards else ""
-    advice = f"Give it an address there with `network` in its profile{adopt}."
+    advice = (
+        f"Give it an address there with `network` in its profile, as `provd manual profile` shows{adopt}."
+    )
     if missing := [str(link) for link in wanted if link.number not in chosen]:
         message = f"{facts.name} will have no address in the network of corosync {' and '.join(missing)}."
         # Only the operator knows in which network the address from DHCP will be.

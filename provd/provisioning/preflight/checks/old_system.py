@@ -14,10 +14,7 @@ def system(facts: Facts) -> Check | None:
         return None
     if not facts.member.online:
         message = f"{facts.name} is offline, so provd cannot look for backups and key files on its disks."
-        advice = (
-            "If it still starts, start it and check again. If it is dead, replace it from its saved "
-            f"settings. {MAY_STAY_OFF}."
-        )
+        advice = f"If it still starts, start it and check again. If it is dead, replace it. {MAY_STAY_OFF}."
         return warning("system", message, advice=advice)
     if not facts.credentials.ssh_key:
         message = f"Without an SSH key, provd cannot look for key files of encrypted disks on {facts.name}."

@@ -68,13 +68,13 @@ def dhcp(facts: Facts) -> Check | None:
     if facts.is_move:
         message = f"Your network has to do without {names} until {facts.name} is back."
         advice = (
-            "Write the USB stick now, because network boot needs DHCP. Give provd and your own computer "
+            "Write the USB stick now, because PXE boot needs DHCP. Give provd and your own computer "
             "static addresses."
         )
         return warning("dhcp", message, advice=advice)
     return warning(
         "dhcp",
-        f"Network boot needs a DHCP server, but provd shuts down {names}.",
+        f"PXE boot needs a DHCP server, but provd shuts down {names}.",
         advice=f"If that is your DHCP server, run `provd host move {facts.name} --back-up-guests` instead, "
         "and install from a USB stick. Go on with the rebuild only if another machine hands out addresses.",
     )

@@ -45,7 +45,7 @@ def check_provd(facts: Facts, plan: GuestPlan, own: Guest | None) -> Iterator[Ch
     if runs_provd(facts.host):
         yield warning("provd", f"provd runs on {facts.name}, and stops with it. {_afterwards()}")
     elif own is not None and any(guest.vmid == own.vmid for guest in plan.shut_down):
-        message = f"{facts.own_guest}, which is shut down. {facts.name} restarts and starts it without provd."
+        message = f"{facts.own_guest}, which is shut down. {facts.name} reboots and starts it without provd."
         yield warning("provd", f"{message} {_afterwards()}")
     elif facts.own_guest:
         yield ok("provd", f"{facts.own_guest}. It migrates to another node first.")
@@ -57,5 +57,5 @@ def check_provd(facts: Facts, plan: GuestPlan, own: Guest | None) -> Iterator[Ch
         yield warning(
             "way to provd",
             f"Your network, and so the way to provd, may depend on {listed(routers)}. {facts.name} "
-            "restarts and starts its guests even if provd cannot reach it.",
+            "reboots and starts its guests even if provd cannot reach it.",
         )

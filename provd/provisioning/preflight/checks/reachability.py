@@ -54,7 +54,7 @@ def vlan(facts: Facts) -> Check | None:
         advice = f"Make sure that its port on the switch carries VLAN {tag}."
         return warning("vlan", f"{message}, like {peer.name}.", advice=advice)
     if _may_have_unread_tag(facts):
-        message += ", as in its saved settings. provd could not read whether that is still right."
+        message += ", as in its configuration backup. provd could not read whether that is still right."
         return unknown("vlan", message, facts.restoration.unread, "Check again, or look at the node.")
     old = facts.restoration.newest
     if old is not None and len(network.nic_names(old)) > 1 and not _first_boot_has_nics(facts):

@@ -44,9 +44,7 @@ def _installer_forecast(facts: Facts) -> Forecast:
     forecast.comes_back.append(Item(", ".join(kept)))
     if facts.member is not None and facts.host.options.nodeid in (None, facts.member.nodeid):
         forecast.comes_back.append(Item("node ID and votes"))
-    forecast.changes.append(
-        Item("new SSH keys for the host and for root, empty logs, and provd's root password", is_usual=True)
-    )
+    forecast.changes.append(Item("new SSH keys for the host and for root, and empty logs", is_usual=True))
     return forecast
 
 

@@ -48,7 +48,7 @@ An operator has to confirm the machine before it begins.
 HOST_SECONDS = 10.0
 """Time limit for undoing something on the host. To undo a join takes 3 s."""
 
-MARK_AS_READY = "Press “Mark as ready” on its page, and then “Repair” if it has unfinished steps."
+MARK_AS_READY = "Press “Mark as ready” on its page, or run `provd host repair HOST --mark-ready`."
 """The next step for an added host that has failed after its join."""
 
 _MAY_HAVE_CLUSTER = (

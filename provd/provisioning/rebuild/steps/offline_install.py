@@ -23,7 +23,7 @@ async def _check_internet(context: Context) -> str:
     """Check whether the host resolves the package repositories, and postpone its downloads if it does not."""
     if await start_servers.postpone_downloads_if_offline(context):
         return "it does not, so its packages come last"
-    return "its name server knows the package repositories"
+    return "its DNS server knows the package repositories"
 
 
 async def _catch_up(context: Context) -> None:

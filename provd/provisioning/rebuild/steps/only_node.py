@@ -75,13 +75,13 @@ async def _reboot(context: Context) -> None:
         return
     await require_guests_off(context)
     await context.ask(pxe_reboot_command(context.host.mac))
-    await context.report(Event.HOST_RESTARTED, f"{context.node} was restarted, to boot from the network")
+    await context.report(Event.HOST_RESTARTED, f"{context.node} was rebooted, to boot from the network")
     with trio.move_on_after(OFF_SECONDS):
         pauses = Pauses(WATCH_SECONDS)
         while await still_runs():
             await pauses.wait()
         return
-    raise DeadlinePassed(f"{context.node} did not restart within {duration(OFF_SECONDS)}.")
+    raise DeadlinePassed(f"{context.node} did not reboot within {duration(OFF_SECONDS)}.")
 
 
 async def _undo(context: Context) -> None:
@@ -104,7 +104,7 @@ def advice_after_failure(context: Context) -> Iterator[str]:
     elif context.host.state in (State.PXE_READY, State.PXE_BOOTED):
         yield (
             "Its old system is intact. When that runs, press “Mark as ready” on its page, and repair the "
-            f"host if steps are unfinished. `provd host move {name}` works without network boot."
+            f"host if steps are unfinished. `provd host move {name}` works without PXE boot."
         )
 
 
@@ -116,4 +116,4 @@ RELEASE = Step(
     undo=Undo(_undo, 30, is_harmless=True),
     on_cancel=advice_after_failure,
 )
-RESTART = Step(name="restart_only_node", title="Restart", do=_reboot, is_irreversible=True, when=RELEASE.when)
+RESTART = Step(name="restart_only_node", title="Reboot", do=_reboot, is_irreversible=True, when=RELEASE.when)

@@ -68,7 +68,7 @@ def _restore_step(
         step = profile_steps.Step(
             title=part_title(part), take=lambda run: take(run, plan), advice=advice, seconds=seconds
         )
-        return await run_profile_steps(context, context.run, [step])
+        return await run_profile_steps(context, context.run, [step], "restoring")
 
     def when(situation: Situation) -> bool:
         """Whether the operation needs this restore step: there is a backup, and this part is wanted."""

@@ -176,12 +176,12 @@ async def _check_restart(context: Context) -> str:
         return "none is needed"
     node = context.node
     await context.mark_unfinished(
-        CHECK_RESTART.name, "provd has not checked its next boot. Repair it before a restart."
+        CHECK_RESTART.name, "provd has not checked its next boot. Repair it before a reboot."
     )
     if obstacles := await _boot_obstacles(context):
-        message = f"do not restart {node} yet. {obstacles} Then repair the host"
+        message = f"do not reboot {node} yet. {obstacles} Then repair the host"
         raise context.incomplete(Event.PROFILE_FAILED, message)
-    message = f"restart {node} to apply the changes to its kernel: `provd host restart {node}`"
+    message = f"reboot {node} to apply the changes to its kernel: `provd host restart {node}`"
     await context.report(Event.PROFILE_APPLIED, message, Level.WARNING)
     return message
 
@@ -199,5 +199,5 @@ FINISH_PROFILE = Step(
     do=partial(_apply_profile, State.JOINING),
 )
 FREE_REPOSITORY = Step(name="free_repository", title="Change only its repository", do=_free_repository)
-RESTART = Step(name="restart", title="Restart if a package or setting needs it", do=_reboot_if_needed)
-CHECK_RESTART = Step(name="check_restart", title="Check whether it needs a restart", do=_check_restart)
+RESTART = Step(name="restart", title="Reboot if a package or setting needs it", do=_reboot_if_needed)
+CHECK_RESTART = Step(name="check_restart", title="Check whether it needs a reboot", do=_check_restart)

@@ -195,7 +195,9 @@ async def _bring_up(context: Context, vmids: Collection[int]) -> set[int]:
         if problems := await restore_steps.carry_out_in_order(context, due, recoveries):
             raise ClusterFailed("; ".join(problems))
     except ClusterFailed as exc:
-        raise context.incomplete(Event.GUEST_NOT_STARTED, f"its servers are not all back: {exc}") from exc
+        raise context.incomplete(
+            Event.GUEST_NOT_STARTED, f"its infrastructure guests are not all back: {exc}"
+        ) from exc
     # `carry_out` has only waited for the servers that it has started and recognized.
     started = {order.vmid for order in due}
     running = (
@@ -281,7 +283,7 @@ def _on_cancel(context: Context) -> Iterator[str]:
 POSTPONE = Step(name="postpone_clients", title="Check what needs its guests", do=_postpone, when=has_servers)
 START_NETWORK = Step(
     name=uplink.START_NETWORK,
-    title="Start its router and name server",
+    title="Start its router and DNS server",
     do=_start_network,
     when=has_servers,
     on_cancel=_on_cancel,

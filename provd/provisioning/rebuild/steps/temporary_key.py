@@ -133,7 +133,7 @@ def _on_cancel(context: Context) -> Iterator[str]:
         yield "The tokens in the answer file stop working."
     if _has_key(context):
         yield f"provd deletes its temporary SSH key, and removes it from {host} if the host answers."
-        yield "“Retry from join” is not available after a cancellation."
+        yield "After a cancellation, provd cannot continue without a reinstallation."
         if manual_install_of(context) is not None and not context.has_done(JOIN.name):
             yield "You can start again onto the same system, without a new installation."
     elif state is State.INSTALLED:

@@ -29,7 +29,7 @@ class Downtime:
 
     def names(self, vmids: Iterable[int]) -> str:
         """Return these guests as a list in prose, each as "guest" with its label."""
-        return listed([f"guest {self.servers.candidates[vmid].label}" for vmid in sorted(set(vmids))])
+        return listed([self.servers.candidates[vmid].label for vmid in sorted(set(vmids))])
 
     def stopped(self, service: Service) -> str:
         """Return the node or guests with which a service stops, like `guest 100 router`.

@@ -18,7 +18,7 @@ _RESULT = {
 }
 _ADVICE = {
     Role.GATEWAY: "Run the router on a machine of its own, or let HA restart it on another node.",
-    Role.NAME_SERVER: "Add a second name server that runs on another machine: under System > DNS of each "
+    Role.NAME_SERVER: "Add a second DNS server that runs on another machine: under System > DNS of each "
     "node in Proxmox VE, and on provd's machine.",
 }
 
@@ -35,7 +35,8 @@ def of_network(downtime: Downtime) -> Iterator[Effect]:
             yield _effect(
                 role,
                 f"Your network may lose its {role.noun} with {downtime.node}: {downtime.names(vmids)}.",
-                "Run a second one on another node, or let HA restart it. If your network works without it, "
+                "Run a second one on another machine, or let HA restart it in a cluster. "
+                "If your network works without it, "
                 f"run `provd cluster servers deny {min(vmids)} {role}`.",
             )
 

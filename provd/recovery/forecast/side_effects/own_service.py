@@ -13,7 +13,7 @@ _effect = partial(Effect, name="provd")
 UNWATCHED = "unwatched replica"
 OWN_REPLICA = "own replica"
 OUTLIVE_THE_NODE = "Run provd outside the cluster, or in a guest on shared storage that HA restarts."
-_DOWNLOAD = "Download a copy to another machine each month, on the page Recovery."
+_DOWNLOAD = "Download a backup to another machine each month, on the page Recovery."
 
 
 def of_provd(own: OwnFacts, downtime: Downtime) -> Iterator[Effect]:
@@ -21,7 +21,7 @@ def of_provd(own: OwnFacts, downtime: Downtime) -> Iterator[Effect]:
     if own.stops_in(downtime):
         yield _stopped(own, downtime)
     elif own.guest is not None and own.guest.vmid in downtime.restarted:
-        message = f"provd runs in guest {own.guest.label}, which HA restarts on another node."
+        message = f"provd runs in {own.guest.label}, which HA restarts on another node."
         yield Effect(name="provd restarts", severity=Severity.NOTE, message=message)
     elif own.doubt:
         message = f"provd cannot tell whether it would stop with a node: {own.doubt}."
@@ -68,7 +68,7 @@ def of_own_replica(own: OwnFacts, downtime: Downtime, replicas: Collection[int])
         yield Effect(
             name=OWN_REPLICA,
             severity=Severity.OBSTACLE,
-            message=f"HA starts provd from a replica of guest {guest.label}. If {downtime.node} returned "
+            message=f"HA starts provd from a replica of {guest.label}. If {downtime.node} returned "
             "before provd runs again, replication would overwrite provd's newest data.",
             advice=OUTLIVE_THE_NODE if len(replicas) > 1 else leave_ha,
         )
@@ -82,15 +82,15 @@ def _stopped(own: OwnFacts, downtime: Downtime) -> Effect:
         step = f"Recover it on another machine first, with its recovery key and {left[0]}."
         return _effect(severity=Severity.NOTE, message=f"{where} {step}")
     if None in survival.values():
-        message = f"{where} It cannot tell whether the server of the directory with its copies stops too."
+        message = f"{where} It cannot tell whether the server of the directory with its backups stops too."
         return _effect(severity=Severity.UNKNOWN, message=message, advice=_DOWNLOAD)
-    message = f"{where} No recent copy of it could be read then"
+    message = f"{where} No recent backup of it could be read then"
     if own.guest is not None and own.guest.vmid in downtime.saved:
         severity = Severity.NOTE if own.has_declined else Severity.OBSTACLE
         message += ", so you would have to bring that guest back by hand."
     else:
         severity = Severity.LOSS
-        message += ", so the saved settings of all nodes would be lost."
+        message += ", so the configuration backups of all nodes would be lost."
     return _effect(severity=severity, message=message, advice=_advice(own, downtime))
 
 
@@ -100,8 +100,8 @@ def _where(own: OwnFacts, downtime: Downtime) -> str:
     if downtime.runs_provd or guest is None:
         return f"provd runs on {node}, and stops with it."
     if guest.node.lower() == node.lower():
-        return f"provd runs in guest {guest.label}, and stops with {node}."
-    return f"provd runs in guest {guest.label} on {guest.node}, which loses its disks with {node}."
+        return f"provd runs in {guest.label}, and stops with {node}."
+    return f"provd runs in {guest.label} on {guest.node}, which loses its disks with {node}."
 
 
 def _survives(own: OwnFacts, downtime: Downtime, copy: Place) -> bool | None:
@@ -117,12 +117,12 @@ def _survives(own: OwnFacts, downtime: Downtime, copy: Place) -> bool | None:
 
 def _name(copy: Place) -> str:
     """Return how a message refers to a backup of provd, like "the copy on pve2"."""
-    return "the copy that you have downloaded" if copy.kind is Kind.FILE else f"the copy on {copy.name}"
+    return "the backup that you have downloaded" if copy.kind is Kind.FILE else f"the backup on {copy.name}"
 
 
 def _advice(own: OwnFacts, downtime: Downtime) -> str:
     """Return advice on getting a backup of provd that survives the node."""
-    turn_on = "" if own.makes_copies else "Turn on copies and save the recovery key: `provd recovery on`."
+    turn_on = "" if own.makes_copies else "Turn on backups and save the recovery key: `provd recovery on`."
     if any(node.online for node in downtime.others):
         return turn_on or "Run `provd recovery copy`. If that fails, `provd recovery status` says why."
     share = "Or name a directory on a NAS outside the cluster: `provd recovery directory PATH`."

@@ -1,0 +1,110 @@
+"""Finds, registers and inspects the machine that a command is to install."""
+
+import click
+
+from provd.cli.client import Client, Json
+from provd.cli.errors import Failed, WrongUse
+from provd.cli.operations import finish
+from provd.cli.output import age, choose
+from provd.domain.errors import Invalid
+from provd.domain.hosts import Mac
+from provd.system import clock
+
+POLL_SECONDS = 2
+BOOT_SECONDS = 1800
+"""How long to wait for the first PXE boot of a machine."""
+
+
+def discovered_machines(client: Client) -> list[Json]:
+    """Return the unregistered machines that have booted from the network, without the ignored ones."""
+    return [machine for machine in client.get("/api/sightings")["sightings"] if not machine["ignored"]]
+
+
+def choose_discovered(client: Client) -> str:
+    """Ask which discovered machine is meant, and return its MAC address. Waits for one if there is none."""
+    machines = discovered_machines(client)
+    if not machines:
+        click.echo("Boot the machine from the network. Waiting for it…", err=True)
+    for _ in range(BOOT_SECONDS // POLL_SECONDS):
+        if machines:
+            return choose("Which machine?", {machine["mac"]: _described(machine) for machine in machines})
+        clock.sleep(POLL_SECONDS)
+        machines = discovered_machines(client)
+    raise Failed("No new machine has booted from the network. To find out why: provd doctor")
+
+
+def _described(machine: Json) -> str:
+    details = [machine["mac"], machine["vendor"], machine["label"], f"seen {age(machine['last_seen'])}"]
+    return ", ".join(filter(None, details))
+
+
+def unregistered_mac(client: Client, text: str) -> Mac | None:
+    """Return `text` as a MAC address, or None if it is not one or a registered host has it."""
+    try:
+        mac = Mac.parse(text)
+    except Invalid:
+        return None
+    return None if any(host["mac"] == str(mac) for host in client.hosts()) else mac
+
+
+def only_server_type(client: Client) -> str:
+    """Return the key of the only server type. Raises `WrongUse` if there is none, or several."""
+    types: list[str] = [entry["key"] for entry in client.get("/api/server-types")["server_types"]]
+    if len(types) != 1:
+        raise WrongUse(f"Choose a server type with --type: {', '.join(types) or 'none is defined yet'}")
+    return types[0]
+
+
+def _default_type(client: Client) -> str:
+    types = client.get("/api/server-types")["server_types"]
+    return "default" if any(entry["key"] == "default" for entry in types) else only_server_type(client)
+
+
+def ask_server_type(client: Client, host: str) -> str | None:
+    """Ask for the server type of an unregistered machine, if there are several and none is the default."""
+    types = {entry["key"]: entry["display_name"] for entry in client.get("/api/server-types")["server_types"]}
+    if len(types) < 2 or "default" in types or not unregistered_mac(client, host):
+        return None
+    return choose("Which server type is it?", {key: f"{name} ({key})" for key, name in types.items()})
+
+
+def start_inspection(client: Client, host: str, server_type: str | None) -> Json:
+    """Start the inspection of a host, or of the machine with this MAC address, which is registered first."""
+    started: Json
+    mac = unregistered_mac(client, host)
+    if mac and any(seen["mac"] == str(mac) for seen in client.get("/api/sightings")["sightings"]):
+        try:
+            started = client.post(f"/api/sightings/{mac}/inspect", {"server_type": server_type})
+        except WrongUse as exc:
+            raise WrongUse(exc.message + ". Name it with --type" * (exc.field == "server_type")) from exc
+    else:
+        started = client.post(f"/api/hosts/{client.host(host)['id']}/inspect")
+    return started
+
+
+def last_inspection(client: Client, host: str) -> Json | None:
+    """Return the inspection of a host if that is its last operation, and has not failed."""
+    if unregistered_mac(client, host):
+        return None
+    path = f"/api/hosts/{client.host(host)['id']}/inspection"
+    try:
+        found: Json = client.get(path)
+    except Failed:
+        return None
+    return found if found["outcome"] in (None, "done") else None
+
+
+def inspected(client: Client, host: str, server_type: str | None) -> Json:
+    """Return the result of a machine's inspection. It is registered and inspected first if needed."""
+    found = last_inspection(client, host)
+    if found is not None and found["outcome"] == "done":
+        return found
+    mac = unregistered_mac(client, host)
+    if mac and all(seen["mac"] != str(mac) for seen in client.get("/api/sightings")["sightings"]):
+        client.post("/api/hosts", {"mac": str(mac), "server_type": server_type or _default_type(client)})
+    running = found and client.get(f"/api/operations/{found['operation_id']}")
+    started = running or start_inspection(client, host, server_type)
+    click.echo("provd reads its disks first, and erases nothing. Boot it from the network.", err=True)
+    finish(client, started, True, "table")
+    result: Json = client.get(f"/api/hosts/{started['host_id']}/inspection")
+    return result

@@ -1,0 +1,431 @@
+"""`provd host recover`: runs the operations that lead from a dead node to all its guests at home."""
+
+import click
+from attrs import define, field
+
+from provd.cli.client import Client, Json, chosen_fields
+from provd.cli.confirmation import verbose_option
+from provd.cli.consents import (
+    all_nodes_option,
+    ask_consents,
+    lower_votes_option,
+    missing_options,
+    old_system_option,
+    open_consents,
+    to_go_on,
+)
+from provd.cli.errors import Blocked, Failed
+from provd.cli.operations import finish
+from provd.cli.output import can_ask, choose, confirm, host_argument, operation_options, print_checks
+from provd.cli.provisioning.manual_install import ask_installed_address, fingerprint_option
+from provd.cli.provisioning.new_machine import choose_discovered
+from provd.cli.provisioning.restore_preview import untested_option
+from provd.cli.recovery import failback, guests, replace, rescue
+from provd.cli.words import guest_label, title_of
+from provd.system import clock
+
+RESET_SECONDS = 240
+"""How long a node may take to answer again after HA has reset it."""
+POLL_SECONDS = 10
+HA_RESET = "If the other nodes have HA services and have lost quorum, HA has probably reset them."
+WAYS = {
+    "disk": "The same machine with a new system disk, by PXE boot",
+    "machine": "Another machine, by PXE boot",
+    "stick": "I install Proxmox VE from a USB stick",
+    "later": "Not now, or I have repaired it and it runs again",
+}
+
+
+@click.command()
+@host_argument
+@old_system_option
+@all_nodes_option
+@lower_votes_option
+@rescue.accept_missing_option
+@untested_option
+@click.option(
+    "--new-root-password", is_flag=True, help="Root gets the password for new hosts, not its old one."
+)
+@replace.mac_option
+@replace.onto_option
+@fingerprint_option
+@replace.new_system_password_option
+@verbose_option
+@operation_options
+@click.pass_obj
+def recover(
+    client: Client,
+    /,
+    host: str,
+    accept_missing: bool,
+    new_root_password: bool,
+    mac: str | None,
+    onto: str | None,
+    fingerprint: str | None,
+    password: str | None,
+    verbose: bool,
+    dry_run: bool,
+    waits: bool,
+    yes: bool,
+    **consents: object,
+) -> None:
+    """Bring a dead node and all its guests back.
+
+    It runs the guests on the other nodes, installs the node on a new disk or machine, restores the other
+    guests, and returns them all. It shows each plan and asks first. You can stop between two steps: the same
+    command goes on with the next one.
+
+    In a script, it starts only the next step, or all of them with --wait. The exit code is 1 if a guest is
+    not back at the end, unless it is lost and marked as expendable.
+    """
+    replace.check_way(onto, fingerprint, for_pxe=mac is not None)
+    found = client.host(host)
+    Recovery(
+        client=client,
+        name=found["hostname"],
+        path=f"/api/hosts/{found['id']}",
+        consents=chosen_fields(consents),
+        accept_missing=accept_missing,
+        keeps_password=not new_root_password,
+        mac=mac,
+        onto=onto,
+        fingerprint=fingerprint,
+        password=password,
+        verbose=verbose,
+        dry_run=dry_run,
+        waits=waits or can_ask(yes),
+        yes=yes,
+    ).run()
+
+
+@define(kw_only=True)
+class Recovery:
+    """One run of `provd host recover`. The daemon checks each operation, as if its own command started it."""
+
+    client: Client
+    name: str
+    path: str
+    consents: Json
+    """The request fields of the confirmations that the owner has given."""
+    accept_missing: bool
+    keeps_password: bool
+    mac: str | None
+    onto: str | None
+    fingerprint: str | None
+    password: str | None
+    verbose: bool
+    dry_run: bool
+    waits: bool
+    yes: bool
+    _down_since: str | None = field(init=False, default=None)
+    """The start of the outage for which the confirmations were given."""
+    _moved: dict[int, str] = field(init=False, factory=dict)
+    """The guests that were on other nodes before the replacement, and that no return has brought back."""
+
+    @property
+    def asks(self) -> bool:
+        return can_ask(self.yes) and not self.dry_run
+
+    def run(self) -> None:
+        """Run the steps that are left, in their order."""
+        self._finish_begun()
+        cluster = self._cluster()
+        if not self._is_online(cluster):
+            self._down_since = self._outage_start()
+            self._require_consents(cluster)
+            if self._rescue(cluster) and self.dry_run:
+                click.echo(f"\nAfterwards, provd replaces {self.name} and returns its guests.")
+                return
+            if not self._replace():
+                return
+        self._restore_guests()
+        self._return_guests()
+        self._repair()
+        self._conclude()
+
+    def _follow(self, started: Json) -> None:
+        """Wait for an operation, or end the command if it only starts the next step."""
+        finish(self.client, started, self.waits, "table")
+        if not self.waits:
+            click.echo(f"When it has ended, go on with: provd host recover {self.name}", err=True)
+            raise click.exceptions.Exit
+
+    def _confirm(self, question: str) -> None:
+        """Ask before a step. A dry run ends here, because the later steps depend on this one."""
+        if self.dry_run:
+            click.echo("This was a dry run: nothing has started.", err=True)
+            raise click.exceptions.Exit
+        confirm(question, self.yes)
+
+    def _finish_begun(self) -> None:
+        """Follow the operation that runs on the host, and retry the join of a replacement that has failed."""
+        host = self.client.get(self.path)
+        if host["operation_id"] is not None:
+            running = self.client.get(f"/api/operations/{host['operation_id']}")
+            if self.dry_run or not self.waits:
+                raise Failed(f"{self.name} is busy with {title_of(running)}. To wait for it, add --wait")
+            self._follow(running)
+        elif host["retry_until"]:
+            click.echo(f"{self.name} is installed, but has not joined the cluster.", err=True)
+            self._confirm("Try the join again?")
+            password = None if self.onto else self.password
+            self._follow(self.client.post(f"{self.path}/rejoin", {"cluster_password": password}))
+
+    def _cluster(self) -> Json:
+        """Ask for the state of the cluster. Raises `Failed` if that is unknown, or the host is no node."""
+        cluster: Json = self.client.post("/api/cluster")
+        host = self.client.get(self.path)
+        known = {node["name"].lower() for node in (*cluster["members"], *cluster["remembered"])}
+        if self.name.lower() not in known and host["health"] is None and host["state"] == "registered":
+            raise Failed(f"{self.name} is no node. To make it one: provd host install {self.name}")
+        if cluster.get("frozen"):
+            raise Failed("provd cannot tell which nodes are online. To see why: provd cluster check")
+        return cluster
+
+    def _is_online(self, cluster: Json) -> bool:
+        return any(node["online"] for node in cluster["members"] if node["name"].lower() == self.name.lower())
+
+    def _outage_start(self) -> str | None:
+        since: str | None = (self.client.get(self.path)["health"] or {}).get("since")
+        return since
+
+    def _was_back(self) -> bool:
+        """Whether the node was online since the last look, which ends the owner's confirmations."""
+        before, self._down_since = self._down_since, self._outage_start()
+        return before not in (None, self._down_since)
+
+    def _require_consents(self, cluster: Json) -> None:
+        """In a script, raise one `Blocked` that names the confirmations of all steps that are missing."""
+        if self.asks or self.dry_run:
+            return
+        report = self.client.post(f"{self.path}/replace", self.consents, dry_run="true")
+        if open_consents(report, self.consents) or not self.yes:
+            options = missing_options(report, self.consents) + ["--yes"] * (not self.yes)
+            checks = {consent.check for consent in open_consents(report, self.consents)}
+            reset = f" {HA_RESET} Then try again in three minutes." * _may_be_reset(cluster)
+            raise Blocked(
+                f"The recovery of {self.name} needs your confirmation.{reset}{to_go_on(options)}",
+                [check for check in report["checks"] if check["name"] in checks],
+            )
+
+    def _wait_for_other_node(self, cluster: Json) -> Json:
+        """Ask whether all nodes are off, and otherwise wait for one. Returns the state of the cluster."""
+        question = f"No node answers. {HA_RESET}\nAre all old nodes off, and do they stay off?"
+        if click.confirm(question, err=True):
+            self.consents["all_nodes_are_off"] = True
+            return cluster
+        click.echo("Waiting for another node to answer…", err=True)
+        for _ in range(RESET_SECONDS // POLL_SECONDS):
+            if (cluster := self._cluster())["members"]:
+                return cluster
+            clock.sleep(POLL_SECONDS)
+        raise Failed("No node answers. Start one, and run this command again")
+
+    def _rescue(self, cluster: Json) -> bool:
+        """Run the guests on the other nodes, as far as possible. Returns whether any can run there."""
+        if self.asks and _may_be_reset(cluster) and "all_nodes_are_off" not in self.consents:
+            cluster = self._wait_for_other_node(cluster)
+        is_listed = any(node["name"].lower() == self.name.lower() for node in cluster["members"])
+        if not is_listed or self._is_online(cluster) or self._is_moving():
+            return False
+        path, accepts = f"{self.path}/rescue", self.accept_missing or not self.yes
+        body: Json = {
+            key: True for key in ("old_system_is_off", "lower_expected_votes") if key in self.consents
+        }
+        plan, asked = rescue.plan_rescue(self.client, path, body, asks=self.asks or self.dry_run)
+        has_work = bool(rescue.with_verdict(plan, "comes", "needs_consent") or plan["needs_lower_votes"])
+        if plan["verdict"] == "blocked" and (self.asks or self.onto or not has_work):
+            # What answers may be the new system from a USB stick. The replacement has its own checks.
+            if has_work:
+                print_checks(
+                    [check for check in plan["checks"] if check["result"] != "ok"], plan["message"], err=True
+                )
+            return False
+        _heading("1. Get the guests running")
+        if lossy := [
+            guest["vmid"] for guest in rescue.with_verdict(plan, "needs_consent") if self._waits(guest)
+        ]:
+            plan = self.client.post(path, body | asked | {"leave_out": lossy}, dry_run="true")
+        left = [guest for guest in plan["guests"] if guest["verdict"] != "done"]
+        rescue.print_guests({"guests": left}, self.verbose, err=not self.dry_run)
+        rescue.require_possible(plan, body | asked, self.verbose)
+        if self.dry_run:
+            return bool(plan["confirmation"]["guests"] or plan["needs_lower_votes"])
+        try:
+            if started := rescue.start_rescue(self.client, path, plan, asked, accepts=accepts, yes=self.yes):
+                self.consents |= asked
+                self._follow(started)
+        except (click.Abort, Failed):
+            click.echo(f"To go on without a rescue: provd host replace {self.name}", err=True)
+            raise
+        return started is not None
+
+    def _is_moving(self) -> bool:
+        """Whether the node is off for a move, so that its guests have migrated or were backed up."""
+        return self.client.get(f"{self.path}/move")["off_at"] is not None
+
+    def _waits(self, guest: Json) -> bool:
+        """Whether a guest that a rescue could only take with losses waits for its node instead."""
+        if self.accept_missing or not self.asks:
+            return self.yes and not self.accept_missing
+        losses = "; ".join(f"{loss['key']}: {loss['reason']}" for loss in guest["losses"])
+        question = (
+            f"{guest_label(guest)} can only run elsewhere without {losses or 'some of its data'}. "
+            "Rescue it anyway?"
+        )
+        return not click.confirm(question, err=True)
+
+    def _replace(self) -> bool:
+        """Install the node again, with the guests that have a backup. Returns whether it is online then."""
+        _heading("2. Bring the node back")
+        is_wanted = not self.asks or bool(self.mac or self.onto) or self._ask_way()
+        if self._is_online(self._cluster()):
+            click.echo(f"{self.name} is online again, and needs no replacement.", err=True)
+            return True
+        if not is_wanted:
+            click.echo(
+                f"When it is repaired, or you have a new disk: provd host recover {self.name}", err=True
+            )
+            return False
+        if self._was_back():
+            self.consents = chosen_fields({"accept_untested": self.consents.get("accept_untested")})
+        path = f"{self.path}/replace"
+        body = self.consents | chosen_fields({"mac": self.mac})
+        body |= replace.login_fields(self.client, self.name, self.onto, self.fingerprint, self.password)
+        report = replace.check_replacement(self.client, path, body)
+        if self.asks:
+            body |= ask_consents(report, body)
+        elif self.dry_run:
+            body |= {consent.field: True for consent in open_consents(report, body)}
+        body["restore_guests"] = _restorable(report)
+        if "root_password" in report:  # An older daemon refuses the fields.
+            body |= {"keep_root_password": self.keeps_password, "start_as_before": True}
+        report = replace.check_replacement(self.client, path, body)
+        replace.show_replacement(report, body, force=False, verbose=self.verbose, with_plan=True)
+        if self.dry_run:
+            return False
+        replace.confirm_replacement(report, body, self.yes)
+        if self._was_back():
+            raise Blocked(f"{self.name} was online meanwhile. Switch it off, and run this command again.")
+        if not self._is_moving():  # The replacement brings those back.
+            away = (guest for guest in report["guests"] if guest["fate"] in ("recovered", "moved"))
+            self._moved = {guest["vmid"]: guest_label(guest) for guest in away}
+        self._follow(replace.start_replacement(self.client, path, report, body, force=False))
+        return True
+
+    def _ask_way(self) -> bool:
+        """Ask how the node comes back, and for the machine if it is another. Returns False for "not now"."""
+        way = choose(f"How does {self.name} come back?", WAYS)
+        if way == "machine":
+            self.mac = choose_discovered(self.client)
+        elif way == "stick":
+            self.onto = ask_installed_address(self.client, self.path)
+        return way != "later"
+
+    def _tasks(self) -> Json:
+        """Look at the cluster, and return the guests of the node that need attention."""
+        listed: Json = self.client.post(f"{self.path}/guests/check", {})
+        return listed | {"guests": [task for task in listed["guests"] if not _is_as_before(task)]}
+
+    def _restore_guests(self) -> None:
+        """Start or restore the guests that are still down, each from its newest data."""
+        accepts, orders, lines = self.accept_missing or not self.yes, [], []
+        for task in self._tasks()["guests"]:
+            starts = not task["template"] and not task.get("was_off")
+            # Beside a replica, a restore is only offered if the backup is newer or more complete.
+            wanted = ("start", "restore", "replica") if starts else ("restore",)
+            action = next((action for action in wanted if action in task["actions"]), "")
+            if action and (accepts or not guests.lacking(task, action, start=starts)):
+                orders.append(guests.guest_order(task, action, starts, accept_missing=True))
+                without = ", ".join(orders[-1]["without"])
+                lines.append(
+                    guests.task_line(task) + f" It starts without the data of {without}." * bool(without)
+                )
+        if orders:
+            _heading("Bring back the other guests")
+            click.echo("\n".join(lines), err=True)
+            self._confirm("Bring these guests back?")
+            self._follow(self.client.post(f"{self.path}/guests", {"guests": orders}))
+
+    def _return_plan(self) -> Json:
+        plan: Json = self.client.post(f"{self.path}/return", {"guests": []}, dry_run="true")
+        return plan
+
+    def _return_guests(self) -> None:
+        """Return the rescued guests that can return."""
+        rescued = self._return_plan()["guests"]
+        for guest in rescued:
+            self._moved.pop(guest["vmid"], None)
+        if returning := [guest for guest in rescued if guest["can_return"]]:
+            _heading("3. Return the guests")
+            click.echo(failback.plan_lines(returning), err=True)
+            self._confirm("Return these guests?")
+            vmids = [guest["vmid"] for guest in returning]
+            self._follow(self.client.post(f"{self.path}/return", {"guests": vmids}))
+
+    def _repair(self) -> None:
+        """Repeat the unfinished steps of the node, unless one of its guests is still down."""
+        unfinished = self.client.get(f"{self.path}/leftovers")
+        is_possible = not unfinished["cannot_repair"] and not unfinished["in_maintenance"]
+        if unfinished["leftovers"] and is_possible and not self._tasks()["guests"]:
+            _heading("Finish what has stopped")
+            click.echo("\n".join(step["message"] for step in unfinished["leftovers"]), err=True)
+            self._confirm("Repeat these steps?")
+            self._follow(self.client.post(f"{self.path}/repair", {}))
+
+    def _conclude(self) -> None:
+        """Look at the result and print it. Raises `Failed` if the node or a guest is not back."""
+        cluster = self._cluster()
+        if not self._is_online(cluster) or not (cluster["quorate"] or cluster.get("standalone")):
+            raise Failed(
+                f"{self.name} is not online in a cluster with quorum. To see why: provd cluster check"
+            )
+        plan, tasks = self._return_plan(), self._tasks()
+        if plan["volumes"]:
+            advice = f"To use or discard them: provd host volumes {self.name}"
+            click.echo(f"{self.name} keeps old volumes of rescued guests. {advice}", err=True)
+        if tasks["guests"]:
+            guests.print_tasks(tasks, self.name, "table")
+        if plan["guests"]:
+            click.echo(failback.plan_lines(plan["guests"]))
+        if self._moved:
+            click.echo(
+                f"provd does not return guests that HA or you have moved: {', '.join(self._moved.values())}. "
+                "They follow their HA rules. To move one, press Migrate in Proxmox VE."
+            )
+        marks = self.client.get("/api/recovery/forecast")["expendable"]
+        expendable = {mark["vmid"] for mark in marks if not mark["key"]}
+        needed = [
+            task for task in tasks["guests"] if task["fate"] != "lost" or task["vmid"] not in expendable
+        ]
+        if missing := dict.fromkeys(map(guest_label, (*needed, *plan["guests"]))):
+            raise Failed(f"{self.name} is online, but without {', '.join(missing)}. The lines above say why.")
+        if self.client.get(self.path)["attention"] in ("failed", "leftovers"):
+            raise Failed(f"{self.name} is online, but not finished. See: provd host unfinished {self.name}")
+        if tasks["guests"]:
+            click.echo(f"{self.name} is online. The guests that are lost were marked as expendable.")
+        else:
+            click.echo(f"{self.name} is online, and none of its guests waits for a restore or a return.")
+
+
+def _may_be_reset(cluster: Json) -> bool:
+    """Whether no node of several answers, as for a few minutes after HA has reset the survivors."""
+    return not cluster["members"] and len(cluster["remembered"]) > 1
+
+
+def _is_as_before(task: Json) -> bool:
+    """Whether a guest was off before, and has all its data."""
+    return bool(task.get("was_off")) and "start" in task["actions"] and not task["came_without"]
+
+
+def _restorable(report: Json) -> list[int]:
+    """Return the guests that a replacement can restore, except those whose replica may be better."""
+    return [
+        guest["vmid"]
+        for guest in report["guests"]
+        if guest["restorable"] and (guest["backup"] or not guest["replica"]) and not guest["had_no_backup"]
+    ]
+
+
+def _heading(text: str) -> None:
+    click.secho(f"\n{text}", bold=True, err=True)

@@ -1,0 +1,81 @@
+"""Shows and follows a rollout: an update, reboot or rebuild of one node after the other."""
+
+import click
+
+from provd.cli.client import Client, Json
+from provd.cli.errors import EXIT_INTERRUPTED, Failed
+from provd.cli.follow import RETRY_SECONDS, check_outcome, reconnecting
+from provd.cli.output import minute, print_json, print_table
+from provd.cli.words import kind_of
+from provd.system import clock
+
+ROLLOUT = "/api/cluster/renewal"
+
+
+def print_rollout(found: Json, output: str) -> None:
+    """Print the current or last rollout: the state of each host, and why it is paused or waits."""
+    rollout = found["renewal"]
+    if output == "json":
+        print_json(rollout)
+        return
+    if rollout is None:
+        click.echo("provd has not updated, rebooted or rebuilt the cluster yet")
+        return
+    click.echo(f"{kind_of({'kind': 'rebuild'} | rollout).capitalize()} of the cluster")
+    rows = [(host["hostname"], host["state"], host["operation_id"] or "") for host in rollout["hosts"]]
+    print_table(("host", "state", "operation"), rows, none="")
+    for title, text in (
+        ("Paused", rollout["paused"]),
+        ("Waiting", rollout.get("waiting")),
+        ("Nodes start between", not rollout["ended_at"] and rollout["window"]),
+        ("Ended", rollout["ended_at"] and minute(rollout["ended_at"])),
+        ("Expected end", rollout["expected_end"] and minute(rollout["expected_end"])),
+    ):
+        if text:
+            click.echo(f"{title}: {text}")
+
+
+def finish_rollout(client: Client, started: Json, waits: bool, output: str) -> None:
+    """Print a rollout that has started, or with `waits` follow it until it ends or pauses.
+
+    With `waits`, it raises `Failed` unless each node has succeeded.
+    """
+    if not waits:
+        print_rollout(started, output)
+        click.echo("To see the progress: provd cluster rollout", err=True)
+        return
+    try:
+        found = _follow(client, started)
+    except KeyboardInterrupt:
+        click.echo("\nThe rollout continues. To pause it: provd cluster rollout pause", err=True)
+        raise click.exceptions.Exit(EXIT_INTERRUPTED) from None
+    print_rollout(found, output)
+    rollout = found["renewal"]
+    for host in rollout["hosts"]:
+        if host["state"] in ("failed", "cancelled") and host["operation_id"]:
+            check_outcome(client.get(f"/api/operations/{host['operation_id']}"))
+    if not rollout["ended_at"]:
+        raise Failed(f"The rollout is paused: {rollout['paused']}. To continue: provd cluster rollout resume")
+    done = {host["hostname"] for host in rollout["hosts"] if host["state"] == "done"}
+    if left := [host["hostname"] for host in started["renewal"]["hosts"] if host["hostname"] not in done]:
+        raise Failed(f"The rollout has ended without {', '.join(left)}")
+
+
+def _follow(client: Client, found: Json) -> Json:
+    """Show the operation of each node of a rollout, and return its state when it has ended or paused."""
+    from provd.cli.wait import wait
+
+    start, reason = found["renewal"]["started_at"], None
+    while (rollout := found["renewal"])["started_at"] == start:
+        running = [host["operation_id"] for host in rollout["hosts"] if host["state"] == "running"]
+        if running:
+            wait(client, reconnecting(client, f"/api/operations/{running[0]}"))
+        elif rollout["ended_at"] or rollout["paused"]:
+            return found
+        else:
+            if rollout.get("waiting") not in (None, reason):
+                reason = rollout["waiting"]
+                click.echo(f"Waiting: {reason}", err=True)
+            clock.sleep(RETRY_SECONDS)
+        found = reconnecting(client, ROLLOUT)
+    raise Failed("Another rollout has started meanwhile. For the result, see: provd cluster history")

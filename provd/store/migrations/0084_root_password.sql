@@ -1,0 +1,1 @@
+ALTER TABLE renewals ADD COLUMN keep_root_password INTEGER NOT NULL DEFAULT 0;

@@ -1,0 +1,150 @@
+"""`provd host recover` leads from a dead node to its guests at home."""
+
+from contextlib import asynccontextmanager
+from pathlib import Path
+
+import pytest
+
+from cases.building import build_case, without_cds
+from cases.case_file import read_case
+from cases.terminal import Terminal
+from cases.test_cases import running
+from deploy.lab.cluster import shadow
+from homelabs.judge import Judge, doubles
+
+FOLDER = Path(__file__).parent
+CONTROL = read_case(FOLDER / "control.yaml")
+"""CT 100 has a backup, and VM 101 is on shared storage."""
+RECOVER, OFF, GO = "host recover pve1", "--old-system-is-off", "--yes --wait"
+
+
+def case_with(tmp_path, *replacements):
+    text = (FOLDER / "control.yaml").read_text()
+    for old, new in replacements:
+        assert old in text
+        text = text.replace(old, new)
+    (tmp_path / "case.yaml").write_text(text)
+    return read_case(tmp_path / "case.yaml")
+
+
+@asynccontextmanager
+async def after_death(tmp_path, case, *, loses_disk=True):
+    """At the end, no data is lost that the forecast has promised."""
+    async with build_case(tmp_path / "lab", case) as site:
+        terminal, cluster = Terminal(site), site.world.cluster
+        await terminal.connect()
+        forecast = await terminal.read(f"recovery check {case.dies}")
+        before = without_cds(cluster.read())
+        await (site.kill() if loses_disk else site.world.power_off(site.machines[case.dies]))
+        promises = forecast["nodes"][0]["scenarios"][0]["guests"]
+        judge = Judge.at_death(before, cluster.read(), site.writes, promises)
+        if loses_disk:
+            site.world.nursery.start_soon(terminal.boot_when_asked, site.machines[case.dies])
+        yield terminal
+        state = without_cds(cluster.read())
+        assert [*doubles(state, cluster.pve), *judge.harm(state), *judge.broken_promises(state)] == []
+
+
+def at_home(terminal):
+    state = terminal.site.world.cluster.read()
+    return {guest.vmid for guest in state.guests if guest.node == terminal.host} & running(state)
+
+
+async def kinds(terminal):
+    return [operation["kind"] for operation in (await terminal.read("operation list --all"))[::-1]]
+
+
+async def test_one_command_asks_for_each_consent_once(tmp_path):
+    async with after_death(tmp_path, case_with(tmp_path, ("qdevice: 192.0.2.3\n", ""))) as terminal:
+        status, said = await terminal.converse(RECOVER, "y", "", "y", "y")
+        assert (status, at_home(terminal)) == (0, {100, 101})
+        assert [said.count(text) for text in ("stay off", "lowers the expected votes", "Error")] == [1, 1, 0]
+        assert await kinds(terminal) == ["guests", "replacement", "homecoming"]
+        assert shadow.accepts(terminal.site.machines["pve1"].root, terminal.site.world.password)
+        assert (await terminal.converse(RECOVER))[0] == 0
+        assert len(await kinds(terminal)) == 3
+
+
+async def test_a_script_learns_all_consents_at_once_and_starts_one_step_at_a_time(tmp_path):
+    async with after_death(tmp_path, case_with(tmp_path, ("qdevice: 192.0.2.3\n", ""))) as terminal:
+        status, said = await terminal.run(RECOVER)
+        consents = said.partition("To go on, add: ")[2]
+        assert (status, consents) == (3, f"{OFF} --lower-expected-votes --yes")
+        status, said = await terminal.run(f"{RECOVER} --dry-run")
+        assert (status, "2 guests can be rescued" in said, await kinds(terminal)) == (0, True, [])
+        assert (await terminal.run(f"{RECOVER} {consents}"))[0] == 0
+        assert await kinds(terminal) == ["guests"]
+        assert (await terminal.run(f"{RECOVER} {consents} --wait"))[0] == 0
+        assert at_home(terminal) == {100, 101}
+
+
+@pytest.mark.parametrize("answers", [["n"], ["y", "", "n"]], ids=["rescue", "replacement"])
+async def test_a_no_starts_nothing_further(tmp_path, answers):
+    async with after_death(tmp_path, CONTROL) as terminal:
+        assert (await terminal.converse(RECOVER, *answers))[0] == 130
+        assert await kinds(terminal) == ["guests"][: answers.count("y")]
+        assert (await terminal.run(f"{RECOVER} {OFF} {GO}"))[0] == 0
+
+
+async def test_a_node_that_starts_again_is_not_replaced(tmp_path):
+    async with after_death(tmp_path, CONTROL, loses_disk=False) as terminal:
+        status, said = await terminal.converse(RECOVER, "y", "4")
+        assert (status, said.endswith("provd host recover pve1")) == (0, True)
+        await terminal.site.switch_on(terminal.site.machines["pve1"])
+        status, said = await terminal.converse(RECOVER, "y")
+        assert (status, at_home(terminal), "provd host volumes pve1" in said) == (0, {100, 101}, True)
+        assert await kinds(terminal) == ["guests", "homecoming"]
+
+
+async def test_a_single_node_gets_its_guests_back_and_a_loss_is_a_failure(tmp_path):
+    others = "".join(
+        f"      lxc/{vmid}.conf: |\n        hostname: {name}\n        onboot: {starts}\n"
+        f"        rootfs: local-lvm:vm-{vmid}-disk-0,size=8G\n"
+        for vmid, name, starts in ((102, "spare", 0), (103, "scratch", 1))
+    )
+    changes = ("qdevice: 192.0.2.3\n", ""), ("  pve2: {}\n", others), ("all 1", "vmid 100,101,102")
+    async with after_death(tmp_path, case_with(tmp_path, *changes)) as terminal:
+        status, said = await terminal.run(f"{RECOVER} {GO}")
+        assert (status, said.endswith("add: --all-nodes-are-off")) == (3, True)
+        status, said = await terminal.run(f"{RECOVER} --all-nodes-are-off {GO}")
+        assert (status, at_home(terminal)) == (1, {100, 101})
+        assert "pve1 is online, but without CT 103 (scratch)." in said
+        await terminal.run("recovery expendable 103")
+        assert (await terminal.run(f"{RECOVER} {GO}"))[0] == 0
+        await terminal.run("host guests pve1 --dismiss 103")
+        assert (await terminal.read("host guests pve1"))["guests"] == []
+
+
+async def test_it_waits_for_a_survivor_that_ha_has_reset(tmp_path):
+    async with after_death(tmp_path, CONTROL) as terminal:
+        site = terminal.site
+        await site.world.power_off(site.machines["pve2"])
+        status, said = await terminal.run(f"{RECOVER} {GO}")
+        assert (status, "HA has probably reset them" in said) == (3, True)
+        status, said = await terminal.converse(RECOVER, "n")
+        assert (status, "Waiting for another node" in said, await kinds(terminal)) == (1, True, [])
+        await site.switch_on(site.machines["pve2"])
+        assert (await terminal.run(f"{RECOVER} {OFF} {GO}"))[0] == 0
+
+
+async def test_the_node_comes_back_from_a_usb_stick(tmp_path):
+    async with after_death(tmp_path, CONTROL) as terminal:
+        site, password = terminal.site, tmp_path / "password"
+        assert (await terminal.converse(RECOVER, "y", "4"))[0] == 0
+        onto = await site.world.install_by_hand(site.machines["pve1"])
+        password.write_text(onto["password"])
+        answers = "3", onto["address"], "y", "y", "y", "y"
+        status, said = await terminal.converse(f"{RECOVER} --password-file {password}", *answers)
+        assert (status, at_home(terminal), onto["fingerprint"] in said) == (0, {100, 101}, True)
+
+
+async def test_a_guest_that_was_off_stays_off_also_if_the_rescue_has_left_it_out(tmp_path):
+    spare = (
+        "      qemu-server/105.conf: |\n        name: spare\n        boot: order=scsi0\n        usb0: "
+        "host=1a86:7523\n"
+    )
+    spare += "        scsi0: nas:105/vm-105-disk-0.qcow2,size=8G\n  pve2: {}\n"
+    async with after_death(tmp_path, case_with(tmp_path, ("  pve2: {}\n", spare))) as terminal:
+        status, said = await terminal.converse(RECOVER, "n", "y", "", "y", "y")
+        assert (status, at_home(terminal), "without usb0" in said) == (0, {100, 101}, True)
+        assert 105 not in terminal.site.world.cluster.read().starts
