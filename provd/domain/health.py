@@ -89,6 +89,8 @@ class Reading:
     """Why the contact is unknown."""
     away_since: datetime | None = None
     """When provd first missed it."""
+    silent_since: datetime | None = None
+    """When it stopped answering. Unlike `away_since`, an answer from outside the cluster ends that too."""
     expected: bool = False
     """An operation or a maintenance has explained that it is away."""
     is_locked_out: bool = False

@@ -48,6 +48,8 @@ class NodeHealthView(TypedDict):
     message: str
     since: Time | None
     """When provd first missed it, or when its operation began."""
+    silent_since: Time | None
+    """When it stopped answering. null: it answers, if only from outside the cluster."""
     needs_attention: bool
     online: bool | None
     """null: unknown."""
@@ -183,6 +185,7 @@ def health_view(report: NodeReport) -> NodeHealthView:
         "status": health.status,
         "message": health.message,
         "since": rfc3339(health.since) if health.since else None,
+        "silent_since": rfc3339(reading.silent_since) if reading.silent_since else None,
         "needs_attention": health.is_trouble,
         "online": None if reading.contact is Contact.UNKNOWN else reading.contact is Contact.ONLINE,
         "contact": reading.contact,

@@ -1,5 +1,6 @@
 """What `provd host recover` decides by itself, with made-up answers of the daemon."""
 
+from contextlib import nullcontext
 from unittest.mock import Mock
 
 import pytest
@@ -8,7 +9,7 @@ from provd.cli.errors import Blocked, Failed
 from provd.cli.recovery import recover, replace
 
 TASK = {"vmid": 100, "name": "wiki", "message": "", "template": False, "came_without": [], "backup": "nas:a"}
-TASK |= {"backup_lacks": [], "replica_lacks": []}
+TASK |= {"backup_lacks": [], "replica_lacks": [], "node": "pve1"}
 
 
 def recovery(client, **more):
@@ -26,6 +27,16 @@ def recovery(client, **more):
     )
 
 
+def daemon_with(task, volumes=()):
+    return Mock(return_value={"guests": [task], "volumes": volumes, "id": 7})
+
+
+def orders_of(post):
+    return [
+        order for call in post.call_args_list if call.args[0] == "/guests" for order in call.args[1]["guests"]
+    ]
+
+
 @pytest.mark.parametrize(
     ("actions", "was_off", "order"),
     [
@@ -38,16 +49,73 @@ def recovery(client, **more):
 )
 def test_a_guest_gets_its_best_data_and_only_starts_if_it_ran(monkeypatch, actions, was_off, order):
     monkeypatch.setattr(recover.Recovery, "_follow", Mock())
-    post = Mock(return_value={"guests": [TASK | {"actions": actions, "was_off": was_off}]})
+    post = daemon_with(TASK | {"actions": actions, "was_off": was_off})
     recovery(Mock(post=post))._restore_guests()
-    orders = post.call_args.args[1].get("guests", ())
-    assert [(one["action"], one["start"]) for one in orders] == [order] * bool(order)
+    assert [(one["action"], one["start"]) for one in orders_of(post)] == [order] * bool(order)
+
+
+@pytest.mark.parametrize(
+    ("task", "volumes"),
+    [
+        ({"actions": ["start"], "node": "pve2"}, []),
+        ({"actions": ["restore"], "node": "pve2"}, []),
+        ({"actions": ["start"]}, [{"vmid": 100}]),
+        ({"actions": ["replica"], "doubtful_actions": ["replica"]}, []),
+        ({"actions": ["restore"], "doubtful_actions": ["restore"]}, []),
+    ],
+)
+def test_no_guest_starts_that_may_run_elsewhere_or_have_newer_data(task, volumes):
+    post = daemon_with(TASK | task, volumes=volumes)
+    assert (recovery(Mock(post=post))._restore_guests(), orders_of(post)) == (False, [])
+
+
+@pytest.mark.parametrize("outcome", ["failed", "cancelled"])
+def test_a_guest_is_tried_once_and_only_a_cancellation_stops_the_return(monkeypatch, outcome):
+    monkeypatch.setattr(recover.Recovery, "_follow", Mock(side_effect=Failed("it does not start")))
+    monkeypatch.setattr(recover.Recovery, "_return_guests", returns := Mock())
+    for step in ("_finish_begun", "_cluster", "_is_online", "_repair", "_conclude"):
+        monkeypatch.setattr(recover.Recovery, step, Mock())
+    post = daemon_with(TASK | {"actions": ["start"]})
+    with pytest.raises(Failed) if outcome == "cancelled" else nullcontext():
+        recovery(Mock(post=post, get=lambda _: {"outcome": outcome})).run()
+    assert (len(orders_of(post)), returns.called) == (1, outcome == "failed")
+
+
+@pytest.mark.parametrize(
+    ("health", "guests", "is_reported"),
+    [
+        ({"online": False, "since": "2026-01-01T00:00:00Z"}, [], True),
+        ({"online": False, "since": "2026-03-01T00:00:00Z"}, [], False),
+        ({"online": True}, [TASK], True),
+        ({"online": True}, [], False),
+    ],
+)
+def test_a_script_learns_of_a_failed_step_while_that_matters(health, guests, is_reported):
+    failed = {"id": 7, "kind": "guests", "hostname": "pve1", "outcome": "failed", "cause": "a damaged backup"}
+    failed |= {"evidence": [], "advice": [], "title": "rescue", "finished_at": "2026-02-01T00:00:00Z"}
+    host = {"id": 1, "operation_id": None, "retry_until": None, "attention": None, "health": health}
+    client = Mock(
+        get=Mock(return_value=host | {"operations": [failed]}), post=lambda *_, **__: {"guests": guests}
+    )
+    with pytest.raises(Failed, match="a damaged backup") if is_reported else nullcontext():
+        recovery(client)._finish_begun()
+    recovery(client, waits=True)._finish_begun()
+
+
+@pytest.mark.parametrize(
+    ("before", "after", "was_back"),
+    [(("A", None), ("A", "B"), False), (("A", None), ("B", "B"), True), (("A", "A"), ("A", "B"), True)],
+)
+def test_each_answer_of_the_node_counts_as_a_return(before, after, was_back):
+    hosts = [{"health": {"since": since, "silent_since": silent}} for since, silent in (before, after)]
+    run = recovery(Mock(get=Mock(side_effect=hosts)))
+    assert [run._was_back(), run._was_back()] == [False, was_back]
 
 
 @pytest.mark.parametrize(("outages", "is_confirmed"), [("AAA", True), ("ABB", False), ("AAB", True)])
 def test_a_confirmation_ends_when_the_node_was_online_meanwhile(monkeypatch, outages, is_confirmed):
     starts, since = Mock(), iter(outages)
-    monkeypatch.setattr(recover.Recovery, "_outage_start", lambda _: next(since))
+    monkeypatch.setattr(recover.Recovery, "_outage_start", lambda _: (next(since), None))
     monkeypatch.setattr(recover.Recovery, "_is_moving", lambda _: False)
     monkeypatch.setattr(recover.Recovery, "_cluster", lambda _: {"members": []})
     monkeypatch.setattr(recover.Recovery, "_follow", Mock())

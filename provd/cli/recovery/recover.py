@@ -15,6 +15,7 @@ from provd.cli.consents import (
     to_go_on,
 )
 from provd.cli.errors import Blocked, Failed
+from provd.cli.follow import check_outcome
 from provd.cli.operations import finish
 from provd.cli.output import can_ask, choose, confirm, host_argument, operation_options, print_checks
 from provd.cli.provisioning.manual_install import ask_installed_address, fingerprint_option
@@ -28,6 +29,8 @@ RESET_SECONDS = 240
 """How long a node may take to answer again after HA has reset it."""
 POLL_SECONDS = 10
 HA_RESET = "If the other nodes have HA services and have lost quorum, HA has probably reset them."
+STEP_KINDS = ("guests", "replacement", "rejoin", "homecoming", "repair")
+"""The kinds of the operations that a recovery starts."""
 WAYS = {
     "disk": "The same machine with a new system disk, by PXE boot",
     "machine": "Another machine, by PXE boot",
@@ -41,7 +44,11 @@ WAYS = {
 @old_system_option
 @all_nodes_option
 @lower_votes_option
-@rescue.accept_missing_option
+@click.option(
+    "--accept-missing",
+    is_flag=True,
+    help="With --yes, also rescue or start guests without a disk, a device, or data that their backup lacks.",
+)
 @untested_option
 @click.option(
     "--new-root-password", is_flag=True, help="Root gets the password for new hosts, not its old one."
@@ -75,8 +82,9 @@ def recover(
     guests, and returns them all. It shows each plan and asks first. You can stop between two steps: the same
     command goes on with the next one.
 
-    In a script, it starts only the next step, or all of them with --wait. The exit code is 1 if a guest is
-    not back at the end, unless it is lost and marked as expendable.
+    In a script, it starts only the next step, or all of them with --wait. The exit code is 1 if a guest still
+    waits for a restore or a return at the end, unless it is lost and marked as expendable. Guests that HA has
+    moved stay where they are. If the node was only off, it starts its guests by their own "Start at boot".
     """
     replace.check_way(onto, fingerprint, for_pxe=mac is not None)
     found = client.host(host)
@@ -117,10 +125,12 @@ class Recovery:
     dry_run: bool
     waits: bool
     yes: bool
-    _down_since: str | None = field(init=False, default=None)
+    _down_since: tuple[str | None, ...] = field(init=False, default=(None, None))
     """The start of the outage for which the confirmations were given."""
     _moved: dict[int, str] = field(init=False, factory=dict)
     """The guests that were on other nodes before the replacement, and that no return has brought back."""
+    _offered: set[int] = field(init=False, factory=set)
+    """The guests for which this run has offered a start or restore."""
 
     @property
     def asks(self) -> bool:
@@ -138,8 +148,10 @@ class Recovery:
                 return
             if not self._replace():
                 return
-        self._restore_guests()
+        while self._restore_guests():  # A server that has started can make more backups readable.
+            pass
         self._return_guests()
+        self._restore_guests()
         self._repair()
         self._conclude()
 
@@ -165,11 +177,29 @@ class Recovery:
             if self.dry_run or not self.waits:
                 raise Failed(f"{self.name} is busy with {title_of(running)}. To wait for it, add --wait")
             self._follow(running)
-        elif host["retry_until"]:
+            return
+        if not self.waits and not self.dry_run:
+            self._report_failed_step(host)
+        if host["retry_until"]:
             click.echo(f"{self.name} is installed, but has not joined the cluster.", err=True)
             self._confirm("Try the join again?")
             password = None if self.onto else self.password
             self._follow(self.client.post(f"{self.path}/rejoin", {"cluster_password": password}))
+
+    def _report_failed_step(self, host: Json) -> None:
+        """Raise `Failed` if the step that an earlier run has started, and not waited for, has failed."""
+        for last in self.client.get("/api/operations", host_id=host["id"], limit=1)["operations"]:
+            if last["kind"] in STEP_KINDS and last["outcome"] == "failed" and self._still_matters(last, host):
+                click.echo("The last step has failed. To try it again, add --wait.", err=True)
+                check_outcome(last)
+
+    def _still_matters(self, failed: Json, host: Json) -> bool:
+        """Whether a failed step belongs to the current outage, or the node is back and work is left."""
+        health = host["health"] or {}
+        if not health.get("online"):
+            return bool(failed["finished_at"] >= (health.get("since") or ""))
+        is_unfinished = host["attention"] in ("failed", "leftovers")
+        return bool(is_unfinished or self._tasks()["guests"] or self._return_plan()["guests"])
 
     def _cluster(self) -> Json:
         """Ask for the state of the cluster. Raises `Failed` if that is unknown, or the host is no node."""
@@ -185,14 +215,15 @@ class Recovery:
     def _is_online(self, cluster: Json) -> bool:
         return any(node["online"] for node in cluster["members"] if node["name"].lower() == self.name.lower())
 
-    def _outage_start(self) -> str | None:
-        since: str | None = (self.client.get(self.path)["health"] or {}).get("since")
-        return since
+    def _outage_start(self) -> tuple[str | None, ...]:
+        """Return since when the node is out of the cluster, and since when it does not answer at all."""
+        health = self.client.get(self.path)["health"] or {}
+        return health.get("since"), health.get("silent_since")
 
     def _was_back(self) -> bool:
-        """Whether the node was online since the last look, which ends the owner's confirmations."""
+        """Whether the node has answered since the last look, which ends the owner's confirmations."""
         before, self._down_since = self._down_since, self._outage_start()
-        return before not in (None, self._down_since)
+        return any(old not in (None, new) for old, new in zip(before, self._down_since, strict=True))
 
     def _require_consents(self, cluster: Json) -> None:
         """In a script, raise one `Blocked` that names the confirmations of all steps that are missing."""
@@ -327,25 +358,47 @@ class Recovery:
         listed: Json = self.client.post(f"{self.path}/guests/check", {})
         return listed | {"guests": [task for task in listed["guests"] if not _is_as_before(task)]}
 
-    def _restore_guests(self) -> None:
-        """Start or restore the guests that are still down, each from its newest data."""
+    def _restore_guests(self) -> bool:
+        """Start or restore the guests that are still down, each from its newest data. Returns whether it did.
+
+        A guest on another node is left out, because its own node may still run it. So is one whose old volume
+        may be newer. After a failure or a "no", the recovery goes on with the other guests.
+        """
         accepts, orders, lines = self.accept_missing or not self.yes, [], []
+        skipped = self._offered | {volume["vmid"] for volume in self._return_plan()["volumes"]}
         for task in self._tasks()["guests"]:
+            if task["vmid"] in skipped or task["node"].lower() != self.name.lower():
+                continue
             starts = not task["template"] and not task.get("was_off")
-            # Beside a replica, a restore is only offered if the backup is newer or more complete.
-            wanted = ("start", "restore", "replica") if starts else ("restore",)
-            action = next((action for action in wanted if action in task["actions"]), "")
+            action = _best_action(task, starts)
             if action and (accepts or not guests.lacking(task, action, start=starts)):
                 orders.append(guests.guest_order(task, action, starts, accept_missing=True))
                 without = ", ".join(orders[-1]["without"])
                 lines.append(
                     guests.task_line(task) + f" It starts without the data of {without}." * bool(without)
                 )
-        if orders:
-            _heading("Bring back the other guests")
-            click.echo("\n".join(lines), err=True)
-            self._confirm("Bring these guests back?")
-            self._follow(self.client.post(f"{self.path}/guests", {"guests": orders}))
+        if not orders:
+            return False
+        self._offered |= {order["vmid"] for order in orders}
+        _heading("Bring back the other guests")
+        click.echo("\n".join(lines), err=True)
+        question = "Bring these guests back?"
+        if not self.asks:
+            self._confirm(question)
+        elif not click.confirm(question, err=True):
+            return False
+        self._try_orders(orders)
+        return True
+
+    def _try_orders(self, orders: list[Json]) -> None:
+        """Run the orders for guests. A refusal or failure is only printed, but a cancellation is raised."""
+        started = None
+        try:
+            self._follow(started := self.client.post(f"{self.path}/guests", {"guests": orders}))
+        except Failed as error:
+            if started and self.client.get(f"/api/operations/{started['id']}")["outcome"] != "failed":
+                raise
+            error.show()
 
     def _return_plan(self) -> Json:
         plan: Json = self.client.post(f"{self.path}/return", {"guests": []}, dry_run="true")
@@ -386,6 +439,10 @@ class Recovery:
             click.echo(f"{self.name} keeps old volumes of rescued guests. {advice}", err=True)
         if tasks["guests"]:
             guests.print_tasks(tasks, self.name, "table")
+        if any(task["node"].lower() != self.name.lower() for task in tasks["guests"]):
+            click.echo(
+                f"Before you start a guest on another node, make sure that {self.name} does not run it."
+            )
         if plan["guests"]:
             click.echo(failback.plan_lines(plan["guests"]))
         if self._moved:
@@ -411,6 +468,13 @@ class Recovery:
 def _may_be_reset(cluster: Json) -> bool:
     """Whether no node of several answers, as for a few minutes after HA has reset the survivors."""
     return not cluster["members"] and len(cluster["remembered"]) > 1
+
+
+def _best_action(task: Json, starts: bool) -> str:
+    """Return the offered action that gives a guest its newest data. Empty if there is none, or in doubt."""
+    wanted = ("start", "restore", "replica") if starts else ("restore",)
+    certain = set(task["actions"]) - set(task.get("doubtful_actions", ()))
+    return next((action for action in wanted if action in certain), "")
 
 
 def _is_as_before(task: Json) -> bool:

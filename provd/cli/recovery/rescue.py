@@ -27,10 +27,6 @@ from provd.domain.text.wording import counted
 
 _COLOURS = {"comes": "green", "needs_consent": "yellow", "cannot_come": "red"}
 
-accept_missing_option = click.option(
-    "--accept-missing", is_flag=True, help="With --yes, also rescue guests that lose a disk or device."
-)
-
 
 def parse_guest_values(
     _context: click.Context, option: click.Parameter, pairs: tuple[str, ...]
@@ -70,7 +66,9 @@ def parse_guest_values(
     metavar="VMID",
     help="Your confirmation that this guest uses much less memory and thin space than it has.",
 )
-@accept_missing_option
+@click.option(
+    "--accept-missing", is_flag=True, help="With --yes, also rescue guests that lose a disk or device."
+)
 @old_system_option
 @lower_votes_option
 @verbose_option

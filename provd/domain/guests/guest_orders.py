@@ -6,7 +6,7 @@ from enum import StrEnum
 
 from attrs import field, frozen
 
-from provd.domain.guests.recovery_options import GuestCondition, GuestRecovery, RecoveryOption
+from provd.domain.guests.recovery_options import GuestCondition, GuestRecovery, RecoveryOption, better_replica
 from provd.domain.text.wording import guest_label
 
 
@@ -71,6 +71,8 @@ class Finding:
     replica: str = ""
     """The node that has its replica."""
     replica_lacks: tuple[str, ...] = ()
+    doubtful_actions: tuple[GuestAction, ...] = ()
+    """Those that may not give it its newest data, because another backup is better or could not be read."""
     is_start_blocked: bool = False
     """It has its disks, and `message` says what the owner has to do before a start."""
     kind: str = ""
@@ -113,6 +115,9 @@ def finding_of(recovery: GuestRecovery) -> Finding:
     """Summarize a guest's recovery option as the stored finding, with the actions that are possible now."""
     guest, replica = recovery.guest, recovery.replica
     backup = recovery.backup if guest.is_node_online else None
+    # A server cannot wait for the backups that may need it.
+    is_unread = bool(guest.unsearched or guest.has_unread_backup) and not guest.serves
+    doubts = {GuestAction.REPLICA: is_unread or better_replica(guest) is None, GuestAction.RESTORE: is_unread}
     is_in_place = guest.is_whole and guest.is_node_online and not guest.is_template
     possible = {
         GuestAction.START: is_in_place and not guest.start_obstacles,
@@ -133,6 +138,9 @@ def finding_of(recovery: GuestRecovery) -> Finding:
         backup_lacks=guest.backup_lacks if backup else (),
         replica=replica.node if replica else "",
         replica_lacks=guest.replica_lacks if replica else (),
+        doubtful_actions=tuple(
+            action for action, is_doubtful in doubts.items() if is_doubtful and possible[action]
+        ),
         is_start_blocked=is_in_place and bool(guest.start_obstacles),
     )
 

@@ -36,6 +36,8 @@ class GuestTaskView(TypedDict):
     replica: str | None
     """The node on which `replica` would start it."""
     replica_lacks: Sequence[str]
+    doubtful_actions: Sequence[GuestAction]
+    """Those that may not give it its newest data, because another backup is better or could not be read."""
     came_without: Sequence[str]
     """These volumes are empty or detached, because the copy from which it came back lacked them."""
     needs_word: bool
@@ -77,6 +79,7 @@ def _task_view(task: GuestTask) -> GuestTaskView:
         "backup_lacks": finding.backup_lacks,
         "replica": finding.replica or None,
         "replica_lacks": finding.replica_lacks,
+        "doubtful_actions": finding.doubtful_actions,
         "came_without": task.came_without,
         "needs_word": bool(finding.replica) and not finding.is_node_online,
     }

@@ -178,6 +178,31 @@ async def test_a_replica_names_what_it_lacks_and_beats_an_older_backup(lab):
     assert "5 min old. The replica lacks scsi1, scsi2." in found.message
 
 
+@pytest.mark.parametrize(
+    ("hours", "is_readable", "is_doubtful"), [(144, True, False), (0, True, True), (144, False, True)]
+)
+async def test_a_replica_is_doubtful_beside_a_newer_or_unreadable_backup(
+    lab, hours, is_readable, is_doubtful
+):
+    config = f"{UUID}scsi0: fast:vm-100-disk-0\n"
+    lab.replicate("fast/data/vm-100-disk-0")
+    lab.backup(hours, SAVED)
+    if not is_readable:
+        for node in lab.nodes.values():
+            (node.root / "api/storage_nas_contentbackup").unlink()
+    assert ("replica" in finding_of(await lab.recovery(config)).doubtful_actions) == is_doubtful
+
+
+@pytest.mark.parametrize("has_unread_storage", [False, True])
+async def test_a_restore_is_doubtful_while_another_backup_storage_cannot_be_read(lab, has_unread_storage):
+    lab.backup(144, SAVED)
+    if has_unread_storage:
+        lab.storages["pbs"] = {"type": "pbs", "shared": 1, "server": "10.0.0.51", "content": "backup"}
+    found = await lab.recovery(VM)
+    finding = finding_of(evolve(found, guest=evolve(found.guest, is_node_online=True)))
+    assert ("restore" in finding.actions, "restore" in finding.doubtful_actions) == (True, has_unread_storage)
+
+
 async def test_a_guest_on_a_data_disk_can_start_from_its_replica(lab):
     lab.replicate("tank/vm-100-disk-0")
     found = await lab.recovery("scsi0: tank:vm-100-disk-0\n")

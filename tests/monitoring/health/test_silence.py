@@ -2,6 +2,7 @@
 
 from datetime import timedelta
 from functools import partial
+from unittest.mock import Mock
 
 import pytest
 from attrs import evolve
@@ -13,6 +14,7 @@ from provd.domain.health import Contact, Reading
 from provd.domain.lifecycle import State
 from provd.domain.updates.packages import UpdateReport, Updates
 from provd.monitoring.health.overdue import LONGEST_OPERATION
+from provd.monitoring.health.watch import _seen
 from provd.status import alerts as rules
 from provd.store import activity
 from provd.store.background_jobs.registry import ScheduledJob
@@ -144,3 +146,13 @@ async def test_one_failure_after_a_long_stop_is_no_alarm(parts, told, clock, nur
     nursery.start_soon(run_background_job, parts.fleet, scheduled_job)
     await clock.run(UPDATES.catch_up, 30)
     assert (errors, await told()) == ([], [])
+
+
+def test_an_answer_from_outside_the_cluster_ends_a_silence_but_no_absence():
+    start, reading, silences = now(), Reading(), []
+    for hours, contact in enumerate([Contact.OFFLINE, Contact.SILENT, Contact.CUT_OFF, Contact.OFFLINE]):
+        reading = _seen(
+            "pve3", reading, Mock(best=None, contact=Mock(return_value=contact)), start + hours * HOUR
+        )
+        silences.append(reading.silent_since)
+    assert (silences, reading.away_since) == ([start, start, None, start + 3 * HOUR], start)
