@@ -104,6 +104,8 @@ class Event(StrEnum):
     """A restore or a backup makes no progress."""
     OPERATION_WAITS = "operation.waits"
     """Another operation changes the cluster, or the cluster cannot take a change now."""
+    REBUILD_PREPARES = "rebuild.prepares"
+    """The rebuild of a node has started. The node leaves the cluster before it boots the installer."""
     REBUILD_OVERRIDDEN = "rebuild.overridden"
     """Started although checks were blocked."""
     REBUILD_NOT_STARTED = "rebuild.not_started"

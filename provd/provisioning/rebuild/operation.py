@@ -107,7 +107,7 @@ def _start(
         message = (
             f"{operation.started_by} has started the {operation.noun}; {host.hostname} prepares to leave"
         )
-        change.note(NewActivity(event=Event.OPERATION_WAITS, message=message, host_id=host.id))
+        change.note(NewActivity(event=Event.REBUILD_PREPARES, message=message, host_id=host.id))
     elif options.manual_install is None:
         boot_steps.offer_installer(services, change, host, operation)
     save_config.choose_restore(change, host, options.restore, keep_root_password=options.keep_root_password)
