@@ -48,7 +48,7 @@ async def test_an_override_gives_up_only_the_guest_that_cannot_move(tmp_path):
         command = ("host", "rebuild", "pve3", "--drain", "--force")
         question = await provd(*command, config=world.lab.configuration)
         assert "discards the guests VM 102 (gpu). Continue?" in question.err
-        assert "Lost Guests that you discard: VM 102 (gpu)" in " ".join(question.err.split())
+        assert "Lost Guests that an override discards: VM 102 (gpu)" in " ".join(question.err.split())
         await world.call("POST", path, {"drain": True, "force": "pve3", "give_up": [101]}, expect=409)
         world.judge.data.accept_loss(102)
         started = await provd(*command, "-y", "-o", "json", config=world.lab.configuration)

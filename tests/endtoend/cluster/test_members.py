@@ -243,7 +243,7 @@ async def test_backups_guests_and_osds_are_not_erased(tmp_path: Path) -> None:
             state.ceph_nodes = []
             state.guests.append(Guest(vmid=101, node="pve3"))
         await world.power_off(machine)
-        assert "offline and has guests: 101" in (await world.call("DELETE", path, expect=409))["detail"]
+        assert "offline and has guests: VM 101" in (await world.call("DELETE", path, expect=409))["detail"]
         assert "pve3" in world.member_states()
 
 

@@ -53,7 +53,8 @@ async def test_the_sheets_lead_to_a_new_node_and_to_a_replacement(tmp_path, monk
         assert not (new.root / "root/.ssh/authorized_keys2").exists()
 
         await world.call("POST", f"/api/hosts/{host['id']}/snapshots")
-        assert "online" in (await run("replace", "pve2", "--dry-run")).out.splitlines()[0]
+        running = await run("replace", "pve2", "--dry-run")
+        assert (running.status, running.out, "online" in running.err) == (3, "", True)
         await destroy(world, machine)
         mistyped = await run("replace", "pve2", "--onto", new.ip, *login(await world.with_fingerprint(onto)))
         assert "is the host pve4, not pve2. Check the name and the address" in mistyped.err

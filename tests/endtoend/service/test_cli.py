@@ -38,7 +38,8 @@ def edit(lab: Lab, change: Callable[[Json], object]) -> None:
 async def test_version_and_help() -> None:
     """They need no configuration. A missing argument is an error with exit code 2."""
     assert await provd("--version") == Ended(0, f"provd {__version__}\n", "")
-    usage = await provd("--help")
+    assert "--help-all" in (await provd("--help")).out
+    usage = await provd("--help-all")
     assert usage.status == 0
     for command in ("serve", "check-config", "sign-in", "token"):
         assert command in usage.out
