@@ -26,7 +26,7 @@ from provd.parts import Parts
 from provd.store import operations
 from provd.web.admin.api_docs import generate_documentation
 from provd.web.app import create_app
-from provd.web.http import server
+from provd.web.http import boot_routes, server
 from provd.web.http.endpoints import endpoint, routes_of
 from provd.web.http.openapi import document
 from provd.web.http.request_security import Body
@@ -104,7 +104,7 @@ async def test_page_escapes_texts() -> None:
     app.post("/api/test")(endpoint(handler))
     shown = Page(generate_documentation(app, f"http://{EVIL}").html)
     assert "evil" not in {tag for tag, _ in shown.elements}
-    assert shown.text.count("<evil") == 5
+    assert shown.text.count("<evil") == 5 + len(boot_routes.PATHS)  # The example of each has the URL.
 
 
 async def test_requests_get_documented_responses(parts: Parts) -> None:

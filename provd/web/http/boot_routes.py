@@ -13,7 +13,11 @@ _MAC = {
     "name": "mac",
     "in": "path",
     "required": True,
-    "schema": {"type": "string", "examples": ["52:54:00:12:34:56"]},
+    "schema": {
+        "type": "string",
+        "pattern": "^[0-9A-Fa-f]{2}([:-][0-9A-Fa-f]{2}){5}$",
+        "examples": ["52:54:00:12:34:56"],
+    },
 }
 _HOST = {"name": "host_id", "in": "path", "required": True, "schema": {"type": "integer", "minimum": 1}}
 _TOKEN = {
@@ -21,6 +25,13 @@ _TOKEN = {
     "in": "query",
     "description": "The machine's token for this rebuild. It can also be a bearer token.",
     "schema": {"type": "string", "format": "password"},
+}
+_REFUSAL = {
+    "description": "provd has nothing for this machine. A URL that matches no route gets a problem instead.",
+    "content": {
+        "text/plain": {"schema": {"type": "string"}},
+        "application/problem+json": {"schema": {"type": "object"}},
+    },
 }
 
 
@@ -39,6 +50,7 @@ def _operation(
         **({"requestBody": {"required": True, "content": content}} if body else {}),
         "responses": {
             "200": {"description": "OK", "content": {media: {"schema": {"type": "string"}}}},
+            "404": _REFUSAL,
             "default": {"$ref": "#/components/responses/Problem"},
         },
     }

@@ -141,7 +141,7 @@ async def test_a_restored_database_pauses_its_test_and_names_machines_that_it_do
     await world.start()
 
     assert 'id="paused-1"' in (await world.client.get("/")).text
-    assert (await bench.check())["old machines"]["message"].endswith(": 900000001 provd-test-123456.")
+    assert (await bench.check())["old machines"]["message"].endswith(": VM 900000001 (provd-test-123456).")
     await world.call("POST", "/api/operations/1/cancel")
     assert [guest.vmid for guest in bench.guests] == [900000001]
 

@@ -47,9 +47,10 @@ SHOWN = (
 
 WHERE_THEY_BELONG = {
     ("cluster password", "cluster-password"),
-    # The simulated cluster has no /etc/shadow.
+    # The simulated cluster checks logins against this file.
     ("cluster password", "cluster/cluster.json"),
     ("root password hash", "provisioning.yaml"),
+    ("root password hash", "machines/1/root/etc/shadow"),
     ("inventory token", "inventory-token"),
     ("database key", "state/sealing.key"),
     ("corosync key", "cluster/authkey"),
