@@ -15,7 +15,7 @@ from provd.domain.guests.infrastructure_guests import Proof, Role
 from provd.domain.guests.migration import Affinity, Migration, Needs
 from provd.domain.guests.recovery_options import GuestCondition
 from provd.domain.recovery.forecast.words import forecast_hint
-from provd.domain.recovery.rescue import PlannedGuest, RescuePlan, RescueRequest, Source, real_losses
+from provd.domain.recovery.rescue import PlannedGuest, RescuePlan, RescueRequest, Source, Verdict, real_losses
 from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import listed
 from provd.recovery.rescue import explain
@@ -149,8 +149,26 @@ class _Candidate:
 def _guests(facts: RescueFacts, request: RescueRequest) -> tuple[PlannedGuest, ...]:
     """Plan each guest of the dead node: where it goes and from which copy, or why it stays.
 
+    A guest with an old replica waits for its backup server. A restore needs space and a replica does not, so
+    the plan takes the old replicas if more guests can come that way.
+    """
+    rows = _plan_guests(facts, request, takes_old_replica=False)
+    replicated = {affected.vmid for affected in facts.guests if affected.guest.replica is not None}
+    if any(row.verdict is Verdict.CANNOT_COME for row in rows) and any(
+        row.after or not row.target for row in rows if row.vmid in replicated
+    ):
+        others = _plan_guests(facts, request, takes_old_replica=True)
+        return max(rows, others, key=lambda plan: sum(bool(row.target) for row in plan))
+    return rows
+
+
+def _plan_guests(
+    facts: RescueFacts, request: RescueRequest, *, takes_old_replica: bool
+) -> tuple[PlannedGuest, ...]:
+    """Return the rows of the plan. Guests with a target come first, servers before their clients.
+
     If a server fits on no node, the others are planned again without it: its clients may need another source,
-    and take no room without one. Guests with a target come first, servers before their clients.
+    and take no room without one.
     """
     rows = {guest.vmid: row for guest in facts.guests if (row := explain.settled(guest, request))}
     if request.only_chosen:
@@ -167,7 +185,8 @@ def _guests(facts: RescueFacts, request: RescueRequest) -> tuple[PlannedGuest, .
             if guest.vmid not in chosen
         }
     while True:
-        candidates = _candidates(facts, request, [guest for guest in facts.guests if guest.vmid not in rows])
+        unplanned = [guest for guest in facts.guests if guest.vmid not in rows]
+        candidates = _candidates(facts, request, unplanned, takes_old_replica)
         placed = _place(facts, candidates)
         stuck = [
             place
@@ -190,7 +209,7 @@ def _row_order(row: PlannedGuest) -> tuple[bool, int]:
 
 
 def _candidates(
-    facts: RescueFacts, request: RescueRequest, guests: Sequence[AffectedGuest]
+    facts: RescueFacts, request: RescueRequest, guests: Sequence[AffectedGuest], takes_old_replica: bool
 ) -> dict[int, _Candidate]:
     """Return the guests that have a copy to come from, by ID, with servers before their clients.
 
@@ -206,7 +225,9 @@ def _candidates(
         """Add the guests of `group` that have a source by now, and return whether any was added."""
         earlier = dict(candidates)
         for guest in group:
-            if guest.vmid not in candidates and (new := _candidate(facts, request, guest, earlier, waiting)):
+            if guest.vmid not in candidates and (
+                new := _candidate(facts, request, guest, earlier, waiting, takes_old_replica)
+            ):
                 candidates[guest.vmid] = new
         return len(candidates) > len(earlier)
 
@@ -222,6 +243,7 @@ def _candidate(
     affected: AffectedGuest,
     earlier: Mapping[int, _Candidate],
     waiting: Mapping[int, Collection[int]],
+    takes_old_replica: bool,
 ) -> _Candidate | None:
     """Work out a guest's rescue options on every surviving node, or return None if it has no usable copy.
 
@@ -234,7 +256,10 @@ def _candidate(
         for vmid in coming
         if any(not real_losses(option.losses) for option in earlier[vmid].options.values())
     ]
-    sources = copies(facts, affected, coming, whole)
+    if choice.backup or (request.only_chosen and choice.target):
+        # The guest keeps the kind of source that was confirmed. Only a restore has storages.
+        takes_old_replica = not choice.backup and not choice.storages
+    sources = copies(facts, affected, coming, whole, takes_old_replica=takes_old_replica)
     if choice.backup and not affected.guest.is_whole:
         sources = [
             evolve(source, backup=choice.backup) for source in sources if source.source is Source.BACKUP

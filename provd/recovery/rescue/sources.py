@@ -14,7 +14,7 @@ from provd.proxmox.read.guests import StoredGuest
 from provd.recovery.rescue.facts import AffectedGuest, RescueFacts
 
 FRESH = timedelta(hours=26)
-"""A guest with a backup younger than this does not wait for a server that may have a newer one."""
+"""A guest with a backup or replica younger than this does not wait for a server that may have newer data."""
 
 
 @frozen(kw_only=True)
@@ -40,12 +40,18 @@ class Copy:
 
 
 def copies(
-    facts: RescueFacts, affected: AffectedGuest, coming: Collection[int], whole: Collection[int]
+    facts: RescueFacts,
+    affected: AffectedGuest,
+    coming: Collection[int],
+    whole: Collection[int],
+    *,
+    takes_old_replica: bool = False,
 ) -> list[Copy]:
     """Return the sources from which the guest can be rescued with its boot disk.
 
     The servers in `coming` run before it, and those in `whole` have all their disks and devices. Backups on a
-    server that is still down count only if no reachable copy is good enough.
+    server that is still down count only if no reachable copy is good enough. With `takes_old_replica`, a
+    replica with all volumes is good enough at any age.
     """
     guest, after = affected.guest, _awaited(affected.guest.disks_wait_for, coming)
     if guest.is_unfinished or (
@@ -62,7 +68,10 @@ def copies(
         for copy in _reachable_copies(facts, affected, guest)
         if boot_disk(affected.stored) not in copy.lacks
     ]
-    if not any(_is_enough(copy, affected, facts.at) for copy in found):
+    is_replicated = any(copy.source is Source.REPLICA and not copy.lacks for copy in found)
+    if not (takes_old_replica and is_replicated) and not any(
+        _is_enough(copy, affected, facts.at) for copy in found
+    ):
         later = _awaited_backups(facts, affected, guest, whole if found else coming)
         found += [copy for copy in later if boot_disk(affected.stored) not in copy.lacks]
     return [evolve(copy, after=tuple(sorted({*after, *copy.after}))) for copy in found]
@@ -82,7 +91,7 @@ def _reachable_copies(facts: RescueFacts, affected: AffectedGuest, guest: GuestC
 
 
 def _is_enough(copy: Copy, affected: AffectedGuest, at: datetime) -> bool:
-    """Whether this copy is recent or complete enough not to wait for a backup server that is down.
+    """Whether this copy is recent and complete enough not to wait for a backup server that is down.
 
     Data that no backup has, like a bind mount, is no reason to pass over a recent copy.
     """
@@ -93,7 +102,7 @@ def _is_enough(copy: Copy, affected: AffectedGuest, at: datetime) -> bool:
     is_as_good = (is_fresh or guest.is_managed_by_ha) and set(copy.lacks).isdisjoint(
         backed_up(affected.stored)
     )
-    return not copy.lacks or is_as_good or (bool(guest.serves) and copy.source is Source.REPLICA)
+    return is_as_good or (bool(guest.serves) and copy.source is Source.REPLICA)
 
 
 def _awaited_backups(

@@ -193,10 +193,11 @@ async def test_no_rescue_is_promised_from_a_backup_that_the_dead_server_lacks(si
 
 
 @pytest.mark.parametrize(("hours", "origin"), [(1, "replica"), (900, "backup")])
-async def test_only_an_old_replica_gives_way_to_a_backup_that_lacks_the_same_bind_mount(site, hours, origin):
+@pytest.mark.parametrize("mounts", [(), ("mp0: /srv/media,mp=/media",)])
+async def test_only_an_old_replica_gives_way_to_a_backup_that_holds_as_much(site, mounts, hours, origin):
     backup_server(site, SERVER)
     site.guest(139, SERVES, on="nas")
-    site.guest(101, "mp0: /srv/media,mp=/media", on="tank")
+    site.guest(101, *mounts, on="tank")
     site.back_up(101, "pbs", 20)
     site.replicate(101, hours)
     [guest] = (one for one in (await site.observe()).scenarios[1].guests if one.vmid == 101)
@@ -204,10 +205,11 @@ async def test_only_an_old_replica_gives_way_to_a_backup_that_lacks_the_same_bin
 
 
 @pytest.mark.parametrize("hours", [0, 900])
-async def test_an_old_replica_serves_if_the_awaited_backup_is_missing_or_older(site, hours):
+@pytest.mark.parametrize("mounts", [(), ("mp0: /srv/media,mp=/media",)])
+async def test_an_old_replica_serves_if_the_awaited_backup_is_missing_or_older(site, mounts, hours):
     backup_server(site, SERVER)
     site.guest(139, SERVES, on="nas")
-    site.guest(101, "mp0: /srv/media,mp=/media", on="tank")
+    site.guest(101, *mounts, on="tank")
     if hours:
         site.back_up(101, "pbs", hours)
     site.replicate(101, 500)

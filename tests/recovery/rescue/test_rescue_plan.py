@@ -44,8 +44,8 @@ SERVERS = Servers(
 LOCAL, ON_NAS, ON_FILES = (f"scsi0: {storage}:a,size=10G" for storage in ("lvm", "nas", "files"))
 
 
-def guest(vmid, *lines, backup=None, holder="", replica="", was_off=False, node="pve3", **more):
-    """`backup` is its age in hours. Copies have only the first disk."""
+def guest(vmid, *lines, backup=None, holder="", replica="", synced=0.1, was_off=False, node="pve3", **more):
+    """`backup` and `synced` are ages in hours. Copies have only the first disk."""
     config = GuestConfig.parse("\t".join(("memory: 1024", *lines)))
     kind = "lxc" if "rootfs" in config.settings else "qemu"
     stored = StoredGuest(vmid=vmid, kind=kind, node=node, config=config, checksum="")
@@ -61,7 +61,7 @@ def guest(vmid, *lines, backup=None, holder="", replica="", was_off=False, node=
             VolumeCondition(it.key, it.name, places.get(it.storage, Place.SYSTEM_DISK)) for it in stored.disks
         ],
         backup=Backup(volume, at, holds) if backup else None,
-        replica=Replica(replica, NOW - timedelta(minutes=5), holds) if replica else None,
+        replica=Replica(replica, NOW - timedelta(hours=synced), holds) if replica else None,
         **more,
     )
     listed = [ListedBackup(volume=volume, kind=kind, vmid=vmid, at=at, defect="", node=holder)] * bool(backup)
@@ -234,6 +234,39 @@ def test_clients_come_after_their_servers_or_from_what_is_at_hand():
     alone = rows(found, leave_out=(201,))
     assert [n for n, one in alone.items() if one.target] == [101, 102]
     assert "guest 200" in alone[100].advice
+
+
+def with_replica(hours, **more):
+    client = guest(100, LOCAL, replica="pve2", synced=hours, unsearched=["pbs"])
+    return facts(client, guest(200, ON_NAS), **more)
+
+
+@pytest.mark.parametrize(("hours", "source"), [(25, "replica"), (27, "backup"), (900, "backup")])
+def test_a_guest_with_an_old_replica_waits_for_its_backup_server(hours, source):
+    assert rows(with_replica(hours))[100].source == source
+
+
+def test_an_old_replica_serves_if_the_backup_server_stays_down():
+    assert rows(with_replica(900), leave_out=(200,))[100].source == "replica"
+
+
+def test_an_old_replica_serves_if_a_restore_has_no_space():
+    row = rows(with_replica(900, lvm=0, zfs=0))[100]
+    assert (row.source, row.target, row.data_at) == ("replica", "pve2", NOW - timedelta(hours=900))
+    assert "could not look for a newer backup" in row.message
+
+
+def test_a_guest_that_cannot_come_anyway_costs_no_other_its_newer_backup():
+    found = with_replica(900)
+    assert rows(evolve(found, guests=(*found.guests, guest(101, LOCAL))))[100].source == "backup"
+
+
+def test_a_confirmed_guest_keeps_its_kind_of_source():
+    server, client = GuestChoice(vmid=200, target="pve1"), GuestChoice(vmid=100, target="pve2")
+    assert rows(with_replica(900), server, client, only_chosen=True)[100].source == "replica"
+    restored = evolve(client, storages={"scsi0": "lvm"})
+    assert rows(with_replica(900), server, restored, only_chosen=True)[100].source == "backup"
+    assert rows(with_replica(900, lvm=0), server, restored, only_chosen=True)[100].verdict == "cannot_come"
 
 
 def test_a_row_names_the_newer_backup_that_is_not_used():
