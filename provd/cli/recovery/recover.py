@@ -21,7 +21,7 @@ from provd.cli.output import can_ask, choose, confirm, host_argument, operation_
 from provd.cli.provisioning.manual_install import ask_installed_address, fingerprint_option
 from provd.cli.provisioning.new_machine import choose_discovered
 from provd.cli.provisioning.restore_preview import untested_option
-from provd.cli.recovery import failback, guests, replace, rescue
+from provd.cli.recovery import failback, guest_choices, guests, replace, rescue
 from provd.cli.words import guest_label, title_of
 from provd.system import clock
 
@@ -135,6 +135,11 @@ class Recovery:
     @property
     def asks(self) -> bool:
         return can_ask(self.yes) and not self.dry_run
+
+    @property
+    def _accepts_missing(self) -> bool:
+        """Whether a plan may include losses: the owner has allowed that, or confirms the plan."""
+        return self.accept_missing or not self.yes
 
     def run(self) -> None:
         """Run the steps that are left, in their order."""
@@ -259,7 +264,7 @@ class Recovery:
         is_listed = any(node["name"].lower() == self.name.lower() for node in cluster["members"])
         if not is_listed or self._is_online(cluster) or self._is_moving():
             return False
-        path, accepts = f"{self.path}/rescue", self.accept_missing or not self.yes
+        path, accepts = f"{self.path}/rescue", self._accepts_missing
         body: Json = {
             key: True for key in ("old_system_is_off", "lower_expected_votes") if key in self.consents
         }
@@ -328,7 +333,7 @@ class Recovery:
             body |= ask_consents(report, body)
         elif self.dry_run:
             body |= {consent.field: True for consent in open_consents(report, body)}
-        body["restore_guests"] = _restorable(report)
+        body["restore_guests"] = guest_choices.restorable(report)
         if "root_password" in report:  # An older daemon refuses the fields.
             body |= {"keep_root_password": self.keeps_password, "start_as_before": True}
         report = replace.check_replacement(self.client, path, body)
@@ -356,32 +361,26 @@ class Recovery:
     def _tasks(self) -> Json:
         """Look at the cluster, and return the guests of the node that need attention."""
         listed: Json = self.client.post(f"{self.path}/guests/check", {})
-        return listed | {"guests": [task for task in listed["guests"] if not _is_as_before(task)]}
+        return listed | {
+            "guests": [task for task in listed["guests"] if not guest_choices.is_as_before(task)]
+        }
 
     def _restore_guests(self) -> bool:
         """Start or restore the guests that are still down, each from its newest data. Returns whether it did.
 
-        A guest on another node is left out, because its own node may still run it. So is one whose old volume
-        may be newer. After a failure or a "no", the recovery goes on with the other guests.
+        A guest whose old volume may be newer is left out. After a failure or a "no", the recovery goes on
+        with the other guests.
         """
-        accepts, orders, lines = self.accept_missing or not self.yes, [], []
-        skipped = self._offered | {volume["vmid"] for volume in self._return_plan()["volumes"]}
-        for task in self._tasks()["guests"]:
-            if task["vmid"] in skipped or task["node"].lower() != self.name.lower():
-                continue
-            starts = not task["template"] and not task.get("was_off")
-            action = _best_action(task, starts)
-            if action and (accepts or not guests.lacking(task, action, start=starts)):
-                orders.append(guests.guest_order(task, action, starts, accept_missing=True))
-                without = ", ".join(orders[-1]["without"])
-                lines.append(
-                    guests.task_line(task) + f" It starts without the data of {without}." * bool(without)
-                )
-        if not orders:
+        if not (tasks := [task for task in self._tasks()["guests"] if task["vmid"] not in self._offered]):
             return False
+        skipped = {volume["vmid"] for volume in self._return_plan()["volumes"]}
+        chosen = guest_choices.orders_for(tasks, self.name, skipped, accepts_missing=self._accepts_missing)
+        if not chosen:
+            return False
+        orders = [order for order, _ in chosen]
         self._offered |= {order["vmid"] for order in orders}
         _heading("Bring back the other guests")
-        click.echo("\n".join(lines), err=True)
+        click.echo("\n".join(line for _, line in chosen), err=True)
         question = "Bring these guests back?"
         if not self.asks:
             self._confirm(question)
@@ -439,7 +438,7 @@ class Recovery:
             click.echo(f"{self.name} keeps old volumes of rescued guests. {advice}", err=True)
         if tasks["guests"]:
             guests.print_tasks(tasks, self.name, "table")
-        if any(task["node"].lower() != self.name.lower() for task in tasks["guests"]):
+        if any(guest_choices.is_elsewhere(task, self.name) for task in tasks["guests"]):
             click.echo(
                 f"Before you start a guest on another node, make sure that {self.name} does not run it."
             )
@@ -468,27 +467,6 @@ class Recovery:
 def _may_be_reset(cluster: Json) -> bool:
     """Whether no node of several answers, as for a few minutes after HA has reset the survivors."""
     return not cluster["members"] and len(cluster["remembered"]) > 1
-
-
-def _best_action(task: Json, starts: bool) -> str:
-    """Return the offered action that gives a guest its newest data. Empty if there is none, or in doubt."""
-    wanted = ("start", "restore", "replica") if starts else ("restore",)
-    certain = set(task["actions"]) - set(task.get("doubtful_actions", ()))
-    return next((action for action in wanted if action in certain), "")
-
-
-def _is_as_before(task: Json) -> bool:
-    """Whether a guest was off before, and has all its data."""
-    return bool(task.get("was_off")) and "start" in task["actions"] and not task["came_without"]
-
-
-def _restorable(report: Json) -> list[int]:
-    """Return the guests that a replacement can restore, except those whose replica may be better."""
-    return [
-        guest["vmid"]
-        for guest in report["guests"]
-        if guest["restorable"] and (guest["backup"] or not guest["replica"]) and not guest["had_no_backup"]
-    ]
 
 
 def _heading(text: str) -> None:
