@@ -1,6 +1,7 @@
 """The reasons for which a background job may skip a node, a host or the cluster for now."""
 
 from provd.domain.health import Contact
+from provd.domain.recovery.forecast.gaps import AWAY, BUSY
 from provd.store import hosts, operations
 from provd.store.database import Db, Store
 from provd.store.monitoring import node_readings
@@ -39,4 +40,4 @@ def _deferrals_by_node(db: Db) -> dict[str, str]:
         for operation in operations.active(db)
         if operation.host_id is not None
     ]
-    return dict.fromkeys(away, "it is not online") | dict.fromkeys(busy, "an operation runs on it")
+    return dict.fromkeys(away, AWAY) | dict.fromkeys(busy, BUSY)

@@ -30,7 +30,9 @@ _REFUSAL = {
     "description": "provd has nothing for this machine. A URL that matches no route gets a problem instead.",
     "content": {
         "text/plain": {"schema": {"type": "string"}},
-        "application/problem+json": {"schema": {"type": "object"}},
+        "application/problem+json": {
+            "schema": {"$ref": "#/components/responses/Problem/content/application~1problem+json/schema"}
+        },
     },
 }
 
