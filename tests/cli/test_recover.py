@@ -6,7 +6,7 @@ from unittest.mock import Mock
 import pytest
 
 from provd.cli.errors import Blocked, Failed
-from provd.cli.recovery import recover, replace
+from provd.cli.recovery import guest_choices, recover, replace
 
 TASK = {"vmid": 100, "name": "wiki", "message": "", "template": False, "came_without": [], "backup": "nas:a"}
 TASK |= {"backup_lacks": [], "replica_lacks": [], "node": "pve1"}
@@ -139,3 +139,9 @@ def test_a_node_that_only_sees_itself_is_no_success(state):
     cluster = {"members": [{"name": "pve1", "online": True}], "remembered": []} | state
     with pytest.raises(Failed, match="provd cluster check"):
         recovery(Mock(post=lambda *_: cluster, get=lambda _: {}))._conclude()
+
+
+def test_the_replacement_leaves_out_a_guest_that_may_have_newer_data():
+    guest = {"restorable": True, "backup": "nas:a", "replica": None, "had_no_backup": False}
+    guests = [guest | {"vmid": 100 + doubt, "may_have_newer_data": doubt} for doubt in (False, True)]
+    assert guest_choices.restorable({"guests": guests}) == [100]

@@ -7,11 +7,14 @@ from provd.cli.recovery import guests
 
 
 def restorable(report: Json) -> list[int]:
-    """Return the guests that a replacement can restore, except those whose replica may be better."""
+    """Return the guests that a replacement can restore, except those whose other copies may be better."""
     return [
         guest["vmid"]
         for guest in report["guests"]
-        if guest["restorable"] and (guest["backup"] or not guest["replica"]) and not guest["had_no_backup"]
+        if guest["restorable"]
+        and (guest["backup"] or not guest["replica"])
+        and not guest["had_no_backup"]
+        and not guest.get("may_have_newer_data")
     ]
 
 

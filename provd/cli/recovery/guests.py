@@ -157,8 +157,13 @@ def print_tasks(listed: Json, hostname: str, output: str) -> None:
         for action in (offered for offered in task["actions"] if offered in _FLAGS):
             confirmation = " --old-system-is-off" if action == "replica" and task["needs_word"] else ""
             click.echo(f"  provd host guests {hostname} {_FLAGS[action]} {task['vmid']}{confirmation}")
-    if not listed["offline"] and any(task["fate"] == "lost" for task in listed["guests"]):
-        click.echo("To take a lost guest off this list, add --dismiss VMID to `provd host guests`.", err=True)
+    if not listed["offline"] and any(
+        task["fate"] == "lost" or task["came_without"] for task in listed["guests"]
+    ):
+        click.echo(
+            "To accept a loss and take its guest off this list, add --dismiss VMID to `provd host guests`.",
+            err=True,
+        )
     if listed["busy"] or not listed["guests"]:
         hint = "" if listed["offline"] else f" {forecast_hint(hostname)}"
         click.echo(listed["busy"] or f"No guest of {hostname} needs attention.{hint}", err=True)

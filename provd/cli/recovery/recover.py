@@ -292,6 +292,7 @@ class Recovery:
                 self.consents |= asked
                 self._follow(started)
         except (click.Abort, Failed):
+            click.echo(f"For a new plan, run `provd host recover {self.name}` again.", err=True)
             click.echo(f"To go on without a rescue: provd host replace {self.name}", err=True)
             raise
         return started is not None

@@ -1,13 +1,23 @@
 """What remains to be done for the guests of a node that has died."""
 
 from collections.abc import Mapping
-from datetime import datetime
+from datetime import datetime, timedelta
 from enum import StrEnum
 
 from attrs import field, frozen
 
-from provd.domain.guests.recovery_options import GuestCondition, GuestRecovery, RecoveryOption, better_replica
+from provd.domain.guests.recovery_options import (
+    GONE,
+    GuestCondition,
+    GuestRecovery,
+    Place,
+    RecoveryOption,
+    better_replica,
+)
 from provd.domain.text.wording import guest_label
+
+FRESH = timedelta(hours=26)
+"""A guest with a backup or replica younger than this does not wait for a server that may have newer data."""
 
 
 class GuestAction(StrEnum):
@@ -72,7 +82,7 @@ class Finding:
     """The node that has its replica."""
     replica_lacks: tuple[str, ...] = ()
     doubtful_actions: tuple[GuestAction, ...] = ()
-    """Those that may not give it its newest data, because another backup is better or could not be read."""
+    """Those that may not give it its newest data, because a better disk or copy exists or was not read."""
     is_start_blocked: bool = False
     """It has its disks, and `message` says what the owner has to do before a start."""
     kind: str = ""
@@ -115,9 +125,12 @@ def finding_of(recovery: GuestRecovery) -> Finding:
     """Summarize a guest's recovery option as the stored finding, with the actions that are possible now."""
     guest, replica = recovery.guest, recovery.replica
     backup = recovery.backup if guest.is_node_online else None
-    # A server cannot wait for the backups that may need it.
-    is_unread = bool(guest.unsearched or guest.has_unread_backup) and not guest.serves
-    doubts = {GuestAction.REPLICA: is_unread or better_replica(guest) is None, GuestAction.RESTORE: is_unread}
+    doubts = {
+        GuestAction.REPLICA: _has_unread_copies(guest)
+        or better_replica(guest) is None
+        or _may_have_disk(guest),
+        GuestAction.RESTORE: _has_unread_copies(guest) or _has_newer_replica(guest),
+    }
     is_in_place = guest.is_whole and guest.is_node_online and not guest.is_template
     possible = {
         GuestAction.START: is_in_place and not guest.start_obstacles,
@@ -142,6 +155,30 @@ def finding_of(recovery: GuestRecovery) -> Finding:
             action for action, is_doubtful in doubts.items() if is_doubtful and possible[action]
         ),
         is_start_blocked=is_in_place and bool(guest.start_obstacles),
+    )
+
+
+def may_have_newer_data(guest: GuestCondition, at: datetime) -> bool:
+    """Whether the guest's backup is older than its replica, or is old while other copies cannot be read."""
+    is_old = guest.backup is not None and at - guest.backup.at >= FRESH
+    return _has_newer_replica(guest) or (is_old and _has_unread_copies(guest))
+
+
+def _has_unread_copies(guest: GuestCondition) -> bool:
+    """Whether a copy may be out of reach. This is False for a server, because that copy may need it."""
+    return bool(guest.unsearched or guest.has_unread_backup) and not guest.serves
+
+
+def _has_newer_replica(guest: GuestCondition) -> bool:
+    return guest.replica is not None and guest.backup is not None and guest.replica.at > guest.backup.at
+
+
+def _may_have_disk(guest: GuestCondition) -> bool:
+    """Whether the node may still have the original of a volume in the replica, as in an offline pool."""
+    replicated = guest.replica.holds if guest.replica is not None else ()
+    return any(
+        volume.key in replicated and volume.place not in (*GONE, Place.MISSING_DISK)
+        for volume in guest.volumes
     )
 
 

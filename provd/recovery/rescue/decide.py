@@ -13,16 +13,24 @@ from provd.domain.cluster.cluster import Cluster, Guest
 from provd.domain.errors import Invalid
 from provd.domain.guests.infrastructure_guests import Proof, Role
 from provd.domain.guests.migration import Affinity, Migration, Needs
-from provd.domain.guests.recovery_options import GuestCondition
+from provd.domain.guests.recovery_options import GuestCondition, better_replica
 from provd.domain.recovery.forecast.words import forecast_hint
-from provd.domain.recovery.rescue import PlannedGuest, RescuePlan, RescueRequest, Source, Verdict, real_losses
+from provd.domain.recovery.rescue import (
+    GuestChoice,
+    PlannedGuest,
+    RescuePlan,
+    RescueRequest,
+    Source,
+    Verdict,
+    real_losses,
+)
 from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import listed
 from provd.recovery.rescue import explain
 from provd.recovery.rescue.candidates import Option, best_option
 from provd.recovery.rescue.facts import AffectedGuest, RescueFacts
 from provd.recovery.rescue.quorum import quorum_for_rescue
-from provd.recovery.rescue.sources import copies
+from provd.recovery.rescue.sources import Copy, copies
 
 
 def decide(facts: RescueFacts, request: RescueRequest) -> RescuePlan:
@@ -150,25 +158,28 @@ def _guests(facts: RescueFacts, request: RescueRequest) -> tuple[PlannedGuest, .
     """Plan each guest of the dead node: where it goes and from which copy, or why it stays.
 
     A guest with an old replica waits for its backup server. A restore needs space and a replica does not, so
-    the plan takes the old replicas if more guests can come that way.
+    the plan takes old replicas if more guests can come that way: first of those that stay, then of all.
     """
-    rows = _plan_guests(facts, request, takes_old_replica=False)
-    replicated = {affected.vmid for affected in facts.guests if affected.guest.replica is not None}
-    if any(row.verdict is Verdict.CANNOT_COME for row in rows) and any(
-        row.after or not row.target for row in rows if row.vmid in replicated
-    ):
-        others = _plan_guests(facts, request, takes_old_replica=True)
-        return max(rows, others, key=lambda plan: sum(bool(row.target) for row in plan))
-    return rows
+    rows = _plan_guests(facts, request, ())
+    staying = {row.vmid for row in rows if row.verdict is Verdict.CANNOT_COME}
+    replicated = {
+        affected.vmid
+        for affected in facts.guests
+        if affected.guest.replica is not None and affected.guest.backups_wait_for
+    }
+    if not staying or not replicated:
+        return rows
+    others = (_plan_guests(facts, request, vmids) for vmids in (replicated & staying, replicated) if vmids)
+    return max([rows, *others], key=lambda plan: sum(bool(row.target) for row in plan))
 
 
 def _plan_guests(
-    facts: RescueFacts, request: RescueRequest, *, takes_old_replica: bool
+    facts: RescueFacts, request: RescueRequest, from_replica: Collection[int]
 ) -> tuple[PlannedGuest, ...]:
     """Return the rows of the plan. Guests with a target come first, servers before their clients.
 
     If a server fits on no node, the others are planned again without it: its clients may need another source,
-    and take no room without one.
+    and take no room without one. The guests in `from_replica` take their replica at any age.
     """
     rows = {guest.vmid: row for guest in facts.guests if (row := explain.settled(guest, request))}
     if request.only_chosen:
@@ -186,7 +197,7 @@ def _plan_guests(
         }
     while True:
         unplanned = [guest for guest in facts.guests if guest.vmid not in rows]
-        candidates = _candidates(facts, request, unplanned, takes_old_replica)
+        candidates = _candidates(facts, request, unplanned, from_replica)
         placed = _place(facts, candidates)
         stuck = [
             place
@@ -209,7 +220,7 @@ def _row_order(row: PlannedGuest) -> tuple[bool, int]:
 
 
 def _candidates(
-    facts: RescueFacts, request: RescueRequest, guests: Sequence[AffectedGuest], takes_old_replica: bool
+    facts: RescueFacts, request: RescueRequest, guests: Sequence[AffectedGuest], from_replica: Collection[int]
 ) -> dict[int, _Candidate]:
     """Return the guests that have a copy to come from, by ID, with servers before their clients.
 
@@ -226,7 +237,7 @@ def _candidates(
         earlier = dict(candidates)
         for guest in group:
             if guest.vmid not in candidates and (
-                new := _candidate(facts, request, guest, earlier, waiting, takes_old_replica)
+                new := _candidate(facts, request, guest, earlier, waiting, from_replica)
             ):
                 candidates[guest.vmid] = new
         return len(candidates) > len(earlier)
@@ -243,7 +254,7 @@ def _candidate(
     affected: AffectedGuest,
     earlier: Mapping[int, _Candidate],
     waiting: Mapping[int, Collection[int]],
-    takes_old_replica: bool,
+    from_replica: Collection[int],
 ) -> _Candidate | None:
     """Work out a guest's rescue options on every surviving node, or return None if it has no usable copy.
 
@@ -256,19 +267,16 @@ def _candidate(
         for vmid in coming
         if any(not real_losses(option.losses) for option in earlier[vmid].options.values())
     ]
-    if choice.backup or (request.only_chosen and choice.target):
-        # The guest keeps the kind of source that was confirmed. Only a restore has storages.
-        takes_old_replica = not choice.backup and not choice.storages
-    sources = copies(facts, affected, coming, whole, takes_old_replica=takes_old_replica)
     if choice.backup and not affected.guest.is_whole:
         sources = [
-            evolve(source, backup=choice.backup) for source in sources if source.source is Source.BACKUP
+            evolve(source, backup=choice.backup)
+            for source in copies(facts, affected, coming, whole)
+            if source.source is Source.BACKUP
         ]
     elif request.only_chosen and choice.target:
-        # The confirmed plan has shown no backup, so none takes the place of newer data.
-        sources = [source for source in sources if not source.backup]
-        if not any(set(source.lacks) <= set(choice.without) for source in sources):
-            sources = [source for source in copies(facts, affected, coming, coming) if not source.backup]
+        sources = _confirmed_copies(facts, affected, choice, coming, whole)
+    else:
+        sources = copies(facts, affected, coming, whole, takes_old_replica=affected.vmid in from_replica)
     if not sources:
         return None
     starts_for = tuple(
@@ -289,6 +297,32 @@ def _candidate(
         overcommits=choice.overcommit,
         depth=len(earlier),
     )
+
+
+def _confirmed_copies(
+    facts: RescueFacts,
+    affected: AffectedGuest,
+    choice: GuestChoice,
+    coming: Collection[int],
+    whole: Collection[int],
+) -> list[Copy]:
+    """Return the sources of a guest whose confirmed plan names no backup. None has older data than it showed.
+
+    With storages, the plan has shown a backup that could not be read yet. The replica cannot stand in for it,
+    but a backup can if its server has come up meanwhile. Otherwise no backup takes the place of newer data.
+    """
+    guest = affected.guest
+    is_found_now = bool(choice.storages) and not guest.unsearched and better_replica(guest) is None
+
+    def usable(servers: Collection[int]) -> list[Copy]:
+        return [
+            copy
+            for copy in copies(facts, affected, coming, servers, takes_old_replica=not choice.storages)
+            if (is_found_now or not copy.backup) and not (choice.storages and copy.source is Source.REPLICA)
+        ]
+
+    sources = usable(whole)
+    return sources if any(set(copy.lacks) <= set(choice.without) for copy in sources) else usable(coming)
 
 
 def _place(facts: RescueFacts, candidates: Mapping[int, _Candidate]) -> Sequence[Placement]:

@@ -1,20 +1,18 @@
 """The copies from which a guest of a dead node can come, wherever it then runs."""
 
 from collections.abc import Collection, Iterator, Sequence
-from datetime import datetime, timedelta
+from datetime import datetime
 
 from attrs import evolve, frozen
 
 from provd.cluster.dead_node.boot_disk import boot_disk
+from provd.domain.guests.guest_orders import FRESH
 from provd.domain.guests.infrastructure_guests import Server
 from provd.domain.guests.recovery_options import Backup, GuestCondition, Place, split_volumes
 from provd.domain.recovery.rescue import Source
 from provd.proxmox.read.guest_config import is_true
 from provd.proxmox.read.guests import StoredGuest
 from provd.recovery.rescue.facts import AffectedGuest, RescueFacts
-
-FRESH = timedelta(hours=26)
-"""A guest with a backup or replica younger than this does not wait for a server that may have newer data."""
 
 
 @frozen(kw_only=True)
@@ -51,7 +49,7 @@ def copies(
 
     The servers in `coming` run before it, and those in `whole` have all their disks and devices. Backups on a
     server that is still down count only if no reachable copy is good enough. With `takes_old_replica`, a
-    replica with all volumes is good enough at any age.
+    replica's age does not count.
     """
     guest, after = affected.guest, _awaited(affected.guest.disks_wait_for, coming)
     if guest.is_unfinished or (
@@ -68,10 +66,7 @@ def copies(
         for copy in _reachable_copies(facts, affected, guest)
         if boot_disk(affected.stored) not in copy.lacks
     ]
-    is_replicated = any(copy.source is Source.REPLICA and not copy.lacks for copy in found)
-    if not (takes_old_replica and is_replicated) and not any(
-        _is_enough(copy, affected, facts.at) for copy in found
-    ):
+    if not any(_is_enough(copy, affected, facts.at, takes_old_replica) for copy in found):
         later = _awaited_backups(facts, affected, guest, whole if found else coming)
         found += [copy for copy in later if boot_disk(affected.stored) not in copy.lacks]
     return [evolve(copy, after=tuple(sorted({*after, *copy.after}))) for copy in found]
@@ -90,7 +85,7 @@ def _reachable_copies(facts: RescueFacts, affected: AffectedGuest, guest: GuestC
         yield from (evolve(copy, at=backup.at, backup=backup.volume) for copy in _restore(guest, nodes))
 
 
-def _is_enough(copy: Copy, affected: AffectedGuest, at: datetime) -> bool:
+def _is_enough(copy: Copy, affected: AffectedGuest, at: datetime, takes_old_replica: bool) -> bool:
     """Whether this copy is recent and complete enough not to wait for a backup server that is down.
 
     Data that no backup has, like a bind mount, is no reason to pass over a recent copy.
@@ -99,7 +94,7 @@ def _is_enough(copy: Copy, affected: AffectedGuest, at: datetime) -> bool:
     if copy.source is Source.BACKUP and copy.at is not None:
         return bool(guest.serves) or is_fresh
     # HA moves a guest to its replica before the server is back.
-    is_as_good = (is_fresh or guest.is_managed_by_ha) and set(copy.lacks).isdisjoint(
+    is_as_good = (is_fresh or takes_old_replica or guest.is_managed_by_ha) and set(copy.lacks).isdisjoint(
         backed_up(affected.stored)
     )
     return is_as_good or (bool(guest.serves) and copy.source is Source.REPLICA)

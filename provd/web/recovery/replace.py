@@ -10,6 +10,7 @@ from provd.domain.baremetal.power import PowerState
 from provd.domain.checks import Result
 from provd.domain.cluster.untested import Untested
 from provd.domain.disks.recognition import stable_name
+from provd.domain.guests.guest_orders import may_have_newer_data
 from provd.domain.guests.recovery_options import GuestRecovery, Place, RecoveryOption
 from provd.domain.hosts import Host, HostId
 from provd.domain.lifecycle import State
@@ -33,7 +34,7 @@ from provd.recovery.replace.start import options_of
 from provd.status.hosts import needs_password
 from provd.store import hosts
 from provd.store.cluster import node_machines
-from provd.store.database import Db
+from provd.store.database import Db, now
 from provd.store.host_os import config_backup
 from provd.web.hosts.host_views import check_password
 from provd.web.http.endpoints import Accepted, endpoint
@@ -75,6 +76,8 @@ class GuestFateView(TypedDict):
     """`restore_guests` can name it. Without `backup`, provd looks for one after the join."""
     had_no_backup: bool
     """The last forecast saw no backup of it that would survive."""
+    may_have_newer_data: bool
+    """Its replica is newer than `backup`, or `backup` is old and provd cannot read all backup storages."""
     replica: str | None
     """The node on which provd can start it from a replica."""
     volumes: Sequence[VolumeFateView]
@@ -170,6 +173,7 @@ def _guest_recovery_view(facts: ReplacementFacts, recovery: GuestRecovery) -> Gu
         "backup": recovery.backup.volume if recovery.backup is not None else None,
         "restorable": facts.outlook.can_restore(recovery) and not final,
         "had_no_backup": recovery.had_no_backup,
+        "may_have_newer_data": may_have_newer_data(guest, now()),
         "replica": recovery.replica.node if recovery.replica is not None else None,
         "volumes": [
             {

@@ -1,6 +1,7 @@
 """The fate of each guest, read by real shells from members with stand-ins for their programs."""
 
 import json
+from datetime import timedelta
 
 import pytest
 import trio
@@ -11,8 +12,17 @@ from provd.cluster.dead_node.disks import DeadNode
 from provd.cluster.dead_node.guests import RecoveryReader, read_recoveries
 from provd.domain.cluster.cluster import Guest, HaService, ReplicationJob
 from provd.domain.errors import SshFailed
-from provd.domain.guests.guest_orders import finding_of
-from provd.domain.guests.recovery_options import better_replica, split_volumes
+from provd.domain.guests.guest_orders import finding_of, may_have_newer_data
+from provd.domain.guests.recovery_options import (
+    Backup,
+    GuestCondition,
+    Place,
+    Replica,
+    VolumeCondition,
+    better_replica,
+    recovery_of,
+    split_volumes,
+)
 from provd.proxmox.read import probe
 from provd.proxmox.read.probe import ClusterView
 from provisioning.preflight.test_checks import SURVEY, cluster
@@ -201,6 +211,51 @@ async def test_a_restore_is_doubtful_while_another_backup_storage_cannot_be_read
     found = await lab.recovery(VM)
     finding = finding_of(evolve(found, guest=evolve(found.guest, is_node_online=True)))
     assert ("restore" in finding.actions, "restore" in finding.doubtful_actions) == (True, has_unread_storage)
+
+
+def condition(place, *, replica=None, backup=None, **more):
+    """`replica` and `backup` are ages in hours. Only the backup has the second disk."""
+    return GuestCondition(
+        vmid=100,
+        kind="qemu",
+        node="pve3",
+        is_node_online=True,
+        volumes=[VolumeCondition(key, f"tank:{key}", place) for key in ("scsi0", "scsi1")],
+        replica=replica and Replica("pve2", SURVEY.at - timedelta(hours=replica), frozenset({"scsi0"})),
+        backup=backup and Backup("nas:a", SURVEY.at - timedelta(hours=backup), frozenset({"scsi0", "scsi1"})),
+        **more,
+    )
+
+
+@pytest.mark.parametrize(
+    ("guest", "certain"),
+    [
+        (condition(Place.ABSENT, replica=900), {"replica"}),
+        (condition(Place.MISSING_DISK, replica=900), {"replica"}),
+        (condition(Place.UNKNOWN, replica=900), set()),
+        (condition(Place.DATA_DISK, replica=900), set()),
+        (condition(Place.ABSENT, replica=900, backup=9), {"restore"}),
+        (condition(Place.ABSENT, replica=1, backup=900), set()),
+    ],
+)
+def test_no_action_is_certain_while_a_disk_or_another_copy_may_be_newer(guest, certain):
+    finding = finding_of(recovery_of(guest, SURVEY.at))
+    assert finding.actions
+    assert set(finding.actions) - set(finding.doubtful_actions) == certain
+
+
+@pytest.mark.parametrize(
+    ("seen", "may_be_newer"),
+    [
+        ({"backup": 900}, False),
+        ({"backup": 900, "unsearched": ["pbs"]}, True),
+        ({"backup": 9, "unsearched": ["pbs"]}, False),
+        ({"unsearched": ["pbs"]}, False),
+        ({"backup": 9, "replica": 1}, True),
+    ],
+)
+def test_a_replacement_knows_when_a_backup_may_not_be_the_newest_copy(seen, may_be_newer):
+    assert may_have_newer_data(condition(Place.ABSENT, **seen), SURVEY.at) == may_be_newer
 
 
 async def test_a_guest_on_a_data_disk_can_start_from_its_replica(lab):

@@ -256,6 +256,36 @@ def test_an_old_replica_serves_if_a_restore_has_no_space():
     assert "could not look for a newer backup" in row.message
 
 
+def test_only_the_guest_without_space_takes_its_old_replica():
+    large = guest(101, "scsi0: lvm:b,size=1T", replica="pve2", synced=900, unsearched=["pbs"])
+    found = with_replica(900)
+    planned = rows(evolve(found, guests=(*found.guests, large)))
+    assert [planned[100].source, planned[101].source] == ["backup", "replica"]
+
+
+def test_a_bind_mount_that_no_copy_has_does_not_keep_a_guest_from_its_old_replica():
+    lines = ("rootfs: lvm:a,size=10G", "mp0: /srv/media,mp=/media")
+    client = guest(100, *lines, replica="pve2", synced=900, unsearched=["pbs"])
+    assert rows(facts(client, guest(200, ON_NAS), lvm=0, zfs=0))[100].source == "replica"
+
+
+@pytest.mark.parametrize(
+    ("seen", "source"),
+    [
+        ({"backup": 9}, "backup"),
+        ({"backup": 999}, None),
+        ({}, None),
+        ({"unsearched": ["pbs"]}, None),
+        ({"unsearched": ["pbs"], "backup": 500}, None),
+    ],
+)
+def test_no_older_data_stands_in_for_a_confirmed_backup_whose_server_ha_has_started(seen, source):
+    client = guest(100, LOCAL, replica="pve2", synced=900, **seen)
+    found = facts(client, guest(200, ON_NAS, node="pve1", runs=True))
+    confirmed = GuestChoice(vmid=100, target="pve2", storages={"scsi0": "lvm"})
+    assert rows(found, confirmed, only_chosen=True)[100].source == source
+
+
 def test_a_guest_that_cannot_come_anyway_costs_no_other_its_newer_backup():
     found = with_replica(900)
     assert rows(evolve(found, guests=(*found.guests, guest(101, LOCAL))))[100].source == "backup"
