@@ -229,7 +229,7 @@ class GuestActions:
             raise ClusterFailed(
                 f"provd does not restore it. {observed.found.message}{scope if self.order.backup else ''}"
             )
-        require_planned_age(self.context, guest.vmid, backup)
+        require_planned_age(self.context, guest, backup)
         parts = split_volumes(guest)
         await ha.disable(self.context, self._service(observed))
         await self._pause_replication(observed)

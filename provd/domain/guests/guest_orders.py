@@ -10,9 +10,9 @@ from provd.domain.guests.recovery_options import (
     GONE,
     GuestCondition,
     GuestRecovery,
-    Place,
     RecoveryOption,
     better_replica,
+    split_volumes,
 )
 from provd.domain.text.wording import guest_label
 
@@ -170,16 +170,17 @@ def _has_unread_copies(guest: GuestCondition) -> bool:
 
 
 def _has_newer_replica(guest: GuestCondition) -> bool:
-    return guest.replica is not None and guest.backup is not None and guest.replica.at > guest.backup.at
+    """Whether the replica has newer data of a volume that a restore would take from the backup."""
+    replica, backup = guest.replica, guest.backup
+    if replica is None or backup is None or replica.at <= backup.at:
+        return False
+    return not replica.holds.isdisjoint(split_volumes(guest).restored)
 
 
 def _may_have_disk(guest: GuestCondition) -> bool:
     """Whether the node may still have the original of a volume in the replica, as in an offline pool."""
     replicated = guest.replica.holds if guest.replica is not None else ()
-    return any(
-        volume.key in replicated and volume.place not in (*GONE, Place.MISSING_DISK)
-        for volume in guest.volumes
-    )
+    return any(volume.key in replicated and volume.place not in GONE for volume in guest.volumes)
 
 
 def _may_have_source(guest: GuestCondition) -> bool:

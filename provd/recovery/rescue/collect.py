@@ -139,6 +139,7 @@ class RescueReader:
             node=node,
             at=view.at,
             cluster=view.cluster,
+            down_since=read(node_readings.everyone).get(host.hostname, Reading()).away_since,
             guests=[evolve(guest, task=tasks.get(guest.vmid)) for guest in guests],
             storages=reader.storages,
             servers=reader.servers,

@@ -158,19 +158,29 @@ def _guests(facts: RescueFacts, request: RescueRequest) -> tuple[PlannedGuest, .
     """Plan each guest of the dead node: where it goes and from which copy, or why it stays.
 
     A guest with an old replica waits for its backup server. A restore needs space and a replica does not, so
-    the plan takes old replicas if more guests can come that way: first of those that stay, then of all.
+    the plan takes those old replicas without which fewer guests would come.
     """
     rows = _plan_guests(facts, request, ())
-    staying = {row.vmid for row in rows if row.verdict is Verdict.CANNOT_COME}
-    replicated = {
-        affected.vmid
+    synced = {
+        affected.vmid: affected.guest.replica.at
         for affected in facts.guests
         if affected.guest.replica is not None and affected.guest.backups_wait_for
     }
-    if not staying or not replicated:
+    if not synced or not any(row.verdict is Verdict.CANNOT_COME for row in rows):
         return rows
-    others = (_plan_guests(facts, request, vmids) for vmids in (replicated & staying, replicated) if vmids)
-    return max([rows, *others], key=lambda plan: sum(bool(row.target) for row in plan))
+    from_replica = set(synced)
+    best = _plan_guests(facts, request, from_replica)
+    if _count_placed(best) <= _count_placed(rows):
+        return rows
+    for vmid in sorted(synced, key=synced.__getitem__):
+        rows = _plan_guests(facts, request, from_replica - {vmid})
+        if _count_placed(rows) >= _count_placed(best):
+            best, from_replica = rows, from_replica - {vmid}
+    return best
+
+
+def _count_placed(rows: Sequence[PlannedGuest]) -> int:
+    return sum(bool(row.target) for row in rows)
 
 
 def _plan_guests(

@@ -57,6 +57,8 @@ class RescueFacts:
     at: datetime
     cluster: Cluster | str
     """The cluster, or a text that says why provd could not read it."""
+    down_since: datetime | None = None
+    """When provd saw the node go offline. None if it has not, or the failure is only assumed."""
     life: SignsOfLife = field(factory=SignsOfLife)
     guests: Sequence[AffectedGuest] = ()
     storages: Mapping[str, StorageDefinition] = field(factory=dict)

@@ -66,7 +66,7 @@ def copies(
         for copy in _reachable_copies(facts, affected, guest)
         if boot_disk(affected.stored) not in copy.lacks
     ]
-    if not any(_is_enough(copy, affected, facts.at, takes_old_replica) for copy in found):
+    if not any(_is_enough(facts, affected, copy, takes_old_replica) for copy in found):
         later = _awaited_backups(facts, affected, guest, whole if found else coming)
         found += [copy for copy in later if boot_disk(affected.stored) not in copy.lacks]
     return [evolve(copy, after=tuple(sorted({*after, *copy.after}))) for copy in found]
@@ -85,12 +85,14 @@ def _reachable_copies(facts: RescueFacts, affected: AffectedGuest, guest: GuestC
         yield from (evolve(copy, at=backup.at, backup=backup.volume) for copy in _restore(guest, nodes))
 
 
-def _is_enough(copy: Copy, affected: AffectedGuest, at: datetime, takes_old_replica: bool) -> bool:
+def _is_enough(facts: RescueFacts, affected: AffectedGuest, copy: Copy, takes_old_replica: bool) -> bool:
     """Whether this copy is recent and complete enough not to wait for a backup server that is down.
 
     Data that no backup has, like a bind mount, is no reason to pass over a recent copy.
     """
-    guest, is_fresh = affected.guest, copy.at is None or at - copy.at < FRESH
+    # No backup of the guest is newer than the failure, however late the rescue starts.
+    guest, at = affected.guest, min(facts.at, facts.down_since or facts.at)
+    is_fresh = copy.at is None or at - copy.at < FRESH
     if copy.source is Source.BACKUP and copy.at is not None:
         return bool(guest.serves) or is_fresh
     # HA moves a guest to its replica before the server is back.

@@ -213,14 +213,17 @@ async def test_a_restore_is_doubtful_while_another_backup_storage_cannot_be_read
     assert ("restore" in finding.actions, "restore" in finding.doubtful_actions) == (True, has_unread_storage)
 
 
-def condition(place, *, replica=None, backup=None, **more):
+def condition(place, first=None, *, replica=None, backup=None, **more):
     """`replica` and `backup` are ages in hours. Only the backup has the second disk."""
     return GuestCondition(
         vmid=100,
         kind="qemu",
         node="pve3",
         is_node_online=True,
-        volumes=[VolumeCondition(key, f"tank:{key}", place) for key in ("scsi0", "scsi1")],
+        volumes=[
+            VolumeCondition("scsi0", "tank:a", first or place),
+            VolumeCondition("scsi1", "lvm:b", place),
+        ],
         replica=replica and Replica("pve2", SURVEY.at - timedelta(hours=replica), frozenset({"scsi0"})),
         backup=backup and Backup("nas:a", SURVEY.at - timedelta(hours=backup), frozenset({"scsi0", "scsi1"})),
         **more,
@@ -231,11 +234,11 @@ def condition(place, *, replica=None, backup=None, **more):
     ("guest", "certain"),
     [
         (condition(Place.ABSENT, replica=900), {"replica"}),
-        (condition(Place.MISSING_DISK, replica=900), {"replica"}),
         (condition(Place.UNKNOWN, replica=900), set()),
         (condition(Place.DATA_DISK, replica=900), set()),
         (condition(Place.ABSENT, replica=900, backup=9), {"restore"}),
         (condition(Place.ABSENT, replica=1, backup=900), set()),
+        (condition(Place.ABSENT, Place.PRESENT, replica=1, backup=9), {"restore"}),
     ],
 )
 def test_no_action_is_certain_while_a_disk_or_another_copy_may_be_newer(guest, certain):

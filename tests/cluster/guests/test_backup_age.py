@@ -11,9 +11,10 @@ from operations.step_lab import context_on
 from provd.cluster.guests.backup_age import require_planned_age
 from provd.domain.errors import ClusterFailed
 from provd.domain.guests.guest_orders import finding_of
-from provd.domain.guests.recovery_options import Backup
+from provd.domain.guests.recovery_options import Backup, GuestCondition
 from provd.domain.operations import Kind
 from provd.domain.recovery.replace import GuestRestore, Replacement, ShownBackup
+from provd.store.database import now
 from provd.store.recovery import replace
 from web.conftest import parts as parts
 
@@ -24,18 +25,35 @@ def backup(volume, hours):
     return Backup(volume, SHOWN + timedelta(hours=hours), frozenset())
 
 
+def guest(vmid, **seen):
+    return GuestCondition(vmid=vmid, kind="qemu", node="pve1", volumes=(), **seen)
+
+
+async def test_an_old_backup_that_no_plan_has_shown_waits_for_a_storage_that_is_away(parts):
+    context = await context_on(parts, None)
+    plan = Replacement(server_type="node", restores=(GuestRestore(vmid=100),))
+    await parts.store.write(lambda db: replace.put(db, context.operation.id, plan))
+    old, fresh = (Backup("nas:a", now() - timedelta(hours=hours), frozenset()) for hours in (900, 9))
+    unsure = guest(100, backup=old, unsearched=["usb"])
+    with pytest.raises(ClusterFailed, match=r"newer data than nas:a.*provd host guests pve1"):
+        require_planned_age(context, unsure, old)
+    require_planned_age(context, evolve(unsure, unsearched=()), old)
+    require_planned_age(context, evolve(unsure, backup=fresh), fresh)
+    require_planned_age(context, evolve(unsure, is_backup_chosen=True), old)
+
+
 async def test_only_the_owner_can_order_an_older_backup(parts):
     context = await context_on(parts, None)
     restore = GuestRestore(vmid=100, shown=ShownBackup("nas:shown", int(SHOWN.timestamp())))
     plan = Replacement(server_type="node", restores=(restore,))
     await parts.store.write(lambda db: replace.put(db, context.operation.id, plan))
     with pytest.raises(ClusterFailed, match=r"nas:shown.*usb:old.*provd host guests pve1"):
-        require_planned_age(context, 100, backup("usb:old", -2))
-    require_planned_age(context, 100, backup("usb:new", 2))
-    require_planned_age(context, 100, backup("nas:shown", -2))
-    require_planned_age(context, 101, backup("usb:old", -2))
+        require_planned_age(context, guest(100), backup("usb:old", -2))
+    require_planned_age(context, guest(100), backup("usb:new", 2))
+    require_planned_age(context, guest(100), backup("nas:shown", -2))
+    require_planned_age(context, guest(101), backup("usb:old", -2))
     ordered = evolve(context, operation=evolve(context.operation, kind=Kind.GUESTS))
-    require_planned_age(ordered, 100, backup("usb:old", -2))
+    require_planned_age(ordered, guest(100), backup("usb:old", -2))
 
 
 async def test_the_list_of_guests_offers_the_backup_within_reach(lab):

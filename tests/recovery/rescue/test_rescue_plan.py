@@ -263,6 +263,18 @@ def test_only_the_guest_without_space_takes_its_old_replica():
     assert [planned[100].source, planned[101].source] == ["backup", "replica"]
 
 
+def test_only_the_newest_replica_makes_room_for_a_guest_without_one():
+    clients = (guest(n, LOCAL, replica="pve2", synced=n + 800, unsearched=["pbs"]) for n in range(100, 104))
+    found = facts(*clients, guest(104, LOCAL, unsearched=["pbs"]), guest(200, ON_NAS), lvm=25, zfs=0)
+    planned = rows(found)
+    assert [planned[n].source for n in range(100, 105)] == ["replica", *["backup"] * 4]
+
+
+def test_a_replica_from_just_before_the_failure_does_not_get_old_while_the_node_is_down():
+    found = with_replica(48, down_since=NOW - timedelta(hours=47))
+    assert rows(found)[100].source == "replica"
+
+
 def test_a_bind_mount_that_no_copy_has_does_not_keep_a_guest_from_its_old_replica():
     lines = ("rootfs: lvm:a,size=10G", "mp0: /srv/media,mp=/media")
     client = guest(100, *lines, replica="pve2", synced=900, unsearched=["pbs"])
