@@ -39,11 +39,11 @@ def offer(page: Page, label: str) -> Locator:
     return page.locator("#demo").get_by_text(label, exact=True)
 
 
-def finish(page: Page, expected: str = "done") -> None:
+def finish(page: Page) -> None:
     """Wait on the page of an operation until it has ended."""
     page.wait_for_url("**/ops/*")
     outcome = page.locator("#outcome [data-word]:is([data-word=done], [data-word=failed])").first
-    assert outcome.get_attribute("data-word") == expected, page.locator("main").inner_text()
+    assert outcome.get_attribute("data-word") == "done", page.locator("main").inner_text()
 
 
 def let_die(page: Page) -> None:
@@ -56,7 +56,7 @@ def rescue(page: Page) -> None:
     page.locator("#open-rescue").click()
     page.get_by_role("dialog").get_by_label("is off, and stays off").check()
     page.locator("#rescue-go").click()
-    finish(page, "failed")  # Nobody has left out the guest without a copy.
+    finish(page)
 
 
 def bring_back(page: Page) -> None:

@@ -31,7 +31,7 @@ def test_replication_blocks_until_the_operator_accepts_it(tmp_path, visit):
         open_page(page, f"/hosts/{host['id']}")
         open_rebuild(page)
         expect(page.locator("#verdict")).to_have_attribute("data-verdict", "blocked")
-        page.get_by_label("go through a backup: 101").check()
+        page.get_by_label("go through a backup: VM 101").check()
         expect(page.get_by_label("Storage for their backups", exact=True)).to_have_value("attic")
         page.get_by_label("Storage for their backups", exact=True).select_option("cellar")
         expect(page.locator("#rebuild-form")).to_contain_text("scsi0 of 101 to cellar")

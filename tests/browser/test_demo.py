@@ -59,7 +59,7 @@ def test_a_visitor_lets_a_node_die_and_gets_everything_back(tmp_path, chromium, 
 
         demo.rescue(page)
         compare(page, *tabs)
-        expect(page.locator("#result")).to_contain_text("Running again: CT 111 (wiki), VM 112 (photos).")
+        expect(page.locator("#result")).to_contain_text("Running again: VM 111 (wiki), VM 112 (photos).")
         expect(page.locator("#result")).to_contain_text(
             "113 (test), of which provd found no backup or replica"
         )

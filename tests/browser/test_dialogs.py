@@ -38,7 +38,7 @@ def test_a_member_loses_nothing_by_default(tmp_path, visit, witness):
         expect(go).to_be_enabled()
         expect(page.locator("#rebuild-lost")).to_have_count(0)
 
-        dialog.get_by_label("Discard them up").check()
+        dialog.get_by_label("Discard them").check()
         expect(page.locator("#rebuild-lost")).to_be_visible()
         dialog.get_by_label("To erase, type pve3").fill("pve3")
         for box in page.locator("#rebuild-override input").all():
@@ -55,7 +55,7 @@ def test_a_member_loses_nothing_by_default(tmp_path, visit, witness):
         with lab.world.cluster.edit() as state:
             state.guests += [Guest(vmid=101, node="pve3", name="gpu", config={"hostpci0": "0000:01:00"})]
         dialog.get_by_role("button", name="Check again").click()
-        expect(page.locator("#rebuild-lost label")).to_have_text(["101 gpu"])
+        expect(page.locator("#rebuild-lost label")).to_have_text(["VM 101 (gpu)"])
         expect(page.locator("#rebuild-confirm")).to_have_attribute("data-given-up", "[101]")
         page.keyboard.press("Escape")
 
@@ -73,7 +73,7 @@ def test_a_member_loses_nothing_by_default(tmp_path, visit, witness):
             state.guests = [Guest(vmid=100, node="pve3", name="files")]
         choose(page, "Remove…")
         dialog.get_by_label("Also remove it from the cluster").check()
-        expect(page.locator("#removal")).to_contain_text("Its guests migrate to other nodes: CT 100 (files)")
+        expect(page.locator("#removal")).to_contain_text("Its guests migrate to other nodes: VM 100 (files)")
         assert not is_valid(dialog)
         dialog.get_by_label("Also erase all its disks").check()
         expect(dialog.get_by_label("To erase, type pve3")).to_be_visible()

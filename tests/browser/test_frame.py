@@ -77,7 +77,7 @@ def test_two_clicks_say_why_a_machine_does_not_appear(lab: Homelab, page: Page) 
     expect(page.get_by_text("only if your own DHCP server")).to_be_visible()
     expect(page.locator("#network-check")).to_contain_text("Checked")
     page.get_by_role("link", name="what its screen shows").click()
-    page.wait_for_url("**/manual/no-network-boot")
+    page.wait_for_url("**/manual/troubleshooting#my-machine-does-not-boot-from-the-network")
     page.goto("/#seen-020000000177", wait_until="commit")
     page.wait_for_url("**/add#seen-020000000177")
 

@@ -26,7 +26,7 @@ def test_a_member_is_updated_and_emptied(tmp_path, visit, screenshots):
         tabs = [open_tab(page, path) for path in ("/", f"/hosts/{host['id']}")]
         page.get_by_role("button", name="Check for updates").click()
         expect(page.locator("#updates")).to_contain_text("<b>tool")
-        expect(page.locator("[data-part=guests]")).to_have_text("Guests: guest100 reboots")
+        expect(page.locator("[data-part=guests]")).to_have_text("Guests: CT 100 (guest100) restarts")
         screenshots.observe(page, "cluster-updates")
         page.get_by_role("button", name="Update the cluster…").click()
         expect(page.locator("#update-verdict")).to_contain_text("OK")
@@ -65,7 +65,7 @@ def test_a_member_is_updated_and_emptied(tmp_path, visit, screenshots):
         expect(page.locator("[data-outlook]")).to_contain_text("Guests that restart")
         page.locator("#restart-guests").uncheck()
         page.locator("#restart-shut-down").check()
-        expect(page.locator("[data-outlook]")).to_contain_text("Off meanwhile: 100")
+        expect(page.locator("[data-outlook]")).to_contain_text("Off meanwhile: CT 100")
         page.locator("#restart-go").click()
         expect(page.locator("#outcome")).to_contain_text("done")
         compare(page, *tabs)

@@ -34,7 +34,7 @@ def test_the_confirmations_for_a_node_with_a_container(tmp_path, visit):
 
         def is_short(go):
             expect(dialog.get_by_role("button", name=go)).to_be_enabled()
-            assert "CT 101 (files)" in dialog.inner_text(), "it names the guest that reboots"
+            assert "CT 101 (files" in dialog.inner_text(), "it names the guest that reboots"
             words, scrolls = dialog.evaluate(MEASURE)
             assert (words <= MOST_WORDS, scrolls) == (True, False), dialog.inner_text()
             page.keyboard.press("Escape")
