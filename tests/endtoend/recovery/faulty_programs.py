@@ -9,6 +9,7 @@ from functools import partial
 import trio
 
 from deploy.lab.machine.root_directory import write_file
+from deploy.lab.runtime import SIMULATOR
 from endtoend.world import TIMEOUT
 
 
@@ -48,3 +49,5 @@ async def held(roots, program, arguments):
         for root in roots:
             stack.enter_context(faulty(root, program, arguments, f"[ ! -p {quoted} ] || read -r _ <{quoted}"))
         yield reached
+    if simulation := SIMULATOR.get():
+        simulation.settle()  # The program advances the clock, which must not race with the test's next step.
