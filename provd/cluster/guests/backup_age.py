@@ -22,8 +22,8 @@ def require_planned_age(context: Context, guest: GuestCondition, backup: Backup)
         if shown is None and not guest.is_backup_chosen and may_have_newer_data(guest, now()):
             raise ClusterFailed(
                 f"it may have newer data than {backup.volume}, which the plan has not shown. Check the "
-                f"storages with `pvesm status`. Then `provd host guests {context.host.hostname}` offers the "
-                "newest backup within reach"
+                f"storages with `pvesm status`. Then `provd host guests {context.host.hostname}` shows "
+                "its newest backup and its replica"
             )
         # A node in another time zone gives the same backup another time.
         if shown is not None and backup.volume != shown.volume and backup.at.timestamp() < shown.timestamp:

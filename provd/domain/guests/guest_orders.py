@@ -165,8 +165,8 @@ def may_have_newer_data(guest: GuestCondition, at: datetime) -> bool:
 
 
 def _has_unread_copies(guest: GuestCondition) -> bool:
-    """Whether a copy may be out of reach. This is False for a server, because that copy may need it."""
-    return bool(guest.unsearched or guest.has_unread_backup) and not guest.serves
+    """Whether a copy may be out of reach. A server does not count those that need a stopped server."""
+    return bool(guest.unsearched or guest.has_unread_backup) and not (guest.serves and guest.backups_wait_for)
 
 
 def _has_newer_replica(guest: GuestCondition) -> bool:

@@ -1,6 +1,7 @@
 """Reads the facts for a rescue. The queries run concurrently, and each one serves many guests."""
 
 from collections.abc import Collection, Sequence
+from datetime import datetime, timedelta
 from functools import partial
 
 import trio
@@ -10,6 +11,7 @@ from provd.cluster.dead_node.backup_listing import list_backups
 from provd.cluster.dead_node.backup_search import read_ahead
 from provd.cluster.dead_node.disks import node_name
 from provd.cluster.dead_node.guests import RecoveryReader
+from provd.cluster.dead_node.heartbeat import read_heartbeat_age
 from provd.cluster.dead_node.power_check import OldMachines, SignsOfLife
 from provd.cluster.dead_node.rescue_cache import CachedAnswers, RescueCache
 from provd.cluster.dead_node.saved_config import dead_node
@@ -91,17 +93,19 @@ class RescueReader:
             return RescueFacts(node=entry.name, at=view.at, cluster=view.cluster)
         dead = await dead_node(self.old_system, host, entry)
         node = entry.name if entry is not None else node_name(host, dead.settings)
-        last_known_guests = read(node_readings.everyone).get(host.hostname, Reading()).guests
-        others = {*known, *(guest.vmid for guest in last_known_guests)}
+        last_reading = read(node_readings.everyone).get(host.hostname, Reading())
+        others = {*known, *(guest.vmid for guest in last_reading.guests)}
         stored, reader = await RecoveryReader.open(partial(run_on, admin), view, node, others, dead=dead)
         memory.storages = reader.storages
         stored = await _before_unfinished_moves(reader, stored)
         reader = evolve(
             reader, is_rescue=True, opened=memory.opened, vmids=tuple(guest.vmid for guest in stored)
         )
-        return await self.facts(
-            host, request, stored, reader, {guest.vmid for guest in last_known_guests if guest.was_off}
-        )
+        stopped = {guest.vmid for guest in last_reading.guests if guest.was_off}
+        facts = await self.facts(host, request, stored, reader, stopped)
+        if not any(affected.guest.backups_wait_for for affected in facts.guests):
+            return facts
+        return evolve(facts, down_since=await _down_since(reader, last_reading.away_since))
 
     async def facts(
         self,
@@ -139,7 +143,6 @@ class RescueReader:
             node=node,
             at=view.at,
             cluster=view.cluster,
-            down_since=read(node_readings.everyone).get(host.hostname, Reading()).away_since,
             guests=[evolve(guest, task=tasks.get(guest.vmid)) for guest in guests],
             storages=reader.storages,
             servers=reader.servers,
@@ -295,3 +298,14 @@ def _closed_nodes(db: Db, nodes: Sequence[str]) -> dict[str, str]:
         for operation in operations.active(db)
     }
     return {node: why for node in nodes if (why := away.takes_no_guests(node) or busy.get(node.lower()))}
+
+
+async def _down_since(reader: RecoveryReader, missed_at: datetime | None) -> datetime | None:
+    """Return when the dead node last ran, or None unless both the cluster and provd have a record of that.
+
+    The later one counts: provd may have lost contact long before, and the owner may have stopped pve-ha-lrm.
+    """
+    age = await reader.probe.ask(reader.view.online, read_heartbeat_age, reader.node)
+    if missed_at is None or age is None or isinstance(age, NoAnswer):
+        return None
+    return max(missed_at, reader.view.at - timedelta(seconds=age))

@@ -166,13 +166,14 @@ def _guests(facts: RescueFacts, request: RescueRequest) -> tuple[PlannedGuest, .
         for affected in facts.guests
         if affected.guest.replica is not None and affected.guest.backups_wait_for
     }
-    if not synced or not any(row.verdict is Verdict.CANNOT_COME for row in rows):
+    staying = {row.vmid for row in rows if row.verdict is Verdict.CANNOT_COME}
+    if not synced or not staying:
         return rows
-    from_replica = set(synced)
-    best = _plan_guests(facts, request, from_replica)
+    tried = [(_plan_guests(facts, request, vmids), vmids) for vmids in (staying & set(synced), set(synced))]
+    best, from_replica = max(tried, key=lambda attempt: _count_placed(attempt[0]))
     if _count_placed(best) <= _count_placed(rows):
         return rows
-    for vmid in sorted(synced, key=synced.__getitem__):
+    for vmid in sorted(from_replica, key=synced.__getitem__):
         rows = _plan_guests(facts, request, from_replica - {vmid})
         if _count_placed(rows) >= _count_placed(best):
             best, from_replica = rows, from_replica - {vmid}

@@ -58,7 +58,7 @@ class RescueFacts:
     cluster: Cluster | str
     """The cluster, or a text that says why provd could not read it."""
     down_since: datetime | None = None
-    """When provd saw the node go offline. None if it has not, or the failure is only assumed."""
+    """When the node last ran. None if that is unknown, or no guest waits for a backup server."""
     life: SignsOfLife = field(factory=SignsOfLife)
     guests: Sequence[AffectedGuest] = ()
     storages: Mapping[str, StorageDefinition] = field(factory=dict)

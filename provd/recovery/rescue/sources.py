@@ -90,8 +90,9 @@ def _is_enough(facts: RescueFacts, affected: AffectedGuest, copy: Copy, takes_ol
 
     Data that no backup has, like a bind mount, is no reason to pass over a recent copy.
     """
-    # No backup of the guest is newer than the failure, however late the rescue starts.
-    guest, at = affected.guest, min(facts.at, facts.down_since or facts.at)
+    guest = affected.guest
+    # A guest that is still on its node has no backup from after the failure, however late the rescue starts.
+    at = facts.at if guest.has_moved else facts.down_since or facts.at
     is_fresh = copy.at is None or at - copy.at < FRESH
     if copy.source is Source.BACKUP and copy.at is not None:
         return bool(guest.serves) or is_fresh

@@ -13,6 +13,7 @@ from provd.cluster.dead_node.guests import RecoveryReader, read_recoveries
 from provd.domain.cluster.cluster import Guest, HaService, ReplicationJob
 from provd.domain.errors import SshFailed
 from provd.domain.guests.guest_orders import finding_of, may_have_newer_data
+from provd.domain.guests.infrastructure_guests import Role, Server
 from provd.domain.guests.recovery_options import (
     Backup,
     GuestCondition,
@@ -213,6 +214,9 @@ async def test_a_restore_is_doubtful_while_another_backup_storage_cannot_be_read
     assert ("restore" in finding.actions, "restore" in finding.doubtful_actions) == (True, has_unread_storage)
 
 
+SERVER = Server(vmid=100, role=Role.STORAGE)
+
+
 def condition(place, first=None, *, replica=None, backup=None, **more):
     """`replica` and `backup` are ages in hours. Only the backup has the second disk."""
     return GuestCondition(
@@ -255,6 +259,8 @@ def test_no_action_is_certain_while_a_disk_or_another_copy_may_be_newer(guest, c
         ({"backup": 9, "unsearched": ["pbs"]}, False),
         ({"unsearched": ["pbs"]}, False),
         ({"backup": 9, "replica": 1}, True),
+        ({"backup": 900, "unsearched": ["usb"], "serves": (SERVER,)}, True),
+        ({"backup": 900, "unsearched": ["pbs"], "serves": (SERVER,), "backups_wait_for": (SERVER,)}, False),
     ],
 )
 def test_a_replacement_knows_when_a_backup_may_not_be_the_newest_copy(seen, may_be_newer):

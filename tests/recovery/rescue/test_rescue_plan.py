@@ -3,6 +3,7 @@
 import random
 from collections import Counter
 from datetime import timedelta
+from unittest.mock import AsyncMock, Mock
 
 import pytest
 from attrs import evolve
@@ -28,6 +29,7 @@ from provd.proxmox.read.backups import ListedBackup
 from provd.proxmox.read.guest_config import GuestConfig
 from provd.proxmox.read.guests import StorageDefinition, StoredGuest
 from provd.proxmox.read.resources import Offers
+from provd.recovery.rescue.collect import _down_since
 from provd.recovery.rescue.decide import decide
 from provd.recovery.rescue.facts import AffectedGuest, RescueFacts
 from provisioning.preflight.test_checks import SURVEY, cluster
@@ -273,6 +275,28 @@ def test_only_the_newest_replica_makes_room_for_a_guest_without_one():
 def test_a_replica_from_just_before_the_failure_does_not_get_old_while_the_node_is_down():
     found = with_replica(48, down_since=NOW - timedelta(hours=47))
     assert rows(found)[100].source == "replica"
+
+
+def test_a_guest_that_is_restored_elsewhere_leaves_the_node_of_the_replicas_to_the_other():
+    old = {"replica": "pve2", "synced": 900, "unsearched": ["pbs"]}
+    clients = guest(100, "scsi0: lvm:b,size=1T", **old), guest(101, LOCAL, **old)
+    planned = rows(facts(*clients, guest(200, ON_NAS, "memory: 2048"), memory=(3, 1)))
+    assert [(planned[n].source, planned[n].target) for n in (100, 101)] == [
+        ("replica", "pve2"),
+        ("backup", "pve1"),
+    ]
+
+
+@pytest.mark.parametrize(
+    ("missed", "heartbeat", "hours"),
+    [(47, 48, 47), (500, 1, 1), (1, 500, 1), (None, 48, None), (48, None, None)],
+)
+async def test_a_node_is_only_down_since_both_provd_and_the_cluster_have_missed_it(missed, heartbeat, hours):
+    def ago(age):
+        return age and NOW - timedelta(hours=age)
+
+    reader = Mock(view=Mock(at=NOW), probe=Mock(ask=AsyncMock(return_value=heartbeat and heartbeat * 3600)))
+    assert await _down_since(reader, ago(missed)) == ago(hours)
 
 
 def test_a_bind_mount_that_no_copy_has_does_not_keep_a_guest_from_its_old_replica():
