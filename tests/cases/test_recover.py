@@ -1,5 +1,6 @@
 """`provd host recover` leads from a dead node to its guests at home."""
 
+import re
 from contextlib import asynccontextmanager
 from pathlib import Path
 
@@ -9,8 +10,9 @@ from cases.building import build_case, without_cds
 from cases.case_file import read_case
 from cases.terminal import Terminal
 from cases.test_cases import running
-from deploy.lab.cluster import shadow
+from deploy.lab.cluster import contents, shadow
 from homelabs.judge import Judge, doubles
+from homelabs.owner import Owner
 
 FOLDER = Path(__file__).parent
 CONTROL = read_case(FOLDER / "control.yaml")
@@ -148,3 +150,67 @@ async def test_a_guest_that_was_off_stays_off_also_if_the_rescue_has_left_it_out
         status, said = await terminal.converse(RECOVER, "n", "y", "", "y", "y")
         assert (status, at_home(terminal), "without usb0" in said) == (0, {100, 101}, True)
         assert 105 not in terminal.site.world.cluster.read().starts
+
+
+def set_damaged(terminal, is_damaged):
+    with terminal.site.world.cluster.edit() as state:
+        for backup in contents.storage_of(state, "nas").backup_details.values():
+            backup["damaged"] = is_damaged
+
+
+async def test_after_a_failed_rescue_the_same_command_does_what_is_left(tmp_path):
+    async with after_death(tmp_path, CONTROL) as terminal:
+        set_damaged(terminal, True)
+        status, said = await terminal.run(f"{RECOVER} {OFF} {GO}")
+        assert (status, f"run `provd {RECOVER}` again" in said) == (1, True)
+        set_damaged(terminal, False)
+        assert ((await terminal.run(f"{RECOVER} {OFF} {GO}"))[0], at_home(terminal)) == (0, {100, 101})
+        assert await kinds(terminal) == ["guests", "guests", "replacement", "homecoming"]
+
+
+async def test_a_guest_that_came_without_a_volume_stays_on_the_list_until_it_is_dismissed(tmp_path):
+    rootfs = "        rootfs: local-lvm:vm-100-disk-0,size=8G\n"
+    cache = "        mp0: local-lvm:vm-100-disk-1,mp=/cache,size=1G\n"
+    async with after_death(tmp_path, case_with(tmp_path, (rootfs, rootfs + cache))) as terminal:
+        await terminal.run(f"host replace pve1 {OFF} --restore-guest 100 {GO}")
+        status, said = await terminal.run(f"{RECOVER} {GO}")
+        assert (status, "without the data of mp0" in said, "add --dismiss VMID" in said) == (1, True, True)
+        await terminal.run("host guests pve1 --dismiss 100")
+        assert (await terminal.run(f"{RECOVER} {GO}"))[0] == 0
+        await Owner(terminal.site).type_at("pve1", "pct start 100")
+        assert at_home(terminal) == {100, 101}
+
+
+USB_DISK = """\
+  pve1:
+    disks:
+      sdb: {ext4: 2f6c1a90-5d3e-4b7a-9c11-7e0d4a8b6c21, usb: true}
+    files:
+      /etc/fstab: UUID=2f6c1a90-5d3e-4b7a-9c11-7e0d4a8b6c21 /mnt/usb ext4 nofail 0 2
+"""
+USB_BACKUPS = """\
+  dir: usb
+    path /mnt/usb
+    content backup
+    nodes pve1
+    is_mountpoint 1
+jobs.cfg: |
+  vzdump: weekly
+    schedule sun 01:00
+    storage usb
+    vmid 100
+"""
+
+
+async def test_an_old_backup_on_a_data_disk_waits_until_the_storage_with_the_newer_one_answers(tmp_path):
+    case = case_with(tmp_path, ("  pve1:\n", USB_DISK), ("jobs.cfg: |\n", USB_BACKUPS))
+    async with after_death(tmp_path, case) as terminal:
+        with terminal.site.world.cluster.edit() as state:
+            contents.storage_of(state, "nas").options["disable"] = "1"
+        _, said = await terminal.run(f"host replace pve1 {OFF} --restore-guest 100 --start-restored {GO}")
+        assert re.search(r"may have newer data than usb:.* `provd host guests pve1`", said)
+        with terminal.site.world.cluster.edit() as state:
+            del contents.storage_of(state, "nas").options["disable"]
+        assert "Its newest suitable backup is 10 h old: nas:" in (await terminal.run("host guests pve1"))[1]
+        await terminal.tend_guests(ran={100, 101})
+        assert at_home(terminal) == {100, 101}

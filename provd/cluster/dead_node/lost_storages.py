@@ -7,7 +7,7 @@ from attrs import Factory, evolve, frozen
 from provd.cluster.storage.layout import ClusterLayout
 from provd.cluster.storage.location import locate
 from provd.domain.cluster.cluster import Guest
-from provd.domain.guests.infrastructure_guests import HOLD_DATA, Proof, Server, Servers
+from provd.domain.guests.infrastructure_guests import HOLD_DATA, Proof, Role, Server, Servers
 from provd.domain.guests.recovery_options import GuestCondition, Place
 from provd.host_os.config_backup.saved_system import Settings
 from provd.host_os.restore.services import of_settings
@@ -96,7 +96,27 @@ class Outage:
             serves=self.servers.of_guest(guest.vmid),
             disks_wait_for=self._awaited(disks, guest.node),
             backups_wait_for=self._awaited(likely or guest.unsearched, guest.node),
+            unsearched_need={place: self._may_need(place, guest.node) for place in guest.unsearched},
         )
+
+    def _may_need(self, storage: str, node: str) -> frozenset[int]:
+        """Return the stopped guests that may be the reason why the storage does not answer.
+
+        Routers and DNS servers count without proof if the storage needs one, and none of them runs.
+        """
+        services = [service for service in self.servers.services if service.storage == storage]
+        needs = {
+            Role.GATEWAY: any(service.via for service in services),
+            Role.NAME_SERVER: any(service.needs_dns for service in services),
+        }
+        stopped = {
+            server.vmid for server in self._awaited([storage], node) if server.role is not Role.NAME_SERVER
+        }
+        for role, is_needed in needs.items():
+            providers = {server.vmid for server in self.servers.all if server.role is role}
+            if is_needed and providers.issubset(self.down):
+                stopped |= providers
+        return frozenset(stopped)
 
     def _awaited(self, places: Iterable[str], node: str) -> tuple[Server, ...]:
         """Return the stopped guests that the node needs to reach these storages, volumes or paths."""

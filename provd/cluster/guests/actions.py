@@ -25,11 +25,11 @@ from provd.domain.cluster.cluster import HaService
 from provd.domain.errors import ClusterFailed, SshFailed
 from provd.domain.guests.guest_orders import GuestAction, GuestOrder
 from provd.domain.guests.guest_progress import GuestProgress, GuestStage
+from provd.domain.guests.newest_copy import better_replica
 from provd.domain.guests.recovery_options import (
     Backup,
     Place,
     Replica,
-    better_replica,
     in_older_backups,
     split_volumes,
 )

@@ -1,23 +1,14 @@
 """What remains to be done for the guests of a node that has died."""
 
 from collections.abc import Mapping
-from datetime import datetime, timedelta
+from datetime import datetime
 from enum import StrEnum
 
 from attrs import field, frozen
 
-from provd.domain.guests.recovery_options import (
-    GONE,
-    GuestCondition,
-    GuestRecovery,
-    RecoveryOption,
-    better_replica,
-    split_volumes,
-)
+from provd.domain.guests.newest_copy import is_backup_doubtful, is_replica_doubtful
+from provd.domain.guests.recovery_options import GuestCondition, GuestRecovery, RecoveryOption
 from provd.domain.text.wording import guest_label
-
-FRESH = timedelta(hours=26)
-"""A guest with a backup or replica younger than this does not wait for a server that may have newer data."""
 
 
 class GuestAction(StrEnum):
@@ -125,12 +116,7 @@ def finding_of(recovery: GuestRecovery) -> Finding:
     """Summarize a guest's recovery option as the stored finding, with the actions that are possible now."""
     guest, replica = recovery.guest, recovery.replica
     backup = recovery.backup if guest.is_node_online else None
-    doubts = {
-        GuestAction.REPLICA: _has_unread_copies(guest)
-        or better_replica(guest) is None
-        or _may_have_disk(guest),
-        GuestAction.RESTORE: _has_unread_copies(guest) or _has_newer_replica(guest),
-    }
+    doubts = {GuestAction.REPLICA: is_replica_doubtful(guest), GuestAction.RESTORE: is_backup_doubtful(guest)}
     is_in_place = guest.is_whole and guest.is_node_online and not guest.is_template
     possible = {
         GuestAction.START: is_in_place and not guest.start_obstacles,
@@ -156,31 +142,6 @@ def finding_of(recovery: GuestRecovery) -> Finding:
         ),
         is_start_blocked=is_in_place and bool(guest.start_obstacles),
     )
-
-
-def may_have_newer_data(guest: GuestCondition, at: datetime) -> bool:
-    """Whether the guest's backup is older than its replica, or is old while other copies cannot be read."""
-    is_old = guest.backup is not None and at - guest.backup.at >= FRESH
-    return _has_newer_replica(guest) or (is_old and _has_unread_copies(guest))
-
-
-def _has_unread_copies(guest: GuestCondition) -> bool:
-    """Whether a copy may be out of reach. A server does not count those that need a stopped server."""
-    return bool(guest.unsearched or guest.has_unread_backup) and not (guest.serves and guest.backups_wait_for)
-
-
-def _has_newer_replica(guest: GuestCondition) -> bool:
-    """Whether the replica has newer data of a volume that a restore would take from the backup."""
-    replica, backup = guest.replica, guest.backup
-    if replica is None or backup is None or replica.at <= backup.at:
-        return False
-    return not replica.holds.isdisjoint(split_volumes(guest).restored)
-
-
-def _may_have_disk(guest: GuestCondition) -> bool:
-    """Whether the node may still have the original of a volume in the replica, as in an offline pool."""
-    replicated = guest.replica.holds if guest.replica is not None else ()
-    return any(volume.key in replicated and volume.place not in GONE for volume in guest.volumes)
 
 
 def _may_have_source(guest: GuestCondition) -> bool:

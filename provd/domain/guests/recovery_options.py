@@ -4,7 +4,7 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from datetime import datetime
 from enum import StrEnum
 
-from attrs import Factory, evolve, frozen
+from attrs import Factory, frozen
 
 from provd.domain.guests.infrastructure_guests import HOLD_DATA, Proof, Server
 from provd.domain.text.wording import age, guest_label
@@ -176,6 +176,8 @@ class GuestCondition:
     """Storages and nodes on which provd could not search for a backup or replica."""
     unsearched_in_node: Sequence[str] = ()
     """The storages among them that only its dead node has, apart from the system disk."""
+    unsearched_need: Mapping[str, Collection[int]] = Factory(dict)
+    """By each of them, the stopped guests without which it may be out of reach."""
     restore_obstacle: str = ""
     """Why Proxmox VE would refuse to restore `backup`, as a sentence."""
     missing_room: MissingRoom | None = None
@@ -308,7 +310,7 @@ def recovery_of(guest: GuestCondition, at: datetime) -> GuestRecovery:
         )
     option = _by_copies(guest)
     replica = guest.replica if _helps(guest.replica, guest) else None
-    backup = guest.backup if _helps(guest.backup, guest) and _beats_replica(guest) else None
+    backup = guest.backup if _helps(guest.backup, guest) and beats_replica(guest) else None
     split = split_volumes(guest)
     can_restore = backup is not None and split.restored and not split.doubtful and not guest.restore_obstacle
     sentences = [*_role_sentences(guest), *_losses(guest, option)]
@@ -392,7 +394,7 @@ def _helps(copy: Backup | Replica | None, guest: GuestCondition) -> bool:
     )
 
 
-def _beats_replica(guest: GuestCondition) -> bool:
+def beats_replica(guest: GuestCondition) -> bool:
     """Whether the backup is preferred to the replica: it is chosen, newer, or has a volume that the other
     lacks.
 
@@ -402,15 +404,6 @@ def _beats_replica(guest: GuestCondition) -> bool:
     if backup is None or replica is None or guest.is_backup_chosen:
         return True
     return backup.at > replica.at or not backup.holds.isdisjoint(guest.replica_lacks)
-
-
-def better_replica(guest: GuestCondition, without: Sequence[str] = ()) -> Replica | None:
-    """Return the guest's replica, unless its backup is chosen or preferred. Volumes in `without` are ignored.
-
-    This is for a backup that the plan of a rescue could not read: it can turn out to be missing, or older.
-    """
-    guest = evolve(guest, volumes=[volume for volume in guest.volumes if volume.key not in without])
-    return None if guest.is_backup_chosen or (guest.backup and _beats_replica(guest)) else guest.replica
 
 
 def _what_a_restore_does(split: VolumeSplit) -> Iterator[str]:

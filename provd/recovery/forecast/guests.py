@@ -11,6 +11,7 @@ from attrs import Factory, evolve, frozen
 from provd.cluster.dead_node.backup_listing import list_backups
 from provd.cluster.dead_node.backup_search import read_ahead
 from provd.cluster.dead_node.boot_disk import boot_disk
+from provd.domain.guests.newest_copy import better_replica
 from provd.domain.guests.recovery_options import (
     Backup,
     GuestCondition,
@@ -18,7 +19,6 @@ from provd.domain.guests.recovery_options import (
     Place,
     Replica,
     VolumeCondition,
-    better_replica,
 )
 from provd.domain.recovery.forecast.result import (
     Cause,

@@ -305,7 +305,9 @@ async def _down_since(reader: RecoveryReader, missed_at: datetime | None) -> dat
 
     The later one counts: provd may have lost contact long before, and the owner may have stopped pve-ha-lrm.
     """
+    if missed_at is None:
+        return None
     age = await reader.probe.ask(reader.view.online, read_heartbeat_age, reader.node)
-    if missed_at is None or age is None or isinstance(age, NoAnswer):
+    if age is None or isinstance(age, NoAnswer):
         return None
     return max(missed_at, reader.view.at - timedelta(seconds=age))

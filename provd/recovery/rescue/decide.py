@@ -1,6 +1,7 @@
 """Decides the plan of a rescue. It reads nothing, and `placement.plan` chooses the targets."""
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
+from functools import cache, partial
 
 from attrs import evolve, frozen
 
@@ -13,7 +14,8 @@ from provd.domain.cluster.cluster import Cluster, Guest
 from provd.domain.errors import Invalid
 from provd.domain.guests.infrastructure_guests import Proof, Role
 from provd.domain.guests.migration import Affinity, Migration, Needs
-from provd.domain.guests.recovery_options import GuestCondition, better_replica
+from provd.domain.guests.newest_copy import better_replica
+from provd.domain.guests.recovery_options import GuestCondition
 from provd.domain.recovery.forecast.words import forecast_hint
 from provd.domain.recovery.rescue import (
     GuestChoice,
@@ -160,7 +162,8 @@ def _guests(facts: RescueFacts, request: RescueRequest) -> tuple[PlannedGuest, .
     A guest with an old replica waits for its backup server. A restore needs space and a replica does not, so
     the plan takes those old replicas without which fewer guests would come.
     """
-    rows = _plan_guests(facts, request, ())
+    plan = cache(partial(_plan_guests, facts, request, _settled(facts, request)))
+    rows = plan(frozenset())
     synced = {
         affected.vmid: affected.guest.replica.at
         for affected in facts.guests
@@ -169,29 +172,19 @@ def _guests(facts: RescueFacts, request: RescueRequest) -> tuple[PlannedGuest, .
     staying = {row.vmid for row in rows if row.verdict is Verdict.CANNOT_COME}
     if not synced or not staying:
         return rows
-    tried = [(_plan_guests(facts, request, vmids), vmids) for vmids in (staying & set(synced), set(synced))]
-    best, from_replica = max(tried, key=lambda attempt: _count_placed(attempt[0]))
-    if _count_placed(best) <= _count_placed(rows):
-        return rows
-    for vmid in sorted(from_replica, key=synced.__getitem__):
-        rows = _plan_guests(facts, request, from_replica - {vmid})
-        if _count_placed(rows) >= _count_placed(best):
-            best, from_replica = rows, from_replica - {vmid}
-    return best
+
+    def count_placed(vmids: frozenset[int]) -> int:
+        return sum(bool(row.target) for row in plan(vmids))
+
+    # Of equally good sets, the first and smallest one wins.
+    from_replica = max(frozenset(), frozenset(staying & set(synced)), frozenset(synced), key=count_placed)
+    for vmid in sorted(from_replica, key=lambda vmid: (synced[vmid], vmid)):
+        from_replica = max(from_replica - {vmid}, from_replica, key=count_placed)
+    return plan(from_replica)
 
 
-def _count_placed(rows: Sequence[PlannedGuest]) -> int:
-    return sum(bool(row.target) for row in rows)
-
-
-def _plan_guests(
-    facts: RescueFacts, request: RescueRequest, from_replica: Collection[int]
-) -> tuple[PlannedGuest, ...]:
-    """Return the rows of the plan. Guests with a target come first, servers before their clients.
-
-    If a server fits on no node, the others are planned again without it: its clients may need another source,
-    and take no room without one. The guests in `from_replica` take their replica at any age.
-    """
+def _settled(facts: RescueFacts, request: RescueRequest) -> dict[int, PlannedGuest]:
+    """Return the rows of the guests that need no place: done, left out, or not in a confirmed plan."""
     rows = {guest.vmid: row for guest in facts.guests if (row := explain.settled(guest, request))}
     if request.only_chosen:
         chosen = {*rows, *(choice.vmid for choice in request.guests)}
@@ -206,6 +199,21 @@ def _plan_guests(
             for guest in facts.guests
             if guest.vmid not in chosen
         }
+    return rows
+
+
+def _plan_guests(
+    facts: RescueFacts,
+    request: RescueRequest,
+    settled: Mapping[int, PlannedGuest],
+    from_replica: Collection[int],
+) -> tuple[PlannedGuest, ...]:
+    """Return the rows of the plan. Guests with a target come first, servers before their clients.
+
+    If a server fits on no node, the others are planned again without it: its clients may need another source,
+    and take no room without one. The guests in `from_replica` take their replica at any age.
+    """
+    rows = dict(settled)
     while True:
         unplanned = [guest for guest in facts.guests if guest.vmid not in rows]
         candidates = _candidates(facts, request, unplanned, from_replica)

@@ -6,8 +6,8 @@ from datetime import datetime
 from attrs import evolve, frozen
 
 from provd.cluster.dead_node.boot_disk import boot_disk
-from provd.domain.guests.guest_orders import FRESH
 from provd.domain.guests.infrastructure_guests import Server
+from provd.domain.guests.newest_copy import FRESH
 from provd.domain.guests.recovery_options import Backup, GuestCondition, Place, split_volumes
 from provd.domain.recovery.rescue import Source
 from provd.proxmox.read.guest_config import is_true

@@ -10,7 +10,7 @@ from provd.domain.baremetal.power import PowerState
 from provd.domain.checks import Result
 from provd.domain.cluster.untested import Untested
 from provd.domain.disks.recognition import stable_name
-from provd.domain.guests.guest_orders import may_have_newer_data
+from provd.domain.guests.newest_copy import may_have_newer_data
 from provd.domain.guests.recovery_options import GuestRecovery, Place, RecoveryOption
 from provd.domain.hosts import Host, HostId
 from provd.domain.lifecycle import State

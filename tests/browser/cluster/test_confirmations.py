@@ -32,9 +32,9 @@ def test_the_confirmations_for_a_node_with_a_container(tmp_path, visit):
         page.set_viewport_size({"width": 1366, "height": 768})
         dialog = page.get_by_role("dialog")
 
-        def is_short(go):
+        def is_short(go, guest="CT 101 (files)"):
             expect(dialog.get_by_role("button", name=go)).to_be_enabled()
-            assert "CT 101 (files" in dialog.inner_text(), "it names the guest that reboots"
+            assert guest in dialog.inner_text(), "it names the guest that reboots"
             words, scrolls = dialog.evaluate(MEASURE)
             assert (words <= MOST_WORDS, scrolls) == (True, False), dialog.inner_text()
             page.keyboard.press("Escape")
@@ -45,7 +45,7 @@ def test_the_confirmations_for_a_node_with_a_container(tmp_path, visit):
         page.get_by_role("button", name="Update…").click()
         is_short("Update")
         choose(page, "Maintenance…")
-        is_short("Start maintenance")
+        is_short("Start maintenance", guest="CT 101 (files, running)")
         open_page(page, "/updates")
         page.get_by_role("button", name="Update the cluster…").click()
         is_short("Update the cluster")

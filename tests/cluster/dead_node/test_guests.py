@@ -10,17 +10,18 @@ from attrs import define, evolve
 from fake_root import FakeRoot
 from provd.cluster.dead_node.disks import DeadNode
 from provd.cluster.dead_node.guests import RecoveryReader, read_recoveries
+from provd.cluster.dead_node.lost_storages import Outage
 from provd.domain.cluster.cluster import Guest, HaService, ReplicationJob
 from provd.domain.errors import SshFailed
-from provd.domain.guests.guest_orders import finding_of, may_have_newer_data
-from provd.domain.guests.infrastructure_guests import Role, Server
+from provd.domain.guests.guest_orders import finding_of
+from provd.domain.guests.infrastructure_guests import Candidate, Correction, Role, Servers, Service
+from provd.domain.guests.newest_copy import better_replica, may_have_newer_data
 from provd.domain.guests.recovery_options import (
     Backup,
     GuestCondition,
     Place,
     Replica,
     VolumeCondition,
-    better_replica,
     recovery_of,
     split_volumes,
 )
@@ -214,9 +215,6 @@ async def test_a_restore_is_doubtful_while_another_backup_storage_cannot_be_read
     assert ("restore" in finding.actions, "restore" in finding.doubtful_actions) == (True, has_unread_storage)
 
 
-SERVER = Server(vmid=100, role=Role.STORAGE)
-
-
 def condition(place, first=None, *, replica=None, backup=None, **more):
     """`replica` and `backup` are ages in hours. Only the backup has the second disk."""
     return GuestCondition(
@@ -259,12 +257,50 @@ def test_no_action_is_certain_while_a_disk_or_another_copy_may_be_newer(guest, c
         ({"backup": 9, "unsearched": ["pbs"]}, False),
         ({"unsearched": ["pbs"]}, False),
         ({"backup": 9, "replica": 1}, True),
-        ({"backup": 900, "unsearched": ["usb"], "serves": (SERVER,)}, True),
-        ({"backup": 900, "unsearched": ["pbs"], "serves": (SERVER,), "backups_wait_for": (SERVER,)}, False),
     ],
 )
 def test_a_replacement_knows_when_a_backup_may_not_be_the_newest_copy(seen, may_be_newer):
     assert may_have_newer_data(condition(Place.ABSENT, **seen), SURVEY.at) == may_be_newer
+
+
+PBS, ROUTER, DNS, SPARE_DNS, CLIENT = range(100, 105)
+SERVERS = Servers(
+    services=(
+        Service(role=Role.BACKUP_SERVER, storage="remote", host="10.9.0.5", via="10.0.0.1"),
+        Service(role=Role.BACKUP_SERVER, storage="named", host="backups.lan", needs_dns=True),
+    ),
+    candidates={vmid: Candidate(vmid=vmid, name="opnsense" * (vmid == ROUTER)) for vmid in range(100, 105)},
+    corrections=(
+        Correction(vmid=PBS, role=Role.BACKUP_SERVER, storage="pbs"),
+        Correction(vmid=DNS, role=Role.NAME_SERVER),
+        Correction(vmid=SPARE_DNS, role=Role.NAME_SERVER),
+    ),
+)
+
+
+@pytest.mark.parametrize(
+    ("vmid", "unsearched", "runs", "waits_if_shown", "waits_if_not_shown"),
+    [
+        (PBS, ["pbs"], None, False, False),
+        (PBS, ["usb"], None, True, True),
+        (PBS, ["pbs", "usb"], None, True, True),
+        (CLIENT, ["pbs"], None, True, True),
+        (DNS, ["pbs"], None, False, True),
+        (DNS, ["pbs"], PBS, True, True),
+        (DNS, ["named"], None, False, False),
+        (DNS, ["named"], SPARE_DNS, True, True),
+        (ROUTER, ["remote"], None, False, False),
+        (ROUTER, ["usb"], None, True, True),
+    ],
+)
+def test_only_a_server_goes_on_without_the_backups_behind_a_stopped_server(
+    vmid, unsearched, runs, waits_if_shown, waits_if_not_shown
+):
+    seen = evolve(condition(Place.ABSENT, backup=900, unsearched=unsearched), vmid=vmid)
+    guest = Outage(SERVERS, down=SERVERS.candidates.keys() - {runs}).explain(seen)
+    assert may_have_newer_data(guest, SURVEY.at) == waits_if_shown
+    assert may_have_newer_data(guest, SURVEY.at, is_shown=False) == waits_if_not_shown
+    assert may_have_newer_data(evolve(guest, has_unread_backup=True), SURVEY.at)
 
 
 async def test_a_guest_on_a_data_disk_can_start_from_its_replica(lab):
