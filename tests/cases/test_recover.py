@@ -214,3 +214,12 @@ async def test_an_old_backup_on_a_data_disk_waits_until_the_storage_with_the_new
         assert "Its newest suitable backup is 10 h old: nas:" in (await terminal.run("host guests pve1"))[1]
         await terminal.tend_guests(ran={100, 101})
         assert at_home(terminal) == {100, 101}
+
+
+async def test_the_restore_of_an_old_backup_names_the_storage_that_provd_could_not_read(tmp_path):
+    retired = "  nfs: old\n    server 192.0.2.6\n    content backup\n    disable 1\njobs.cfg: |\n"
+    case = case_with(tmp_path, ("schedule 02:00", "schedule sun 02:00"), ("jobs.cfg: |\n", retired))
+    async with after_death(tmp_path, case) as terminal:
+        _, said = await terminal.run(f"host replace pve1 {OFF} --restore-guest 100 --start-restored {GO}")
+        assert "CT 100 (wiki) may have a newer backup or replica on old, where" in said
+        await terminal.tend_guests(ran={100, 101})

@@ -96,27 +96,20 @@ class Outage:
             serves=self.servers.of_guest(guest.vmid),
             disks_wait_for=self._awaited(disks, guest.node),
             backups_wait_for=self._awaited(likely or guest.unsearched, guest.node),
-            unsearched_need={place: self._may_need(place, guest.node) for place in guest.unsearched},
+            unsearched_behind_server=[
+                place for place in guest.unsearched if self._is_cut_off(place, guest.node)
+            ],
         )
 
-    def _may_need(self, storage: str, node: str) -> frozenset[int]:
-        """Return the stopped guests that may be the reason why the storage does not answer.
-
-        Routers and DNS servers count without proof if the storage needs one, and none of them runs.
-        """
-        services = [service for service in self.servers.services if service.storage == storage]
-        needs = {
-            Role.GATEWAY: any(service.via for service in services),
-            Role.NAME_SERVER: any(service.needs_dns for service in services),
-        }
-        stopped = {
-            server.vmid for server in self._awaited([storage], node) if server.role is not Role.NAME_SERVER
-        }
-        for role, is_needed in needs.items():
-            providers = {server.vmid for server in self.servers.all if server.role is role}
-            if is_needed and providers.issubset(self.down):
-                stopped |= providers
-        return frozenset(stopped)
+    def _is_cut_off(self, storage: str, node: str) -> bool:
+        """Whether the storage needs a stopped guest. Of its DNS servers, one that runs is enough."""
+        on_the_way = self.servers.on_the_way_to(storage)
+        has_dns = any(
+            server.role is Role.NAME_SERVER and server.vmid not in self.down for server in on_the_way
+        )
+        return any(
+            not (has_dns and server.role is Role.NAME_SERVER) for server in self._awaited([storage], node)
+        )
 
     def _awaited(self, places: Iterable[str], node: str) -> tuple[Server, ...]:
         """Return the stopped guests that the node needs to reach these storages, volumes or paths."""

@@ -13,7 +13,7 @@ from provd.cluster.dead_node import confirmation
 from provd.cluster.dead_node.is_dead import is_dead
 from provd.cluster.dead_node.power_check import OldMachines
 from provd.cluster.guests import ha, move_config, temporary_options, unfinished
-from provd.cluster.guests.backup_age import require_planned_age
+from provd.cluster.guests.backup_age import require_planned_age, warn_of_unread_storages
 from provd.cluster.guests.move_config import UnfinishedMove
 from provd.cluster.guests.recheck import GuestObservation, GuestObserver, run_on_node
 from provd.cluster.guests.restore import restore, settle
@@ -230,6 +230,7 @@ class GuestActions:
                 f"provd does not restore it. {observed.found.message}{scope if self.order.backup else ''}"
             )
         require_planned_age(self.context, guest, backup)
+        await warn_of_unread_storages(self.context, guest)
         parts = split_volumes(guest)
         await ha.disable(self.context, self._service(observed))
         await self._pause_replication(observed)

@@ -1,9 +1,11 @@
-"""Prevents a restore from an older backup than the plan of the replacement has shown."""
+"""Refuses, or warns of, the restore of a backup that may not be the newest one."""
 
+from provd.domain.activity import Event, Level
 from provd.domain.errors import ClusterFailed
-from provd.domain.guests.newest_copy import may_have_newer_data
+from provd.domain.guests.newest_copy import has_old_backup, may_have_newer_data
 from provd.domain.guests.recovery_options import Backup, GuestCondition
 from provd.domain.operations import Kind
+from provd.domain.text.wording import listed
 from provd.operations.context import Context
 from provd.store.database import now
 from provd.store.recovery import replace
@@ -19,7 +21,7 @@ def require_planned_age(context: Context, guest: GuestCondition, backup: Backup)
     if past is None or context.operation.kind is Kind.GUESTS:
         return
     for shown in (restore.shown for restore in past.restores if restore.vmid == guest.vmid):
-        if shown is None and not guest.is_backup_chosen and may_have_newer_data(guest, now(), is_shown=False):
+        if shown is None and not guest.is_backup_chosen and may_have_newer_data(guest, now()):
             raise ClusterFailed(
                 f"it may have newer data than {backup.volume}, which the plan has not shown. Check the "
                 f"storages with `pvesm status`. Then `provd host guests {context.host.hostname}` shows "
@@ -32,3 +34,13 @@ def require_planned_age(context: Context, guest: GuestCondition, backup: Backup)
                 f"older {backup.volume}. Check the storages with `pvesm status`. Then "
                 f"`provd host guests {context.host.hostname}` offers the newest backup within reach"
             )
+
+
+async def warn_of_unread_storages(context: Context, guest: GuestCondition) -> None:
+    """Warn before the restore of an old backup if provd could not look everywhere for a newer one."""
+    if guest.unsearched and has_old_backup(guest, now()):
+        message = (
+            f"{guest.label} may have a newer backup or replica on {listed(guest.unsearched)}, "
+            "where provd could not look. Check that before its backups are pruned"
+        )
+        await context.report(Event.GUEST_RESTORED, message, Level.WARNING)

@@ -30,26 +30,22 @@ def is_backup_doubtful(guest: GuestCondition) -> bool:
     return _has_unread_copies(guest) or _has_newer_replica(guest)
 
 
-def may_have_newer_data(guest: GuestCondition, at: datetime, *, is_shown: bool = True) -> bool:
-    """Whether the guest's backup is older than its replica, or is old while other copies cannot be read.
-
-    `is_shown`: the owner sees the age of the backup before it is restored.
-    """
-    is_old = guest.backup is not None and at - guest.backup.at >= FRESH
-    return _has_newer_replica(guest) or (is_old and _has_unread_copies(guest, is_shown=is_shown))
+def may_have_newer_data(guest: GuestCondition, at: datetime) -> bool:
+    """Whether the guest's backup is older than its replica, or is old while other copies cannot be read."""
+    return _has_newer_replica(guest) or (has_old_backup(guest, at) and _has_unread_copies(guest))
 
 
-def _has_unread_copies(guest: GuestCondition, *, is_shown: bool = True) -> bool:
+def has_old_backup(guest: GuestCondition, at: datetime) -> bool:
+    return guest.backup is not None and at - guest.backup.at >= FRESH
+
+
+def _has_unread_copies(guest: GuestCondition) -> bool:
     """Whether a copy may be out of reach.
 
-    A server does not count a storage that may need this server. With `is_shown`, any stopped server is
-    enough, because two servers could wait for each other.
+    A server does not count the storages that need a stopped guest, because the two could wait for each other.
+    Nor does it count the data disks of its dead node, which the replacement searches before the restore.
     """
-    excused = {
-        place
-        for place, stopped in guest.unsearched_need.items()
-        if guest.vmid in stopped or (is_shown and stopped and guest.serves)
-    }
+    excused = {*guest.unsearched_behind_server, *guest.unsearched_in_node} if guest.serves else set()
     return guest.has_unread_backup or not excused.issuperset(guest.unsearched)
 
 

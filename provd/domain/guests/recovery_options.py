@@ -176,8 +176,8 @@ class GuestCondition:
     """Storages and nodes on which provd could not search for a backup or replica."""
     unsearched_in_node: Sequence[str] = ()
     """The storages among them that only its dead node has, apart from the system disk."""
-    unsearched_need: Mapping[str, Collection[int]] = Factory(dict)
-    """By each of them, the stopped guests without which it may be out of reach."""
+    unsearched_behind_server: Sequence[str] = ()
+    """The storages among them that need a guest which does not run."""
     restore_obstacle: str = ""
     """Why Proxmox VE would refuse to restore `backup`, as a sentence."""
     missing_room: MissingRoom | None = None

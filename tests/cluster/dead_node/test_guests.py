@@ -263,43 +263,38 @@ def test_a_replacement_knows_when_a_backup_may_not_be_the_newest_copy(seen, may_
     assert may_have_newer_data(condition(Place.ABSENT, **seen), SURVEY.at) == may_be_newer
 
 
-PBS, ROUTER, DNS, SPARE_DNS, CLIENT = range(100, 105)
+PBS, DNS, SPARE_DNS, CLIENT = range(100, 104)
 SERVERS = Servers(
     services=(
-        Service(role=Role.BACKUP_SERVER, storage="remote", host="10.9.0.5", via="10.0.0.1"),
         Service(role=Role.BACKUP_SERVER, storage="named", host="backups.lan", needs_dns=True),
+        *(Service(role=Role.NAME_SERVER, host=f"10.0.0.{vmid}") for vmid in (DNS, SPARE_DNS)),
     ),
-    candidates={vmid: Candidate(vmid=vmid, name="opnsense" * (vmid == ROUTER)) for vmid in range(100, 105)},
-    corrections=(
-        Correction(vmid=PBS, role=Role.BACKUP_SERVER, storage="pbs"),
-        Correction(vmid=DNS, role=Role.NAME_SERVER),
-        Correction(vmid=SPARE_DNS, role=Role.NAME_SERVER),
-    ),
+    candidates={
+        vmid: Candidate(vmid=vmid, configured=frozenset({f"10.0.0.{vmid}"})) for vmid in range(100, 104)
+    },
+    corrections=(Correction(vmid=PBS, role=Role.BACKUP_SERVER, storage="pbs"),),
 )
 
 
 @pytest.mark.parametrize(
-    ("vmid", "unsearched", "runs", "waits_if_shown", "waits_if_not_shown"),
+    ("vmid", "unsearched", "runs", "waits"),
     [
-        (PBS, ["pbs"], None, False, False),
-        (PBS, ["usb"], None, True, True),
-        (PBS, ["pbs", "usb"], None, True, True),
-        (CLIENT, ["pbs"], None, True, True),
-        (DNS, ["pbs"], None, False, True),
-        (DNS, ["pbs"], PBS, True, True),
-        (DNS, ["named"], None, False, False),
-        (DNS, ["named"], SPARE_DNS, True, True),
-        (ROUTER, ["remote"], None, False, False),
-        (ROUTER, ["usb"], None, True, True),
+        (PBS, ["pbs"], None, False),
+        (PBS, ["usb"], None, True),
+        (PBS, ["pbs", "usb"], None, True),
+        (PBS, ["pbs", "data-disk"], None, False),
+        (CLIENT, ["pbs"], None, True),
+        (CLIENT, ["data-disk"], None, True),
+        (DNS, ["pbs"], None, False),
+        (DNS, ["pbs"], PBS, True),
+        (DNS, ["named"], None, False),
+        (DNS, ["named"], SPARE_DNS, True),
     ],
 )
-def test_only_a_server_goes_on_without_the_backups_behind_a_stopped_server(
-    vmid, unsearched, runs, waits_if_shown, waits_if_not_shown
-):
-    seen = evolve(condition(Place.ABSENT, backup=900, unsearched=unsearched), vmid=vmid)
-    guest = Outage(SERVERS, down=SERVERS.candidates.keys() - {runs}).explain(seen)
-    assert may_have_newer_data(guest, SURVEY.at) == waits_if_shown
-    assert may_have_newer_data(guest, SURVEY.at, is_shown=False) == waits_if_not_shown
+def test_only_a_server_goes_on_without_the_backups_behind_a_stopped_server(vmid, unsearched, runs, waits):
+    seen = condition(Place.ABSENT, backup=900, unsearched=unsearched, unsearched_in_node=["data-disk"])
+    guest = Outage(SERVERS, down=SERVERS.candidates.keys() - {runs}).explain(evolve(seen, vmid=vmid))
+    assert may_have_newer_data(guest, SURVEY.at) == waits
     assert may_have_newer_data(evolve(guest, has_unread_backup=True), SURVEY.at)
 
 
