@@ -1,6 +1,8 @@
 # Starts the installed system. Its files are on the disk, in an overlay over the host's root.
 stage=system
 say "starts"
+# With `quiet`, the kernel reports a hung task without its call trace.
+awk '/blocked for more than/ { hangs = 1 } hangs' /proc/kmsg &
 
 disk=
 for word in $(cat /proc/cmdline); do
