@@ -1,6 +1,7 @@
 """What remains to be done for the guests of a dead member, before and after its replacement."""
 
 from contextlib import asynccontextmanager
+from functools import partial
 
 import pytest
 
@@ -66,6 +67,10 @@ def guest(world, vmid):
     return next(one for one in world.cluster.read().guests if one.vmid == vmid)
 
 
+async def enabled_jobs(world):
+    return [job.id for job in world.cluster.read().replication if not job.disable]
+
+
 async def test_a_replica_starts_before_the_replacement_only_if_that_is_safe(tmp_path):
     async with replace_steps(tmp_path) as (world, machine, _):
         assert await actions(world, "?listed_only=true") == {}
@@ -85,11 +90,13 @@ async def test_a_replica_starts_before_the_replacement_only_if_that_is_safe(tmp_
         assert "may still run guests" in (await order(world, 103, "replica", word=False))["cause"]
         assert "without the data of scsi1" in (await order(world, 101, "replica"))["cause"]
         with world.cluster.edit() as state:
-            state.ha_resources.append(HaResource(sid="vm:103", node="pve3", state="fence"))
+            state.ha_resources.append(HaResource(sid="vm:101", node="pve3", state="fence"))
+        assert "HA is about to recover it" in (await order(world, 101, "replica", without=["scsi1"]))["cause"]
+        with world.cluster.edit() as state:
+            state.ha_resources.clear()
         file = world.cluster.pve / "nodes/pve3/qemu-server/101.conf"
         before = file.read_text()
         file.write_text(f"{before}net0: virtio=BC:24:11:00:00:01,bridge=vmbr7\n")
-        assert "HA is about to recover it" in (await order(world, 103, "replica"))["cause"]
         assert (
             "pve2 lacks the bridge vmbr7" in (await order(world, 101, "replica", without=["scsi1"]))["cause"]
         )
@@ -164,7 +171,9 @@ async def test_after_the_replacement_each_guest_has_its_action(tmp_path):
             (102, "pve3"),
             (103, "pve2"),
         ]
-        assert (cluster.ha_resources[0].state, cluster.replication[1].disable) == ("started", False)
+        assert cluster.ha_resources[0].state == "started"
+        # The first check after provd's start pauses a job that has just turned around, and resumes it later.
+        await world.when(partial(enabled_jobs, world), lambda jobs: "103-0" in jobs)
         assert list(await actions(world)) == [100, 101]
 
 
