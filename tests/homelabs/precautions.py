@@ -45,6 +45,11 @@ async def _leave_job(owner: Owner, gap: Json) -> None:
         await owner.type_at("pve1", f"pvesh delete /cluster/backup/backup-{vmid}")
 
 
+async def _enable_replication(owner: Owner, gap: Json) -> None:
+    """A drawn replica has no data that its guest lacks."""
+    await owner.type_at(gap["nodes"][0], f"pvesr enable {gap['subject']}")
+
+
 async def _attach(owner: Owner, gap: Json) -> None:
     for guest in (one for one in owner.world.cluster.read().guests if one.vmid in gap["guests"]):
         program, bus, mount = ("pct", "mp", ",mp=/mnt/old") if guest.type == "lxc" else ("qm", "scsi", "")
@@ -68,6 +73,7 @@ async def _set(owner: Owner, guest: Guest, program: str, option: str) -> None:
 _BY_HAND = {
     "no_storage": _add_nas,
     "holds_backups": _leave_job,
+    "replication": _enable_replication,
     "unused": _attach,
     "outside": _move_into_volume,
 }
