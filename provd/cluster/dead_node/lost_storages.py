@@ -102,14 +102,17 @@ class Outage:
         )
 
     def _is_cut_off(self, storage: str, node: str) -> bool:
-        """Whether the storage needs a stopped guest. Of its DNS servers, one that runs is enough."""
-        on_the_way = self.servers.on_the_way_to(storage)
+        """Whether the storage needs a stopped guest.
+
+        A server that was only guessed from its name does not count, nor does a DNS server with a running
+        spare.
+        """
+        stopped = [server for server in self._awaited([storage], node) if server.proof is not Proof.NAME]
         has_dns = any(
-            server.role is Role.NAME_SERVER and server.vmid not in self.down for server in on_the_way
+            server.role is Role.NAME_SERVER and server.vmid not in self.down
+            for server in self.servers.on_the_way_to(storage)
         )
-        return any(
-            not (has_dns and server.role is Role.NAME_SERVER) for server in self._awaited([storage], node)
-        )
+        return any(server.role is not Role.NAME_SERVER or not has_dns for server in stopped)
 
     def _awaited(self, places: Iterable[str], node: str) -> tuple[Server, ...]:
         """Return the stopped guests that the node needs to reach these storages, volumes or paths."""

@@ -37,8 +37,8 @@ def require_planned_age(context: Context, guest: GuestCondition, backup: Backup)
 
 
 async def warn_of_unread_storages(context: Context, guest: GuestCondition) -> None:
-    """Warn before the restore of an old backup if provd could not look everywhere for a newer one."""
-    if guest.unsearched and has_old_backup(guest, now()):
+    """Warn of an old backup that no order names, if provd could not look everywhere for a newer one."""
+    if guest.unsearched and not guest.is_backup_chosen and has_old_backup(guest, now()):
         message = (
             f"{guest.label} may have a newer backup or replica on {listed(guest.unsearched)}, "
             "where provd could not look. Check that before its backups are pruned"

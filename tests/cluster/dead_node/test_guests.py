@@ -267,10 +267,12 @@ PBS, DNS, SPARE_DNS, CLIENT = range(100, 104)
 SERVERS = Servers(
     services=(
         Service(role=Role.BACKUP_SERVER, storage="named", host="backups.lan", needs_dns=True),
+        Service(role=Role.BACKUP_SERVER, storage="off-site", host=f"guest{PBS}.example.org"),
         *(Service(role=Role.NAME_SERVER, host=f"10.0.0.{vmid}") for vmid in (DNS, SPARE_DNS)),
     ),
     candidates={
-        vmid: Candidate(vmid=vmid, configured=frozenset({f"10.0.0.{vmid}"})) for vmid in range(100, 104)
+        vmid: Candidate(vmid=vmid, name=f"guest{vmid}", configured=frozenset({f"10.0.0.{vmid}"}))
+        for vmid in range(100, 104)
     },
     corrections=(Correction(vmid=PBS, role=Role.BACKUP_SERVER, storage="pbs"),),
 )
@@ -287,6 +289,7 @@ SERVERS = Servers(
         (CLIENT, ["data-disk"], None, True),
         (DNS, ["pbs"], None, False),
         (DNS, ["pbs"], PBS, True),
+        (DNS, ["off-site"], None, True),
         (DNS, ["named"], None, False),
         (DNS, ["named"], SPARE_DNS, True),
     ],

@@ -1,6 +1,7 @@
 """A replacement restores no older backup than its plan has shown."""
 
 from datetime import UTC, datetime, timedelta
+from unittest.mock import AsyncMock
 
 import pytest
 from attrs import evolve
@@ -8,7 +9,7 @@ from attrs import evolve
 from cluster.dead_node.test_guests import SAVED, VM, cluster
 from cluster.dead_node.test_guests import lab as lab
 from operations.step_lab import context_on
-from provd.cluster.guests.backup_age import require_planned_age
+from provd.cluster.guests.backup_age import require_planned_age, warn_of_unread_storages
 from provd.domain.errors import ClusterFailed
 from provd.domain.guests.guest_orders import finding_of
 from provd.domain.guests.recovery_options import Backup, GuestCondition
@@ -54,6 +55,16 @@ async def test_only_the_owner_can_order_an_older_backup(parts):
     require_planned_age(context, guest(101), backup("usb:old", -2))
     ordered = evolve(context, operation=evolve(context.operation, kind=Kind.GUESTS))
     require_planned_age(ordered, guest(100), backup("usb:old", -2))
+
+
+@pytest.mark.parametrize(
+    ("hours", "seen", "warnings"),
+    [(900, {}, 1), (9, {}, 0), (900, {"unsearched": ()}, 0), (900, {"is_backup_chosen": True}, 0)],
+)
+async def test_only_an_old_backup_that_provd_has_picked_gets_a_warning(hours, seen, warnings):
+    context, found = AsyncMock(), Backup("nas:a", now() - timedelta(hours=hours), frozenset())
+    await warn_of_unread_storages(context, guest(100, backup=found, **{"unsearched": ["pve2"]} | seen))
+    assert context.report.await_count == warnings
 
 
 async def test_the_list_of_guests_offers_the_backup_within_reach(lab):
