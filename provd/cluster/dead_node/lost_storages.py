@@ -91,13 +91,14 @@ class Outage:
         likely = [
             storage for storage in guest.unsearched if known is not None and storage in known.backups_on
         ]
+        serves = self.servers.of_guest(guest.vmid)
         return evolve(
             guest,
-            serves=self.servers.of_guest(guest.vmid),
+            serves=serves,
             disks_wait_for=self._awaited(disks, guest.node),
             backups_wait_for=self._awaited(likely or guest.unsearched, guest.node),
             unsearched_behind_server=[
-                place for place in guest.unsearched if self._is_cut_off(place, guest.node)
+                place for place in guest.unsearched if serves and self._is_cut_off(place, guest.node)
             ],
         )
 

@@ -177,7 +177,7 @@ class GuestCondition:
     unsearched_in_node: Sequence[str] = ()
     """The storages among them that only its dead node has, apart from the system disk."""
     unsearched_behind_server: Sequence[str] = ()
-    """The storages among them that need a guest which does not run."""
+    """The storages among them that need a guest which does not run. Only an infrastructure guest has any."""
     restore_obstacle: str = ""
     """Why Proxmox VE would refuse to restore `backup`, as a sentence."""
     missing_room: MissingRoom | None = None
