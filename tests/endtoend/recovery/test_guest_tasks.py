@@ -9,6 +9,7 @@ from deploy.lab.cluster.state import Guest, HaResource, ReplicationJob, Storage
 from deploy.lab.runtime import true_time
 from endtoend.cluster.test_members import cluster_with
 from endtoend.command import provd
+from simulator.daemon import SimulatedDaemon
 
 PATH = "/api/hosts/1/guests"
 CONFIGS = {
@@ -172,8 +173,10 @@ async def test_after_the_replacement_each_guest_has_its_action(tmp_path):
             (103, "pve2"),
         ]
         assert cluster.ha_resources[0].state == "started"
-        # The first check after provd's start pauses a job that has just turned around, and resumes it later.
-        await world.when(partial(enabled_jobs, world), lambda jobs: "103-0" in jobs)
+        if not isinstance(world.daemon, SimulatedDaemon):
+            # In real time, the first check after provd's start can pause the job that has just turned around.
+            await world.when(partial(enabled_jobs, world), lambda jobs: "103-0" in jobs)
+        assert "103-0" in await enabled_jobs(world)
         assert list(await actions(world)) == [100, 101]
 
 
