@@ -202,24 +202,50 @@ jobs.cfg: |
 """
 
 
+def set_disabled(terminal, storage, is_disabled):
+    with terminal.site.world.cluster.edit() as state:
+        options = contents.storage_of(state, storage).options
+        if is_disabled:
+            options["disable"] = "1"
+        else:
+            del options["disable"]
+
+
 async def test_an_old_backup_on_a_data_disk_waits_until_the_storage_with_the_newer_one_answers(tmp_path):
     case = case_with(tmp_path, ("  pve1:\n", USB_DISK), ("jobs.cfg: |\n", USB_BACKUPS))
     async with after_death(tmp_path, case) as terminal:
-        with terminal.site.world.cluster.edit() as state:
-            contents.storage_of(state, "nas").options["disable"] = "1"
+        set_disabled(terminal, "nas", True)
         _, said = await terminal.run(f"host replace pve1 {OFF} --restore-guest 100 --start-restored {GO}")
         assert re.search(r"may have newer data than usb:.* `provd host guests pve1`", said)
-        with terminal.site.world.cluster.edit() as state:
-            del contents.storage_of(state, "nas").options["disable"]
+        assert "Enable the storage if it is disabled" in (await terminal.run("host guests pve1"))[1]
+        set_disabled(terminal, "nas", False)
         assert "Its newest suitable backup is 10 h old: nas:" in (await terminal.run("host guests pve1"))[1]
         await terminal.tend_guests(ran={100, 101})
         assert at_home(terminal) == {100, 101}
 
 
+DAILY_BACKUPS = """\
+  nfs: other
+    server 192.0.2.6
+    content backup
+jobs.cfg: |
+  vzdump: daily
+    schedule 03:00
+    storage other
+    vmid 100
+"""
+
+
 async def test_the_restore_of_an_old_backup_names_the_storage_that_provd_could_not_read(tmp_path):
-    retired = "  nfs: old\n    server 192.0.2.6\n    content backup\n    disable 1\njobs.cfg: |\n"
-    case = case_with(tmp_path, ("schedule 02:00", "schedule sun 02:00"), ("jobs.cfg: |\n", retired))
+    case = case_with(tmp_path, ("schedule 02:00", "schedule sun 02:00"), ("jobs.cfg: |\n", DAILY_BACKUPS))
     async with after_death(tmp_path, case) as terminal:
+        set_disabled(terminal, "other", True)
         _, said = await terminal.run(f"host replace pve1 {OFF} --restore-guest 100 --start-restored {GO}")
-        assert "CT 100 (wiki) may have a newer backup or replica on old, where" in said
+        assert "CT 100 (wiki) may have a newer backup or replica on other, where" in said
         await terminal.tend_guests(ran={100, 101})
+        set_disabled(terminal, "other", False)
+        # The forecast has promised the data of the daily backup.
+        owner = Owner(terminal.site)
+        newest = max(re.findall(r"other:\S+", await owner.type_at("pve1", "pvesm list other --vmid 100")))
+        await owner.type_at("pve1", f"pct stop 100 && pct restore 100 {newest} --force 1 --storage local-lvm")
+        await owner.type_at("pve1", "pct start 100")

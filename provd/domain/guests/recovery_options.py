@@ -486,8 +486,8 @@ def _way_to_copies(guest: GuestCondition) -> Iterator[str]:
         yield f"{storages} is on a data disk or share of {guest.node}. provd looks there when it is back."
     elif not guest.backups_wait_for:
         yield (
-            "A backup or replica there may be intact. If its server is a guest, bring that back first, "
-            "and check again."
+            "A backup or replica there may be intact. Enable the storage if it is disabled, mount its disk, "
+            "or bring its server back. Then check again."
         )
     elif guest.holds_own_backup:
         yield "provd cannot restore it from a storage that needs this guest itself."
