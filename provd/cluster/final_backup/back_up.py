@@ -239,7 +239,7 @@ async def _start_again(context: Context) -> str | None:
     )
     for vmid in sorted(guests.keys() - failed.keys()):
         await temporary_options.undo(context.fleet, context.services.admin, vmid)
-    return "; ".join(f"guest {vmid} did not start: {why}" for vmid, why in failed.items())
+    return "; ".join(f"{guests[vmid].label} did not start: {why}" for vmid, why in failed.items())
 
 
 def _on_cancel(context: Context) -> Iterator[str]:

@@ -28,7 +28,7 @@ async def _bring_back(context: Context) -> str:
     await context.services[MembershipLock].release(context.operation)  # Other hosts need not wait for this.
     try:
         if failed := await commands.resume(context.run, guests.values(), starts=False):
-            raise ClusterFailed("; ".join(f"guest {vmid}: {why}" for vmid, why in failed.items()))
+            raise ClusterFailed("; ".join(f"{guests[vmid].label}: {why}" for vmid, why in failed.items()))
         recoveries = await restore_steps.settled_recoveries(context)
         # The owner may have removed a guest, or rescued it onto another node.
         here = guests.keys() & {

@@ -52,6 +52,10 @@ class GuestActions:
     order: GuestOrder
     declared_off: bool
 
+    @property
+    def label(self) -> str:
+        return self.observer.label(self.order.vmid)
+
     async def bring(self) -> GuestObservation:
         """Move or restore the guest as ordered, without starting it, and return its new state.
 
@@ -70,7 +74,7 @@ class GuestActions:
         order, observed = self.order, await self._observe()
         if order.action is GuestAction.RESTORE and observed.found.guest.is_node_online:
             notes = await settle(partial(run_on_node, self.context, observed.stored.node), order.vmid)
-            await unfinished.report_notes(self.context, order.vmid, notes)
+            await unfinished.report_notes(self.context, self.label, notes)
             observed = await self._observe() if observed.found.guest.is_unfinished else observed
         if order.target:
             return await self._rescue(observed)
@@ -321,7 +325,7 @@ class GuestActions:
         await context.report(
             Event.GUEST_RESTORED, f"{guest.label} was restored. Its former configuration stays as {former}"
         )
-        await unfinished.report_notes(context, guest.vmid, notes)
+        await unfinished.report_notes(context, guest.label, notes)
 
     async def _move(
         self,
@@ -464,9 +468,7 @@ class GuestActions:
         after = await self.observer.at(self.order, has_arrived=True)
         if after.stored.node != target or not after.found.guest.is_whole:
             raise ClusterFailed(f"it is not complete on {target}. {after.found.message}")
-        await self.context.report(
-            Event.GUEST_RESTORED, f"guest {self.order.vmid} is on {target}, with {data}"
-        )
+        await self.context.report(Event.GUEST_RESTORED, f"{self.label} is on {target}, with {data}")
         return after
 
     def _accepted(self, observed: GuestObservation, lacks: Collection[str]) -> list[str]:
@@ -513,5 +515,5 @@ class GuestActions:
         """Warn that these disks are empty or detached, because the backup or replica did not have them."""
         attached = {disk.key for disk in after.stored.disks}
         if losses := ", ".join(f"{key} is {'empty' if key in attached else 'detached'}" for key in keys):
-            message = f"guest {self.order.vmid} lacks data that its {copy} did not have: {losses}"
+            message = f"{self.label} lacks data that its {copy} did not have: {losses}"
             await self.context.report(Event.GUEST_WITHOUT_DISKS, ". ".join([message, *notes]), Level.WARNING)

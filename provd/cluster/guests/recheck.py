@@ -79,6 +79,10 @@ class GuestObserver:
         guests, reader = await RecoveryReader.open(run, view, context.node, vmids, dead=dead, defined=defined)
         return cls(context, reader, {guest.vmid: guest for guest in guests})
 
+    def label(self, vmid: int) -> str:
+        """Return the guest's name for a message. Without a configuration, that is only its ID."""
+        return self.guests[vmid].label if vmid in self.guests else f"guest {vmid}"
+
     async def at(self, order: GuestOrder, *, has_arrived: bool = False) -> GuestObservation:
         """Read the current state of the order's guest, and update its entry in the task list.
 

@@ -127,7 +127,7 @@ class Schedule:
             # A restore that still runs has the first turn on its member.
             for job in sorted(pending, key=lambda job: job.order.vmid not in self.interrupted):
                 await nursery.start(self._run_job, job)
-        return [f"guest {job.order.vmid}: {job.problem}" for job in pending if job.problem]
+        return [f"{job.actions.label}: {job.problem}" for job in pending if job.problem]
 
     async def _run_job(self, job: Job, *, task_status: trio.TaskStatus[None]) -> None:
         """Carry out one guest's order, record a failure in the job, and release the jobs that wait for it.
@@ -142,7 +142,7 @@ class Schedule:
             job.problem = ". ".join([job.problem, *await left_disabled.read(self.observer, job.order)])
             await job.actions.show(GuestStage.FAILED, detail=job.problem)
             await self.context.report(
-                Event.GUEST_NOT_STARTED, f"guest {job.order.vmid}: {job.problem}", Level.WARNING
+                Event.GUEST_NOT_STARTED, f"{job.actions.label}: {job.problem}", Level.WARNING
             )
         job.tried.set()
         job.ended.set()
@@ -178,7 +178,7 @@ class Schedule:
     async def _restore_slot(self, job: Job, node: str) -> AsyncIterator[None]:
         """Let the node restore only this guest, until the block ends or the restore stalls."""
         vmid, run = job.order.vmid, partial(run_on_node, self.context, node)
-        title = f"the restore of guest {vmid} on {node}"
+        title = f"the restore of {job.actions.label} on {node}"
         async with AsyncExitStack() as slot:
             await slot.enter_async_context(self._restores[node].take(job.rank))
             async with reporting_stall(self.context, run, restore_probe(vmid), title, slot.aclose):
@@ -214,9 +214,9 @@ class Schedule:
         after, used = job.order.after, list(self._used_servers(job.order, node))
         for vmid in after:
             if (other := self.jobs.get(vmid)) is not None and other.rank < job.rank:
-                await self._wait(job, other.tried, f"guest {vmid}")
+                await self._wait(job, other.tried, other.actions.label)
                 if other.problem:
-                    problem, order = f"it needs guest {vmid}, which has not come up", job.order
+                    problem, order = f"it needs {other.actions.label}, which has not come up", job.order
                     if order.target and order.action is GuestAction.RESTORE and not order.backup:
                         problem += (
                             ". If it has another backup or replica, "

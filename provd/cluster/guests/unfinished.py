@@ -57,22 +57,22 @@ async def settle(context: Context, move: UnfinishedMove) -> None:
         output = await output_of(partial(run_on_node, context, move.target), move_config.settle_command(move))
     else:
         output = await output_of(admin.run, move_config.take_back_command(move))
-    await report_notes(context, vmid, orphan_warnings(output))
+    await report_notes(context, move.guest.label, orphan_warnings(output))
     if output.endswith("returned\n"):
         await context.fleet.change(
             lambda change: guest_orders.set_came_without(change.db, context.host_id, vmid, ())
         )
         await context.fleet.change(lambda change: forget_move(change.db, context.host_id, move.guest))
-        message = f"guest {vmid} was not restored on {move.target}, so it is back on {context.node}"
+        message = f"{move.guest.label} was not restored on {move.target}, so it is back on {context.node}"
         if not is_online:
             message += f". {move.target} is offline, so half written volumes of it may stay on its storages"
         await context.report(Event.GUEST_STAYS, message, Level.WARNING)
 
 
-async def report_notes(context: Context, vmid: int, notes: Sequence[str]) -> None:
+async def report_notes(context: Context, label: str, notes: Sequence[str]) -> None:
     """Log each note about a guest's restore as a warning of the operation."""
     for note in notes:
-        await context.report(Event.GUEST_WITHOUT_DISKS, f"guest {vmid}: {note}", Level.WARNING)
+        await context.report(Event.GUEST_WITHOUT_DISKS, f"{label}: {note}", Level.WARNING)
 
 
 async def _is_restoring(context: Context, move: UnfinishedMove) -> bool:
@@ -92,13 +92,13 @@ async def settle_all(context: Context, *, waits_for: Collection[int] | None = No
     async def attempt(move: UnfinishedMove) -> str:
         if waits_for is not None and move.guest.vmid not in waits_for and await _is_restoring(context, move):
             running.append(move)
-            message = f"the earlier restore of guest {move.guest.vmid} still runs on {move.target}"
+            message = f"the earlier restore of {move.guest.label} still runs on {move.target}"
             await context.report(Event.GUEST_STAYS, message, Level.WARNING)
             return ""
         try:
             await settle(context, move)
         except (ClusterFailed, SshFailed) as exc:
-            return f"guest {move.guest.vmid} may be half restored on {move.target}: {exc}"
+            return f"{move.guest.label} may be half restored on {move.target}: {exc}"
         return ""
 
     if not context.has_unfinished(SETTLE_RESCUE.name):

@@ -60,7 +60,7 @@ def let_stay(change: Change, host_id: HostId, vmid: int, by: str) -> None:
     failback.release(change.db, host_id, guest)
     lines = "".join(f"; it stays without {key}: {value}" for key, value in guest.left)
     pending = f". {guest.owed}" if guest.owed != PendingUndo() else ""
-    message = f"{by} lets the rescued guest {vmid} stay as it is{lines}{pending}"
+    message = f"{by} lets the rescued {guest.label} stay as it is{lines}{pending}"
     change.note(NewActivity(event=Event.HOST_CONFIGURED, message=message, host_id=host_id))
 
 

@@ -60,7 +60,7 @@ class GuestFailback:
             plan = await self._guarded(planner, plan, partial(self._migrate_back, planner, plan))
         await self.context.fleet.change(partial(self._finish, plan))
         message = " ".join(["It is back.", *plan.belongings.notes]) if plan.stored else plan.message
-        await self.context.report(Event.GUEST_MOVES, f"guest {self.vmid}: {message}")
+        await self.context.report(Event.GUEST_MOVES, f"{plan.guest.label}: {message}")
         return plan.belongings.lacks
 
     async def use_old(self, spares: Collection[Spare]) -> None:
@@ -91,7 +91,7 @@ class GuestFailback:
         await self._guarded(planner, plan, partial(self._reconfigure, plan))
         await self._observe(guest)
         if now := ", ".join(f"{key} is {value.partition(',')[0]}" for key, value in lines):
-            await context.report(Event.GUEST_RESTORED, f"guest {self.vmid} has its old data again: {now}")
+            await context.report(Event.GUEST_RESTORED, f"{stored.label} has its old data again: {now}")
 
     async def _settle(self) -> None:
         """Finish or revert the interrupted rescue of this guest.
@@ -179,7 +179,7 @@ class GuestFailback:
         if stored is None or not (lines or plan.moves):
             return plan
         keys = ", ".join([*plan.moves, *dict(lines)])
-        await self.context.report(Event.GUEST_MOVES, f"changing {keys} of guest {self.vmid}")
+        await self.context.report(Event.GUEST_MOVES, f"changing {keys} of {stored.label}")
         command = commands.refit_command(
             stored, lines, plan.belongings.returned, plan.moves, SHUTDOWN_SECONDS
         )

@@ -123,6 +123,10 @@ async def _return(context: Context) -> str:
         *(spare.guest.vmid for spare in spares if any(map(spare.is_called, orders.use_old))),
     }
 
+    labels = {
+        guest.vmid: guest.label for guest in (*(spare.guest for spare in spares), *_records(context).values())
+    }
+
     async def show(vmid: int, stage: GuestStage, detail: str = "") -> None:
         """Store the guest's progress, if it is among those ordered to return."""
         if vmid in orders.guests:
@@ -138,14 +142,15 @@ async def _return(context: Context) -> str:
 
     problems, warnings = [], []
     for vmid in sorted(vmids, key=return_order):
+        label = labels.get(vmid, f"Guest {vmid}")
         await show(vmid, GuestStage.MOVING)
         try:
             if lacks := await _return_guest(context, vmid, orders):
-                warnings.append(f"Guest {vmid}: {' '.join(lacks)}")
+                warnings.append(f"{label}: {' '.join(lacks)}")
                 await context.report(Event.GUEST_WITHOUT_DISKS, warnings[-1], Level.WARNING)
             await show(vmid, GuestStage.DONE, " ".join(lacks))
         except (ClusterFailed, SshFailed, DeadlinePassed, Conflict) as exc:
-            problems.append(f"Guest {vmid}: {str(exc).removesuffix('.')}.")
+            problems.append(f"{label}: {str(exc).removesuffix('.')}.")
             await context.report(Event.GUEST_STAYS, problems[-1], Level.WARNING)
             await show(vmid, GuestStage.FAILED, str(exc))
     if read(lambda db: failback.spares(db, context.host_id)):

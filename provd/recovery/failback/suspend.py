@@ -80,7 +80,7 @@ class GuestSuspension:
             await admin.run(ignore_command(sid))
         for client in reversed(clients):
             message = (
-                f"shutting {client.label} down while guest {self.vmid}, which serves its storage, restarts"
+                f"shutting {client.label} down while {plan.guest.label}, which serves its storage, restarts"
             )
             await self.context.report(Event.GUEST_MOVES, message)
             await self.output(client.node, commands.shutdown_command(client, SHUTDOWN_SECONDS))
@@ -150,10 +150,10 @@ class GuestSuspension:
             await self.output(guest.node, commands.wait_command(vmid))
             if not await self._runs(guest):
                 if why := await self.wait_for_server(server, guest.node):
-                    raise ClusterFailed(f"guest {vmid} stays off: {why}")
+                    raise ClusterFailed(f"{guest.label} stays off: {why}")
                 done = await self.run(guest.node, guests.guest_command(guest.kind, "start", vmid))
                 if not await self._runs(guest):
-                    problems.append(f"guest {vmid} did not start again: {done.last_lines}")
+                    problems.append(f"{guest.label} did not start again: {done.last_lines}")
             server = vmid
         if problems:
             raise ClusterFailed("; ".join(problems))

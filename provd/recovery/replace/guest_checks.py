@@ -193,17 +193,16 @@ def servers(facts: ReplacementFacts) -> Check | None:
 
 def _stays_off(facts: ReplacementFacts, found: GuestRecovery) -> tuple[str, str]:
     """Return why an infrastructure guest does not start after the replacement, and what the owner can do."""
-    vmid, plan = found.guest.vmid, facts.outlook
+    vmid, label, plan = found.guest.vmid, found.guest.label, facts.outlook
     if vmid in plan.could_start and (vmid in plan.chosen or has_its_disks(found)):
-        return "needs a server that is not chosen", f"Choose the server of guest {vmid} too."
+        return "needs a server that is not chosen", f"Choose the server of {label} too."
     if vmid in plan.could_start:
-        return "is not chosen", f"Choose guest {vmid} in the dialog, or add `--restore-guest {vmid}`."
+        return "is not chosen", f"Choose {label} in the dialog, or add `--restore-guest {vmid}`."
     if found.replica is not None or found.backup is not None:
         verdict = "needs its replica" if found.replica else "has a backup that lacks some of its data"
-        return verdict, f"Bring guest {vmid} up first, with `provd host rescue {facts.name}`."
+        return verdict, f"Bring {label} up first, with `provd host rescue {facts.name}`."
     step = (
-        f"Set guest {vmid} up again as in `provd manual backup-server`. "
-        f"The page of {facts.name} lists the rest."
+        f"Set {label} up again as in `provd manual backup-server`. The page of {facts.name} lists the rest."
     )
     return "has no backup that provd can restore", step
 

@@ -154,7 +154,7 @@ def _restores(facts: ReplacementFacts, stopped: Collection[int]) -> Sequence[Gue
         if (guest := recoveries.get(vmid)) is None:
             raise Invalid(f"provd found no guest {vmid} of {facts.name}", "restore_guests")
         if not facts.outlook.can_restore(guest):
-            raise Invalid(f"provd does not restore guest {vmid}. {guest.message}", "restore_guests")
+            raise Invalid(f"provd does not restore {guest.guest.label}. {guest.message}", "restore_guests")
         # A server that is down, or a data disk of the node, can have a newer one. Without a name, a guest
         # with a final backup would get that one, even if it is gone.
         is_open = guest.guest.waits_for or (guest.guest.unsearched and vmid not in facts.backed_up_guests)

@@ -81,16 +81,17 @@ async def _recover(context: Context) -> str:
     again = f"To do what is left, run `{_command_of(context.host, orders)}`."
     advice = [again] if problems and any(order.target for order in orders.guests) else []
     progress = read(lambda db: guest_progress.of(db, operation))
+    labels = {guest.vmid: f"guest {guest.vmid}" for guest in progress}
+    labels |= {task.vmid: task.label for task in read(lambda db: guest_orders.of(db, context.host_id))}
     for guest in progress:
         if guest.vmid not in ordered and guest.stage is not GuestStage.STAYS:
-            problems.append(f"guest {guest.vmid} stays behind: {guest.detail.removesuffix('.')}")
+            problems.append(f"{labels[guest.vmid]} stays behind: {guest.detail.removesuffix('.')}")
     if problems:
         done = ", ".join(str(guest.vmid) for guest in progress if guest.stage is GuestStage.DONE)
         good = f"These guests are done: {done}. " if done else ""
         raise ClusterFailed(f"{good}{capitalized('; '.join(problems))}.", advice=advice)
     staying = {guest.vmid for guest in progress if guest.stage is GuestStage.STAYS}
-    labels = {task.vmid: task.label for task in read(lambda db: guest_orders.of(db, context.host_id))}
-    names = listed([labels.get(vmid, f"guest {vmid}") for vmid in sorted(staying)])
+    names = listed([labels[vmid] for vmid in sorted(staying)])
     return NOT_RESCUED.format(names) if staying else ""
 
 

@@ -53,7 +53,7 @@ def run(monkeypatch):
                 started[one.vmid] = trio.current_time()
                 return look.stored.node
 
-            return run_orders.Job(rank, one, AsyncMock(bring=bring, start=start))
+            return run_orders.Job(rank, one, AsyncMock(bring=bring, start=start, label=f"VM {one.vmid}"))
 
         monkeypatch.setattr(run_orders, "wait_until_answers", wait_until_answers)
         monkeypatch.setattr(run_orders, "run_on_node", AsyncMock(side_effect=ClusterFailed("no answer")))
@@ -89,12 +89,12 @@ async def test_a_server_that_had_to_wait_overtakes_the_queue(run, autojump_clock
 async def test_a_failure_stops_only_the_guests_that_need_that_one(run, autojump_clock):
     orders = order(1, "b", "nas", after=(NAS,)), order(2, "b"), order(NAS, "a"), order(DNS, "a")
     started, problems = await run(*orders, fails=(DNS, NAS))
-    assert (started, problems[2:]) == ({2: 0}, ["guest 1: it needs guest 9, which has not come up"])
+    assert (started, problems[2:]) == ({2: 0}, ["VM 1: it needs VM 9, which has not come up"])
 
 
 async def test_a_silent_server_stops_only_its_clients(run, autojump_clock):
     orders = order(1, "b", "nas", after=(NAS,)), order(2, "b"), order(NAS, "a"), order(DNS, "a")
-    assert await run(*orders, silence="silent") == ({DNS: 0, NAS: BOOT, 2: BOOT}, ["guest 1: silent"])
+    assert await run(*orders, silence="silent") == ({DNS: 0, NAS: BOOT, 2: BOOT}, ["VM 1: silent"])
 
 
 async def test_guests_that_need_each_other_do_not_wait_for_ever(run, autojump_clock):

@@ -27,7 +27,7 @@ async def test_a_rescue_does_not_wait_for_a_restore_that_it_leaves_out(tmp_path)
                 "guests": [{"vmid": 101, "target": "pve2"}],
             }
             second = await run(world, "/api/hosts/1/rescue", body)
-            assert "restore of guest 100 still runs on pve1" in " ".join(await world.messages(second))
+            assert "restore of CT 100 (CT100) still runs on pve1" in " ".join(await world.messages(second))
             assert "settle_rescue" in await owed(world)
             # Unlike the lab, Proxmox VE lists no guest whose configuration a restore has put aside.
             with closing(sqlite3.connect(world.database)) as db, db:
