@@ -58,7 +58,8 @@ def _start(
     failback.put_orders(change.db, operation.id, orders)
     waiting = (GuestProgress(vmid, GuestStage.WAITING) for vmid in orders.guests)
     guest_progress.put(change.db, operation.id, *waiting)
-    names = ", ".join([*(f"guest {vmid}" for vmid in orders.guests), *orders.use_old])
+    rescued = failback.of(change.db, host.id)
+    names = ", ".join([*(rescued[vmid].label for vmid in orders.guests), *orders.use_old])
     message = f"{operation.started_by} brings back {names}"
     change.note(NewActivity(event=Event.REPAIR_STARTED, message=message, host_id=host.id))
 

@@ -131,7 +131,7 @@ class GuestSuspension:
             if role.storage or role.path
         ]
         if roles and not ((guest := await self.stored(vmid)) and await self._runs(guest)):
-            return f"guest {vmid} does not run"
+            return f"{roles[0].label} does not run"
         for role in roles:
             if why := await wait_until_answers(partial(self.run, node), role):
                 await self.context.report(Event.GUEST_NOT_STARTED, why, Level.WARNING)
