@@ -217,7 +217,7 @@ async def test_an_old_backup_on_a_data_disk_waits_until_the_storage_with_the_new
         set_disabled(terminal, "nas", True)
         _, said = await terminal.run(f"host replace pve1 {OFF} --restore-guest 100 --start-restored {GO}")
         assert re.search(r"may have newer data than usb:.* `provd host guests pve1`", said)
-        assert "Enable the storage if it is disabled" in (await terminal.run("host guests pve1"))[1]
+        assert "enable it if it is disabled" in (await terminal.run("host guests pve1"))[1]
         set_disabled(terminal, "nas", False)
         assert "Its newest suitable backup is 10 h old: nas:" in (await terminal.run("host guests pve1"))[1]
         await terminal.tend_guests(ran={100, 101})

@@ -486,14 +486,19 @@ def _way_to_copies(guest: GuestCondition) -> Iterator[str]:
         yield f"{storages} is on a data disk or share of {guest.node}. provd looks there when it is back."
     elif not guest.backups_wait_for:
         yield (
-            "A backup or replica there may be intact. Enable the storage if it is disabled, mount its disk, "
-            "or bring its server back. Then check again."
+            "A backup or replica there may be intact, so check again when it answers. For a storage, enable "
+            "it if it is disabled, mount its disk, or bring its server back."
         )
     elif guest.holds_own_backup:
         yield "provd cannot restore it from a storage that needs this guest itself."
         if any(server.role in HOLD_DATA for server in guest.backups_wait_for):
             yield _survivors(guest)
         yield "`provd manual backup-server` shows how to reach the backups. Never remove and add the storage."
+    elif any(server.proof is Proof.NAME for server in guest.backups_wait_for):
+        yield (
+            "By its name, this guest may serve that storage. If it does, restore or start the guest from "
+            "what provd has found. Otherwise make the storage readable first, because it may have newer data."
+        )
 
 
 def _survivors(guest: GuestCondition) -> str:

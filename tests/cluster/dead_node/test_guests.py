@@ -301,6 +301,15 @@ def test_only_a_server_goes_on_without_the_backups_behind_a_stopped_server(vmid,
     assert may_have_newer_data(evolve(guest, has_unread_backup=True), SURVEY.at)
 
 
+@pytest.mark.parametrize(("storage", "is_guessed"), [("off-site", True), ("pbs", False)])
+def test_a_guessed_server_of_an_unread_storage_leaves_the_choice_to_the_owner(storage, is_guessed):
+    seen = evolve(condition(Place.ABSENT, backup=900, unsearched=[storage]), vmid=PBS)
+    recovery = recovery_of(Outage(SERVERS, down=[PBS]).explain(seen), SURVEY.at)
+    assert ("this guest may serve that storage" in recovery.message) == is_guessed
+    assert may_have_newer_data(recovery.guest, SURVEY.at) == is_guessed
+    assert "restore" in finding_of(recovery).actions
+
+
 async def test_a_guest_on_a_data_disk_can_start_from_its_replica(lab):
     lab.replicate("tank/vm-100-disk-0")
     found = await lab.recovery("scsi0: tank:vm-100-disk-0\n")
