@@ -87,7 +87,7 @@ async def _recover(context: Context) -> str:
         if guest.vmid not in ordered and guest.stage is not GuestStage.STAYS:
             problems.append(f"{labels[guest.vmid]} stays behind: {guest.detail.removesuffix('.')}")
     if problems:
-        done = ", ".join(labels[guest.vmid] for guest in progress if guest.stage is GuestStage.DONE)
+        done = ", ".join(str(guest.vmid) for guest in progress if guest.stage is GuestStage.DONE)
         good = f"These guests are done: {done}. " if done else ""
         raise ClusterFailed(f"{good}{capitalized('; '.join(problems))}.", advice=advice)
     staying = {guest.vmid for guest in progress if guest.stage is GuestStage.STAYS}
