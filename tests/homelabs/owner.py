@@ -102,7 +102,7 @@ class Owner:
         plan, wishes = await self._plan("rescue", {"old_system_is_off": True, "leave_out": others})
         if plan["confirmation"]["guests"] or plan["needs_lower_votes"]:
             await self._carry_out("rescue", **plan["confirmation"])
-        problems = re.split(r"[Gg]uest \d+: ", "".join(self.failures[-1:]))[1:]
+        problems = re.split(r"(?:CT|VM) \d+(?: \(\S+\))?: ", "".join(self.failures[-1:]))[1:]
         if problems and all("now offers" in one for one in problems):
             # A backup that the first plan could not open has lacked a volume, or was too old.
             self.failures.pop()
