@@ -8,6 +8,7 @@ import shutil
 import sqlite3
 import sys
 import tarfile
+import time
 import zlib
 from contextlib import asynccontextmanager, closing
 from functools import partial
@@ -27,6 +28,7 @@ OUT = Path("recorded")
 IS_FIRST = provd.__version__ == snapshots.FIRST
 SECONDS = 900
 NOT_RECORDED = ("usr/local/", "etc/ssh/", "root/.ssh/")
+UNDO_FILES = "priv/provd-paused-replication/*.json"
 LISTS = ("hosts", "operations", "activity?limit=1000", "sightings", "images", "images/uploads")
 OPTIONS = {
     "address": {"cidr": "192.0.2.13/24", "gateway": "192.0.2.1", "dns": "192.0.2.53"},
@@ -118,10 +120,11 @@ async def take(world, name, condition="operations WHERE outcome IS NULL", **more
 
 
 async def take_with_volumes(world, name, *condition):
-    """Take a snapshot that also has the guests' settings and data, and the files that a rescue keeps."""
+    """Take a snapshot that also has the guests' settings and data, and provd's files in /etc/pve."""
     state, pve = json.loads(world.cluster.read().dump()), world.cluster.pve
     contents = {key: state[key] for key in ("guests", "volumes", "storages", "replication", "ha_resources")}
-    files = {str(file.relative_to(pve)): file.read_text() for file in pve.glob("nodes/*/*/*.conf.*")}
+    kept = (*pve.glob("nodes/*/*/*.conf.*"), *pve.glob(UNDO_FILES))
+    files = {str(file.relative_to(pve)): file.read_text() for file in kept}
     await take(world, f"stopped/{name}", *condition, contents=json.dumps(contents), cluster_files=files)
 
 
@@ -240,6 +243,22 @@ async def rebuild():
         assert (await world.until_over(operation))["outcome"] == "done"
 
 
+async def rebuild_before_boot():
+    """The node has left its cluster. Its disk is intact, and it has not yet booted by PXE."""
+    from deploy.lab.cluster.state import Guest
+    from deploy.lab.machine.machine import Phase
+
+    async with running() as world:
+        machine, host = await member(world)
+        with world.cluster.edit() as state:
+            state.guests.append(Guest(vmid=100, node="pve3"))
+        machine.pace = SECONDS  # It stays in its firmware.
+        await world.rebuild(host, drain=True)
+        await machine.wait_phase(Phase.FIRMWARE)
+        has_left = "steps, departures WHERE name = 'boot' AND started_at NOT NULL AND stage = 'left'"
+        await take(world, "stopped/rebuild-left", has_left)
+
+
 async def printed(directory, words):
     while not any(words in file.read_text() for file in directory.glob("*")):
         await trio.sleep(0.02)
@@ -319,6 +338,45 @@ async def dead_member():
         await world.call("POST", "/api/hosts/1/guests/check")
         assert (await order(world, 103, "replica"))["outcome"] == "done"
         await take(world, "stopped/replica-started", "leftovers")
+
+
+async def failover():
+    """HA starts VM 100 from its replica. Without an operation, 0.8.0 removes its job and renames its volume.
+
+    When pve3 is back, its pool has no room for a new replica, so the job stays removed.
+    """
+    from deploy.lab.cluster import contents, ha, transfers
+    from deploy.lab.cluster.state import Guest, HaResource, ReplicationJob, Storage
+
+    disk = "tank:vm-100-disk-0"
+    async with running() as world:
+        machine, _ = await member(world)
+        guest = Guest(vmid=100, node="pve3", config={"scsi0": f"{disk},size=1G"})
+        job = ReplicationJob(id="100-0", guest=100, source="pve3", target="pve1")
+        with world.cluster.edit() as state:
+            state.storages.append(Storage(storage="tank", type="zfspool"))
+            state.guests.append(guest)
+            state.replication.append(job)
+            state.ha_resources.append(HaResource(sid="vm:100", node="pve3"))
+            contents.write(state, "pve3", disk, "replicated")
+            transfers.replicate(state, guest, job, time.time() - 300)
+            contents.describe(state)
+            contents.write(state, "pve3", disk, "before the failover")
+        await world.call("POST", "/api/hosts/1/snapshots")
+        await world.power_off(machine)
+        is_removed = "paused_replication WHERE record ->> '$.jobs[0].is_gone'"
+        (await copy_when(world, is_removed)).close()
+        with world.cluster.edit() as state:
+            ha.recover(state, "pve3")
+            contents.write(state, "pve1", disk, "after the failover")
+        await take_with_volumes(world, "jobs-removed", is_removed)
+
+        with world.cluster.edit() as state:
+            contents.storage_of(state, disk).free["pve3"] = 1 << 20
+        await world.power_on_member(machine)
+        unfinished = partial(world.call, "GET", "/api/hosts/1/leftovers")
+        await world.when(unfinished, lambda found: "a new replica needs" in str(found))
+        await take_with_volumes(world, "jobs-without-room", is_removed)
 
 
 async def replacement():
@@ -550,6 +608,8 @@ if __name__ == "__main__":
         later += (recovery_copy, restart_rollout, dead_member, replacement)
     if any(Path("provd").glob("**/forecast")):
         later += (rescue_and_return, move, addition, manual_replacement, selftest, saved_files, repair)
+    if provd.__version__ == "0.8.0":
+        later += (rebuild_before_boot, failover)
     if IS_FIRST:  # Its lab waits too briefly for a busy machine.
         sys.modules[open_world.__module__].PATIENCE = SECONDS
     watch_tokens()

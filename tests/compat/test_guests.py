@@ -1,7 +1,10 @@
 """Guests that a release has rescued or backed up come back with their data after an update."""
 
+from functools import partial
+
 from compat.test_operations import finish, replayed, stopped
 from deploy.lab.cluster import contents
+from deploy.lab.cluster.programs import main as run_program
 from endtoend.recovery.test_going_home import data
 from endtoend.recovery.test_guest_tasks import guest
 from endtoend.updates.small_clusters import dry_run, running
@@ -56,6 +59,27 @@ async def test_an_old_volume_stays_protected_and_can_be_used(tmp_path, file):
         await assert_returned(world)
         await assert_done(world, await world.call("POST", RETURN, {"use_old": [DISK]}, expect=202))
         assert data(world, 103) == {"scsi0": "newer", "unused0": f"data of {DISK}"}
+
+
+@stopped("jobs-removed", "jobs-without-room")
+async def test_a_removed_replication_job_comes_back_and_spares_the_old_volume(tmp_path, file):
+    async with replayed(tmp_path, file) as (world, replay):
+        machine = world.member_machine(3)
+        await replay.update()
+        unfinished = partial(world.call, "GET", "/api/hosts/1/leftovers")
+        assert world.cluster.read().replication == []
+        assert "100-0" in str(await unfinished())
+        with world.cluster.edit() as state:
+            contents.storage_of(state, "tank").free.clear()
+        await world.power_on_member(machine)
+        await world.when(unfinished, lambda found: not found["leftovers"])
+
+        assert run_program(world.cluster.machine_root("pve1"), "pvesr", "schedule-now", "100-0") == 0
+        [old_volume] = (await world.call("POST", f"{RETURN}?dry_run=true", {}))["volumes"]
+        state = world.cluster.read()
+        assert [(job.target, job.disable) for job in state.replication] == [("pve3", False)]
+        assert contents.read(state, "pve3", "tank:vm-100-disk-0") == "after the failover"
+        assert contents.read(state, "pve3", old_volume["volume"]) == "before the failover"
 
 
 @stopped("move-started", "move-waiting")

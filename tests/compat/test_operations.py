@@ -7,6 +7,7 @@ import pytest
 
 from compat.replay import Replay
 from compat.snapshots import FIRST, RELEASES
+from deploy.lab.cluster.programs import main as run_program
 from deploy.lab.machine.packages import KERNEL, NEW_KERNEL, offer_updates, running_kernel
 from deploy.lab.runtime import SIMULATOR
 from endtoend.world import open_world
@@ -74,6 +75,17 @@ async def test_a_member_that_still_runs_is_rebuilt(tmp_path, file):
         await replay.run_member()
         await replay.update()
         await finish(replay, can_erase=True)
+        await assert_rebuilt(world, replay)
+
+
+@stopped("rebuild-left")
+async def test_a_node_that_has_left_its_cluster_boots_the_installer(tmp_path, file):
+    async with replayed(tmp_path, file) as (world, replay):
+        replay.machine = world.member_machine(3)
+        assert run_program(world.cluster.machine_root("pve1"), "pvecm", "delnode", "pve3") == 0
+        await replay.update()
+        world.power_on(replay.machine)
+        await finish(replay)
         await assert_rebuilt(world, replay)
 
 
