@@ -107,14 +107,14 @@ grub-mkimage grub-common"
 
 works() { "$1" -I -c 'import sys, ensurepip; sys.exit(sys.version_info < (3, 11))' 2>/dev/null; }
 
-# The first Python 3.11 or newer. As root, installs it if necessary. Debian's comes first: the service uses it, and one
-# that pyenv has compiled is a fifth slower.
+# The first Python 3.11 or newer. As root, installs one if there is none. Debian's comes first: the service uses it, and
+# one that pyenv has compiled is a fifth slower.
 find_python() {
     local candidate
-    [ -n "${PYTHON:-}" ] || works /usr/bin/python3 || apt_install python3 python3-venv || true
     for candidate in ${PYTHON:-} /usr/bin/python3 python3 python3.13 python3.12 python3.11; do
         works "$candidate" && { command -v "$candidate"; return; }
     done
+    apt_install python3 python3-venv && works /usr/bin/python3 && { echo /usr/bin/python3; return; }
     fail "Python 3.11 or newer with the module venv is required. Run: apt install python3 python3-venv"
 }
 
@@ -139,7 +139,8 @@ make_venv() {
     if [ -n "$uv" ]; then
         install=("$uv" pip install --quiet --python "$directory/bin/python" -r -)
     else
-        install=("$directory/bin/python" -I -m pip install -qq --disable-pip-version-check -r /dev/stdin)
+        # Most modules are never imported, and Python compiles the others then.
+        install=("$directory/bin/python" -I -m pip install -qq --disable-pip-version-check --no-compile -r /dev/stdin)
     fi
     say "installing Python packages into $directory"
     with_progress "${install[@]}" --require-hashes <<<"$lock" \

@@ -13,7 +13,8 @@ from attrs import evolve
 
 from deploy.lab import homelab
 from deploy.lab.cluster.cluster import Cluster
-from deploy.lab.demo import guests, owner, phone, requirements, tour
+from deploy.lab.cluster.program_server import program_server, share_address
+from deploy.lab.demo import guests, once, owner, phone, requirements, tour
 from deploy.lab.demo.steps import MORTAL
 from deploy.lab.machines import ALL_MEMBERS, NEW, UNKNOWN
 from deploy.lab.new_installation import as_new_installation
@@ -41,11 +42,14 @@ def main() -> int:
     run.add_argument("--pace", type=float, default=1.2, help="duration of each simulated step in seconds")
     run.add_argument("--poll-seconds", type=float, default=1.0, help="seconds between two requests to provd")
     run.add_argument("--tour", action="store_true", help="tell the bar of the demo what comes next")
-    ready = commands.add_parser("ready", help="set provd up, and wait until the demo can begin")
+    ready = commands.add_parser("ready", help="set provd up, and wait until the tour can begin")
     ready.add_argument("directory", type=Path)
     ready.add_argument("--dead", action="store_true", help=f"the disk of {MORTAL} dies; needs `run --tour`")
     ready.add_argument("--resumed", action="store_true", help="the lab has run before, so a node may be off")
+    install = commands.add_parser("install", help="install one machine of a new lab, and show its states")
+    install.add_argument("directory", type=Path)
     arguments = parser.parse_args()
+    share_address(arguments.directory)
     try:
         if arguments.command == "check":
             requirements.check_ports(arguments.directory, arguments.port)
@@ -56,7 +60,7 @@ def main() -> int:
                 arguments.directory,
                 port=arguments.port,
                 members=0,
-                specs=tuple(evolve(one, router=ROUTER) for one in specs),
+                specs=tuple(evolve(spec, router=ROUTER, has_updates=not arguments.bare) for spec in specs),
                 trusted=not arguments.connect,
                 own_images=True,
                 cluster_name="homelab",
@@ -73,8 +77,11 @@ def main() -> int:
             print(f"created the lab; configuration for provd: {made.configuration}")
         elif arguments.command == "ready":
             trio.run(_ready, homelab.Lab.open(arguments.directory), arguments.dead, arguments.resumed)
+        elif arguments.command == "install":
+            trio.run(_install, homelab.Lab.open(arguments.directory))
         else:
             made = homelab.Lab.open(arguments.directory)
+            program_server()
             trio.run(_run, made, arguments.pace, arguments.poll_seconds, arguments.tour)
     except CannotStart as error:
         print(f"\n{error}", file=sys.stderr)
@@ -89,6 +96,12 @@ async def _ready(made: homelab.Lab, dead: bool, is_resumed: bool) -> None:
     async with made.client(os.environ.get("PROVD_API_TOKEN")) as client:
         client.timeout = None  # Each stage has a time limit.
         await owner.settle_in(made, client, dead=dead, is_resumed=is_resumed)
+
+
+async def _install(made: homelab.Lab) -> None:
+    async with made.client(os.environ.get("PROVD_API_TOKEN")) as client:
+        await owner.wait_for_lab(made, client, is_resumed=False)
+        await once.install(client, made.specs[0].mac)
 
 
 async def _run(made: homelab.Lab, pace: float, poll_seconds: float, has_tour: bool) -> None:

@@ -130,6 +130,7 @@ class Lab:
             faults=Faults(memory_fails=spec.memory_fails),
             pace=pace,
             on_event=say,
+            on_install=_offer_updates if spec.has_updates else None,
         )
 
     def hypervisor(self, *, pace: float, say: Callable[[str], None]) -> Hypervisor:
@@ -263,7 +264,7 @@ def add_life(cluster: Cluster) -> None:
     with cluster.edit() as state:
         for node in state.nodes.values():
             if node.root:
-                offer_updates(Path(node.root), [*TOOLS, *KERNEL], pace=0.7)
+                _offer_updates(Path(node.root))
         state.guests += [
             Guest(vmid=100, node="pve1", name="dns"),
             Guest(vmid=101, node="pve1", name="files", type="lxc"),
@@ -275,6 +276,10 @@ def add_life(cluster: Cluster) -> None:
             Storage(storage="local-lvm", type="lvmthin"),
             Storage(storage="nas", type="nfs", content="images,backup", shared=True),
         ]
+
+
+def _offer_updates(root: Path) -> None:
+    offer_updates(root, [*TOOLS, *KERNEL], pace=0.7)
 
 
 def _provisioning(lab: Lab, cluster: Cluster, credentials: dict[str, str]) -> dict[str, Any]:

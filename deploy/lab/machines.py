@@ -21,6 +21,8 @@ class LabMachine:
     """provd switches it on and off with a smart plug, and the operator leaves it alone."""
     router: str = ""
     """Its gateway and name server. Empty: the first address of its subnet, which pve1 has too."""
+    has_updates: bool = False
+    """The repositories have newer packages than the installer, so each new system has updates."""
 
 
 MACHINES = (

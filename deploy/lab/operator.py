@@ -20,27 +20,34 @@ READY_POLL_SECONDS = 0.2
 
 
 async def wait_for_rebuilds(client: httpx.AsyncClient, specs: Sequence[LabMachine]) -> None:
-    """Wait until provd accepts a rebuild of each idle registered machine. Raises `CannotStart`."""
-    async with stage("waiting until provd can rebuild each host") as set_reason:
-        while blocker := await _first_blocker(client, {spec.mac for spec in specs if spec.register}):
+    """Wait until the machines are registered, and provd would install each idle one that is no node.
+
+    Raises `CannotStart`.
+    """
+    async with stage("waiting until provd can install a machine") as set_reason:
+        while blocker := await _first_blocker(client, specs):
             set_reason(blocker)
             await trio.sleep(READY_POLL_SECONDS)
 
 
-async def _first_blocker(client: httpx.AsyncClient, macs: set[str]) -> str:
+async def _first_blocker(client: httpx.AsyncClient, specs: Sequence[LabMachine]) -> str:
+    macs = {spec.mac for spec in specs if spec.register}
+    node_macs = {spec.mac for spec in specs if spec.hostname}
     try:
         hosts = (await client.get("/api/hosts")).raise_for_status().json()["hosts"]
         if missing := macs - {host["mac"].lower() for host in hosts}:
             return f"provd has no plan for {min(missing)} yet"
-        blockers = [await _blocker_of(client, host["id"]) for host in hosts if host["operation_id"] is None]
+        idle = (host for host in hosts if host["operation_id"] is None)
+        blockers = [
+            await _blocker_of(client, host["id"]) for host in idle if host["mac"].lower() not in node_macs
+        ]
     except httpx.HTTPError as error:
         return describe(error)
     return next(filter(None, blockers), "")
 
 
 async def _blocker_of(client: httpx.AsyncClient, host_id: int) -> str:
-    request = {"drain": True, "restart_guests": True}
-    response = await client.post(f"/api/hosts/{host_id}/rebuild?dry_run=true", json=request)
+    response = await client.post(f"/api/hosts/{host_id}/rebuild?dry_run=true", json={})
     plan = response.raise_for_status().json()
     if plan["verdict"] != "blocked":
         return ""

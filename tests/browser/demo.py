@@ -35,6 +35,11 @@ def enter(page: Page, link: str) -> None:
     page.wait_for_load_state()
 
 
+def wait_for_forecast(page: Page) -> None:
+    """provd looks for updates and takes its first forecast after the demo has printed its link."""
+    offer(page, "Let pve3 die").wait_for()
+
+
 def offer(page: Page, label: str) -> Locator:
     return page.locator("#demo").get_by_text(label, exact=True)
 

@@ -60,6 +60,7 @@ def main() -> None:
         page = launch(playwright).new_page(base_url=link, reduced_motion="reduce")
         page.context.set_default_timeout(TIMEOUT * 1000)
         demo.enter(page, link)
+        demo.wait_for_forecast(page)
         walk(page, Path(sys.argv[1]) if sys.argv[1:] else demo.DEPLOY)
 
 

@@ -41,6 +41,7 @@ def test_a_visitor_lets_a_node_die_and_gets_everything_back(tmp_path, chromium, 
             return context.request.get(f"/api/{path}").json()
 
         demo.enter(page, link)
+        demo.wait_for_forecast(page)
         assert [one["guests"] for one in get("recovery/forecast")["gaps"]] == [[113]]
         assert get("health")["attention"] == []
         assert [one["pending_updates"] for one in get("health")["nodes"]] == [4, 4, 4]
@@ -79,6 +80,15 @@ def test_a_visitor_lets_a_node_die_and_gets_everything_back(tmp_path, chromium, 
         at_home = {name: (node, f"{name} later") for name, (node, _) in today.items()}
         at_home |= {"test": ("pve3", "a new system"), "proxy": ("pve2", "proxy later")}  # HA has moved it.
         assert running(cluster) == at_home
+
+        page.goto("/recovery")
+        demo.offer(page, "Back up test").wait_for()
+        screenshots.observe(page, "demo gap")
+        demo.offer(page, "Back up test").click()
+        expect(demo.offer(page, "Back up test")).to_be_hidden()
+        demo.wait_for_forecast(page)
+        assert get("recovery/forecast")["gaps"] == []
+        assert [node["pending_updates"] for node in get("health")["nodes"]] == [4, 4, 4]
 
         for tab in tabs:  # Each of them would refresh at every step of the rebuild.
             tab.close()

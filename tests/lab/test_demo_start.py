@@ -22,11 +22,13 @@ from timeouts import TIMEOUT
 DEPLOY = Path(__file__).parents[2] / "deploy"
 
 
-def failed_demo(directory, **settings):
+def failed_demo(directory, *arguments, **settings):
     """Run `deploy/try`, which must fail without a sign-in link. Returns its messages."""
     usual = {"PROVD_PORT": str(free_port()), "TMPDIR": str(directory), "PROVD_VENV": sys.prefix}
     environ = os.environ | usual | settings
-    done = subprocess.run([DEPLOY / "try"], env=environ, capture_output=True, text=True, timeout=TIMEOUT)
+    done = subprocess.run(
+        [DEPLOY / "try", *arguments], env=environ, capture_output=True, text=True, timeout=TIMEOUT
+    )
     assert (done.returncode, done.stdout) == (1, ""), done.stderr
     assert done.stderr.startswith("checking this computer\n")
     assert "Traceback" not in done.stderr
@@ -64,6 +66,7 @@ def test_a_resumed_lab_needs_its_own_ports(tmp_path):
         ("provd serve", 2, "provd has ended"),
         ("deploy.lab run", 0, "the simulator has ended"),
         ("deploy.lab ready", 1, "the demo did not get ready"),
+        ("deploy.lab install", 1, "the installation did not finish"),
     ],
 )
 def test_names_the_program_that_has_ended_and_keeps_the_log(tmp_path, program, status, cause):
@@ -73,9 +76,12 @@ def test_names_the_program_that_has_ended_and_keeps_the_log(tmp_path, program, s
             "provd serve" | "deploy.lab run" | "deploy.lab ready") exec sleep 3600;;
         esac"""
     write_file(tmp_path / "bin/python", python, 0o755)
-    messages = failed_demo(tmp_path, PROVD_VENV=str(tmp_path))
+    arguments = ["--once"] if program == "deploy.lab install" else []
+    messages = failed_demo(tmp_path, *arguments, PROVD_VENV=str(tmp_path))
     assert (cause in messages, "its last message" in messages) == (True, True)
-    assert Path(messages.split()[-1]).is_file()
+    log = Path(messages.split()[-1])
+    assert log.is_file()
+    assert set(tmp_path.iterdir()) == {tmp_path / "bin", log}
 
 
 def test_a_silent_command_shows_progress_and_keeps_its_exit_status():
@@ -115,8 +121,7 @@ async def test_shows_why_a_plan_is_blocked_and_gives_up(autojump_clock, capsys):
     assert "  5 s: a rebuild is blocked. SSH fails.\n" in capsys.readouterr().err
 
 
-async def test_only_a_resumed_lab_starts_with_an_offline_node(tmp_path, autojump_clock, monkeypatch):
-    monkeypatch.setattr(owner.guests, "back_up", lambda _: None)
+async def test_only_a_resumed_lab_starts_with_an_offline_node(tmp_path, autojump_clock):
     lab = prepare(tmp_path, port=free_port(), members=0, specs=ALL_MEMBERS)
     async with client_for(lambda _: httpx.Response(200)) as client:
         await owner.settle_in(lab, client, dead=False, is_resumed=True)

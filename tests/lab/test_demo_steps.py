@@ -20,6 +20,7 @@ def after(*kinds, outcome="done", on="pve3"):
     [
         ({}, "/recovery", "die"),
         ({"has_discovered": True}, "/add", "die"),
+        ({"has_discovered": True, "has_forecast": False}, "/add", ""),
         (after("rebuild", on="nuc2") | {"has_discovered": True}, "/recovery", "die"),
         (after("rebuild", "update"), "/recovery", "die"),
         (after("update", outcome=None, on="pve1"), "/ops/7", ""),

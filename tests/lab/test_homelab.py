@@ -106,8 +106,8 @@ async def test_serves_the_files_of_the_installer(tmp_path: Path) -> None:
         nursery.cancel_scope.cancel()
 
 
-async def test_waits_until_every_idle_machine_can_be_rebuilt(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Unregistered machines count as not ready. Busy ones are skipped."""
+async def test_waits_until_every_idle_machine_can_be_installed(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Unregistered machines count as not ready. Busy ones and nodes are skipped."""
     monkeypatch.setattr(operator, "READY_POLL_SECONDS", 0)
     hosts = [
         {"id": 1, "mac": FIRST, "operation_id": 7},
@@ -115,7 +115,7 @@ async def test_waits_until_every_idle_machine_can_be_rebuilt(monkeypatch: pytest
         {"id": 3, "mac": MEMBER.upper(), "operation_id": None},
     ]
     registered = iter(range(1, 4))
-    verdicts = {2: ["blocked", "warning", "ok"], 3: ["blocked", "blocked", "ok"]}
+    verdicts = {2: ["blocked", "blocked", "warning"]}
 
     def answer(request: httpx.Request) -> httpx.Response:
         if request.url.path == "/api/hosts":
@@ -129,7 +129,7 @@ async def test_waits_until_every_idle_machine_can_be_rebuilt(monkeypatch: pytest
     async with httpx.AsyncClient(base_url="http://provd", transport=transport) as client:
         with trio.fail_after(TIMEOUT):
             await operator.wait_for_rebuilds(client, MACHINES)
-    assert verdicts == {2: [], 3: []}
+    assert verdicts == {2: []}
 
 
 async def test_a_machine_that_is_on_is_not_powered_on(tmp_path: Path) -> None:

@@ -19,6 +19,8 @@ from deploy.lab.runtime import SIMULATOR, Programs
 
 PROJECT = Path(__file__).parents[3]
 
+_shared_name: uuid.UUID | None = None
+
 
 @frozen(eq=False)
 class ProgramServer:
@@ -40,9 +42,18 @@ def program_server() -> Programs:
     return simulator.programs if simulator else _start()
 
 
+def share_address(lab_directory: Path) -> None:
+    """Give this process's server the address that each other process of this lab gets, one at a time.
+
+    The programs of a machine keep the address of the process that has installed them.
+    """
+    global _shared_name
+    _shared_name = uuid.uuid5(uuid.NAMESPACE_URL, lab_directory.resolve().as_uri())
+
+
 @cache
 def _start() -> ProgramServer:
-    address = f"provd-lab-programs-{uuid.uuid4()}"
+    address = f"provd-lab-programs-{_shared_name or uuid.uuid4()}"
     connection, lab = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
     with lab, listen(address) as listener:
         code = (

@@ -21,5 +21,5 @@ async function load(method = "GET", path = "bar") {
   if (turn === newest) timer = setTimeout(load, 700);
 }
 
-bar.addEventListener("click", ({ target }) => target.id === "demo-wish" && load("POST", `wishes/${target.value}`));
+bar.addEventListener("click", ({ target }) => target.matches("button") && load("POST", `wishes/${target.value}`));
 load();

@@ -45,6 +45,7 @@ def add_replicated(cluster: Cluster) -> None:
         mail.replicas = {"pve2": {disk: time.time() - 300}}
         state.guests.append(mail)
         state.replication.append(ReplicationJob(id="114-0", guest=114, source=MORTAL, target="pve2"))
+        _add_backup(state, mail, BACKUP_AGE)
     _select(cluster)
 
 
@@ -56,12 +57,35 @@ def _select(cluster: Cluster) -> None:
 
 def back_up(cluster: Cluster) -> None:
     """Make last night's backups. Simulated jobs never run, and a lab may resume after weeks."""
-    vmids = backup_jobs.read(cluster.pve).get("nightly", {}).get("vmid", "").split(",")
+    vmids = _selected(cluster)
     with cluster.edit() as state:
         for guest in (one for one in state.guests if str(one.vmid) in vmids and not one.lost):
-            backups.add(
-                contents.storage_of(state, "nas"), guest, time.time() - BACKUP_AGE, is_compressed=True
-            )
+            _add_backup(state, guest, BACKUP_AGE)
+
+
+def without_job(cluster: Cluster) -> str:
+    """Return the name of the guest that the backup job leaves out, if it runs, or else an empty string."""
+    if str(FORGOTTEN) in _selected(cluster):
+        return ""
+    running = (guest for guest in cluster.read().guests if guest.status == "running")
+    return next((guest.name for guest in running if guest.vmid == FORGOTTEN), "")
+
+
+def close_gap(cluster: Cluster) -> None:
+    """Add that guest to the job and back it up now, as the forecast advises its owner to do in Proxmox VE."""
+    with cluster.edit() as state:
+        _add_backup(state, next(guest for guest in state.guests if guest.vmid == FORGOTTEN), age=0)
+    jobs = backup_jobs.read(cluster.pve)
+    jobs["nightly"]["vmid"] += f",{FORGOTTEN}"
+    backup_jobs.write(cluster.pve, jobs)
+
+
+def _selected(cluster: Cluster) -> list[str]:
+    return backup_jobs.read(cluster.pve).get("nightly", {}).get("vmid", "").split(",")
+
+
+def _add_backup(state: ClusterState, guest: Guest, age: float) -> None:
+    backups.add(contents.storage_of(state, "nas"), guest, time.time() - age, is_compressed=True)
 
 
 def is_gone(state: ClusterState, guest: Guest) -> bool:

@@ -33,7 +33,7 @@ class Mailbox:
 
     def ask(self, wish: str) -> None:
         """Does nothing unless the step offers it, because a second window may show an old button."""
-        if wish == self.step().wish:
+        if self.step().offers(wish):
             replace_file(self.directory / "tour-wish", wish.encode())
 
     def close_wish(self) -> None:

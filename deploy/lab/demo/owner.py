@@ -10,6 +10,8 @@ import yaml
 
 from deploy.lab.cluster.cluster import Cluster
 from deploy.lab.cluster.locked_file import replace_file
+from deploy.lab.cluster.machine import Machine
+from deploy.lab.cluster.systemctl import BOOTING
 from deploy.lab.demo import guests
 from deploy.lab.demo.mailbox import Mailbox
 from deploy.lab.demo.steps import MORTAL, Wish
@@ -32,40 +34,38 @@ def _mark(lab: Lab) -> Path:
     return lab.directory / "not-set-up"
 
 
-async def settle_in(lab: Lab, client: httpx.AsyncClient, *, dead: bool, is_resumed: bool) -> None:
-    """Set provd up until the dashboard has everything to show. With `dead`, the node has died by then.
+def is_set_up(lab: Lab) -> bool:
+    return not _mark(lab).exists()
 
-    Raises `CannotStart`.
+
+async def settle_in(lab: Lab, client: httpx.AsyncClient, *, dead: bool, is_resumed: bool) -> None:
+    """Set provd up until the first step of the tour works. With `dead`, the node has died by then.
+
+    The tour then asks for the updates and the forecast. Raises `CannotStart`.
     """
-    cluster, is_new = Cluster.open(lab.cluster_dir), _mark(lab).exists()
-    await _wait_for_provd(client)
-    try:
-        await _wait_for_nodes(cluster)
-    except CannotStart as error:
-        if is_new or not is_resumed:
-            raise
-        say(f"{error}. An earlier run can have caused that: see the dashboard.")
-    if is_new:  # A lab that resumes can have a dead node, which is never ready for a rebuild.
-        await wait_for_rebuilds(client, lab.specs)
+    await wait_for_lab(lab, client, is_resumed=is_resumed)
     if dead:
-        guests.add_replicated(cluster)
-    guests.back_up(cluster)
-    if is_new:
+        guests.add_replicated(Cluster.open(lab.cluster_dir))
+    if not is_set_up(lab):
         async with stage("setting provd up"):
             await _set_up(client, lab.directory / "recovery-key.txt")
         _mark(lab).unlink()
-    async with stage("checking updates and backups"):
-        for path, body in (
-            ("/api/cluster", None),
-            ("/api/cluster/updates", None),
-            ("/api/recovery/check", {}),
-        ):
-            response = await client.post(path, json=body)
-            if is_new:  # provd refuses these without a cluster, or while it resumes an operation.
-                response.raise_for_status()
     if dead:
-        async with stage(f"letting {MORTAL} die"):
+        async with stage(f"taking the forecast, and letting {MORTAL} die"):
             await _let_die(Mailbox(lab.directory))
+
+
+async def wait_for_lab(lab: Lab, client: httpx.AsyncClient, *, is_resumed: bool) -> None:
+    """Wait until provd and the nodes run, and a new lab can install a machine. Raises `CannotStart`."""
+    await _wait_for_provd(client)
+    try:
+        await _wait_for_nodes(Cluster.open(lab.cluster_dir))
+    except CannotStart as error:
+        if not (is_set_up(lab) and is_resumed):
+            raise
+        say(f"{error}. An earlier run can have caused that: see the dashboard.")
+    if not is_set_up(lab):  # A lab that resumes can have a dead node, which is never ready for a rebuild.
+        await wait_for_rebuilds(client, lab.specs)
 
 
 async def _wait_for_provd(client: httpx.AsyncClient) -> None:
@@ -81,15 +81,18 @@ async def _wait_for_provd(client: httpx.AsyncClient) -> None:
 
 async def _wait_for_nodes(cluster: Cluster) -> None:
     async with stage("waiting for the simulated nodes") as set_reason:
-        while names := _offline_with_system(cluster):
+        while names := _booting_nodes(cluster):
             set_reason(f"{', '.join(names)} not online")
             await trio.sleep(READY_POLL_SECONDS)
 
 
-def _offline_with_system(cluster: Cluster) -> list[str]:
-    nodes = cluster.read().nodes
+def _booting_nodes(cluster: Cluster) -> list[str]:
+    """Return the nodes that have a system, and are offline or have not started all services."""
     return [
-        name for name, node in nodes.items() if not node.online and node.root and Path(node.root).exists()
+        name
+        for name, node in cluster.read().nodes.items()
+        if node.root and Path(node.root).exists()
+        if not node.online or Machine(Path(node.root)).path(BOOTING).exists()
     ]
 
 
@@ -98,6 +101,7 @@ async def _set_up(client: httpx.AsyncClient, key_file: Path) -> None:
     key = (await client.post("/api/recovery/key")).raise_for_status().json()
     (await client.put("/api/recovery", json={"recovery_key": key["recovery_key"]})).raise_for_status()
     replace_file(key_file, key["file"].encode(), 0o600)
+    (await client.post("/api/cluster")).raise_for_status()  # By itself, provd looks every 20 seconds.
 
 
 async def _let_die(mailbox: Mailbox) -> None:

@@ -14,6 +14,7 @@ class Wish(StrEnum):
 
     DIE = "die"
     SET_UP = "set-up"
+    BACK_UP = "back-up"
 
 
 @frozen
@@ -23,6 +24,11 @@ class Step:
     href: str = ""
     button: str = ""
     wish: str = ""
+    guest_to_back_up: str = ""
+    """On the page of the forecast, the bar also offers a backup of this guest."""
+
+    def offers(self, wish: str) -> bool:
+        return bool(self.guest_to_back_up) if wish == Wish.BACK_UP else wish == self.wish
 
 
 @frozen(kw_only=True)
@@ -56,6 +62,16 @@ class Facts:
     has_updates: bool = False
     """On any node."""
     has_discovered: bool = False
+    has_forecast: bool = True
+    """With its first one, provd has also backed up the configuration, which a replacement needs."""
+    without_backup_job: str = ""
+    """The name of such a guest, on any node."""
+
+    @property
+    def is_idle(self) -> bool:
+        """Whether all nodes are healthy, and no operation runs."""
+        has_operation = any(operation.outcome is None for operation in self.operations)
+        return self.is_cluster_whole and not (self.rollout or has_operation)
 
 
 def next_step(facts: Facts) -> Step:
@@ -80,7 +96,10 @@ def next_step(facts: Facts) -> Step:
     if not facts.is_cluster_whole:
         text = "The tour goes on when provd sees three or more nodes, all healthy."
         return Step(text, "Show the nodes", "/")
-    return _after_death(facts) or evolve(_suggestion(facts), button=f"Let {MORTAL} die", wish=Wish.DIE)
+    if step := _after_death(facts):
+        return step
+    step = _suggestion(facts)
+    return evolve(step, button=f"Let {MORTAL} die", wish=Wish.DIE) if facts.has_forecast else step
 
 
 def _while_dead(facts: Facts) -> Step:

@@ -6,77 +6,97 @@ from typing import Any
 
 import httpx
 import trio
-from attrs import define, fields_dict
+from attrs import define, evolve, fields_dict
 
 from deploy.lab.cluster import ha
 from deploy.lab.cluster.cluster import Cluster
-from deploy.lab.demo import guests
+from deploy.lab.demo import guests, owner
 from deploy.lab.demo.mailbox import STARTING, Mailbox
 from deploy.lab.demo.steps import MORTAL, Facts, Operation, Step, Wish, next_step
 from deploy.lab.homelab import CLUSTER_IP, CLUSTER_PASSWORD, Lab, swap_system_disks
 from deploy.lab.machine.machine import Machine, Phase
+from deploy.lab.progress import describe, say
 
 POLL_SECONDS = 0.5
+RETRY_SECONDS = 5.0
+HOW_TO_CONNECT = Step(f"The cluster is at {CLUSTER_IP}. Its root password is {CLUSTER_PASSWORD}")
 
 
 async def guide(lab: Lab, client: httpx.AsyncClient, machines: Sequence[Machine]) -> None:
     """A lab whose provd knows nothing gets only a hint, because provd's first page leads the way."""
     mailbox = Mailbox(lab.directory)
     mailbox.close_wish()
-    if lab.is_connected:
-        mailbox.show(STARTING)
-        await Tour(client, Cluster.open(lab.cluster_dir), machines, mailbox).run()
-    elif any(spec.hostname for spec in lab.specs):
-        mailbox.show(Step(f"The cluster is at {CLUSTER_IP}. Its root password is {CLUSTER_PASSWORD}"))
+    if any(spec.hostname for spec in lab.specs):
+        cluster = Cluster.open(lab.cluster_dir)
+        guests.back_up(cluster)
+        mailbox.show(STARTING if lab.is_connected else HOW_TO_CONNECT)
+        await Tour(lab, client, cluster, machines, mailbox).run()
     else:
         mailbox.show(Step("Create a cluster of them. They start by themselves when provd waits for them."))
 
 
 @define(eq=False)
 class Tour:
+    lab: Lab
     client: httpx.AsyncClient
     cluster: Cluster
     machines: Sequence[Machine]
     mailbox: Mailbox
     _checked: object = None
     """The operations and lost guests at the last forecast."""
+    _has_forecast: bool = False
 
     async def run(self) -> None:
         async with trio.open_nursery() as nursery:
             while True:
                 with suppress(httpx.HTTPError):  # provd is starting, or applies its settings.
                     facts = await self._advance()
-                    if self._needs_forecast(facts):
-                        nursery.start_soon(self._forecast)
+                    if self._needs_check(facts):
+                        nursery.start_soon(self._check)
                 await trio.sleep(POLL_SECONDS)
 
     async def _advance(self) -> Facts:
         wish, facts = self.mailbox.wish(), await self._facts()
-        if wish and wish == next_step(facts).wish:
+        if wish and self._step(facts).offers(wish):
             if wish == Wish.DIE:
                 await self._let_die()
+            elif wish == Wish.BACK_UP:
+                guests.close_gap(self.cluster)
+                await self.client.post("/api/recovery/check", json={})
             else:
                 guests.set_up_again(self.cluster)
                 await self.client.post(f"/api{facts.page}/guests/check")
             await self.client.post("/api/cluster")  # By itself, provd looks every 20 seconds.
             facts = await self._facts()
-        self.mailbox.show(next_step(facts))
+        self.mailbox.show(self._step(facts))
         if wish:
             self.mailbox.close_wish()
         return facts
 
-    def _needs_forecast(self, facts: Facts) -> bool:
-        """After an operation, provd would wait for at least ten minutes."""
+    def _step(self, facts: Facts) -> Step:
+        step = next_step(facts) if self.lab.is_connected else HOW_TO_CONNECT
+        return evolve(step, guest_to_back_up=facts.without_backup_job) if facts.is_idle else step
+
+    def _needs_check(self, facts: Facts) -> bool:
+        """Whether the demo has begun or an operation has ended. provd would wait for at least ten minutes."""
         present = (facts.operations, facts.gone)
-        is_idle = not facts.rollout and all(one.outcome for one in facts.operations)
-        if not (facts.operations and is_idle and facts.is_cluster_whole) or present == self._checked:
+        has_begun = self.lab.is_connected and owner.is_set_up(self.lab)
+        if not (has_begun and facts.is_idle) or present == self._checked:
             return False
         self._checked = present
         return True
 
-    async def _forecast(self) -> None:
-        with suppress(httpx.HTTPError):
-            await self.client.post("/api/recovery/check", json={})
+    async def _check(self) -> None:
+        """Let provd look for updates and take the forecast. After a failure, the tour tries again."""
+        try:
+            (await self.client.post("/api/cluster/updates")).raise_for_status()
+            (await self.client.post("/api/recovery/check", json={})).raise_for_status()
+        except httpx.HTTPError as error:
+            say(f"could not check the updates and backups: {describe(error)}")
+            await trio.sleep(RETRY_SECONDS)
+            self._checked = None
+        else:
+            self._has_forecast = True
 
     def _machine(self) -> Machine | None:
         """A replacement can give the node another one."""
@@ -117,6 +137,8 @@ class Tour:
             is_cluster_whole=len(nodes) >= 3 and all(one["status"] == "well" for one in nodes),
             has_updates=any(one["pending_updates"] for one in nodes),
             has_discovered=bool(sightings),
+            has_forecast=self._has_forecast,
+            without_backup_job=guests.without_job(self.cluster),
         )
 
     async def _get(self, path: str) -> Any:

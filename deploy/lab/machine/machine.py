@@ -84,6 +84,8 @@ class Machine:
     release: str = "9.2"
     packages: Mapping[str, str] = versions.IMAGE
     """Those of a new installation."""
+    on_install: Callable[[Path], None] | None = None
+    """It gets the root directory of each new system."""
     disks: tuple[Disk, ...] | None = None
     nics: tuple[Nic, ...] | None = None
     hardware: Hardware | None = None
@@ -400,6 +402,8 @@ class Machine:
         if Cluster.open(self.cluster_dir).read().release_of(order.hostname).has_cluster_id:
             (self._pve.pve / CLUSTER_ID).mkdir()
         install_programs(self.root)
+        if self.on_install is not None:
+            self.on_install(self.root)
         # curl and wget use the machine's own address, like on real hardware.
         (self.root / "root/.curlrc").write_text(f"interface = {ip}\n")
         (self.root / "root/.wgetrc").write_text(f"bind_address = {ip}\n")
