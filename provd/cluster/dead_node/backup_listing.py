@@ -1,5 +1,6 @@
 """Lists the backups with a guest's ID, and the storages that provd could not search."""
 
+from collections import defaultdict
 from collections.abc import Sequence
 
 from attrs import evolve
@@ -43,12 +44,10 @@ async def list_backups(
     ]
     places = own + others if guest_query.is_rescue else own
     listed, unsearched = await _search(guest_query, guest, places)
-    for reader in dict.fromkeys(node or guest.node for _, node in places):
-        names = {
-            storage.storage: _place_name(guest, storage, node)
-            for storage, node in places
-            if (node or guest.node) == reader
-        }
+    names_by_reader = defaultdict[str, dict[str, str]](dict)
+    for storage, node in places:
+        names_by_reader[node or guest.node][storage.storage] = _place_name(guest, storage, node)
+    for reader, names in names_by_reader.items():
         searched = [
             guest_query.storages[storage] for storage, name in names.items() if name not in unsearched
         ]
@@ -105,6 +104,12 @@ async def _search(
         nodes = _readers(guest_query, guest, storage) if node in ("", guest.node) else [node]
         return await guest_query.backups_on(storage.storage, nodes, guest)
 
+    # Most other nodes have no backup of this guest, and a task for each is costly in a large cluster.
+    places = [
+        (storage, node)
+        for storage, node in places
+        if node in ("", guest.node) or not guest_query.has_listed_none(storage.storage, node, guest)
+    ]
     listed, unsearched = [], []
     for (storage, node), answer in zip(places, await each(read, places), strict=True):
         if isinstance(answer, NoAnswer):

@@ -1,7 +1,7 @@
 """The state that all queries about the guests of one dead node share."""
 
-from collections.abc import Collection, Mapping, Sequence
-from functools import cached_property
+from collections.abc import Callable, Collection, Mapping, Sequence
+from functools import cache, cached_property, partial
 
 from attrs import Factory, frozen
 
@@ -50,7 +50,12 @@ class GuestQuery:
 
     def locate(self, volume: str, node: str) -> Location:
         """Return where a volume, a storage or a path of this node is, according to provd's records."""
-        return locate(volume, node, self.layout)
+        return self._cached_locate(volume, node)
+
+    @cached_property
+    def _cached_locate(self) -> Callable[[str, str], Location]:
+        """`locate` for this layout, with a cache. Each guest's search asks for the storages of all nodes."""
+        return cache(partial(locate, layout=self.layout))
 
     def saved_place(self, volume: str, home: str) -> Place:
         """Return on which disk of the dead node a volume, storage or path was, by its configuration backup.
@@ -67,15 +72,28 @@ class GuestQuery:
         self, storage: str, nodes: Sequence[str], guest: StoredGuest
     ) -> Sequence[backups.ListedBackup] | NoAnswer:
         """List the guest's backups on a storage through one of these nodes. One query serves many guests."""
-        start = self.vmids.index(guest.vmid) // LISTED_TOGETHER * LISTED_TOGETHER
-        vmids = self.vmids[start : start + LISTED_TOGETHER]
+        vmids = self._listed_with(guest)
         if isinstance(listed := await self.probe.ask(nodes, backups.read_backups, storage, vmids), NoAnswer):
             return listed
         return [backup for backup in listed if backup.vmid == guest.vmid and backup.kind == guest.kind]
 
+    def has_listed_none(self, storage: str, node: str, guest: StoredGuest) -> bool:
+        """Whether the node has already listed this storage, and found no backup with the guest's ID."""
+        listed = self.probe.cached(node, backups.read_backups, storage, self._listed_with(guest))
+        return listed is not None and all(backup.vmid != guest.vmid for backup in listed)
+
+    def _listed_with(self, guest: StoredGuest) -> tuple[int, ...]:
+        """Return the IDs of this guest and of the others whose backups the same command lists."""
+        start = self.vmids.index(guest.vmid) // LISTED_TOGETHER * LISTED_TOGETHER
+        return self.vmids[start : start + LISTED_TOGETHER]
+
     def is_served_by_dead(self, place: str, *nodes: str) -> bool:
         """Whether the dead node serves a storage or path to one of these nodes, or without nodes to any."""
-        if self.node in self.view.online:
+        if self._is_node_online:
             return False
         seen_from = nodes or (self.node, *self.view.online)
         return any(self.locate(place, node).is_exported_by(self.node) for node in seen_from)
+
+    @cached_property
+    def _is_node_online(self) -> bool:
+        return self.node in self.view.online

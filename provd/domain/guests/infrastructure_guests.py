@@ -281,7 +281,7 @@ class Servers:
             return {}
         found = [
             ((list(Proof).index(proof), guest.is_off), guest.vmid, proof)
-            for guest in self.candidates.values()
+            for guest in self._candidates_for(service)
             if (proof := guest.proof_for(service)) and not self._is_denied(guest.vmid, service.role)
         ]
         return {vmid: proof for rank, vmid, proof in found if rank == min(found)[0]}
@@ -377,6 +377,25 @@ class Servers:
             for address in service.addresses:
                 macs.setdefault(address, set()).update(service.macs)
         return macs
+
+    @cached_property
+    def _candidate_index(self) -> Mapping[str, Mapping[int, Candidate]]:
+        """The guests for each MAC address, IP address and lower-case name, by position in `candidates`."""
+        index: dict[str, dict[int, Candidate]] = {}
+        for position, guest in enumerate(self.candidates.values()):
+            for key in {*guest.configured, *guest.reported, guest.name.lower()}:
+                index.setdefault(key, {})[position] = guest
+        return index
+
+    def _candidates_for(self, service: Service) -> list[Candidate]:
+        """Return the guests that share an address or a name with the service, in the order of `candidates`.
+
+        `Candidate.proof_for` finds no evidence for any other guest.
+        """
+        matches: dict[int, Candidate] = {}
+        for key in {*service.macs, *service.addresses, service.label} - {""}:
+            matches.update(self._candidate_index.get(key, {}))
+        return [matches[position] for position in sorted(matches)]
 
     @property
     def _added(self) -> list[Correction]:

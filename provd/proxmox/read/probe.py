@@ -144,6 +144,11 @@ class Probe:
                 break
         return cast("T | NoAnswer", answer)
 
+    def cached(self, node: str, read: Callable[..., Awaitable[T]], *arguments: Hashable) -> T | None:
+        """Return the result that `ask` already has from this node, or None if it has none or a failure."""
+        answer = self._answers.get((node, read, arguments))
+        return None if isinstance(answer, NoAnswer) else cast("T | None", answer)
+
     async def _read(self, node: str, read: Callable[[Run], Awaitable[T]]) -> T | NoAnswer:
         """Run one query on a node with a time limit, and turn a failure into a `NoAnswer`."""
         try:

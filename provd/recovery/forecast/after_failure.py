@@ -83,6 +83,10 @@ class SimulatedRecoveryReader(RecoveryReader):
         """Return the cluster's storage layout as it is before the failure."""
         return self.death.today.layout
 
+    def locate(self, volume: str, node: str) -> Location:
+        """Return where a volume, a storage or a path is before the failure. All stages share one cache."""
+        return self.death.today.locate(volume, node)
+
     @property
     def loss(self) -> Loss:
         """Return what the failure takes: the system disk or the whole machine, and the guests that stop."""
