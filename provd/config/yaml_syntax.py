@@ -1,6 +1,7 @@
 """Turns YAML as people type and paste it into a tree of limited size."""
 
 import re
+from typing import cast
 
 import yaml
 
@@ -47,6 +48,9 @@ def with_plain_spaces(text: str) -> str:
     tab_indented = {match.end() for match in re.finditer(r"^ *\t[ \t]*", text, re.MULTILINE)}
     brackets = 0
     for token in yaml.scan(spaced, Loader=yaml.SafeLoader):
+        # Only the scanner of libyaml has marks of another type.
+        assert isinstance(token.start_mark, yaml.Mark)
+        assert isinstance(token.end_mark, yaml.Mark)
         start, end = token.start_mark.index, token.end_mark.index
         # Inside brackets, as in JSON, indentation has no meaning.
         if not brackets and start < end and start in tab_indented:
@@ -78,7 +82,7 @@ class LimitedLoader(yaml.SafeLoader):
         self.sizes: dict[str, int] = {}
         """The size of each anchor's value, once that is complete."""
 
-    def compose_node(self, parent: yaml.Node | None, index: int) -> yaml.Node | None:
+    def compose_node(self, parent: yaml.Node | None, index: yaml.Node | int | None) -> yaml.Node:
         """Build the next node as PyYAML does, but count its size and depth, and resolve `<<`.
 
         Raises a YAML error for tags, deep nesting, and anchors that are reused or have no value.
@@ -86,7 +90,7 @@ class LimitedLoader(yaml.SafeLoader):
         event = self.peek_event()  # type: ignore[no-untyped-call]
         if self.check_event(yaml.AliasEvent):
             self.count_alias(event.anchor, event.start_mark)
-            return super().compose_node(parent, index)
+            return self._compose_unchecked(parent, index)
         if event.tag is not None:
             raise yaml_error(event.start_mark, "YAML tags are not supported")
         if self.depth > DEEPEST_NESTING:
@@ -96,7 +100,7 @@ class LimitedLoader(yaml.SafeLoader):
         before = self.size
         self.size += len(getattr(event, "value", "")) + len(", ")
         self.depth += 1
-        node = super().compose_node(parent, index)
+        node = self._compose_unchecked(parent, index)
         self.depth -= 1
         if event.anchor is not None:
             self.sizes[event.anchor] = self.size - before
@@ -105,6 +109,12 @@ class LimitedLoader(yaml.SafeLoader):
         # YAML would drop a password that begins with & as the name of an anchor.
         elif event.anchor is not None and getattr(event, "value", None) == "" and event.style is None:
             raise yaml_error(event.start_mark, "text that begins with & must be in quotes")
+        return node
+
+    def _compose_unchecked(self, parent: yaml.Node | None, index: yaml.Node | int | None) -> yaml.Node:
+        """Call PyYAML's own `compose_node`, for which older releases of types-PyYAML have wrong types."""
+        node = super().compose_node(parent, cast("int", index))
+        assert node is not None, "PyYAML returns a node or raises an error"
         return node
 
     def count_alias(self, anchor: str, mark: yaml.Mark) -> None:

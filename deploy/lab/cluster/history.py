@@ -108,8 +108,9 @@ def read(log: Path) -> list[Moment]:
     if not log.exists():
         return []
     lines: list[dict[str, Any]] = [json.loads(line) for line in log.read_text().splitlines()]
-    lists = ("what", "down", "stopped", "watched")
-    return [Moment(**line | {name: tuple(line.get(name, ())) for name in lists}) for line in lines]
+    for line in lines:
+        line.update({name: tuple(line.get(name, ())) for name in ("what", "down", "stopped", "watched")})
+    return [Moment(**line) for line in lines]
 
 
 def _differences(before: Moment, after: Moment) -> tuple[str, ...]:

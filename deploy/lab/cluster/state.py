@@ -341,6 +341,5 @@ class ClusterState:
             return [kind(**item) for item in items]
 
         values = {key: each(key, value) if key in kinds else value for key, value in document.items()}
-        return cls(
-            **values | {"faults": Faults(**document["faults"]), "timings": Timings(**document["timings"])}
-        )
+        values |= {"faults": Faults(**document["faults"]), "timings": Timings(**document["timings"])}
+        return cls(**values)

@@ -70,11 +70,10 @@ def ask_server_type(client: Client, host: str) -> str | None:
 
 def start_inspection(client: Client, host: str, server_type: str | None) -> Json:
     """Start the inspection of a host, or of the machine with this MAC address, which is registered first."""
-    started: Json
     mac = unregistered_mac(client, host)
     if mac and any(seen["mac"] == str(mac) for seen in client.get("/api/sightings")["sightings"]):
         try:
-            started = client.post(f"/api/sightings/{mac}/inspect", {"server_type": server_type})
+            started: Json = client.post(f"/api/sightings/{mac}/inspect", {"server_type": server_type})
         except WrongUse as exc:
             raise WrongUse(exc.message + ". Name it with --type" * (exc.field == "server_type")) from exc
     else:

@@ -77,7 +77,8 @@ def state(db: Db) -> State:
     del row["id"], row["notified"]  # Only release 0.6 has used `notified`.
     row |= {name: parse_optional_timestamp(row[name]) for name in _TIMES}
     row |= {name: tuple(json.loads(row[name])) for name in _LISTS}
-    return State(**row | {"declined": bool(row["declined"]), "newer": json.loads(row["newer"])})
+    row |= {"declined": bool(row["declined"]), "newer": json.loads(row["newer"])}
+    return State(**row)
 
 
 def update(db: Db, **changes: Any) -> None:
