@@ -9,6 +9,7 @@ from deploy.lab.cluster.servers import server
 from deploy.lab.cluster.state import Guest, HaResource, Storage
 from deploy.lab.machine import data_disks
 from deploy.lab.machine.root_directory import write_file
+from endtoend.long_waits import skipping_waits
 from endtoend.recovery.faulty_programs import faulty, held
 from endtoend.recovery.test_only_node_advice import until
 from endtoend.recovery.test_servers_first import NAMES, backup_of, replace
@@ -131,7 +132,8 @@ async def test_a_backup_without_progress_is_reported_and_can_still_finish(tmp_pa
         async with held([machine.root], "vzdump", "140*") as reached:
             operation = await world.rebuild(host, **CONSENT)
             await reached()
-            await world.reported(operation, Event.OPERATION_STALLED, "the backup of CT 140")
+            async with skipping_waits(world):
+                await world.reported(operation, Event.OPERATION_STALLED, "the backup of CT 140")
             assert machine.wipes() == 0
         assert ((await world.until_over(operation))["outcome"], machine.wipes()) == ("done", 1)
         assert (await world.events(operation)).count(Event.OPERATION_STALLED) == 1

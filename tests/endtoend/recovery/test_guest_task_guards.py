@@ -5,6 +5,7 @@ import pytest
 from deploy.lab.cluster.state import HaResource
 from deploy.lab.runtime import true_time
 from endtoend.cluster.test_members import cluster_with
+from endtoend.long_waits import skipping_waits
 from endtoend.recovery.faulty_programs import faulty, held
 from endtoend.recovery.test_guest_tasks import PATH, actions, add_guests, guest, order, replace_steps
 from endtoend.updates.small_clusters import run
@@ -88,6 +89,7 @@ async def test_a_restore_and_a_start_count_only_if_they_had_their_effect(tmp_pat
         with world.cluster.edit() as state:
             state.ha_resources.append(HaResource(sid="vm:103", node="pve3", state="stopped"))
             next(one for one in state.guests if one.vmid == 103).starts_on = ["pve1"]
-        assert "HA has not started it" in (await order(world, 103, "start"))["cause"]
+        async with skipping_waits(world):
+            assert "HA has not started it" in (await order(world, 103, "start"))["cause"]
         assert guest(world, 103).status == "stopped"
         assert 103 in {one["vmid"] for one in (await world.call("GET", PATH))["guests"]}

@@ -5,6 +5,7 @@ from contextlib import closing
 
 import pytest
 
+from endtoend.long_waits import skipping_waits
 from endtoend.recovery.faulty_programs import held
 from endtoend.recovery.test_guest_tasks import guest
 from endtoend.recovery.test_rescue_path import container, died_with, owed, rescue, share, until_stages
@@ -43,7 +44,8 @@ async def test_a_restore_without_progress_is_reported_and_lets_the_next_one_begi
         async with held([world.members["pve1"].root], "pct", "restore*") as restoring:
             operation = await rescue(world, {100: "pve1", 101: "pve1"})
             await restoring()
-            await until_stages(world, operation, {100: "restoring", 101: "done"})
+            async with skipping_waits(world):
+                await until_stages(world, operation, {100: "restoring", 101: "done"})
             assert (await world.events(operation)).count("operation.stalled") == 1
         assert (await world.until_over(operation))["outcome"] == "done"
         assert guest(world, 100).node == "pve1"

@@ -9,6 +9,7 @@ from deploy.lab.cluster.state import Guest, HaResource
 from deploy.lab.machine import packages
 from deploy.lab.machine.machine import Phase
 from endtoend.cluster.test_members import cluster_with
+from endtoend.long_waits import skipping_waits
 from endtoend.recovery.faulty_programs import faulty
 from endtoend.steps.faults import install
 from endtoend.updates.small_clusters import SHUT_DOWN, cluster_of, moments, run, running, with_gpu
@@ -106,7 +107,8 @@ async def test_a_repair_returns_no_guest_to_a_node_that_its_update_has_broken(tm
         await run(world, f"{path}/update", outcome="failed")
 
         services.stop(Machine(machine.root), "pvedaemon")
-        assert "pvedaemon" in (await run(world, f"{path}/repair", outcome="failed"))["cause"]
+        async with skipping_waits(world):
+            assert "pvedaemon" in (await run(world, f"{path}/repair", outcome="failed"))["cause"]
         services.start(Machine(machine.root), "pvedaemon")
         with faulty(machine.root, "dpkg", "--audit", "echo ' broken-tool  a tool'; exit"):
             assert "broken-tool" in (await run(world, f"{path}/repair", outcome="failed"))["cause"]

@@ -13,6 +13,7 @@ from deploy.lab.machine.packages import KERNEL, NEW_KERNEL, TOOLS, offer_updates
 from endtoend.cluster.test_members import cluster_with, never_below_quorum
 from endtoend.cluster.test_renewal import until
 from endtoend.command import provd
+from endtoend.long_waits import skipping_waits
 from endtoend.updates.test_update import calls, places
 from endtoend.world import patch_daemons
 from provd.domain.updates.schedule import Weekday
@@ -88,7 +89,8 @@ async def test_a_problem_ends_the_run_and_suspends_the_schedule(tmp_path):
         script = two.root / "usr/local/bin/reboot"
         script.write_text(script.read_text().replace("what=reboot", "what=poweroff"))
         await open_window(world, 5)
-        status = await last_run(world, "failed")
+        async with skipping_waits(world):
+            status = await last_run(world, "failed")
         assert status["last_run"]["message"].endswith(
             "pve2 did not come back within 30 min. Not updated: pve3."
         )

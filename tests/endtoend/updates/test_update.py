@@ -18,6 +18,7 @@ from deploy.lab.machine.packages import (
 )
 from endtoend.cluster.test_members import cluster_with, never_below_quorum
 from endtoend.cluster.test_renewal import RENEWAL, until
+from endtoend.long_waits import skipping_waits
 from provd.domain.activity import Event
 from timeouts import TIMEOUT
 
@@ -131,7 +132,8 @@ async def test_a_member_that_does_not_come_back_pauses_the_rest(tmp_path):
         reboot = two.root / "usr/local/bin/reboot"
         reboot.write_text(reboot.read_text().replace("what=reboot", "what=poweroff"))
         await world.call("POST", UPDATE, {}, expect=202)
-        paused = await until(world, "paused")
+        async with skipping_waits(world):
+            paused = await until(world, "paused")
         assert [one["state"] for one in paused["hosts"]] == ["failed", "waiting"]
         failed = await world.operation({"id": paused["hosts"][0]["operation_id"]})
         assert "pve2 did not come back" in failed["cause"]
