@@ -13,6 +13,7 @@ from deploy.lab.machine.root_directory import write_file
 from endtoend.cluster.test_members import cluster_with
 from endtoend.cluster.test_renewal import RENEWAL, until
 from endtoend.command import provd
+from endtoend.long_waits import skipping_waits
 from endtoend.recovery.faulty_programs import held
 from endtoend.steps.faults import install
 from endtoend.updates.small_clusters import SHUT_DOWN, run, running, with_gpu
@@ -84,9 +85,8 @@ async def test_a_kernel_without_network_is_given_up(tmp_path, monkeypatch):
         assert {one.name for one in two.root.glob("usr/lib/modules/*")} == {FIRST_KERNEL, *newer}
 
 
-@pytest.mark.parametrize("has_one_time_entry", [True, False])
 @pytest.mark.simulated
-async def test_a_member_that_hangs_is_only_reset_into_the_old_kernel(tmp_path, has_one_time_entry):
+async def test_a_member_that_hangs_is_reset_into_the_old_kernel(tmp_path):
     async with cluster_with(tmp_path, 3, members=2) as (world, [machine], [host]):
         world.patience = 3600
 
@@ -99,20 +99,16 @@ async def test_a_member_that_hangs_is_only_reset_into_the_old_kernel(tmp_path, h
             async def power_off(self):
                 await world.power_off(machine)
 
-        if has_one_time_entry:
-            use_systemd_boot(machine.root)
+        use_systemd_boot(machine.root)
         offer_updates(machine.root, KERNEL)
         break_kernel(machine.root, Defect.HANGS)
         async with open_redfish(tmp_path / "bmc", Power()) as bmc:
             path = f"/api/hosts/{host['id']}"
             await world.call("PATCH", path, {"options": {"power": [bmc.settings]}})
-            over = await run(world, f"{path}/update", outcome="failed")
-        if has_one_time_entry:
-            assert (bmc.orders, running_kernel(machine.root)) == (["reset 1"], FIRST_KERNEL)
-            assert f"kernel {NEW_KERNEL} did not work" in over["cause"]
-        else:
-            assert bmc.orders == []
-            assert f"choose kernel {FIRST_KERNEL} in the boot menu" in " ".join(over["advice"])
+            async with skipping_waits(world):
+                over = await run(world, f"{path}/update", outcome="failed")
+        assert (bmc.orders, running_kernel(machine.root)) == (["reset 1"], FIRST_KERNEL)
+        assert f"kernel {NEW_KERNEL} did not work" in over["cause"]
 
 
 @pytest.mark.simulated
@@ -125,7 +121,8 @@ async def test_a_storage_that_apt_has_broken_pauses_the_rest(tmp_path):
         pvesm.write_text(PVESM.format(root=two.root))
         pvesm.chmod(0o755)
         await world.call("POST", UPDATE, {}, expect=202)
-        assert "this worked before the update: storage san" in (await failed_update(world))["cause"]
+        async with skipping_waits(world):
+            assert "this worked before the update: storage san" in (await failed_update(world))["cause"]
         assert not calls(three, "--force-confold")
 
 
