@@ -3,8 +3,6 @@
 from contextlib import asynccontextmanager
 from pathlib import Path
 
-import pytest
-
 from cases.building import build_case
 from cases.case_file import read_case
 from cases.terminal import Terminal
@@ -81,16 +79,15 @@ async def test_install_offers_a_usb_stick(tmp_path):
         assert (status, "Enter this in the installer" in said, await kinds(terminal)) == (130, True, [])
 
 
-@pytest.mark.parametrize("fails", [False, True])
-async def test_an_update_of_the_cluster_can_be_followed_to_its_result(tmp_path, fails):
+async def test_a_command_that_follows_a_cancelled_update_of_the_cluster_fails(tmp_path):
+    """`test_manual_commands.py` follows one that succeeds."""
     async with connected(tmp_path) as terminal:
         for machine in terminal.site.machines.values():
             offer_updates(machine.root, KERNEL)
-        if fails:
-            terminal.site.world.nursery.start_soon(cancel_first_operation, terminal)
+        terminal.site.world.nursery.start_soon(cancel_first_operation, terminal)
         status, said = await terminal.converse("cluster update --wait", "", "y")
-        assert (status, len(await kinds(terminal))) == ((1, 1) if fails else (0, 3))
-        assert ("cancelled" in said) == fails
+        assert (status, len(await kinds(terminal))) == (1, 1)
+        assert "cancelled" in said
 
 
 async def cancel_first_operation(terminal):

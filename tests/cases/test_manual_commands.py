@@ -89,7 +89,8 @@ async def test_the_commands_print_what_the_manual_shows(tmp_path, run):
                     status, printed = await terminal.converse(line, *answers)
                 if line.startswith("cluster connect"):  # The lab does not do that by itself.
                     await terminal.back_up_configurations()
-                is_expected = ("Error:" in printed) == ("Error:" in shown) and status in (0, 1, 3)
+                statuses = (0,) if "--wait" in line and "Error:" not in shown else (0, 1, 3)
+                is_expected = ("Error:" in printed) == ("Error:" in shown) and status in statuses
                 if missing := first_missing(shown, printed) or (not is_expected and f"status {status}"):
                     differences.append((page, line, missing))
         assert differences == []
