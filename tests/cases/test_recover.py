@@ -4,8 +4,6 @@ import re
 from contextlib import asynccontextmanager
 from pathlib import Path
 
-import pytest
-
 from cases.building import build_case, without_cds
 from cases.case_file import read_case
 from cases.terminal import Terminal
@@ -80,11 +78,12 @@ async def test_a_script_learns_all_consents_at_once_and_starts_one_step_at_a_tim
         assert at_home(terminal) == {100, 101}
 
 
-@pytest.mark.parametrize("answers", [["n"], ["y", "", "n"]], ids=["rescue", "replacement"])
-async def test_a_no_starts_nothing_further(tmp_path, answers):
+async def test_a_no_starts_nothing_further(tmp_path):
     async with after_death(tmp_path, CONTROL) as terminal:
-        assert (await terminal.converse(RECOVER, *answers))[0] == 130
-        assert await kinds(terminal) == ["guests"][: answers.count("y")]
+        assert (await terminal.converse(RECOVER, "n"))[0] == 130
+        assert await kinds(terminal) == []
+        assert (await terminal.converse(RECOVER, "y", "", "n"))[0] == 130
+        assert await kinds(terminal) == ["guests"]
         assert (await terminal.run(f"{RECOVER} {OFF} {GO}"))[0] == 0
 
 
@@ -126,7 +125,9 @@ async def test_it_waits_for_a_survivor_that_ha_has_reset(tmp_path):
         status, said = await terminal.converse(RECOVER, "n")
         assert (status, "Waiting for another node" in said, await kinds(terminal)) == (1, True, [])
         await site.switch_on(site.machines["pve2"])
-        assert (await terminal.run(f"{RECOVER} {OFF} {GO}"))[0] == 0
+        assert (await terminal.converse(RECOVER, "y", "4"))[0] == 0
+        guests = site.world.cluster.read().guests
+        assert [(guest.node, guest.status) for guest in guests] == [("pve2", "running")] * 2
 
 
 async def test_the_node_comes_back_from_a_usb_stick(tmp_path):
