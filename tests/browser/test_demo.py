@@ -82,10 +82,10 @@ def test_a_visitor_lets_a_node_die_and_gets_everything_back(tmp_path, chromium, 
         assert running(cluster) == at_home
 
         page.goto("/recovery")
-        demo.offer(page, "Back up test").wait_for()
+        demo.offer(page, "Back up VM 113 (test)").wait_for()
         screenshots.observe(page, "demo gap")
-        demo.offer(page, "Back up test").click()
-        expect(demo.offer(page, "Back up test")).to_be_hidden()
+        demo.offer(page, "Back up VM 113 (test)").click()
+        expect(demo.offer(page, "Back up VM 113 (test)")).to_be_hidden()
         demo.wait_for_forecast(page)
         assert get("recovery/forecast")["gaps"] == []
         assert [node["pending_updates"] for node in get("health")["nodes"]] == [4, 4, 4]

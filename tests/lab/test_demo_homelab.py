@@ -25,7 +25,7 @@ def lab(tmp_path_factory):
 
 def test_a_visitor_backs_up_the_forgotten_guest(lab):
     cluster = Cluster.open(lab.cluster_dir)
-    assert guests.without_job(cluster) == "test"
+    assert guests.without_job(cluster) == "VM 113 (test)"
     guests.close_gap(cluster)
     assert guests.without_job(cluster) == ""
     [backup] = contents.storage_of(cluster.read(), "nas").backups

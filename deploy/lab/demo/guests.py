@@ -68,7 +68,7 @@ def without_job(cluster: Cluster) -> str:
     if str(FORGOTTEN) in _selected(cluster):
         return ""
     running = (guest for guest in cluster.read().guests if guest.status == "running")
-    return next((guest.name for guest in running if guest.vmid == FORGOTTEN), "")
+    return next((f"VM {guest.vmid} ({guest.name})" for guest in running if guest.vmid == FORGOTTEN), "")
 
 
 def close_gap(cluster: Cluster) -> None:
