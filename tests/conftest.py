@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 from hypothesis import settings
 
+import core
 import known_warnings
 import tiers
 from provd.baremetal.images import mirror
@@ -65,6 +66,7 @@ def db(store: Store) -> Db:
     return store.read(lambda db: db)
 
 
+GC_THRESHOLDS = gc.get_threshold()
 WORKERS = {
     "firmware": 0,
     "nodes": 0,
@@ -83,7 +85,28 @@ WORKERS = {
 """Long tests, and the worker that begins with them. All but the first share the other ones of `endtoend`."""
 
 
+@pytest.hookimpl(wrapper=True)
+def pytest_cmdline_main(config: pytest.Config) -> Iterator[None]:
+    """Without a choice of tests, run the core, in parallel unless the options need a single process."""
+    option = config.option
+    has_choice = option.markexpr or option.keyword or config.getoption("lf", False)
+    if config.args_source is pytest.Config.ArgsSource.TESTPATHS and not has_choice:
+        option.markexpr = "core"
+        is_single = option.usepdb or option.trace or option.capture == "no" or hasattr(config, "workerinput")
+        if config.getoption("numprocesses", 0) is None and not is_single:
+            option.numprocesses = min(len(os.sched_getaffinity(0)), core.MOST_WORKERS)
+            option.dist = "worksteal"
+    return (yield)
+
+
+def _is_core_run(config: pytest.Config) -> bool:
+    return config.option.markexpr == "core"
+
+
 def pytest_configure(config: pytest.Config) -> None:
+    # With the default of 700, a quarter of the collection's time goes to the garbage collector.
+    gc.set_threshold(50_000, 20, 100)
+    config.addinivalue_line("markers", "core: see tests/core.py")
     config.addinivalue_line("filterwarnings", known_warnings.FILTER)
     for tier in tiers.TIERS:
         config.addinivalue_line("markers", f"{tier}: see tests/tiers.py")
@@ -91,17 +114,32 @@ def pytest_configure(config: pytest.Config) -> None:
     os.environ["PATH"] += ":/usr/sbin:/sbin"
 
 
+def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
+    return (_is_core_run(config) and core.leaves_out(collection_path)) or None
+
+
 def pytest_itemcollected(item: pytest.Item) -> None:
+    if core.includes(item):
+        item.add_marker("core")
     item.add_marker(tiers.tier_of(item))
 
 
 @pytest.hookimpl(wrapper=True)
 def pytest_collection_modifyitems(session: pytest.Session, items: list[pytest.Item]) -> Iterator[None]:
     has_all = session.config.args_source is pytest.Config.ArgsSource.TESTPATHS and not session.testsfailed
-    if has_all and (renamed := tiers.unmatched(items)):
-        raise pytest.UsageError(f"tests/tiers.py names tests that do not exist: {', '.join(renamed)}")
+    has_all &= not (session.config.option.ignore or session.config.getoption("lf", False))
+    if has_all and (renamed := _renamed_tests(items, session.config)):
+        raise pytest.UsageError(
+            f"tests/core.py or tiers.py names tests that do not exist: {', '.join(renamed)}"
+        )
     yield
     _begin_with_long_tests(items)
+
+
+def _renamed_tests(items: list[pytest.Item], config: pytest.Config) -> list[str]:
+    beginnings = () if _is_core_run(config) else (*tiers.NOT_SOAK, *core.WITH_FILES, *core.LEFT_OUT)
+    collected = {item.nodeid.removeprefix("tests/") for item in items}
+    return [test for test in core.NAMED if test not in collected] + tiers.unmatched(items, beginnings)
 
 
 def _begin_with_long_tests(items: list[pytest.Item]) -> None:
@@ -144,11 +182,25 @@ def pytest_collection_finish() -> None:
     """Let the garbage collector skip the modules and tests, which stay: a seventh of the CPU time."""
     gc.collect()
     gc.freeze()
+    gc.set_threshold(*GC_THRESHOLDS)
 
 
 @pytest.hookimpl(trylast=True)
 def pytest_sessionfinish(session: pytest.Session) -> None:
-    """In CI a skipped test is a failure: something that it needs is missing."""
+    """In CI and in the core, a skipped test is a failure: something that it needs is missing."""
     reporter = session.config.pluginmanager.get_plugin("terminalreporter")
-    if os.environ.get("CI") and reporter and reporter.stats.get("skipped"):
+    if (os.environ.get("CI") or _is_core_run(session.config)) and reporter and reporter.stats.get("skipped"):
         session.exitstatus = pytest.ExitCode.TESTS_FAILED
+
+
+def pytest_unconfigure(config: pytest.Config) -> None:
+    """Print the CPU time of the run, with its workers and programs, and what the core has left out."""
+    reporter = config.pluginmanager.get_plugin("terminalreporter")
+    if (
+        reporter
+        and reporter.stats.keys() & {"passed", "failed", "error"}
+        and not hasattr(config, "workerinput")
+    ):
+        reporter.write_line(f"CPU time: {sum(os.times()[:4]):.0f} s")
+        if _is_core_run(config):
+            reporter.write_line(core.LAST_LINES)

@@ -52,7 +52,7 @@ NOT_SOAK = (
     "nodes/test_versions.py",
     "service/test_service.py::test_package",
 )
-"""`deploy/test` keeps these, so that it tests each real component."""
+"""`deploy/test --full` keeps these, so that it tests each real component."""
 TIERS = ("quick", "full", *SOAK)
 
 
@@ -70,11 +70,9 @@ def tier_of(item):
     return "full" if item.get_closest_marker("full") or _is_full(item) else "quick"
 
 
-def unmatched(items):
-    """Return the entries of `NOT_SOAK` that name none of these tests."""
-    return [
-        entry for entry in NOT_SOAK if not any(item.nodeid.startswith(f"tests/{entry}") for item in items)
-    ]
+def unmatched(items, entries):
+    """Return the entries with which the ID of none of these tests begins."""
+    return [entry for entry in entries if not any(item.nodeid.startswith(f"tests/{entry}") for item in items)]
 
 
 def _is_full(item):

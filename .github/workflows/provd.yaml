@@ -13,6 +13,10 @@ permissions:
 
 jobs:
   test:
+    strategy:
+      fail-fast: false
+      matrix:
+        parts: ["core lint scenarios:1/3", "quick scenarios:2/3", "components scenarios:3/3"]
     runs-on: ubuntu-latest
     container:
       image: debian:13
@@ -21,7 +25,7 @@ jobs:
     steps:
       - run: apt-get update && apt-get install --yes git nodejs && git config --system safe.directory '*'
       - uses: actions/checkout@v6
-      - run: deploy/test
+      - run: deploy/test --full ${{ matrix.parts }}
 
   soak:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'

@@ -1,4 +1,4 @@
-"""`deploy/test` installs Debian's servers for their programs, and not for their services."""
+"""`deploy/test --full` installs Debian's servers for their programs, and not for their services."""
 
 from contextlib import ExitStack
 

@@ -7,6 +7,7 @@ from functools import partial
 from pathlib import Path
 from random import Random
 from urllib.parse import quote
+from zlib import crc32
 
 import pytest
 
@@ -24,6 +25,19 @@ def pytest_addoption(parser):
     )
     parser.addoption("--traces", type=Path, metavar="DIR", help="save what provd sends in each scenario")
     parser.addoption("--sample", type=int, metavar="N", help="run N of the tests, which the seed chooses")
+    parser.addoption("--share", type=share, metavar="K/N", help="of the scenarios, run only share K of N")
+
+
+def share(text):
+    number, count = map(int, text.split("/"))
+    if not 1 <= number <= count:
+        raise ValueError(text)
+    return number, count
+
+
+def is_in_share(item, number, count):
+    """Each scenario is in one of the shares 1 to `count`. Other tests are in all."""
+    return not item.get_closest_marker("scenario") or crc32(item.nodeid.encode()) % count == number - 1
 
 
 def pytest_configure(config):
@@ -47,6 +61,8 @@ def pytest_itemcollected(item):
 
 @pytest.hookimpl(trylast=True)
 def pytest_collection_modifyitems(config, items):
+    if config.option.share:
+        items[:] = [item for item in items if is_in_share(item, *config.option.share)]
     if count := config.option.sample:
         items[:] = Random(SEED).sample(items, min(count, len(items)))
 
