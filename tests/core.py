@@ -16,6 +16,9 @@ NAMED = (
     # Forecast, rescue, replacement and return.
     "cases/test_recover.py::test_one_command_asks_for_each_consent_once",
     "endtoend/service/test_events.py::test_a_client_resumes_the_stream_after_a_restart[kill -9]",
+    "endtoend/rebuild/test_kill.py::test_a_daemon_killed_in_every_state_finishes",
+    "endtoend/rebuild/test_cancel.py::test_cancel_in_every_state[joining]",
+    "host_os/restore/test_actions.py::test_a_data_disk_is_mounted_by_uuid_and_its_files_are_left_alone",
     # The daemon is a process of its own.
     "endtoend/service/test_cli.py::test_tokens_are_created_and_revoked_without_a_restart",
 )
@@ -27,13 +30,14 @@ WITH_FILES = (
     "config/",
     "host_os/apt/",
     "host_os/restore/",
+    "host_os/test_running_services.py",
     "operations/",
     "provisioning/",
     "proxmox/commands/",
     "proxmox/read/",
     "proxmox/replies/",
     "recovery/failback/",
-    "recovery/forecast/test_ways_back.py",
+    "recovery/forecast/test_ways_back.py::test_only_a_copy_that_survives",
     "recovery/move/",
     "recovery/repair/",
     "recovery/replace/",

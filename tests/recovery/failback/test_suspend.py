@@ -11,8 +11,9 @@ from provd.recovery.failback.suspend import GuestSuspension
 from provd.store.database import now
 
 
-async def test_a_client_that_stays_off_does_not_keep_its_server_out_of_ha(monkeypatch):
-    server, client = ("ct:100", "started"), ("vm:1100", "started")
+@pytest.mark.parametrize("ha_state", ["started", "stopped"])
+async def test_a_client_that_stays_off_does_not_keep_its_server_out_of_ha(monkeypatch, ha_state):
+    server, client = ("ct:100", ha_state), ("vm:1100", "started")
     owed = PendingUndo(services=(server, client), clients=(1100,))
     record = RescuedGuest(vmid=100, kind="lxc", name="", at=now(), settings={}, owed=owed)
     monkeypatch.setattr(GuestSuspension, "record", record)
