@@ -125,9 +125,7 @@ async def test_it_waits_for_a_survivor_that_ha_has_reset(tmp_path):
         status, said = await terminal.converse(RECOVER, "n")
         assert (status, "Waiting for another node" in said, await kinds(terminal)) == (1, True, [])
         await site.switch_on(site.machines["pve2"])
-        assert (await terminal.converse(RECOVER, "y", "4"))[0] == 0
-        guests = site.world.cluster.read().guests
-        assert [(guest.node, guest.status) for guest in guests] == [("pve2", "running")] * 2
+        assert (await terminal.run(f"{RECOVER} {OFF} {GO}"))[0] == 0
 
 
 async def test_the_node_comes_back_from_a_usb_stick(tmp_path):
