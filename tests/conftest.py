@@ -3,6 +3,7 @@
 import gc
 import os
 import sqlite3
+import sys
 from collections.abc import Iterator, Sequence
 from contextlib import closing
 from pathlib import Path
@@ -89,14 +90,25 @@ WORKERS = {
 def pytest_cmdline_main(config: pytest.Config) -> Iterator[None]:
     """Without a choice of tests, run the core, in parallel unless the options need a single process."""
     option = config.option
-    has_choice = option.markexpr or option.keyword or config.getoption("lf", False)
-    if config.args_source is pytest.Config.ArgsSource.TESTPATHS and not has_choice:
+    has_choice = (
+        option.markexpr or option.keyword or option.sample or option.real_sockets or _has_paths(config)
+    )
+    if not has_choice and config.getoption("lf", False):
+        option.last_failed_no_failures = "none"  # By default, it would be all tests of all tiers.
+    elif not has_choice:
         option.markexpr = "core"
         is_single = option.usepdb or option.trace or option.capture == "no" or hasattr(config, "workerinput")
         if config.getoption("numprocesses", 0) is None and not is_single:
             option.numprocesses = min(len(os.sched_getaffinity(0)), core.MOST_WORKERS)
             option.dist = "worksteal"
     return (yield)
+
+
+def _has_paths(config: pytest.Config) -> bool:
+    """Whether arguments or the working directory choose the tests."""
+    if config.args_source is pytest.Config.ArgsSource.INVOCATION_DIR:
+        return config.invocation_params.dir != Path(__file__).parent
+    return config.args_source is pytest.Config.ArgsSource.ARGS
 
 
 def _is_core_run(config: pytest.Config) -> bool:
@@ -127,11 +139,16 @@ def pytest_itemcollected(item: pytest.Item) -> None:
 @pytest.hookimpl(wrapper=True)
 def pytest_collection_modifyitems(session: pytest.Session, items: list[pytest.Item]) -> Iterator[None]:
     has_all = session.config.args_source is pytest.Config.ArgsSource.TESTPATHS and not session.testsfailed
-    has_all &= not (session.config.option.ignore or session.config.getoption("lf", False))
+    has_all &= not (
+        session.config.option.ignore
+        or session.config.option.ignore_glob
+        or session.config.getoption("lf", False)
+    )
     if has_all and (renamed := _renamed_tests(items, session.config)):
-        raise pytest.UsageError(
-            f"tests/core.py or tiers.py names tests that do not exist: {', '.join(renamed)}"
-        )
+        message = f"tests/core.py or tiers.py names tests that do not exist: {', '.join(renamed)}"
+        if hasattr(session.config, "workerinput"):  # pytest-xdist drops the errors of its workers.
+            print(message, file=sys.__stderr__, flush=True)
+        raise pytest.UsageError(message)
     yield
     _begin_with_long_tests(items)
 
@@ -190,6 +207,7 @@ def pytest_sessionfinish(session: pytest.Session) -> None:
     """In CI and in the core, a skipped test is a failure: something that it needs is missing."""
     reporter = session.config.pluginmanager.get_plugin("terminalreporter")
     if (os.environ.get("CI") or _is_core_run(session.config)) and reporter and reporter.stats.get("skipped"):
+        reporter.write_line("\nThis run fails, because CI and the core must not skip a test.", red=True)
         session.exitstatus = pytest.ExitCode.TESTS_FAILED
 
 
@@ -198,7 +216,7 @@ def pytest_unconfigure(config: pytest.Config) -> None:
     reporter = config.pluginmanager.get_plugin("terminalreporter")
     if (
         reporter
-        and reporter.stats.keys() & {"passed", "failed", "error"}
+        and reporter.stats.keys() & {"passed", "failed", "error", "skipped"}
         and not hasattr(config, "workerinput")
     ):
         reporter.write_line(f"CPU time: {sum(os.times()[:4]):.0f} s")

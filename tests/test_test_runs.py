@@ -10,6 +10,7 @@ import pytest
 import yaml
 
 import core
+from deploy.lab.machine.root_directory import write_file
 from simulator.plugin import is_in_share
 
 CHECKOUT = Path(__file__).parents[1]
@@ -75,6 +76,31 @@ def test_refuses_wrong_arguments(arguments, message):
     done = subprocess.run([CHECKOUT / "deploy/test", *arguments.split()], capture_output=True, text=True)
     assert done.returncode == 1
     assert message in done.stderr
+
+
+@pytest.mark.parametrize(
+    ("arguments", "installs"),
+    [
+        ("", False),
+        ("-x --lf", False),
+        ("--ignore tests --basetemp deploy", False),
+        ("tests/mistyped.py", False),
+        ("--full core quick", False),
+        ("--full scenarios:2/3", True),
+        ("-xk firmware", True),
+        ("tests", True),
+    ],
+)
+def test_only_tests_beyond_the_core_install_packages(tmp_path, arguments, installs):
+    write_file(tmp_path / "deploy/test", (CHECKOUT / "deploy/test").read_text(), 0o755)
+    idle = "".join(f"{name}() {{ :; }}\n" for name in ("say", "find_python", "find_uv", "make_venv"))
+    write_file(
+        tmp_path / "deploy/environment.sh", idle + "FIRMWARE_LAB=; install_missing() { : >installed; }"
+    )
+    for program in (".venv/bin/python", "tests/in-memory"):
+        write_file(tmp_path / program, "#!/bin/sh\n", 0o755)
+    subprocess.run([tmp_path / "deploy/test", *arguments.split()], capture_output=True, check=True)
+    assert (tmp_path / "installed").exists() == installs
 
 
 def test_the_trio_lint_finds_faults_with_both_parsers(tmp_path):
