@@ -202,6 +202,9 @@ def members(read: Callable[[int], bytes]) -> Iterator[tuple[str, Entry, int, Ite
     stream = _Input(read)
     try:
         tar = tarfile.TarFile(fileobj=cast("IO[bytes]", stream), encoding="utf-8")
+        # It has read the first header. If that is invalid, newer versions would go on with the second.
+        if vars(tar)["firstmember"] is None and not stream.has_ended:
+            raise ValueError("a header is invalid")
         while not stream.has_ended and (member := tar.next()) is not None:
             name = member.name
             if {"", ".", ".."} & set(name.split("/")) or "\0" in name or len(name) > LONGEST_PATH:
