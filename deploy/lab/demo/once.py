@@ -1,5 +1,6 @@
 """`deploy/try --once`: installs one machine through provd's API, and shows its states in the terminal."""
 
+import re
 from typing import Any
 
 import httpx
@@ -45,7 +46,9 @@ async def _follow(client: httpx.AsyncClient, operation: Json) -> None:
             for row in sorted((await _call(client, "GET", path))["activity"], key=lambda row: row["id"]):
                 last_row = row
                 if row["after"] != row["before"]:
-                    _print_state(trio.current_time() - started, row["after"], row["message"])
+                    # provd calls a first installation a rebuild too, and names the demo's token.
+                    message = re.sub(r"^rebuild started by .*?: ", "", row["message"])
+                    _print_state(trio.current_time() - started, row["after"], message)
             if not operation["active"]:
                 break
             await trio.sleep(READY_POLL_SECONDS)

@@ -26,7 +26,7 @@ def check_ports(directory: Path, port: int) -> None:
         ports = astuple(Lab.open(directory).ports)
         advice = f"The lab in {directory} needs it. Stop the program that has it, or unset PROVD_STATE_DIR."
     except FileNotFoundError:
-        ports, advice = (port,), "Choose another port, for example: PROVD_PORT=8090 deploy/try"
+        ports, advice = (port,), "Choose another port: put PROVD_PORT=8090 before your command, for example."
     for number in ports:
         try:
             socket.create_server(("127.0.0.1", number)).close()
