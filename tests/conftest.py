@@ -149,6 +149,10 @@ def pytest_collection_modifyitems(session: pytest.Session, items: list[pytest.It
         if hasattr(session.config, "workerinput"):  # pytest-xdist drops the errors of its workers.
             print(message, file=sys.__stderr__, flush=True)
         raise pytest.UsageError(message)
+    if session.config.getoption("lf", False) and session.config.option.last_failed_no_failures == "none":
+        # pytest would run all tests if those that have failed no longer exist.
+        failed = tuple(session.config.cache.get("cache/lastfailed", {}))
+        items[:] = [item for item in items if item.nodeid.startswith(failed)]
     yield
     _begin_with_long_tests(items)
 
