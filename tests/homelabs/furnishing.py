@@ -50,8 +50,6 @@ def furnish(state: ClusterState, home: Homelab, now: int) -> list[float]:
         one.nodes = [] if (nodes := home.storages[one.storage]) == home.nodes else list(nodes)
         if keeper := home.guest(SERVED.get(one.storage, "")):
             one.kept_in = f"{keeper.vmid} {keeper.disks[-1].key}"
-    for name, node in home.full:
-        contents.storage_of(state, name).free[node] = 1 << 20
     if home.has_umlauts:
         contents.storage_of(state, "nas").options["export"] = "/Öffentlich"
     state.ceph_nodes = list(home.storages.get("ceph", ()))
@@ -67,6 +65,8 @@ def furnish(state: ClusterState, home: Homelab, now: int) -> list[float]:
                 _replicate(state, guest, drawn, drawn.replica, now - age)
             if drawn.second_replica and drawn.replica_age + _SECOND_JOB_LAG == age:
                 _replicate(state, guest, drawn, drawn.second_replica, now - age)
+    for name, node in home.full:
+        contents.storage_of(state, name).free[node] = 1 << 20
     return sorted(now - age for age in ages)
 
 

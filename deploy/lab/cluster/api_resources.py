@@ -47,15 +47,19 @@ def delete_rule(request: Request) -> None:
 
 def groups(request: Request) -> Any:
     _only_with_groups(request, "index groups")
+    return group_rows(request.state)
+
+
+def group_rows(state: ClusterState) -> list[dict[str, Any]]:
     return [
         {
             "group": rule.rule,
             "type": "group",
             "nodes": ",".join(rule.nodes),
             "restricted": int(rule.strict),
-            "nofailback": 0,
+            "nofailback": int(rule.nofailback),
         }
-        for rule in request.state.ha_rules
+        for rule in state.ha_rules
         if rule.type == NODE_AFFINITY
     ]
 
@@ -69,6 +73,7 @@ def change_group(request: Request) -> None:
         if "nodes" in values:
             group.nodes = str(values["nodes"]).split(",")
         group.strict = bool(values.get("restricted", group.strict))
+        group.nofailback = bool(values.get("nofailback", group.nofailback))
 
 
 def delete_group(request: Request) -> None:

@@ -148,8 +148,9 @@ def ha_resources(request: Request) -> Any:
         {
             "sid": resource.sid,
             "type": "vm" if resource.sid.startswith("vm:") else "ct",
-            "state": resource.state,
+            "state": resource.requested_state,
         }
+        | ha.placement_options(request.state, resource)
         | ({"comment": resource.comment} if resource.comment else {})
         for resource in request.state.ha_resources
     ]
@@ -163,7 +164,11 @@ def ha_manager(request: Request) -> Any:
                 one.sid: {"maintenance_node": one.maintenance_node} if one.maintenance_node else {}
                 for one in request.state.ha_resources
             },
-            "node_request": {name: {"maintenance": 1} for name in request.state.ha_maintenance},
+            "node_request": {
+                name: {"maintenance": 1}
+                for name in request.state.ha_maintenance
+                if name not in request.state.ha_maintenance_until_boot
+            },
         },
         "quorum": {"node": request.view.node, "quorate": int(request.state.quorate)},
     }

@@ -21,6 +21,7 @@ from deploy.lab.cluster import (
     served_certificate,
     served_data,
     servers,
+    space,
     volume_files,
 )
 from deploy.lab.cluster.history import Moment
@@ -129,6 +130,7 @@ class Cluster:
             yield state
             state.ring += 4 * (_voters(state) != _voters(written))
             contents.realize(state)
+            space.note_declared(written, state)
             served_data.follow(state)
             volume_files.update(self.volumes, state)
             self._write_files(state)

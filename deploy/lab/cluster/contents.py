@@ -87,7 +87,8 @@ def _replicas(state: ClusterState) -> dict[int, list[Volume]]:
 
 
 def _realize_replica(state: ClusterState, guest: Guest, node: str, volid: str, at: float) -> None:
-    replica, source = ensure(state, node, volid), find(state, guest.node, volid)
+    source = find(state, guest.node, volid)
+    replica = ensure(state, node, volid, source.size if source else 0)
     if at not in replica.snapshots.values():
         jobs = (one.id for one in state.replication if (one.guest, one.target) == (guest.vmid, node))
         replica.snapshots = {next(jobs, f"{guest.vmid}-0"): at}

@@ -21,7 +21,7 @@ from deploy.lab.cluster import (
     virtual_machines,
     volumes,
 )
-from deploy.lab.cluster.api_resources import rule_row
+from deploy.lab.cluster.api_resources import group_rows, rule_row
 from deploy.lab.cluster.guest_command import Refused, find_guest, find_storage, noun, require_unlocked, split
 from deploy.lab.cluster.machine import Machine
 from deploy.lab.cluster.replication import job_row
@@ -129,6 +129,10 @@ def _get(machine: Machine, state: ClusterState, path: str, options: dict[str, st
             return ha.status_rows(state, machine.read().hostname)
         case "/cluster/replication":
             return [job_row(job) for job in state.replication]
+        case "/cluster/ha/rules" if not state.release.has_ha_rules:
+            raise Refused(f"No 'get' handler defined for '{path}'")
+        case "/cluster/ha/groups" if not state.release.has_ha_rules:
+            return group_rows(state)
         case "/cluster/ha/rules":
             return [rule_row(order, rule) for order, rule in enumerate(state.ha_rules, 1)]
         case "/cluster/ha/groups":
@@ -137,7 +141,7 @@ def _get(machine: Machine, state: ClusterState, path: str, options: dict[str, st
             return [{"id": key, "map": [f"node={one}" for one in on]} for key, on in state.mappings.items()]
     if asked := re.fullmatch(r"/nodes/([^/]+)/storage", path):
         one = find_storage(state, asked[1], options["--storage"])
-        return [{"storage": one.storage, "active": 1, "avail": space.free(state, asked[1], one)}]
+        return [{"storage": one.storage, "active": 1, **space.status(state, asked[1], one)}]
     if listed := re.fullmatch(r"/nodes/([^/]+)/storage/([^/]+)/content", path):
         rows = volumes.content(state, listed[1], find_storage(state, listed[1], listed[2]))
         return [row for row in rows if options.get("--content", row["content"]) == row["content"]]

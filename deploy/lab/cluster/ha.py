@@ -5,11 +5,15 @@ from PVE::API2::HA::Status and PVE::CLI::ha_manager of PVE 8 and 9.
 """
 
 import time
+from collections import Counter
 from typing import Any
 
 from deploy.lab.cluster import contents, history, migration, node_offer, transfers
-from deploy.lab.cluster.state import ClusterNode, ClusterState, HaResource
+from deploy.lab.cluster.state import ClusterNode, ClusterState, HaResource, HaRule
 from deploy.lab.runtime import true_time
+
+RUNNING = ("started", "migrate", "relocate")
+"""The states of a service that HA keeps running."""
 
 
 def wake_master(state: ClusterState, now: float) -> None:
@@ -40,7 +44,7 @@ def settle(state: ClusterState, now: float) -> None:
             if node in state.ha_maintenance:
                 # Stopped and disabled services stay (pve-ha-manager, Manager.pm).
                 moves = resource.node == node and resource.state == "started"
-                target = _best_target(state, resource) if moves else None
+                target = best_target(state, resource) if moves else None
                 if target is not None and _can_move(state, resource, target):
                     resource.maintenance_node = resource.maintenance_node or node
                     _move(state, resource, target, moment)
@@ -52,7 +56,7 @@ def settle(state: ClusterState, now: float) -> None:
 def fence(state: ClusterState, node: str) -> None:
     """The node has been offline for a minute. HA now waits another one for its lock (NodeStatus.pm)."""
     for resource in state.ha_resources:
-        if (resource.node, resource.state) == (node, "started"):
+        if resource.node == node and resource.state in RUNNING:
             resource.state = "fence"
 
 
@@ -61,7 +65,7 @@ def recover(state: ClusterState, node: str) -> None:
     fence(state, node)
     for resource in [one for one in state.ha_resources if (one.node, one.state) == (node, "fence")]:
         guest = next(one for one in state.guests if resource.sid.endswith(f":{one.vmid}"))
-        if (target := _best_target(state, resource)) is None:
+        if (target := best_target(state, resource)) is None:
             resource.state = "recovery"
             continue
         move_guest(state, guest.vmid, target)
@@ -69,16 +73,29 @@ def recover(state: ClusterState, node: str) -> None:
         resource.state, guest.status = ("error", "stopped") if fails else ("started", "running")
 
 
-def _best_target(state: ClusterState, leaving: HaResource) -> str | None:
-    """The online node with the fewest services that strict rules allow."""
-    strict = [rule for rule in state.ha_rules if rule.strict and leaving.sid in rule.resources]
-    loads = {
-        name: sum(resource.node == name for resource in state.ha_resources)
-        for name in state.nodes
-        if name != leaving.node and _is_online(state, name) and name not in state.ha_maintenance
-        if all(rule.allows(name) for rule in strict)
+def rule_of(state: ClusterState, resource: HaResource) -> HaRule | None:
+    """Return its node affinity rule or its group. It can have only one."""
+    rules = (rule for rule in state.ha_rules if rule.type == "node-affinity")
+    return next((rule for rule in rules if resource.sid in rule.resources), None)
+
+
+def allowed_nodes(state: ClusterState, resource: HaResource) -> dict[str, int]:
+    """Return the priority of each node on which HA may run this service now."""
+    rule = rule_of(state, resource)
+    return {
+        name: rule.priority(name) if rule else 0
+        for name, node in state.nodes.items()
+        if node.online and name not in state.ha_maintenance
+        if rule is None or not rule.strict or rule.allows(name)
     }
-    return min(loads, key=lambda name: (loads[name], name), default=None)
+
+
+def best_target(state: ClusterState, leaving: HaResource) -> str | None:
+    """Return the other allowed node with the highest priority, and then with the fewest services."""
+    priorities = allowed_nodes(state, leaving)
+    loads = Counter(resource.node for resource in state.ha_resources)
+    others = priorities.keys() - {leaving.node}
+    return min(others, key=lambda name: (-priorities[name], loads[name], name), default=None)
 
 
 def _can_move(state: ClusterState, resource: HaResource, target: str) -> bool:
@@ -94,7 +111,7 @@ def _is_online(state: ClusterState, name: str) -> bool:
 
 
 def _move(state: ClusterState, resource: HaResource, target: str, now: float) -> None:
-    move_guest(state, int(resource.sid.partition(":")[2]), target, migrated_at=now)
+    move_guest(state, resource.vmid, target, migrated_at=now)
 
 
 def move_guest(state: ClusterState, vmid: int, target: str, *, migrated_at: float | None = None) -> None:
@@ -204,6 +221,14 @@ def _watchdog(state: ClusterState, name: str) -> str:
     return f", watchdog {'active' if name in history.watched_nodes(state) else 'standby'}"
 
 
+def placement_options(state: ClusterState, resource: HaResource) -> dict[str, Any]:
+    """Return its `failback`, or its `group` before PVE 9."""
+    if state.release.has_ha_rules:
+        return {"failback": int(resource.failback)}
+    group = rule_of(state, resource)
+    return {"group": group.rule} if group else {}
+
+
 def _service_row(state: ClusterState, resource: HaResource) -> dict[str, Any]:
     shown = "freeze" if state.ha_disarmed and resource.state in ("started", "stopped") else resource.state
     return {
@@ -213,7 +238,7 @@ def _service_row(state: ClusterState, resource: HaResource) -> dict[str, Any]:
         "node": resource.node,
         "state": shown,
         "crm_state": shown,
-        "request_state": resource.state,
-        "failback": int(resource.failback),
+        "request_state": resource.requested_state,
+        **placement_options(state, resource),
         "status": f"{resource.sid} ({resource.node}, {resource.state})",
     }

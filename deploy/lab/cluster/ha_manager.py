@@ -35,6 +35,10 @@ def ha_manager(machine: Machine, words: list[str]) -> int:
             return _set_disarmed(machine, disarmed=words[1] == "disarm-ha")
         case ["set", sid, "--state", wanted]:
             return _set_state(machine, sid, wanted)
+        case ["set", sid, "--failback", ("0" | "1") as value]:
+            return _set_failback(machine, sid, enabled=value == "1")
+        case ["set", sid, "--delete", "failback"]:
+            return _set_failback(machine, sid, enabled=True)
         case ["add", sid, *rest]:
             options = {"comment": "", "state": "started"} | split(rest)[1]
             return _add(machine, sid, options["comment"]) or _set_state(machine, sid, options["state"])
@@ -88,6 +92,21 @@ def _set_state(machine: Machine, sid: str, wanted: str) -> int:
                     elif wanted == "started" and guest.status == "stopped":
                         fails = any(node_offer.start_problems(state, guest, guest.node))
                         resource.state, guest.status = ("error", "stopped") if fails else (wanted, "running")
+                return 0
+    return _die(f"update resource failed: no such resource '{sid}'")
+
+
+def _set_failback(machine: Machine, sid: str, *, enabled: bool) -> int:
+    with cluster_of(machine).edit() as state:
+        if not state.release_of(machine.read().hostname).has_ha_rules:
+            return _die("Unknown option: failback\n400 unable to parse option")
+        if not state.quorate:
+            return _die("update resource failed: cfs-lock 'domain-ha' error: no quorum!")
+        for resource in state.ha_resources:
+            if resource.sid == sid:
+                if resource.state == "error":
+                    return _die(f"service '{sid}' in error state, must be disabled and fixed first")
+                resource.failback = enabled
                 return 0
     return _die(f"update resource failed: no such resource '{sid}'")
 

@@ -72,8 +72,8 @@ def storage_rows(state: ClusterState) -> list[dict[str, Any]]:
             and not state.is_silent(one.options.get("server", ""))
             and one.storage not in state.faults.inactive_storages
             else "unknown",
-            "maxdisk": one.size,
-            "disk": one.size - space.free(state, node, one),
+            "maxdisk": space.total(state, node, one),
+            "disk": space.status(state, node, one)["used"],
         }
         for one in state.storages
         for node in one.nodes or state.nodes
@@ -88,7 +88,7 @@ def refusal(state: ClusterState, guest: Guest, target: str, *, online: bool, for
     if _drops_identity(state, guest, target):
         return f"node '{target}' is below {IDENTITY_SINCE} and would drop the guest identity"
     jobs = {job.target: job for job in state.replication if job.guest == guest.vmid}
-    if jobs and online and target not in jobs:
+    if jobs and online and target not in jobs and not force:
         return f"Cannot live-migrate replicated VM to node '{target}' - not a replication target"
     if target in jobs and jobs[target].error:
         return jobs[target].error
@@ -104,7 +104,7 @@ def _machine_problems(
 ) -> Iterator[str]:
     mapped, lacks = _mapped(guest), _lacking(state, guest, target)
     devices = [key for key in guest.config if DEVICE.fullmatch(key) and key not in mapped]
-    if devices and not force:
+    if devices and (online or not force):
         yield f"can't migrate VM which uses local devices: {', '.join(devices)}"
     if missing := lacks.get("unavailable-resources"):
         yield f"can't migrate to '{target}': missing mapped devices {', '.join(missing)}"
@@ -113,12 +113,14 @@ def _machine_problems(
         yield f"can't live migrate running VM which uses following mapped devices: {names}"
     if missing := lacks.get("unavailable_storages"):
         yield f"storage '{missing[0]}' is not available on node '{target}'"
+    replicated = transfers.replicated(state, guest) if transfers.job_to(state, guest, target) else []
     for volume, options in _volumes(guest):
         storage = contents.storage_of(state, volume)
         if not storage.shared and (
             ("media=cdrom" in options and "-cloudinit" not in volume)
             or _is_foreign(guest, volume)
-            or (guest.snapshots and (online or not _keeps_snapshots(storage, volume)))
+            or (guest.snapshots and online and volume not in replicated)
+            or (guest.snapshots and not _keeps_snapshots(storage, volume))
             or _is_clone(volume)
         ):
             yield "Problem found while scanning volumes - can't migrate VM - check log"

@@ -54,6 +54,23 @@ def pvesr(machine: Machine, words: list[str]) -> int:
     return 0
 
 
+def run_jobs(state: ClusterState, now: float) -> dict[str, str]:
+    """Run each enabled job of the online nodes once, like the scheduler. Returns the errors by job."""
+    errors, guests = {}, {guest.vmid: guest for guest in state.guests}
+    contents.realize(state)
+    for job in list(state.replication) if state.quorate else ():
+        if job.source not in state.nodes or not state.nodes[job.source].online:
+            continue
+        if job.removal:
+            _delete(state, job, {"keep": "1"} if job.removal == "local" else {})
+        elif not job.disable and job.guest in guests:
+            error = _why_not_run(state, job, job.source)
+            errors[job.id] = error or transfers.replicate(state, guests[job.guest], job, now)
+            job.complete = job.complete or not errors[job.id]
+    contents.describe(state)
+    return {name: error for name, error in errors.items() if error}
+
+
 def _create(state: ClusterState, guest: Guest | None, name: str, target: str) -> ReplicationJob:
     if guest is None:
         raise Refused(f"Guest '{name.partition('-')[0]}' does not exist.")

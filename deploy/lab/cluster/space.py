@@ -1,8 +1,13 @@
-"""The space that a restore takes. `Storage.free` already accounts for all other volumes."""
+"""The space of storages.
+
+On ZFS, each volume takes space, also a replica or a renamed one, and the storages of one pool share it.
+Elsewhere only a restore takes space. `Storage.free` accounts for the volumes that exist when a test sets it.
+"""
 
 from typing import Any
 
 from deploy.lab.cluster import contents
+from deploy.lab.cluster.node_offer import definition
 from deploy.lab.cluster.state import ClusterState, Storage, Volume
 
 EXT4_USABLE = 0.92
@@ -10,8 +15,56 @@ EXT4_USABLE = 0.92
 
 
 def free(state: ClusterState, node: str, storage: Storage) -> int:
-    restored = sum(volume.restored_bytes for volume in contents.on_storage(state, node, storage.storage))
-    return max(storage.free.get(node, storage.size) - restored, 0)
+    return max(balance(state, node, storage), 0)
+
+
+def balance(state: ClusterState, node: str, storage: Storage) -> int:
+    """Return the free bytes of a storage. They are negative if its volumes do not fit."""
+    in_pool = _taken_in_pool(state, node, storage)
+    if node not in storage.free:
+        return storage.size - in_pool
+    counted = storage.counted.get(node, in_pool) if storage.type == "zfspool" else 0
+    return storage.free[node] + counted - in_pool
+
+
+def total(state: ClusterState, node: str, storage: Storage) -> int:
+    """Return the size that Proxmox VE shows. It lacks what other storages take of the same ZFS pool."""
+    return storage.size - _taken_in_pool(state, node, storage) + _taken_in_storage(state, node, storage)
+
+
+def taken(storage: Storage, volume: Volume) -> int:
+    """Return the bytes that a volume takes of its storage."""
+    return volume.restored_bytes or (volume.size if storage.type == "zfspool" else 0)
+
+
+def pool_of(storage: Storage) -> str:
+    """Return the name of its ZFS pool, or an empty string for another type."""
+    return str(definition(storage)["pool"]).partition("/")[0] if storage.type == "zfspool" else ""
+
+
+def note_declared(before: ClusterState, after: ClusterState) -> None:
+    """Record which bytes each new value of `Storage.free` accounts for."""
+    earlier = {storage.storage: storage.free for storage in before.storages}
+    for storage in filter(pool_of, after.storages):
+        for node, declared in storage.free.items():
+            if node not in storage.counted or earlier.get(storage.storage, {}).get(node) != declared:
+                storage.counted[node] = _taken_in_pool(after, node, storage)
+
+
+def _taken_in_pool(state: ClusterState, node: str, storage: Storage) -> int:
+    pool = pool_of(storage)
+    storages = [other for other in state.storages if pool_of(other) == pool] if pool else [storage]
+    return sum(_taken_in_storage(state, node, other) for other in storages)
+
+
+def _taken_in_storage(state: ClusterState, node: str, storage: Storage) -> int:
+    return sum(taken(storage, volume) for volume in contents.on_storage(state, node, storage.storage))
+
+
+def status(state: ClusterState, node: str, storage: Storage) -> dict[str, int]:
+    """Return the bytes in a row of GET /nodes/NODE/storage."""
+    size, available = total(state, node, storage), free(state, node, storage)
+    return {"total": size, "used": size - available, "avail": available}
 
 
 def used(backup: dict[str, Any], key: str) -> int:
@@ -32,8 +85,8 @@ def fill(state: ClusterState, node: str, volume: Volume, count: int, *, has_file
         count = min(count, volume.size or count)  # It compresses them as well as the original did.
     elif has_files and count > volume.size * EXT4_USABLE:
         return False
-    taken = volume.size if storage.type == "lvm" else count
-    if taken > free(state, node, storage):
+    needed = volume.size if storage.type == "lvm" else count
+    if needed > max(balance(state, node, storage) + taken(storage, volume), 0):
         return False
-    volume.restored_bytes = taken
+    volume.restored_bytes = needed
     return True

@@ -140,8 +140,18 @@ class HaResource:
     node: str
     state: str = "started"
     maintenance_node: str | None = None  # where it returns after that node's maintenance
-    failback: bool = True  # it is only shown
+    failback: bool = True  # since PVE 9; see `ha_rounds`
     comment: str = ""
+
+    @property
+    def vmid(self) -> int:
+        return int(self.sid.partition(":")[2])
+
+    @property
+    def requested_state(self) -> str:
+        """The state in HA's configuration."""
+        is_transient = self.state in ("migrate", "relocate", "freeze", "fence", "recovery")
+        return "started" if is_transient else self.state
 
 
 @define(kw_only=True)
@@ -154,9 +164,15 @@ class HaRule:
     type: str = "node-affinity"  # or "resource-affinity", which names no nodes
     strict: bool = False
     affinity: str = "positive"  # "negative": its resources avoid its nodes, or each other
+    nofailback: bool = False  # only of a group
 
     def allows(self, node: str) -> bool:
         return (node in {one.partition(":")[0] for one in self.nodes}) == (self.affinity == "positive")
+
+    def priority(self, node: str) -> int:
+        """Return how much its resources prefer this node. One that it does not allow comes last."""
+        priorities = dict(entry.partition(":")[::2] for entry in self.nodes)
+        return int(priorities.get(node) or 0) if self.allows(node) else -1
 
 
 @define(kw_only=True)
@@ -175,7 +191,8 @@ class Storage:
     nodes: list[str] = Factory(list)  # empty: on every node
     shared: bool = False
     size: int = 1 << 40  # bytes
-    free: dict[str, int] = Factory(dict)  # bytes by node, if it is not empty there
+    free: dict[str, int] = Factory(dict)  # bytes by node, at the time when a test sets them; see `space`
+    counted: dict[str, int] = Factory(dict)  # by node: the bytes of ZFS volumes that `free` accounts for
     backups: dict[str, float] = Factory(dict)  # Unix times by volume ID
     # By volume ID: `name`, `config` and `data` of the guest at that time, `size`, the `state` of its
     # verification, whether it is `damaged`, the bytes `used` by key, and the only `node` that has it.
@@ -228,6 +245,7 @@ class ClusterState:
     left_running: list[int] = Factory(list)  # guests whose file was taken from a node that ran them
     ha_resources: list[HaResource] = Factory(list)
     ha_maintenance: list[str] = Factory(list)
+    ha_maintenance_until_boot: list[str] = Factory(list)  # those in it because of the shutdown policy
     ha_disarmed: bool = False
     ha_idle_at: float = 0.0  # Unix time until which the master stays active without services
     ha_moves_at: dict[str, float] = Factory(dict)  # Unix times of pending moves by node

@@ -1,8 +1,9 @@
 """What replication and migration do to volumes (pve-guest-common 6.0, Replication.pm; pve-storage 9.1)."""
 
+from collections import Counter
 from pathlib import Path
 
-from deploy.lab.cluster import contents
+from deploy.lab.cluster import contents, space
 from deploy.lab.cluster.node_offer import definition
 from deploy.lab.cluster.state import ClusterState, Guest, ReplicationJob
 
@@ -28,7 +29,22 @@ def replication_problem(state: ClusterState, guest: Guest, target: str) -> str:
             return f"zfs error: cannot open '{volid}': dataset does not exist"
         if copy and not source.snapshots.items() & copy.snapshots.items():
             return f"No common base snapshot on volume(s) {volid}"
+    needed = missing_bytes(state, guest, target)
+    for volid in replicated(state, guest):
+        storage = contents.storage_of(state, volid)
+        if needed[space.pool_of(storage)] > space.free(state, target, storage):
+            return "cannot receive new filesystem stream: out of space"
     return ""
+
+
+def missing_bytes(state: ClusterState, guest: Guest, target: str) -> Counter[str]:
+    """Return what the next run of a job to this node copies in full, by pool."""
+    needed = Counter[str]()
+    for volid in replicated(state, guest):
+        storage, source = contents.storage_of(state, volid), contents.find(state, guest.node, volid)
+        if source and not contents.find(state, target, volid):
+            needed[space.pool_of(storage)] += space.taken(storage, source)
+    return needed
 
 
 def replicate(state: ClusterState, guest: Guest, job: ReplicationJob, now: float) -> str:
@@ -46,7 +62,7 @@ def replicate(state: ClusterState, guest: Guest, job: ReplicationJob, now: float
         source = contents.ensure(state, guest.node, volid)
         source.snapshots[job.id], source.is_declared = now, False
         copy = contents.put(state, job.target, volid, source.data, source.size)
-        copy.snapshots = dict(source.snapshots)
+        copy.snapshots, copy.restored_bytes = dict(source.snapshots), source.restored_bytes
         copy.snapshot_data = source.snapshot_data = source.data
     job.has_state = True
     return ""

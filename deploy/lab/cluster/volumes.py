@@ -98,7 +98,7 @@ def pvesm(machine: Machine, words: list[str]) -> int:
                     print(*(row.get(key, "") for key in ("volid", "format", "content", "size", "vmid")))
         case ["status"] if "storage" in options:
             storage = find_storage(state := cluster.read(), node, options["storage"])
-            total, free = storage.size >> 10, space.free(state, node, storage) >> 10
+            total, free = space.total(state, node, storage) >> 10, space.free(state, node, storage) >> 10
             print("Name Type Status Total Used Available %")
             print(
                 storage.storage, storage.type, "active", total, total - free, free, f"{1 - free / total:.2%}"

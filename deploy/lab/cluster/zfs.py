@@ -4,7 +4,7 @@ import re
 import zlib
 from collections.abc import Iterator
 
-from deploy.lab.cluster import contents
+from deploy.lab.cluster import contents, space
 from deploy.lab.cluster.guest_command import Refused, changing
 from deploy.lab.cluster.machine import Machine
 from deploy.lab.cluster.node_offer import definition
@@ -37,7 +37,8 @@ def _rows(state: ClusterState, node: str, storage: Storage) -> Iterator[dict[str
         if volume.snapshots and volume.data == (volume.snapshot_data or f"data of {volume.volid}"):
             written = 0
         logical = volume.logical_bytes or volume.size // 2
-        yield {"name": name, "guid": 1, "written": written, "used": volume.size, "logicalreferenced": logical}
+        used = space.taken(storage, volume)
+        yield {"name": name, "guid": 1, "written": written, "used": used, "logicalreferenced": logical}
         for job, at in sorted(volume.snapshots.items(), key=lambda snapshot: snapshot[1]):
             guid = zlib.crc32(f"{job} {at}".encode())
             yield {"name": f"{name}@__replicate_{job}_{int(at)}__", "guid": guid, "written": 4096, "used": 0}

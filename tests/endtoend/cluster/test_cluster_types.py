@@ -17,6 +17,7 @@ async def test_two_nodes_with_a_qdevice_and_replication_are_renewed(tmp_path):
                 Guest(vmid=101, node="pve1"),
                 Guest(vmid=102, node="pve1"),
             ]
+            state.guests[0].replicas = {"pve1": {"tank:vm-100-disk-0": 1.0}}
             state.ha_resources.append(HaResource(sid="vm:101", node="pve1"))
             state.replication = [
                 ReplicationJob(id="100-0", guest=100, source="pve2", target="pve1"),
