@@ -20,6 +20,7 @@ from provd.monitoring.infrastructure_guests.alerts import own_backup_alerts
 from provd.parts import Parts
 from provd.provisioning.rebuild.steps.join import MARK_AS_READY, cannot_be_added_again, has_joined
 from provd.recovery.failback.alerts import of_rescued
+from provd.recovery.rescue.alerts import of_missing_replicas
 from provd.status import own_checks
 from provd.status.hosts import attention_of, displayed_host
 from provd.store import hosts, operations, unfinished_steps
@@ -64,6 +65,7 @@ def findings_of(parts: Parts) -> list[Finding]:
         lambda _: support_alerts(reports.values(), now()),
         lambda _: _of_hosts(parts),
         lambda _: _of_rescued(parts),
+        lambda _: read(of_missing_replicas),
         lambda _: read(kernel_findings),
         lambda _: of_operations(read(operations.active), reports, now()),
         lambda _: of_maintenance(reports.values(), now()),

@@ -7,7 +7,8 @@ import { byId, setText } from "../common/view.js";
 
 function requestOf(form) {
   const data = new FormData(form);
-  const request = { leave_out: [], guests: [], old_system_is_off: data.has("old_system_is_off"), lower_expected_votes: data.has("lower_expected_votes") };
+  const request = { leave_out: [], guests: [] };
+  for (const name of ["old_system_is_off", "lower_expected_votes", "discard_old_data"]) request[name] = data.has(name);
   for (const row of form.querySelectorAll("[data-vmid]")) {
     const vmid = Number(row.dataset.vmid);
     const [target, backup] = ["target", "backup"].map((name) => row.querySelector(`[name=${name}]`));

@@ -26,8 +26,8 @@ export function wireReturn(id) {
   });
 
   wireForm("return-form", async (_, { name, value }) => {
-    if (name === "stay" || name === "give_up") {
-      await (name === "stay" ? call("DELETE", `${path}/${value}`) : post(`${path}/give-up`, { volumes: [value] }));
+    if (["stay", "give_up", "delete"].includes(name)) {
+      await (name === "stay" ? call("DELETE", `${path}/${value}`) : post(`${path}/give-up`, { volumes: [value], delete: name === "delete" }));
       await Promise.all([plan(), refresh()]);
       return;
     }

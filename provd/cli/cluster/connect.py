@@ -69,10 +69,16 @@ def disconnect(client: Client, force: bool, yes: bool) -> None:
         "unless provisioning.yaml names the cluster.",
         err=True,
     )
+    shown = client.get(f"{PATH}/unfinished")["changes"]
+    _warn(shown)
     confirm("Remove provd's access from the cluster?", yes)
     left = client.request("DELETE", PATH, force=str(force).lower())["left"]
     click.echo("Disconnected" + ("" if left else ". The cluster no longer accepts token and key"), err=True)
-    for sentence in left:
+    _warn([sentence for sentence in left if sentence not in shown])
+
+
+def _warn(sentences: list[str]) -> None:
+    for sentence in sentences:
         click.secho(f"Warning: {sentence}", fg="yellow", err=True)
 
 

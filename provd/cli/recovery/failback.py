@@ -70,7 +70,8 @@ def return_guests(
 @click.command()
 @host_argument
 @click.option("--use-old", multiple=True, metavar="VOLUME", help="Swap it in. Its guest restarts.")
-@click.option("--give-up", multiple=True, metavar="VOLUME", help="No longer protect it. Deletes nothing.")
+@click.option("--give-up", multiple=True, metavar="VOLUME", help="No longer protect it.")
+@click.option("--delete", is_flag=True, help="With --give-up, also delete it, which frees its space.")
 @operation_options
 @output_option
 @click.pass_obj
@@ -79,6 +80,7 @@ def volumes(
     host: str,
     use_old: tuple[str, ...],
     give_up: tuple[str, ...],
+    delete: bool,
     dry_run: bool,
     waits: bool,
     yes: bool,
@@ -92,10 +94,19 @@ def volumes(
         raise WrongUse("Use either --use-old or --give-up")
     if give_up and dry_run:
         raise WrongUse("--give-up starts no operation, so use it without --dry-run")
+    if delete and not give_up:
+        raise WrongUse("Name the volumes to delete with --give-up")
     found = client.host(host)
     path, name = f"/api/hosts/{found['id']}/return", found["hostname"]
+    if delete:
+        _delete(client, path, give_up, yes)
+        return
     if give_up:
-        confirm("provd will no longer offer the old data, and a rebuild may erase it. Continue?", yes)
+        click.echo("This frees no space. To delete a renamed volume, add --delete.", err=True)
+        confirm(
+            "provd will no longer offer the old data, and a rebuild or replication may erase it. Continue?",
+            yes,
+        )
         client.post(f"{path}/give-up", {"volumes": give_up})
         click.echo("Nothing was deleted. To free the space, see `provd manual old-volumes`.", err=True)
         return
@@ -121,6 +132,22 @@ def volumes(
             if volume["can_use"]:
                 click.echo(f"  provd host volumes {name} --use-old {volume['volume']}")
             click.echo(f"  provd host volumes {name} --give-up {volume['volume']}")
+            if volume["can_delete"]:
+                click.echo(f"  provd host volumes {name} --give-up {volume['volume']} --delete")
+
+
+def _delete(client: Client, path: str, words: tuple[str, ...], yes: bool) -> None:
+    """Show the old volumes that these names or guest IDs mean, ask, and delete exactly those."""
+    old = client.post(f"{path}?dry_run=true", {})["volumes"]
+    meant: dict[str, Json] = {}
+    for word in words:
+        if not (named := [volume for volume in old if word in (volume["volume"], str(volume["vmid"]))]):
+            raise Failed(f"{word!r} names no old volume. Without options, this command lists them")
+        meant |= {volume["volume"]: volume for volume in named}
+    click.echo(plan_lines(meant.values()), err=True)
+    confirm(f"This deletes {', '.join(meant)}, and cannot be undone. Continue?", yes)
+    client.post(f"{path}/give-up", {"volumes": list(meant), "delete": True})
+    click.echo("Deleted.", err=True)
 
 
 def plan_lines(rows: Iterable[Json]) -> str:

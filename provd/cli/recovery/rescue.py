@@ -27,6 +27,12 @@ from provd.domain.text.wording import counted
 
 _COLOURS = {"comes": "green", "needs_consent": "yellow", "cannot_come": "red"}
 
+discard_option = click.option(
+    "--discard-old-data",
+    is_flag=True,
+    help="Let replication overwrite what guests wrote on the dead node after their last replication.",
+)
+
 
 def parse_guest_values(
     _context: click.Context, option: click.Parameter, pairs: tuple[str, ...]
@@ -69,6 +75,7 @@ def parse_guest_values(
 @click.option(
     "--accept-missing", is_flag=True, help="With --yes, also rescue guests that lose a disk or device."
 )
+@discard_option
 @old_system_option
 @lower_votes_option
 @verbose_option
@@ -94,7 +101,8 @@ def rescue(
     """Run the guests of a dead node on the other nodes.
 
     Each guest comes from shared storage, a replica or a backup. provd shows the plan, and asks once.
-    Each option with a VMID can be repeated.
+    Each option with a VMID can be repeated. It also keeps the old volumes of replicated guests on the dead
+    node, even if HA has started them elsewhere.
 
     The exit code is 1 if a guest stays behind that you have not left out.
     """
@@ -152,7 +160,9 @@ def start_rescue(
 ) -> Json | None:
     """Confirm and start a rescue as it was shown. Returns None at once if it has nothing to do."""
     coming = with_verdict(plan, "comes", "needs_consent") if accepts else with_verdict(plan, "comes")
-    if not coming and not plan["needs_lower_votes"]:
+    staying = {guest["vmid"] for guest in with_verdict(plan, "needs_consent") if not accepts}
+    has_old_data = any(old["vmid"] not in staying for old in plan["old_data"])
+    if not (coming or has_old_data or plan["needs_lower_votes"]):
         return None
     confirm(_question(plan, coming, asks_word="old_system_is_off" in asked), yes)
     started: Json = client.post(path, _request(plan, accepts=accepts))
@@ -181,6 +191,9 @@ def _question(plan: Json, coming: list[Json], *, asks_word: bool) -> str:
     effects = ["lowers the expected votes"] if plan["needs_lower_votes"] else []
     if coming:
         effects.append(f"rescues {counted(coming, 'guest')}")
+    for verb, is_kept in (("keeps", True), ("discards", False)):
+        if guests := [old for old in plan["old_data"] if old["is_kept"] == is_kept]:
+            effects.append(f"{verb} the old data of {counted(guests, 'guest')}")
     sentences = [f"This {', and '.join(effects)}."]
     sentences += [
         f"{guest_label(guest)} comes without {', '.join(loss['key'] for loss in guest['losses'])}."

@@ -1,5 +1,6 @@
 """Removes what provd has stored about a cluster that it no longer manages."""
 
+from provd.cluster.old_volumes.undo_advice import by_hand
 from provd.domain.errors import Conflict
 from provd.domain.text.wording import listed
 from provd.domain.updates.schedule import RunResult
@@ -51,7 +52,7 @@ def forget_cluster(change: Change, configured_fingerprint: str = "") -> None:
 
 def not_undone(db: Db) -> list[str]:
     """Return a sentence for each temporary change that provd can no longer undo without the cluster."""
-    sentences = [paused.warning for paused in paused_replication.by_guest(db).values() if paused.jobs]
+    sentences = [text for paused in paused_replication.by_guest(db).values() for text in by_hand(paused)]
     for vmid, options in temporary_options.by_guest(db).items():
         sentences.append(f"Guest {vmid} may still have {listed(list(map(str, options)))}. Undo that there")
     return sentences

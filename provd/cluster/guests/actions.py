@@ -40,7 +40,7 @@ from provd.proxmox.read.guests import StoredGuest
 from provd.store import unfinished_steps
 from provd.store.guests import guest_orders, guest_progress
 from provd.store.host_changes import Change
-from provd.store.recovery import failback
+from provd.store.recovery import discarded_old_data, failback
 
 
 @frozen
@@ -59,15 +59,15 @@ class GuestActions:
     async def bring(self) -> GuestObservation:
         """Move or restore the guest as ordered, without starting it, and return its new state.
 
-        Afterwards the guest is on a node that has all its disks, and no replication job points at a dead
-        node.
+        Afterwards the guest is on a node that has all its disks.
         """
         await temporary_options.undo(self.context.fleet, self.context.services.admin, self.order.vmid)
-        observed = await self._bring()
-        if jobs := observed.view.jobs_of(self.order.vmid):
-            with suppress(ClusterFailed):  # The background job repeats it. The guest must not stay down.
-                await self.context.services[ReplicationGuard].check_jobs(evolve(observed.view, jobs=jobs))
-        return observed
+        return await self._bring()
+
+    async def keep_old_data(self) -> None:
+        """Remove the job that points at the dead node, if HA or the owner has taken the guest from there."""
+        if self.order.target and self.observer.first.view.jobs_of(self.order.vmid):
+            await self.context.services[ReplicationGuard].keep_old_data(self.context.host, [self.order.vmid])
 
     async def _bring(self) -> GuestObservation:
         """Give the guest all its disks by a rescue, a restore or its replica, unless it has them already."""
@@ -98,7 +98,8 @@ class GuestActions:
                 self._require_consent([key for task in tasks for key in task.came_without])
             await self._require_needs(observed.stored, node)
             await self._require_home_off(observed)
-            if (service := self._service(observed)) is not None:
+            service = self._service(observed)
+            if service is not None and not await self._take_from_ha(observed, service):
                 node = await ha.start(self.observer, service, node)
             else:
                 command = guests.guest_command(guest.kind, "start", guest.vmid)
@@ -110,6 +111,13 @@ class GuestActions:
         await self.remove_from_task_list()
         await context.report(Event.GUEST_STARTED, f"{guest.label} runs")
         return node
+
+    async def _take_from_ha(self, observed: GuestObservation, service: HaService) -> bool:
+        """Let HA ignore the guest if its replication is paused, and return whether it is."""
+        guard = self.context.services[ReplicationGuard]
+        if service.state == "error" and guard.has_paused_jobs(service.vmid):
+            await ha.disable(self.context, service)  # HA leaves that state in no other way.
+        return await guard.take_from_ha(observed.view, service)
 
     async def remove_from_task_list(self) -> None:
         """Remove the guest from the host's list of guests that need action."""
@@ -349,9 +357,10 @@ class GuestActions:
         await ha.disable(context, observed.view.service(guest.vmid))
         # A system disk survives if only the power supply has died.
         is_replica = isinstance(copy, Replica)
-        if not is_replica or any(
-            volume.place not in (Place.ABSENT, Place.SHARED) for volume in guest.volumes
-        ):
+        has_old_data = any(volume.place not in (Place.ABSENT, Place.SHARED) for volume in guest.volumes)
+        discarded = self._discarded_volumes(stored, copy)
+        turns_home = any(job.involves(context.node) for job in observed.view.jobs_of(guest.vmid))
+        if not is_replica or (has_old_data and not (discarded and turns_home)):
             await self._pause_replication(observed)
         leaves = [
             *dropped,
@@ -362,6 +371,8 @@ class GuestActions:
             record_rescue(
                 change, context.host_id, stored, guest, dropped=leaves, data_at=copy.at if copy else None
             )
+            for name in discarded:
+                failback.forget_volume(change.db, context.host_id, name)
 
         if restored:
             await unfinished.mark_cleanup_unfinished(context)
@@ -381,6 +392,13 @@ class GuestActions:
         if dropped:
             message = f"{guest.label} moves to {target} without {', '.join(dropped)}"
             await context.report(Event.GUEST_MOVES, message, Level.WARNING)
+
+    def _discarded_volumes(self, guest: StoredGuest, copy: Backup | Replica | None) -> list[str]:
+        """Return the guest's volumes on the dead node that the owner lets replication overwrite."""
+        choices = self.context.store.read(discarded_old_data.everyone)
+        if not isinstance(copy, Replica) or (self.context.host.hostname, guest.vmid) not in choices:
+            return []
+        return [disk.name for disk in guest.disks if disk.key in copy.holds]
 
     async def _has_stayed(self, guest: StoredGuest, keys: Collection[str]) -> bool:
         """Whether the guest is still on its node with the lines of these keys. False if that cannot be read.

@@ -146,6 +146,11 @@ class Schedule:
             )
         job.tried.set()
         job.ended.set()
+        try:
+            await job.actions.keep_old_data()
+        except (ClusterFailed, SshFailed) as exc:
+            problem = f"replication can still overwrite its old data on {self.context.node} ({exc})"
+            job.problem = ", and ".join(filter(None, (job.problem, problem)))
 
     async def _carry_out(self, job: Job) -> None:
         """Wait for what the guest depends on, move or restore it, and start it if the order says so."""

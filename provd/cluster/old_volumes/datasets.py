@@ -12,13 +12,14 @@ _LIST = files(__package__).joinpath("datasets.sh").read_text()
 _RENAME = 'dataset="$1"; shift; for name; do zfs rename "$dataset@$name" "$dataset@provd$name" || exit; done'
 
 
-async def read_datasets(run: Run, storage: StorageDefinition, vmid: int) -> dict[str, Dataset]:
+async def read_datasets(run: Run, storage: StorageDefinition, vmid: int | None = None) -> dict[str, Dataset]:
     """Return a guest's ZFS datasets on a storage by volume ID, with their snapshots. Raises `ClusterFailed`.
 
-    The ID of a linked clone is given without its base.
+    Without `vmid`, those of all guests. The ID of a linked clone is given without its base.
     """
-    output = await output_of(run, shell(_LIST, str(vmid), storage.pool))
-    volume = rf"(?:vm|subvol|base|basevol)-{vmid}-[^/@\t]+"
+    owner = "[0-9]+" if vmid is None else str(vmid)
+    output = await output_of(run, shell(_LIST, owner, storage.pool))
+    volume = rf"(?:vm|subvol|base|basevol)-{owner}-[^/@\t]+"
     rows = re.findall(rf"(?m)^{re.escape(storage.pool)}/({volume})(?:@([^\t]+))?\t(.*)\t(.*)\t(.*)$", output)
     if not all(number.isdecimal() for row in rows for number in row[2:]):
         raise ClusterFailed(f"ZFS does not say what was written to the volumes on {storage.storage}")

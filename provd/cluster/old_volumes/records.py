@@ -5,9 +5,10 @@ from collections.abc import Collection, Sequence
 
 from attrs import evolve
 
+from provd.cluster.old_volumes.nodes import host_of
 from provd.cluster.rescued_guests.devices import is_same_guest
 from provd.domain.activity import Event, Level, NewActivity
-from provd.domain.cluster.cluster import ReplicationJob
+from provd.domain.cluster.cluster import HaService, ReplicationJob
 from provd.domain.hosts import Host
 from provd.domain.recovery.paused_replication import PausedJob, PausedReplication
 from provd.proxmox.read.guest_config import GuestConfig
@@ -16,14 +17,14 @@ from provd.store import hosts, unfinished_steps
 from provd.store.cluster import paused_replication
 from provd.store.database import Db
 from provd.store.host_changes import Change
-from provd.store.recovery import failback
+from provd.store.recovery import discarded_old_data, failback
 
 
 def unprotected(db: Db) -> dict[int, set[str]]:
     """Return, for each guest, the nodes that provd still has to check for old volumes, in lower case."""
     nodes = defaultdict(set)
     for vmid, paused in paused_replication.by_guest(db).items():
-        if paused.jobs or not paused.unlisted_hosts:
+        if paused.is_open or not paused.unlisted_hosts:
             nodes[vmid] = {job.target.lower() for job in paused.jobs}
     for hostname, vmid in unfinished_steps.guests_with_paused_replication(db):
         nodes[vmid].add(hostname)
@@ -42,14 +43,7 @@ def listed_on(db: Db, vmid: int) -> list[Host]:
     ]
 
 
-def record_pause(
-    host: Host,
-    guest: StoredGuest,
-    jobs: Sequence[ReplicationJob],
-    change: Change,
-    *,
-    only_lists: bool = False,
-) -> None:
+def record_pause(host: Host, guest: StoredGuest, jobs: Sequence[ReplicationJob], change: Change) -> None:
     """Add these jobs to the record of their guest, and list that as an unfinished step of the host."""
     db, vmid = change.db, guest.vmid
     before = paused_replication.by_guest(db).get(vmid)
@@ -61,9 +55,7 @@ def record_pause(
         paused = PausedReplication(vmid=vmid, settings=settings)
     ends = {node for job in jobs for node in (job.source, job.target)}
     paused = evolve(paused, nodes=tuple(sorted(ends.union(paused.nodes))))
-    if only_lists and host not in listed_on(db, vmid):
-        paused = evolve(paused, listed_by=host.hostname)
-    elif not only_lists and paused.listed_by == host.hostname:
+    if paused.listed_by == host.hostname:
         paused = evolve(paused, listed_by="")
     for job in jobs:
         if paused.job(job.id) is None:
@@ -88,12 +80,16 @@ def adopt(found: PausedReplication, hostnames: Collection[str], change: Change) 
     Returns False, and changes nothing, if this state has recorded another guest with the same ID.
     """
     db, vmid = change.db, found.vmid
-    paused = before = paused_replication.by_guest(db).get(vmid) or evolve(found, jobs=())
+    paused = before = paused_replication.by_guest(db).get(vmid) or found.without_jobs()
     if GuestConfig(paused.settings, False).is_of(GuestConfig(found.settings, False)) is False:
         return False
     for job in found.jobs:
         if (known := paused.job(job.id)) is None or (job.is_removed and not known.is_removed):
             paused = evolve(paused.with_job(job), nodes=tuple(sorted({*paused.nodes, *found.nodes})))
+    for job in found.copying:
+        if paused.job(job.id) is None and job not in paused.copying:
+            paused = paused.with_job_back(job)
+    paused = evolve(paused, ignored_service=paused.ignored_service or found.ignored_service)
     if paused != before:
         listed = {host.hostname for host in listed_on(db, vmid)}
         unlisted = {*paused.unlisted_hosts, *hostnames} - listed
@@ -128,32 +124,76 @@ def save(paused: PausedReplication, change: Change) -> None:
     paused_replication.put(change.db, paused)
 
 
+def record_ignored(service: HaService, change: Change) -> None:
+    """Record that provd lets HA ignore the service of a guest with paused jobs."""
+    paused = paused_replication.by_guest(change.db)[service.vmid]
+    save(evolve(paused, ignored_service=service.sid), change)
+    describe(service.vmid, (), (), change)
+    note(service.node, f"HA ignores {service.sid} until its replication works again", change)
+
+
+def note(node: str, message: str, change: Change) -> None:
+    """Log a replication event in the activity of the node's host."""
+    host = host_of(change.db, node)
+    change.note(
+        NewActivity(event=Event.CLUSTER_REPLICATION, message=message, host_id=host.id if host else None)
+    )
+
+
 def describe(vmid: int, reasons: Sequence[str], protected: Collection[str], change: Change) -> None:
     """Update the guest's unfinished replication steps with the reasons to wait, or resolve them.
 
-    A host's step is resolved once no job is paused and the host is `protected`, or has only listed the jobs.
+    A host's step is resolved once all is undone and the host is `protected`, or has only listed the jobs.
     The record goes with the last step, unless it waits for a host that is not registered yet.
     """
     db, step = change.db, unfinished_steps.paused_replication_step(vmid)
     if (paused := paused_replication.by_guest(db).get(vmid)) is None:
         return
     for host in listed_on(db, vmid):
-        if paused.jobs or host.hostname not in (*protected, paused.listed_by):
+        if paused.is_open or host.hostname not in (*protected, paused.listed_by):
             unfinished_steps.put(db, host.id, step, _message(paused, host, reasons))
         else:
             unfinished_steps.resolve(db, host.id, step)
-    if not (paused.jobs or paused.unlisted_hosts or listed_on(db, vmid)):
+    if not (paused.is_open or paused.unlisted_hosts or listed_on(db, vmid)):
         paused_replication.forget(db, vmid)
+
+
+def ended_discards(db: Db, online: Collection[str]) -> list[tuple[str, int]]:
+    """Return the choices to discard old data whose node is `online`, and needs no more work."""
+    waiting = unprotected(db)
+    return [
+        (hostname, vmid)
+        for hostname, vmid in discarded_old_data.everyone(db)
+        if hostname in map(str.lower, online) and hostname not in waiting.get(vmid, ())
+    ]
+
+
+def forget_ended_discards(online: Collection[str], change: Change) -> None:
+    """Delete the `ended_discards`, so that the owner chooses again after the next failure."""
+    for hostname, vmid in ended_discards(change.db, online):
+        discarded_old_data.forget(change.db, hosts.named(change.db, hostname).id, [vmid])
+
+
+def may_return_stale(db: Db, vmid: int, node: str) -> bool:
+    """Whether a node that has left the cluster may join again with old data that the owner wants."""
+    return host_of(db, node) is not None and (node.lower(), vmid) not in discarded_old_data.everyone(db)
 
 
 def _message(paused: PausedReplication, host: Host, reasons: Sequence[str]) -> str:
     """Return the text of the unfinished step for a guest's paused replication, with the reasons to wait."""
-    if jobs := ", ".join(job.id for job in paused.jobs if not job.stays_removed):
+    if jobs := ", ".join(job.id for job in paused.owed_jobs):
         text = (
             f"provd has paused the replication of guest {paused.vmid} ({jobs}), so that it overwrites no "
             "newer data. Each job comes back by itself when both of its nodes are online and the old "
             "volumes are safe."
         )
+    elif jobs := ", ".join(job.id for job in paused.copying):
+        text = (
+            f"The replication of guest {paused.vmid} ({jobs}) is back, but its first run has not completed. "
+            "`pvesr status` on the guest's node shows its state."
+        )
     else:
         text = f"{host.hostname} may have newer data of guest {paused.vmid}. provd looks when it is online."
+    if paused.ignored_service:
+        text += f" HA ignores {paused.ignored_service} meanwhile."
     return " ".join([text, *(f"It has to wait: {reason.removesuffix('.')}." for reason in reasons if reason)])

@@ -1,42 +1,48 @@
 """Finds the replication jobs that may point at a volume with newer data. It changes nothing."""
 
-from collections.abc import Collection, Sequence
+from collections.abc import Collection
+from contextlib import suppress
+from functools import partial
 
 from provd.domain.cluster.cluster import ReplicationJob
-from provd.domain.errors import ClusterFailed
+from provd.domain.errors import ClusterFailed, SshFailed
 from provd.proxmox.admin import ClusterAdmin
+from provd.proxmox.read.guests import read_jobs_with_snapshots
 from provd.proxmox.read.probe import ClusterView
 
 FENCED = ("fence", "recovery")
 """The states in which HA takes a service from its node, even if that node is back."""
+SNAPSHOTS_SECONDS = 5.0
 
 
-async def find_risky_jobs(
-    admin: ClusterAdmin,
-    view: ClusterView,
-    jobs: Sequence[ReplicationJob],
-    resumed: Collection[tuple[str, str, str]] = (),
-    *,
-    to_online_nodes: bool = False,
-) -> tuple[set[str], list[str]]:
-    """Return the IDs of the jobs that may point at newer data, and the errors of nodes that did not tell.
+async def find_reversed_jobs(admin: ClusterAdmin, view: ClusterView, node: str) -> list[ReplicationJob]:
+    """Return the jobs that point at this offline node because their guests have left it without a migration.
 
-    Those are the jobs that HA will turn around, and those without a run from their present source. A first
-    run to an online node does not count if it has begun, or if its ID, source and target are in `resumed`.
+    Such a job has no run from its present source. Raises `ClusterFailed` if a source does not tell.
     """
-    suspects, errors = {job.id for job in jobs if will_reverse(view, job)}, []
-    asked = {job.guest for job in jobs if to_online_nodes or job.target not in view.online}
-    for source in sorted({job.source for job in jobs if job.guest in asked}.intersection(view.online)):
-        try:
-            runs_now = await admin.jobs_without_run(source, view.cluster.offline if view.cluster else ())
-        except ClusterFailed as exc:
-            errors.append(str(exc))
-            continue
-        for job in (job for job in jobs if job.guest in asked and job.id in runs_now):
-            is_new = runs_now[job.id] or (job.id, job.source, job.target) in resumed
-            if job.target not in view.online or not is_new:
-                suspects.add(job.id)
-    return suspects, errors
+    jobs = [job for job in view.jobs or () if job.target.lower() == node.lower()]
+    found = []
+    for source in sorted({job.source for job in jobs}.intersection(view.online)):
+        without_run = await admin.jobs_without_run(source, view.cluster.offline if view.cluster else ())
+        if suspects := [job for job in jobs if job.source == source and job.id in without_run]:
+            with_run = {job.id for job in view.jobs or () if job.id not in without_run}
+            found += await _without_new_jobs(admin, suspects, with_run)
+    return found
+
+
+async def _without_new_jobs(
+    admin: ClusterAdmin, suspects: list[ReplicationJob], with_run: Collection[str]
+) -> list[ReplicationJob]:
+    """Leave out the jobs of one source that the owner has just added. If that is unknown, all of them stay.
+
+    A guest that has started from a replica has a snapshot that none of the jobs `with_run` has made.
+    """
+    if admin.key is not None:
+        with suppress(ClusterFailed, SshFailed):
+            run = partial(admin.ask, suspects[0].source, seconds=SNAPSHOTS_SECONDS)
+            received = (await read_jobs_with_snapshots(run)).difference(with_run)
+            return [job for job in suspects if any(name.startswith(f"{job.guest}-") for name in received)]
+    return suspects
 
 
 def will_reverse(view: ClusterView, job: ReplicationJob) -> bool:
@@ -46,14 +52,6 @@ def will_reverse(view: ClusterView, job: ReplicationJob) -> bool:
     """
     state = ha_state(view, job.guest)
     return state in FENCED or (state == "started" and job.source not in view.online)
-
-
-def removal_can_reverse(view: ClusterView, job: ReplicationJob) -> bool:
-    """Whether a job's pending removal can still reverse, because a node is offline or HA moves its guest.
-
-    It then deletes the volumes on its new target.
-    """
-    return will_reverse(view, job) or not {job.source, job.target}.issubset(view.online)
 
 
 def ha_state(view: ClusterView, vmid: int) -> str:

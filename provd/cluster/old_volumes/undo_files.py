@@ -14,7 +14,7 @@ from cattrs import BaseValidationError
 
 from provd.cluster.old_volumes import records
 from provd.domain.errors import ClusterFailed, Invalid
-from provd.domain.recovery.paused_replication import PausedReplication
+from provd.domain.recovery.paused_replication import PausedJob, PausedReplication
 from provd.domain.text.untrusted_json import one_line
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.ssh.shell import shell
@@ -39,8 +39,12 @@ class Undo:
     """The names of the hosts that list it as an unfinished step."""
 
     @property
+    def jobs(self) -> tuple[PausedJob, ...]:
+        return (*self.paused.jobs, *self.paused.copying)
+
+    @property
     def job_id(self) -> str:
-        return self.paused.jobs[0].id
+        return self.jobs[0].id
 
 
 def save_command(undos: Iterable[Undo], removed: Iterable[str]) -> tuple[str, bytes]:
@@ -60,7 +64,7 @@ def _parse_undo(line: str) -> Undo | None:
         undo = from_json(line, Undo)
     except (ValueError, Invalid, BaseValidationError):
         undo = None
-    if undo and len(undo.paused.jobs) == 1 and re.fullmatch(rf"{undo.paused.vmid}-[0-9]+", undo.job_id):
+    if undo and len(undo.jobs) == 1 and re.fullmatch(rf"{undo.paused.vmid}-[0-9]+", undo.job_id):
         return undo
     log.warning("ignoring a damaged file in /etc/pve/priv/provd-paused-replication")
     return None
@@ -115,7 +119,7 @@ class UndoFiles:
             return
         # A command that fails may have written them, so they have to be removed in the end.
         for job_id, undo in wanted.items():
-            known.setdefault(job_id, evolve(undo, paused=evolve(undo.paused, jobs=())))
+            known.setdefault(job_id, evolve(undo, paused=undo.paused.without_jobs()))
         done = await run(*save_command(wanted.values(), known.keys() - wanted.keys()))
         if done.exit_status != 0:
             raise ClusterFailed(f"cannot note its paused jobs in /etc/pve: {one_line(done.stderr.strip())}")
@@ -129,8 +133,10 @@ class UndoFiles:
                 return {}
             listed = (host.hostname for host in records.listed_on(db, vmid))
             hosts = tuple(sorted({*listed, *paused.unlisted_hosts}))
+            empty = paused.without_jobs()
             # `is_gone` only matters where there is no file, so it needs no further write.
-            own = (evolve(job, is_gone=False) for job in paused.jobs if job.id not in self._foreign)
-            return {job.id: Undo(evolve(paused, jobs=(job,)), hosts) for job in own}
+            undos = [Undo(empty.with_job(evolve(job, is_gone=False)), hosts) for job in paused.jobs]
+            undos += [Undo(empty.with_job_back(job), hosts) for job in paused.copying]
+            return {undo.job_id: undo for undo in undos if undo.job_id not in self._foreign}
 
         return self.store.read(read)

@@ -1,75 +1,30 @@
 """Finds the old volumes of one guest on a node, and renames them."""
 
-from collections.abc import Collection, Mapping, Sequence
-from contextlib import suppress
+from collections.abc import Collection, Mapping
 from functools import partial
 from itertools import count
 
-from attrs import define, evolve, frozen
+from attrs import evolve, frozen
 
 from provd.cluster.old_volumes.datasets import read_datasets, rename_snapshots_command
+from provd.cluster.old_volumes.nodes import host_of, register_advice, run_on_node
 from provd.cluster.old_volumes.rename_command import rename_command
+from provd.cluster.old_volumes.room import PoolRoom, RoomReader
 from provd.cluster.rescued_guests.devices import HomeNode
 from provd.cluster.rescued_guests.observe import observe_home
 from provd.cluster.rescued_guests.record import save_observation
 from provd.domain.activity import Event, NewActivity
-from provd.domain.errors import ClusterFailed, SshFailed
+from provd.domain.errors import ClusterFailed
 from provd.domain.hosts import Host
 from provd.domain.recovery.failback import OldVolume, RescuedGuest, Spare
-from provd.domain.recovery.old_volume_names import dated, is_dated, is_template, without_base
-from provd.domain.recovery.paused_replication import Dataset
-from provd.domain.text.wording import size
+from provd.domain.recovery.old_volume_names import dated, has_date, is_dated, is_template, without_base
+from provd.domain.recovery.paused_replication import REPLICATION_SNAPSHOT, Dataset, PausedJob
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.read import guests as guest_reader
 from provd.proxmox.read.guest_config import GuestConfig, Volume
 from provd.proxmox.read.guests import Run, StorageDefinition, StoredGuest
-from provd.proxmox.read.resources import read_free_space
-from provd.store import hosts
-from provd.store.database import Db
 from provd.store.host_changes import Change, Fleet
-from provd.store.recovery import failback
-from provd.system.ssh import Completed
-
-COMMAND_SECONDS = 180.0
-NEXT_NODE_SECONDS = 30.0
-
-
-def host_of(db: Db, node: str) -> Host | None:
-    """Return the registered host with this node's name, or None without one."""
-    return next((host for host in hosts.everyone(db) if host.hostname == node.lower()), None)
-
-
-def register_advice(node: str) -> str:
-    """Return the advice to import a node that provd does not know as a host."""
-    return f"run `provd cluster import`, so that provd knows {node}"
-
-
-def run_on_node(admin: ClusterAdmin, node: str) -> Run:
-    """Return a function that runs commands on this node, each within `COMMAND_SECONDS`."""
-    return partial(admin.ask, node, seconds=COMMAND_SECONDS)
-
-
-@define(eq=False)
-class AnyNode:
-    """Runs commands for /etc/pve on a node that answers. They must be safe to repeat."""
-
-    admin: ClusterAdmin
-    _answered: str = ""
-    """The node that ran the last one. It is asked first, so that a node that hangs delays only one."""
-
-    async def run(self, nodes: Sequence[str], command: str, stdin: bytes = b"") -> Completed:
-        """Run a command on the first of these nodes that answers, trying the last one to answer first."""
-        *others, last = sorted(nodes, key=lambda node: node != self._answered)
-        for node in others:
-            with suppress(ClusterFailed, SshFailed):
-                return await self._ask(node, command, stdin, NEXT_NODE_SECONDS)
-        return await self._ask(last, command, stdin, COMMAND_SECONDS)
-
-    async def _ask(self, node: str, command: str, stdin: bytes, seconds: float) -> Completed:
-        """Run a command on a node within the time limit, and remember that this node has answered."""
-        done = await self.admin.ask(node, command, stdin, seconds=seconds)
-        self._answered = node
-        return done
+from provd.store.recovery import discarded_old_data, failback
 
 
 @frozen(kw_only=True)
@@ -96,8 +51,8 @@ class GuestVolumes:
         missing = [disk.name for disk in disks if present.isdisjoint([disk.name, without_base(disk.name)])]
         return f"{guest.node} lacks its disk {missing[0]}" if missing else ""
 
-    async def protect(self, node: str) -> None:
-        """Record and rename the old volumes on this online node. It can be repeated."""
+    async def protect(self, node: str, *, renames: bool = True) -> None:
+        """Record the old volumes on this online node, and rename them if it `renames`. It can be repeated."""
         host = self.fleet.store.read(partial(host_of, node=node))
         recorded = {without_base(spare.volume.name): spare for spare in self._recorded(host)}
         datasets, unique = await self._compare(node, recorded)
@@ -124,15 +79,16 @@ class GuestVolumes:
         ]
         if found or replicas:
             await self.fleet.change(partial(self._record, host, found, replicas))
-        if spares := [
+        spares = [
             spare
             for spare in self._recorded(host)
             if not spare.volume.is_protected or without_base(spare.volume.name) in found
-        ]:
+        ]
+        if spares and renames:
             await self._rename(host, spares, datasets, used)
 
     async def why_no_job(self, target: str) -> str:
-        """Return why no job may replicate the guest to this online node. Empty: one may."""
+        """Return why no job may replicate the guest to this online node, apart from room. Empty: one may."""
         assert self.guest is not None
         volumes = [volume for volume in self._local_volumes if without_base(volume.name) in self._replicated]
         if not volumes:
@@ -148,15 +104,51 @@ class GuestVolumes:
                 f"{endangered[0]} on {target} has other data, and provd cannot rename it. "
                 f"If you no longer need it, run `pvesm free {endangered[0]}` on {target}"
             )
-        for storage in sorted({name.partition(":")[0] for name in self._replicated - copies.keys()}):
-            own = await self._datasets(self.guest.node, [storage])
-            needed = sum(own[name].used for name in (self._replicated & own.keys()) - copies.keys())
-            if needed > (free := await read_free_space(self._on(target), storage)):
-                return (
-                    f"a new replica needs {size(needed)}, and {storage} on {target} has {size(free)} free. "
-                    f"`provd host volumes {target.lower()}` lists its old volumes"
-                )
         return ""
+
+    async def shortage(self, target: str) -> PoolRoom | None:
+        """Return a pool of this online node without room for a replica once the old volumes are renamed."""
+        assert self.guest is not None
+        copies, unique = await self._compare(target)
+        are_renamed = any(copies[name].replication_snapshots for name in unique)
+        missing = self._replicated if are_renamed else (self._replicated - copies.keys()) | unique
+        reader = RoomReader(self.admin, self.storages, target)
+        return await reader.shortage(self.guest, missing & self._replicated)
+
+    def advice_for(self, room: PoolRoom) -> str:
+        """Return the sentence that says how the owner can end this lack of room."""
+        host = self.fleet.store.read(partial(host_of, node=room.node))
+        spares = self.fleet.store.read(lambda db: failback.old_volumes(db, host.id)) if host else []
+        recorded = {without_base(spare.volume.name) for spare in spares}
+        command = f"provd host volumes {room.node.lower()}"
+        if untracked := [name for name in room.old_volumes if has_date(name) and name not in recorded]:
+            return f"If you no longer need {untracked[0]}, run `pvesm free {untracked[0]}` on {room.node}"
+        own = [spare.volume for spare in self._recorded(host)]
+        if unprotected := [volume.name for volume in own if not volume.is_protected]:
+            options = " ".join(f"--give-up {name}" for name in unprotected)
+            return f"Make room there, or let the job overwrite the old data with `{command} {options}`"
+        if renamed := [old.name for old in own if without_base(old.name) in room.old_volumes]:
+            options = " ".join(f"--give-up {name}" for name in renamed)
+            return f"Make room there, or delete the old data with `{command} {options} --delete`"
+        return f"Make room there. `{command}` lists its old volumes"
+
+    def is_discarded_on(self, node: str) -> bool:
+        """Whether the owner lets replication overwrite what the guest has left on this node."""
+        return (node.lower(), self.vmid) in self.fleet.store.read(discarded_old_data.everyone)
+
+    async def began_as_replica(self, job: PausedJob) -> bool:
+        """Whether all replicated volumes have a snapshot of this job, so that it needs no full copy."""
+        own = await self._own_datasets()
+        prefix = f"{REPLICATION_SNAPSHOT}{job.id}_"
+        return bool(own) and all(
+            any(name.startswith(prefix) for name in dataset.replication_snapshots) for dataset in own
+        )
+
+    async def has_replica_on(self, node: str) -> bool:
+        """Whether this online node has each replicated volume, with a snapshot that the guest has too."""
+        copies = await self._datasets(node, {name.partition(":")[0] for name in self._replicated})
+        guids = await self._own_snapshots()
+        return all(name in copies and copies[name].has_snapshot(guids) for name in self._replicated)
 
     @property
     def _pools(self) -> set[str]:
@@ -196,21 +188,31 @@ class GuestVolumes:
     async def _compare(
         self, node: str, recorded: Collection[str] = ()
     ) -> tuple[dict[str, Dataset], set[str]]:
-        """Return the guest's datasets on this node, and the names of those with data that the guest lacks."""
+        """Return the guest's datasets on this node, and the names of those with data that the guest lacks.
+
+        Those that the owner has discarded do not count, if a job can overwrite them.
+        """
         former = (volume.name for volume in GuestConfig(self.former_settings, False).volumes())
         storages = {name.partition(":")[0] for name in (*recorded, *former, *self._replicated)}
         guids = await self._own_snapshots()
         datasets = await self._datasets(node, storages)
         if datasets:
             guids |= await self._own_snapshots()  # A job that still runs replaces its snapshot.
-        return datasets, {name for name, dataset in datasets.items() if dataset.has_own_data(guids)}
+        unique = {name for name, dataset in datasets.items() if dataset.has_own_data(guids)}
+        if self.is_discarded_on(node):
+            unique -= {name for name in unique & self._replicated if datasets[name].has_snapshot(guids)}
+        return datasets, unique
 
     async def _own_snapshots(self) -> set[str]:
         """Return the GUIDs of the ZFS snapshots of the guest's replicated volumes on its own node."""
+        return {snapshot.guid for dataset in await self._own_datasets() for snapshot in dataset.snapshots}
+
+    async def _own_datasets(self) -> list[Dataset]:
+        """Return the datasets of the guest's replicated volumes on its own node."""
         if self.guest is None:
-            return set()
+            return []
         own = await self._datasets(self.guest.node, {name.partition(":")[0] for name in self._replicated})
-        return {snapshot.guid for name in self._replicated & own.keys() for snapshot in own[name].snapshots}
+        return [own[name] for name in self._replicated & own.keys()]
 
     def _record(
         self, host: Host, found: Collection[str], replicas: Collection[Spare], change: Change

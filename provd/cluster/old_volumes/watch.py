@@ -1,6 +1,6 @@
-"""The background jobs that protect old volumes, also after HA or the owner has moved a guest."""
+"""The background jobs that finish what an operation has begun to protect old volumes."""
 
-from contextlib import suppress
+from collections.abc import Collection
 from datetime import timedelta
 from functools import partial
 
@@ -8,7 +8,7 @@ import trio
 from attrs import define, field
 
 from provd.cluster.old_volumes.guard import ReplicationGuard
-from provd.cluster.old_volumes.records import unprotected
+from provd.cluster.old_volumes.records import ended_discards, forget_ended_discards, unprotected
 from provd.domain.background_jobs import BackgroundJob, Record
 from provd.domain.errors import ClusterFailed, SshFailed
 from provd.domain.health import Contact
@@ -16,11 +16,14 @@ from provd.proxmox.read.probe import ClusterView
 from provd.store import operations
 from provd.store.background_jobs.deferrals import cluster_deferral, host_deferral
 from provd.store.background_jobs.registry import ScheduledJob
+from provd.store.database import now
 from provd.store.host_changes import Fleet
 from provd.store.monitoring import node_readings
+from provd.store.recovery import discarded_old_data, failback
 
-FIRST_ADOPTION_SECONDS, UNDO_FILES_SECONDS = 10.0, 45.0
-"""The time limits for the undo of paused jobs: before the check of the jobs, and after it."""
+UNDO_FILES_SECONDS = 45.0
+WHILE_COPYING = timedelta(minutes=1)
+"""How often provd looks whether the first run of a job has completed."""
 
 _ON_THE_CLUSTER = partial(
     BackgroundJob,
@@ -31,7 +34,7 @@ _ON_THE_CLUSTER = partial(
 )
 JOBS = _ON_THE_CLUSTER(
     name="replication_jobs",
-    done="checked that no replication job overwrites newer data",
+    done="checked its records of paused replication jobs",
     every=timedelta(hours=1),
     retry=timedelta(minutes=1),
     overdue_after=timedelta(hours=3),
@@ -48,21 +51,18 @@ VOLUMES = _ON_THE_CLUSTER(
 
 @define(eq=False)
 class OldVolumeWatch:
-    """Schedules the checks of replication jobs, and the protection of old volumes."""
+    """Schedules the work on paused replication jobs. It pauses none."""
 
     fleet: Fleet
     guard: ReplicationGuard
     _tried_with: frozenset[str] | None = field(init=False, default=None)
     """The nodes that were online at the last check of the jobs."""
-    _checked_with: frozenset[str] | None = field(init=False, default=None)
-    """The nodes that were online at the last check that succeeded."""
-    _has_jobs: bool = field(init=False, default=False)
-    _visited: dict[str, tuple[frozenset[str], object]] = field(init=False, factory=dict)
-    """For each guest, the online nodes and its paused jobs at the last attempt."""
+    _visited: dict[str, object] = field(init=False, factory=dict)
+    """For each guest, its `_situation` at the last attempt."""
 
     @property
     def scheduled_jobs(self) -> list[ScheduledJob]:
-        """The background jobs that pause risky replication jobs, and that protect volumes and resume them."""
+        """The background jobs that keep the records of paused jobs, and that put those jobs back."""
         no_cluster = partial(cluster_deferral, self.fleet.store)
         return [
             ScheduledJob(JOBS, self._check_jobs, self._clusters, no_cluster, self._are_jobs_due, pause=10),
@@ -83,39 +83,38 @@ class OldVolumeWatch:
     def _are_jobs_due(self, _subject: str, record: Record) -> bool:
         """Whether to check the replication jobs ahead of their schedule.
 
-        That is so if the online nodes have changed, until the jobs in /etc/pve are adopted, or if there are
-        jobs while a node is not online or a paused one is only disabled.
+        That is so if the online nodes have changed, until the jobs in /etc/pve are adopted, while a paused
+        job is only disabled, and when a choice to discard old data has ended.
         """
         online = self._nodes(Contact.ONLINE)
-        is_whole = self._nodes(Contact.ONLINE, Contact.UNLISTED) == self._nodes(*Contact)
-        paused = self.guard.admin.paused_replication
-        is_any_only_disabled = any(not job.is_removed for record in paused.values() for job in record.jobs)
-        if online != self._tried_with or not (self.guard.has_adopted or record.failures):
+        if online != self._tried_with:
             return True
-        return self._has_jobs and (is_any_only_disabled or not is_whole)
+        paused = self.guard.admin.paused_replication.values()
+        is_any_only_disabled = any(not job.is_removed for guest in paused for job in guest.jobs)
+        has_work = not self.guard.has_adopted or is_any_only_disabled or self._has_ended_discards(online)
+        return has_work and not record.failures
+
+    def _has_ended_discards(self, online: Collection[str]) -> bool:
+        store = self.fleet.store
+        return bool(self._discarded and store.read(partial(ended_discards, online=online)))
+
+    @property
+    def _discarded(self) -> frozenset[tuple[str, int]]:
+        return self.fleet.store.read_cached(discarded_old_data.everyone)
 
     async def _check_jobs(self, _subject: str) -> str:
-        """Pause the replication jobs that may overwrite newer data, and return the error or an empty string.
-
-        It does so even if provd's state is outdated, because a pause destroys nothing and leaves its undo in
-        /etc/pve. A node can have returned before provd has seen that its guests were taken.
-        """
-        online = self._tried_with = self._nodes(Contact.ONLINE)
-        with trio.move_on_after(FIRST_ADOPTION_SECONDS), suppress(ClusterFailed):  # A pause must not wait.
-            await self.guard.adopt_undo_files()
-        self._has_jobs, error = bool(await self.guard.admin.replication_jobs(None, avoid="")), ""
-        if self._has_jobs:
+        """Update the records of paused jobs, and complete their pause. Returns the error, if any."""
+        self._tried_with = self._nodes(Contact.ONLINE)
+        error = await self._update_undo_files()
+        waiting = self.fleet.store.read_cached(unprotected)
+        if waiting or self._discarded:
             view = await ClusterView.read(self.guard.admin)
-            if not view.is_quorate:  # No guest can move, and no job can run.
-                return ""
+            if self._has_ended_discards(view.online):
+                await self.fleet.change(partial(forget_ended_discards, view.online))
             await self.fleet.authority.observe()
-            try:
-                await self.guard.check_jobs(view, to_online_nodes=online != self._checked_with, waits=False)
-            except ClusterFailed as exc:
-                error = str(exc)
-        if not error:
-            self._checked_with = online
-        return "; ".join(filter(None, (error, await self._update_undo_files())))
+            if view.is_quorate and not self.fleet.authority.refusal:
+                await self.guard.finish_pauses(view)
+        return error
 
     async def _update_undo_files(self) -> str:
         """Make the paused jobs in /etc/pve and in the database agree. Returns the error, if any."""
@@ -146,16 +145,25 @@ class OldVolumeWatch:
         if any(operation.hostname in ends for operation in self.fleet.store.read_cached(operations.active)):
             self._visited.pop(guest, None)
             return "an operation runs on a node that has its volumes"
+        is_discarded = any((node, int(guest)) in self._discarded for node in nodes)
+        if is_discarded or (paused is not None and (paused.copying or paused.ignored_service)):
+            return cluster_deferral(self.fleet.store, guest)
         is_offline = nodes and all(host_deferral(self.fleet.store, node) for node in nodes)
         return "its volumes are on nodes that are not online" if is_offline else ""
 
-    def _is_due(self, guest: str, _record: Record) -> bool:
-        """Whether the online nodes or the guest's paused jobs have changed since the last attempt."""
+    def _is_due(self, guest: str, record: Record) -> bool:
+        """Whether the guest's situation has changed since the last attempt, or a first run may have ended."""
+        paused = self.guard.admin.paused_replication.get(int(guest))
+        if paused is not None and paused.copying and now() - (record.tried_at or now()) >= WHILE_COPYING:
+            return True
         return self._visited.get(guest) != self._situation(guest)
 
-    def _situation(self, guest: str) -> tuple[frozenset[str], object]:
-        """Return the online nodes and the guest's paused jobs, whose change triggers a new attempt."""
-        return self._nodes(Contact.ONLINE), self.guard.admin.paused_replication.get(int(guest))
+    def _situation(self, guest: str) -> object:
+        """Return all whose change triggers a new attempt: nodes, paused jobs, and the owner's choices."""
+        paused = self.guard.admin.paused_replication.get(int(guest))
+        lacks_room = paused is not None and any(job.lacks_room for job in paused.jobs)
+        old_volumes = self.fleet.store.read_cached(failback.kept) if lacks_room else None
+        return self._nodes(Contact.ONLINE), paused, self._discarded, old_volumes
 
     async def _protect(self, guest: str) -> str:
         """Protect the guest's old volumes and resume its replication, and return the errors as one text."""

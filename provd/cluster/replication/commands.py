@@ -38,6 +38,11 @@ def switch_command(jobs: Sequence[str], *, enabled: bool) -> str:
     return shell(_SWITCH, "enable" if enabled else "disable", *jobs)
 
 
+def schedule_command(job: str) -> str:
+    """Return the shell command that lets the scheduler of the job's source run it within a minute."""
+    return shell(_SWITCH, "schedule-now", job)
+
+
 async def synchronize(admin: ClusterAdmin, job: ReplicationJob) -> None:
     """Run the job on its source node, with retries, until its replica is complete. Raises `ClusterFailed`."""
     failures = 0

@@ -16,7 +16,6 @@ from provd.domain.errors import ClusterFailed, SshFailed
 from provd.domain.lifecycle import ANSWERED
 from provd.operations.context import Context
 from provd.operations.step import Step, Undo
-from provd.proxmox.read.probe import ClusterView
 from provd.store import unfinished_steps
 
 NO_JOBS = "no job replicates to it"
@@ -56,7 +55,7 @@ async def _suspend(context: Context) -> str:
 async def keep_old_disks(context: Context) -> None:
     """Remove each replication job that would overwrite newer data on the node as soon as it joins."""
     if any(job.involves(context.node) for job in await _jobs(context)):
-        await context.services[ReplicationGuard].check_jobs(await ClusterView.read(context.services.admin))
+        await context.services[ReplicationGuard].keep_old_data(context.host)
 
 
 async def _protect_old_volumes(context: Context) -> None:

@@ -97,8 +97,7 @@ def remove_job_command(job: str) -> str:
 
 def create_job_command(job: PausedJob) -> str:
     """Return the `pvesr` command that creates a removed replication job again, with its former options."""
-    options = [f"{key}={value}" for key, value in job.options] + ([] if job.was_enabled else ["--disable=1"])
-    return shell('pvesr create-local-job "$@"', job.id, job.target, *options)
+    return shell('pvesr create-local-job "$@"', *job.arguments)
 
 
 def wait_command(vmid: int) -> str:

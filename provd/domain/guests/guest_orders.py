@@ -54,6 +54,8 @@ class GuestOrders:
     """
     lower_expected_votes: bool = False
     """In a cluster of two, the survivor may decide alone."""
+    keep_old_data: tuple[int, ...] = ()
+    """Guests that have left the dead node already, and whose volumes there are kept. The plan sets this."""
 
 
 @frozen(kw_only=True)

@@ -53,6 +53,11 @@ def is_dated(volume: str, rescued_at: datetime) -> bool:
     return stem(volume).endswith(_date(rescued_at))
 
 
+def has_date(volume: str) -> bool:
+    """Whether the volume's name ends in the time of any rescue."""
+    return re.search(r"20[0-9]{12}$", stem(volume)) is not None
+
+
 def _date(at: datetime) -> str:
     """Format the time in UTC as digits only, for the name of a volume.
 

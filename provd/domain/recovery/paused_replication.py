@@ -8,7 +8,7 @@ from attrs import evolve, frozen
 
 from provd.domain.cluster.cluster import ReplicationJob
 from provd.domain.recovery.failback import Line
-from provd.domain.text.wording import listed
+from provd.domain.text.wording import guest_label, listed
 
 REPLICATION_SNAPSHOT = "__replicate_"
 """The prefix of replication snapshots.
@@ -16,13 +16,16 @@ REPLICATION_SNAPSHOT = "__replicate_"
 A job deletes each volume of its guest that the guest does not use, if it has a snapshot of that job.
 """
 
+RESERVE_PERCENT = 20
+"""The share of a pool with old volumes that stays free. A full pool stops its guests."""
+
 MAY_STAY_OFF = "`provd status` says if a node has to stay off"
 """It follows the advice to start a node in messages that do not know whether a job points at that node."""
 
 WITHOUT_PROVD = (
     "If HA has started the replica of a guest, first find its job to the dead node with `pvesr list`, and "
     "run `pvesr delete JOBID --force`, or it overwrites the newer data there. Save the volumes on that "
-    "node before you create the job again."
+    "node before you create the job again, and set the guest's HA state to `ignored` until then."
 )
 
 
@@ -50,6 +53,10 @@ class Dataset:
             snapshot.name for snapshot in self.snapshots if snapshot.name.startswith(REPLICATION_SNAPSHOT)
         ]
 
+    def has_snapshot(self, guids: Collection[str]) -> bool:
+        """Whether it has one of these snapshots, from which a job can bring it up to date."""
+        return any(snapshot.guid in guids for snapshot in self.snapshots)
+
     def has_own_data(self, guids: Collection[str]) -> bool:
         """Whether anything was written to it after the newest snapshot that has one of these GUIDs."""
         written = self.written
@@ -73,6 +80,14 @@ class PausedJob:
     """The owner had ordered its removal, so it does not come back. Its replica is still there."""
     options: tuple[Line, ...] = ()
     """For `pvesr create-local-job`."""
+    lacks_room: bool = False
+    """At the last attempt, its target had no room for a new replica."""
+
+    @property
+    def arguments(self) -> list[str]:
+        """The arguments of `pvesr create-local-job` that create it again."""
+        options = [f"{key}={value}" for key, value in self.options]
+        return [self.id, self.target, *options, *([] if self.was_enabled else ["--disable=1"])]
 
     def is_same_as(self, existing: ReplicationJob, guest_node: str) -> bool:
         """Whether an existing job with its ID is this one, and not a new one that has reused the ID."""
@@ -95,6 +110,42 @@ class PausedReplication:
     """A host that has the unfinished step but no copy, because neither end of a job is a host."""
     unlisted_hosts: tuple[str, ...] = ()
     """The hosts that had the unfinished step in another state of provd, and are not registered yet."""
+    copying: tuple[PausedJob, ...] = ()
+    """The jobs that are back, but have not completed their first run."""
+    ignored_service: str = ""
+    """Its HA service, like `vm:100`, if provd has set that to `ignored` or is about to."""
+
+    @property
+    def label(self) -> str:
+        kind = "lxc" if "rootfs" in self.settings else "qemu"
+        return guest_label(kind, self.vmid, self.settings.get("hostname") or self.settings.get("name", ""))
+
+    @property
+    def is_open(self) -> bool:
+        """Whether provd still has to undo something, or to see a replica complete."""
+        return bool(self.jobs or self.copying or self.ignored_service)
+
+    @property
+    def owed_jobs(self) -> list[PausedJob]:
+        """The paused jobs that have to come back."""
+        return [job for job in self.jobs if not job.stays_removed]
+
+    @property
+    def without_replica(self) -> list[str]:
+        """The nodes on which the guest lacks the current replica that it had."""
+        return sorted({job.target for job in (*self.owed_jobs, *self.copying) if job.was_enabled})
+
+    @property
+    def consequence(self) -> str:
+        """Sentences on the replicas and the HA service that the guest lacks. Empty if it lacks neither."""
+        sentences = []
+        if self.without_replica:
+            sentences.append(f"{self.label} has no current replica on {listed(self.without_replica)}.")
+        if full := [job.target for job in self.jobs if job.lacks_room]:
+            sentences.append(f"There is no room for a new one on {listed(full)}, so you have to choose.")
+        if self.ignored_service:
+            sentences.append(f"HA ignores {self.label} until its replication works again.")
+        return " ".join(sentences)
 
     def is_back(self, existing: ReplicationJob) -> bool:
         """Whether an existing job was created again after its removal, and is not one that is still to go."""
@@ -105,24 +156,32 @@ class PausedReplication:
         )  # It can have turned.
         return job is not None and has_its_nodes and (job.is_gone or existing.is_active)
 
-    @property
-    def warning(self) -> str:
-        """The warning that the replication stays paused, for an owner who disconnects the cluster."""
-        jobs = listed([f"{job.id} to {job.target}" for job in self.jobs])
-        return (
-            f"The replication of guest {self.vmid} stays paused ({jobs}) until you connect again. A job that "
-            "you add or enable yourself can overwrite newer data on its target"
-        )
-
     def job(self, job_id: str) -> PausedJob | None:
         return next((job for job in self.jobs if job.id == job_id), None)
 
     def with_job(self, job: PausedJob) -> Self:
         """Return the record with this job added, in place of any with the same ID."""
-        return evolve(self, jobs=(*self.without_job(job.id).jobs, job))
+        rest = self.without_job(job.id)
+        return evolve(rest, jobs=(*rest.jobs, job))
+
+    def with_job_back(self, job: PausedJob) -> Self:
+        """Return the record in which this job is no longer paused, and waits for its first run."""
+        rest = self.without_job(job.id)
+        return evolve(rest, copying=(*rest.copying, job))
 
     def without_job(self, job_id: str) -> Self:
-        return evolve(self, jobs=tuple(job for job in self.jobs if job.id != job_id))
+        return evolve(
+            self,
+            jobs=tuple(job for job in self.jobs if job.id != job_id),
+            copying=tuple(job for job in self.copying if job.id != job_id),
+        )
+
+    def without_guest(self) -> Self:
+        """Return the record of a guest that no longer exists, so that only its old volumes are left."""
+        return evolve(self.without_jobs(), ignored_service="")
+
+    def without_jobs(self) -> Self:
+        return evolve(self, jobs=(), copying=())
 
     def following(self, guest_node: str, existing: Collection[ReplicationJob]) -> Self:
         """Return the record with the targets that its jobs need now, after the guest or its jobs changed.

@@ -41,6 +41,10 @@ class RescueRequest:
     """
     lower_expected_votes: bool = False
     """In a cluster of two, the survivor may decide alone."""
+    discard_old_data: bool = False
+    """Replication may overwrite what guests wrote on the dead node after their last replication."""
+    old_data_of: tuple[int, ...] = ()
+    """With `only_chosen`, the guests besides `guests` whose old data is kept or discarded."""
 
     def choice(self, vmid: int) -> GuestChoice:
         """Return the owner's choices for this guest, or the defaults if there are none."""
@@ -153,6 +157,22 @@ class PlannedGuest:
 
 
 @frozen(kw_only=True)
+class OldData:
+    """The volumes that a replicated guest leaves on the dead node, which may be newer than its replica."""
+
+    vmid: int
+    label: str
+    sizes: Mapping[str, int]
+    """Their bytes, by storage."""
+    copied_to: tuple[str, ...]
+    """The nodes that need a full copy if they are kept."""
+    has_other_replica: bool
+    has_ha: bool
+    can_discard: bool
+    is_kept: bool
+
+
+@frozen(kw_only=True)
 class RescuePlan:
     node: str
     at: datetime
@@ -164,6 +184,13 @@ class RescuePlan:
     """The survivor has no quorum until the rescue lowers the expected votes."""
     needs_word: bool = False
     """Only the owner can tell that the old system is off, and the request does not say so."""
+    old_data: tuple[OldData, ...] = ()
+
+    @property
+    def decided_old_data(self) -> list[OldData]:
+        """The old data of the guests that do not stay behind."""
+        behind = {guest.vmid for guest in self.guests if guest.stays_behind}
+        return [old for old in self.old_data if old.vmid not in behind]
 
     @property
     def is_blocked(self) -> bool:
@@ -171,8 +198,8 @@ class RescuePlan:
 
     @property
     def has_work(self) -> bool:
-        """Whether the rescue would lower the expected votes, or bring up any guest."""
-        return self.lowers_votes or bool(self.orders().guests)
+        """Whether the rescue would lower the expected votes, bring up a guest, or settle old data."""
+        return self.lowers_votes or bool(self.orders().guests or self.decided_old_data)
 
     def orders(self) -> GuestOrders:
         """Return the orders that carry out the plan, for each guest that has a source and does not stay
@@ -192,8 +219,10 @@ class RescuePlan:
             for guest in self.guests
             if not guest.stays_behind and guest.source is not None
         )
+        kept = {old.vmid for old in self.decided_old_data if old.is_kept}
         return GuestOrders(
             guests=guests,
+            keep_old_data=tuple(sorted(kept - {order.vmid for order in guests})),
             old_system_is_off=self.request.old_system_is_off,
             lower_expected_votes=self.request.lower_expected_votes,
         )

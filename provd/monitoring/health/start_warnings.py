@@ -1,21 +1,23 @@
-"""Warns against starting an offline node while a replication job can overwrite newer data on it.
-
-It judges by the jobs that it sees, whatever has kept provd from pausing them.
-"""
+"""Says what replication would discard if an offline node were started, and how the owner can keep it."""
 
 from collections.abc import Collection, Mapping, Sequence
 from contextlib import suppress
+from functools import partial
 
 import trio
 from attrs import define, evolve, field
 
-from provd.cluster.old_volumes.risky_jobs import FENCED, find_risky_jobs
+from provd.cluster.old_volumes.nodes import host_of
+from provd.cluster.old_volumes.risky_jobs import FENCED, find_reversed_jobs, will_reverse
 from provd.domain.cluster.cluster import ReplicationJob, Survey
 from provd.domain.errors import ClusterFailed
 from provd.domain.health import Contact, Reading
 from provd.domain.recovery.paused_replication import WITHOUT_PROVD
+from provd.domain.text.wording import listed
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.read.probe import ClusterView
+from provd.store.database import Store
+from provd.store.recovery import discarded_old_data
 
 READ_SECONDS = 10.0
 _MAY_BE_OFF = (Contact.OFFLINE, Contact.SILENT, Contact.UNKNOWN)
@@ -23,9 +25,10 @@ _MAY_BE_OFF = (Contact.OFFLINE, Contact.SILENT, Contact.UNKNOWN)
 
 @define(eq=False)
 class StartWarnings:
-    """Says why an offline node must not be started now. The names of nodes are in lower case."""
+    """Keeps the warning of each offline node. The names of nodes are in lower case."""
 
     admin: ClusterAdmin
+    store: Store
     _by_node: Mapping[str, str] = field(init=False, factory=dict)
     """The warning by node.
 
@@ -53,9 +56,41 @@ class StartWarnings:
             warnings |= dict.fromkeys(offline, "")
         else:
             with trio.move_on_after(READ_SECONDS), suppress(ClusterFailed):
-                warnings |= await _read(self.admin, offline)
+                warnings |= await self._read(offline)
         self._by_node = warnings
         return warnings != before
+
+    async def _read(self, offline: Collection[str]) -> dict[str, str]:
+        """Return the warning of each offline node that provd can judge. Raises `ClusterFailed`."""
+        view = await ClusterView.read(self.admin, avoid=offline)
+        if not view.is_quorate:  # HA then begins no recovery, and the node may bring the quorum back.
+            view = evolve(view, services=[service for service in view.services if service.state in FENCED])
+        warnings = {}
+        for node in view.cluster.offline if view.cluster else ():
+            with suppress(ClusterFailed):
+                warnings[node.lower()] = await self._warning(view, node)
+        return warnings
+
+    async def _warning(self, view: ClusterView, node: str) -> str:
+        """Return what a start of the node would discard, with the way to keep it. Raises `ClusterFailed`."""
+        discarded = self.store.read(discarded_old_data.everyone)
+        wanted = [job for job in view.jobs or () if (node.lower(), job.guest) not in discarded]
+        turned = await find_reversed_jobs(self.admin, evolve(view, jobs=wanted), node)
+        jobs = [*turned, *(job for job in wanted if job.source == node and will_reverse(view, job))]
+        if not jobs:
+            return ""
+        if not view.is_quorate:
+            return _without_quorum(node, jobs)
+        labels = {guest.vmid: guest.label for guest in view.guests}
+        names = listed([labels.get(vmid, f"guest {vmid}") for vmid in sorted({job.guest for job in jobs})])
+        start = f"Starting {node}" if turned else f"Once HA has recovered its guests, starting {node}"
+        return f"{start} discards what {names} wrote there after the last replication. {self._advice(node)}"
+
+    def _advice(self, node: str) -> str:
+        if self.store.read(partial(host_of, node=node)) is None:
+            return f"provd cannot keep that, because {node} is none of its hosts. {WITHOUT_PROVD}"
+        connect = "" if self.admin.key is not None else "`provd cluster connect` and "
+        return f"To keep that, first run {connect}`provd host rescue {node.lower()}`."
 
 
 def _has_no_job(node: str, survey: Survey | None) -> bool:
@@ -66,27 +101,6 @@ def _has_no_job(node: str, survey: Survey | None) -> bool:
     return saw_it_offline and not any(job.involves(node) for job in survey.replication)
 
 
-async def _read(admin: ClusterAdmin, offline: Collection[str]) -> dict[str, str]:
-    """Return the warning of each offline node that provd can judge. Raises `ClusterFailed`."""
-    view = await ClusterView.read(admin, avoid=offline)
-    if (cluster := view.cluster) is None:
-        return {}
-    if not cluster.quorate:  # HA then begins no recovery, and the node may bring the quorum back.
-        view = evolve(view, services=[service for service in view.services if service.state in FENCED])
-    jobs = view.jobs or ()
-    suspects, errors = await find_risky_jobs(admin, view, jobs)
-    warnings = {}
-    for node in cluster.offline:
-        own = [job for job in jobs if job.id in suspects and job.involves(node)]
-        if own and cluster.quorate:
-            warnings[node.lower()] = _until_paused(node, own, has_key=admin.key is not None)
-        elif own:
-            warnings[node.lower()] = _without_quorum(node, own)
-        elif not errors:
-            warnings[node.lower()] = ""
-    return warnings
-
-
 def _without_quorum(node: str, jobs: Sequence[ReplicationJob]) -> str:
     """Return the warning against starting a node while the cluster has no quorum.
 
@@ -95,30 +109,5 @@ def _without_quorum(node: str, jobs: Sequence[ReplicationJob]) -> str:
     guests = " or ".join(map(str, sorted({job.guest for job in jobs})))
     return (
         f"Leave {node} off if guest {guests} ran there when {node} failed. Replication can overwrite its "
-        f"newer data, and provd cannot pause that without quorum. Otherwise you can start {node}."
+        f"newer data, and a rescue can only keep that with quorum. Otherwise you can start {node}."
     )
-
-
-def _until_paused(node: str, jobs: Sequence[ReplicationJob], *, has_key: bool) -> str:
-    """Return the warning to leave the node off until provd has paused its replication jobs, with an
-    alternative.
-    """
-    needs_key = "" if has_key else " It needs `provd cluster connect` for that."
-    return (
-        f"Leave {node} off until provd has paused the replication that can overwrite newer data there."
-        f"{needs_key} {_other_way(node, jobs)}"
-    )
-
-
-def _other_way(node: str, jobs: Sequence[ReplicationJob]) -> str:
-    """Return what the owner can do instead of waiting for provd to pause the jobs.
-
-    A job whose guest is still on the node stays, for a rescue.
-    """
-    if commands := [f"`pvesr delete {job.id} --force`" for job in jobs if job.target == node]:
-        return (
-            "If it has not done so after a minute, and reports no cause that you can correct, run "
-            f"{' and '.join(commands)} on a node with quorum. Save the volumes on {node} before you create "
-            "such a job again."
-        )
-    return f"You can also start it if HA has not moved any guest from {node} after five minutes."

@@ -88,7 +88,7 @@ class NodeWatch:
         self.servers = InfrastructureRecorder(self.fleet, self.connection, self.admin, self.monitor)
         self.guests = GuestList(self.fleet, self.connection, self.monitor)
         self.history = NodeHistory(self.fleet.store)
-        self._warnings = StartWarnings(self.admin)
+        self._warnings = StartWarnings(self.admin, self.fleet.store)
 
     @property
     def _survey(self) -> Survey | None:
@@ -252,7 +252,7 @@ class NodeWatch:
                 self.fleet.page_signal.notify()
             self.history.note(new, now())
             is_seen = any(note.event is Event.NODE_SEEN or note.event is Event.NODE_BACK for note in notes)
-            if is_seen:  # Only now, because the pause of the jobs waits for these readings.
+            if is_seen:
                 await self._read_warnings()
             return is_seen or lacks_only_quorum(old.values()) != lacks_only_quorum(new.values())
 

@@ -291,6 +291,11 @@ async def read_replicas(run: Run) -> Mapping[str, datetime]:
     return {volume: datetime.fromtimestamp(int(seconds), UTC) for volume, seconds in listed}
 
 
+async def read_jobs_with_snapshots(run: Run) -> set[str]:
+    """Return the IDs of the replication jobs that have a ZFS snapshot on the node."""
+    return set(re.findall(r"@__replicate_([0-9-]+)_", await output_of(run, shell(_REPLICAS))))
+
+
 async def read_logical_sizes(run: Run) -> Mapping[str, int]:
     """Return the uncompressed bytes in each ZFS file system of the node, without its snapshots."""
     listed = re.findall(r"(?m)^(.+)\t([0-9]{1,20})$", await output_of(run, shell(_LOGICAL_SIZES)))

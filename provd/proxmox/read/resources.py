@@ -49,9 +49,12 @@ class _MappingRow:
 
 
 @frozen
-class _StatusRow:
+class Space:
+    """A row of `/nodes/NODE/storage`, with sizes in bytes."""
+
     active: bool = False
     avail: int = 0
+    total: int = 0
 
 
 async def read_offers(run: Run, snippets: Collection[str]) -> Offers:
@@ -77,12 +80,16 @@ async def read_offers(run: Run, snippets: Collection[str]) -> Offers:
 
 
 async def read_free_space(run: Run, storage: str) -> int:
-    """Return the free bytes of a storage on the node behind `run`. Raises `Inactive` or another
-    `ClusterFailed`.
+    """Return the free bytes of a storage. Raises what `read_space` does."""
+    return (await read_space(run, storage)).avail
 
-    The cluster's own list lacks them while another storage keeps pvestatd waiting.
+
+async def read_space(run: Run, storage: str) -> Space:
+    """Return the space of a storage on the node behind `run`. Raises `Inactive` or another `ClusterFailed`.
+
+    The cluster's own list lacks it while another storage keeps pvestatd waiting.
     """
-    for row in Answers(await output_of(run, shell(_ROOM, storage)), "the node").table(_StatusRow, "storage"):
+    for row in Answers(await output_of(run, shell(_ROOM, storage)), "the node").table(Space, "storage"):
         if row.active:
-            return row.avail
+            return row
     raise Inactive(f"{storage} is not active")

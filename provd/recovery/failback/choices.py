@@ -11,12 +11,12 @@ from provd.domain.operations import Kind
 from provd.domain.recovery.failback import PendingUndo, Spare
 from provd.proxmox.admin import ClusterAdmin
 from provd.recovery.failback.plan import Planner
-from provd.store import hosts, operations
+from provd.store import hosts, operations, unfinished_steps
 from provd.store.cluster import maintenance
 from provd.store.database import Db
 from provd.store.guests import infrastructure_guests
 from provd.store.host_changes import Change
-from provd.store.recovery import failback
+from provd.store.recovery import discarded_old_data, failback
 
 
 def planner_for(
@@ -54,7 +54,7 @@ def let_stay(change: Change, host_id: HostId, vmid: int, by: str) -> None:
 
     Raises `Conflict` during a rescue or failback of the host, and `NotFound` if the guest awaits no return.
     """
-    name = _idle_host(change.db, host_id)
+    name = idle_host(change.db, host_id)
     if (guest := failback.of(change.db, host_id).get(vmid)) is None:
         raise NotFound(f"guest {vmid} does not wait for a return to {name}")
     failback.release(change.db, host_id, guest)
@@ -65,18 +65,34 @@ def let_stay(change: Change, host_id: HostId, vmid: int, by: str) -> None:
 
 
 def discard(change: Change, host_id: HostId, words: Collection[str], by: str) -> None:
-    """Stop tracking and protecting the old volumes that `words` name. They are not deleted.
+    """Stop protecting the old volumes that `words` name. It deletes none, but a job may overwrite them.
 
-    Raises `Conflict` during a rescue or failback of the host, and `NotFound` for an unknown volume.
+    The ID of a guest with paused replication also means the volumes that provd has not seen yet. Raises
+    `Conflict` during a rescue or failback of the host, and `NotFound` for an unknown volume.
     """
-    name = _idle_host(change.db, host_id)
-    for spare in chosen(failback.old_volumes(change.db, host_id), words, name):
-        failback.forget_volume(change.db, host_id, spare.volume.name)
-        message = f"{by} discarded the old volume {spare.volume.name} on {name}. provd has not deleted it"
+    db, name = change.db, idle_host(change.db, host_id)
+    paused = {vmid for host, vmid in unfinished_steps.guests_with_paused_replication(db) if host == name}
+    vmids = {vmid for vmid in paused if str(vmid) in words}
+    recorded = failback.old_volumes(db, host_id)
+    unseen = vmids - {spare.guest.vmid for spare in recorded}
+    messages = [f"{by} discarded the old data of guest {vmid} on {name}" for vmid in sorted(unseen)]
+    for spare in chosen(recorded, set(words) - set(map(str, unseen)), name):
+        failback.forget_volume(db, host_id, spare.volume.name)
+        messages.append(
+            f"{by} discarded the old volume {spare.volume.name} on {name}. provd has not deleted it"
+        )
+        if not spare.volume.is_protected:
+            vmids.add(spare.guest.vmid)
+    # A job overwrites all disks of its guest, so one that is still wanted keeps the others too.
+    wanted = {
+        spare.guest.vmid for spare in failback.old_volumes(db, host_id) if not spare.volume.is_protected
+    }
+    discarded_old_data.add(db, host_id, (vmids & paused) - wanted)
+    for message in messages:
         change.note(NewActivity(event=Event.HOST_CONFIGURED, message=message, host_id=host_id))
 
 
-def _idle_host(db: Db, host_id: HostId) -> str:
+def idle_host(db: Db, host_id: HostId) -> str:
     """Return the host's name, or raise `Conflict` while a rescue or a failback runs on it.
 
     Other operations are allowed, because they can be waiting for the owner's choice.

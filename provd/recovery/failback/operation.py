@@ -102,7 +102,7 @@ async def _protect_old_volumes(context: Context, vmid: int) -> None:
     Once the guest is back, each of its jobs can replicate onto them. Without a job, renaming them is enough.
     """
     services = context.services
-    for node, error in (await services[ReplicationGuard].resume(vmid)).items():
+    for node, error in (await services[ReplicationGuard].resume(vmid, returns_to_ha=False)).items():
         if node.lower() == context.host.hostname and (await ClusterView.read(services.admin)).jobs_of(vmid):
             raise ClusterFailed(f"provd cannot protect its old volumes from replication: {error}")
 

@@ -117,8 +117,8 @@ class Planner:
     def _plan_guest(self, guest: RescuedGuest) -> PlannedFailback:
         """Begin a guest's plan with the devices that it gets back and any obstacle, but no migration yet.
 
-        Obstacles are an offline or closed node and a lock. A guest whose restore never happened is marked as
-        unrestored.
+        Obstacles are an offline or closed node, a full pool and a lock. A guest whose restore never happened
+        is marked as unrestored.
         """
         home, stored = self.observation.home, self.observation.stored(guest)
         if stored is None or not guest.returns:
@@ -130,6 +130,11 @@ class Planner:
             return evolve(plan, obstacle=f"{stored.node} is offline: {advice}")
         if why := self.closed.get(stored.node.lower()) or self.closed.get(home.node.lower()):
             return evolve(plan, obstacle=why)
+        paused = self.observation.view.paused.get(guest.vmid)
+        full = [job.target for job in paused.jobs if job.lacks_room] if paused else []
+        if home.node in full and stored.node != home.node:
+            advice = f"see `provd host unfinished {home.node.lower()}`"
+            return evolve(plan, obstacle=f"{home.node} has no room for it beside the old volumes: {advice}")
         if lock != "create":
             return evolve(plan, obstacle=f"it is locked ({lock})" if lock else "")
         old = {(volume.key, volume.name) for volume in GuestConfig(guest.settings, False).volumes()}

@@ -191,6 +191,7 @@ class Forecaster:
                     *scenario.obstacles,
                     *obstacles.of_restores(await ways.missing_room(), ways.known),
                     *limited,
+                    *obstacles.of_missing_replicas(death, self.rescues.old_system.admin.paused_replication),
                     *in_the_way,
                 ),
             )

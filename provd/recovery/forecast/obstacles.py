@@ -5,7 +5,7 @@ from collections.abc import Iterator, Mapping
 from provd.domain.checks import Check, Result
 from provd.domain.guests.recovery_options import MissingRoom
 from provd.domain.recovery.forecast.result import Effect, GuestForecast, Severity, Way
-from provd.domain.recovery.paused_replication import MAY_STAY_OFF
+from provd.domain.recovery.paused_replication import MAY_STAY_OFF, PausedReplication
 from provd.domain.recovery.rescue import PlannedGuest, RescuePlan
 from provd.domain.text.wording import listed
 from provd.provisioning.manual_install.sheet.offer import blocks_pxe_boot, usb_stick_advice
@@ -60,6 +60,20 @@ def of_replacement(
             yield Effect(name=check.name, severity=Severity.NOTE, message=check.message)
         elif check.blocks and (check.name != "protection" or facts.host.protected):
             yield _of_refusal(check, facts)
+
+
+def of_missing_replicas(death: AssumedDeath, paused: Mapping[int, PausedReplication]) -> Iterator[Effect]:
+    """Yield an effect for each guest of the node that lacks a replica, or HA, because of provd."""
+    for vmid in sorted(paused.keys() & death.affected_guests.keys()):
+        if message := paused[vmid].consequence:
+            yield Effect(
+                name="no replica",
+                severity=Severity.OUTDATED,
+                message=message,
+                advice="provd has paused that replication to keep old data. See `provd status`.",
+                href="/",
+                guests=(vmid,),
+            )
 
 
 def _of_refusal(check: Check, facts: ReplacementFacts) -> Effect:

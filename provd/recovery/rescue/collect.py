@@ -18,12 +18,14 @@ from provd.cluster.dead_node.saved_config import dead_node
 from provd.cluster.guests import move_config
 from provd.cluster.guests.restore_volumes.capacity import usable
 from provd.cluster.ok_to_stop.unavailable import Away
+from provd.cluster.old_volumes.risky_jobs import find_reversed_jobs
 from provd.domain.errors import ClusterFailed
 from provd.domain.guests.recovery_options import Place
 from provd.domain.health import Reading
 from provd.domain.hosts import Host
 from provd.domain.recovery.rescue import RescueRequest
 from provd.host_os.config_backup.read_node import SystemReader
+from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.read import guests as guest_reader
 from provd.proxmox.read.backups import read_bound_jobs
 from provd.proxmox.read.capacity import read_capacities
@@ -36,6 +38,7 @@ from provd.store import operations
 from provd.store.database import Db, now
 from provd.store.guests import guest_orders
 from provd.store.monitoring import node_readings
+from provd.store.recovery import discarded_old_data
 
 REPROBE_SECONDS = 1.0
 """The timeout for probing again a system that was silent. A running system answers within it."""
@@ -94,7 +97,8 @@ class RescueReader:
         dead = await dead_node(self.old_system, host, entry)
         node = entry.name if entry is not None else node_name(host, dead.settings)
         last_reading = read(node_readings.everyone).get(host.hostname, Reading())
-        others = {*known, *(guest.vmid for guest in last_reading.guests)}
+        with_reversed_job = await _with_reversed_job(admin, view, node)
+        others = {*known, *with_reversed_job, *(guest.vmid for guest in last_reading.guests)}
         stored, reader = await RecoveryReader.open(partial(run_on, admin), view, node, others, dead=dead)
         memory.storages = reader.storages
         stored = await _before_unfinished_moves(reader, stored)
@@ -103,6 +107,12 @@ class RescueReader:
         )
         stopped = {guest.vmid for guest in last_reading.guests if guest.was_off}
         facts = await self.facts(host, request, stored, reader, stopped)
+        facts = evolve(
+            facts,
+            replica_nodes={guest.vmid: view.replica_nodes(guest.vmid) for guest in stored},
+            with_reversed_job=with_reversed_job,
+            discarded={vmid for name, vmid in read(discarded_old_data.everyone) if name == host.hostname},
+        )
         if not any(affected.guest.backups_wait_for for affected in facts.guests):
             return facts
         return evolve(facts, down_since=await _down_since(reader, last_reading.away_since))
@@ -195,6 +205,14 @@ class RescueReader:
             shared=frozenset(name for name, storage in reader.storages.items() if storage.is_shared),
         )
         return evolve(offers, members=members, unread={**offers.unread, **_unread(answers)})
+
+
+async def _with_reversed_job(admin: ClusterAdmin, view: ClusterView, node: str) -> set[int]:
+    """Return the guests whose job may overwrite newer data on the node. In doubt, each job to it counts."""
+    try:
+        return {job.guest for job in await find_reversed_jobs(admin, view, node)}
+    except ClusterFailed:
+        return {job.guest for job in view.jobs or () if job.target == node}
 
 
 async def _room_if_active(run: guest_reader.Run, storage: str) -> int | None:

@@ -31,6 +31,7 @@ from provd.domain.text.wording import listed
 from provd.recovery.rescue import explain
 from provd.recovery.rescue.candidates import Option, best_option
 from provd.recovery.rescue.facts import AffectedGuest, RescueFacts
+from provd.recovery.rescue.old_data import old_data_checks, old_data_of
 from provd.recovery.rescue.quorum import quorum_for_rescue
 from provd.recovery.rescue.sources import Copy, copies
 
@@ -66,13 +67,19 @@ def decide(facts: RescueFacts, request: RescueRequest) -> RescuePlan:
     quorum = quorum_for_rescue(
         name, cluster, may_lower=request.lower_expected_votes, conf=facts.corosync_conf
     )
-    return evolve(
+    guests = _guests(facts, request)
+    old_data = tuple(old_data_of(facts, request, guests))
+    warnings = (*_other_nodes(name, cluster), *_backup_jobs(facts), *_unread(facts))
+    plan = evolve(
         plan,
-        checks=(dead, quorum, *_other_nodes(name, cluster), *_backup_jobs(facts), *_unread(facts)),
-        guests=_guests(facts, request),
+        checks=(quorum, *warnings, *old_data_checks(facts.node, old_data)),
+        guests=guests,
         lowers_votes=votes_to_lower(cluster, name) > 0,
-        needs_word=dead.blocks and not facts.life.answers,
+        old_data=old_data,
     )
+    if old_data and not (plan.accepted() or plan.lowers_votes):
+        return plan  # No guest moves or starts, so the old system may run.
+    return evolve(plan, checks=(dead, *plan.checks), needs_word=dead.blocks and not facts.life.answers)
 
 
 def _other_nodes(name: str, cluster: Cluster) -> Iterator[Check]:

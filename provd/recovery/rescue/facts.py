@@ -1,6 +1,6 @@
 """Everything from which the plan of a rescue is decided."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from datetime import datetime
 
 from attrs import field, frozen
@@ -75,6 +75,12 @@ class RescueFacts:
     """The backup jobs that are known to run only on the dead node."""
     unread: Mapping[str, str] = field(factory=dict)
     """What provd could not read for the plan, with the reason."""
+    replica_nodes: Mapping[int, Collection[str]] = field(factory=dict)
+    """The targets of each guest's replication jobs. The forecast leaves them out."""
+    with_reversed_job: Collection[int] = ()
+    """The guests that have left the dead node, and whose job may overwrite newer data there."""
+    discarded: Collection[int] = ()
+    """The guests whose old data the owner has discarded since the failure."""
 
     @property
     def survivors(self) -> list[str]:

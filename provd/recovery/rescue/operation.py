@@ -1,12 +1,13 @@
 """The operation that starts or restores the chosen guests of a host. The host itself may be dead."""
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 
 from provd.cluster.dead_node import confirmation
 from provd.cluster.guests import unfinished
 from provd.cluster.guests.run_orders import carry_out
+from provd.cluster.old_volumes.guard import ReplicationGuard
 from provd.domain.activity import Event, NewActivity
-from provd.domain.errors import ClusterFailed, Conflict, Invalid
+from provd.domain.errors import ClusterFailed, Conflict, Invalid, SshFailed
 from provd.domain.guests.guest_orders import Finding, GuestAction, GuestOrder, GuestOrders
 from provd.domain.guests.guest_progress import NOT_RESCUED, GuestProgress, GuestStage
 from provd.domain.hosts import Host
@@ -20,6 +21,8 @@ from provd.recovery.rescue.lower_votes import lower_votes
 from provd.recovery.rescue.options import RescueOptions
 from provd.store.guests import guest_orders, guest_progress
 from provd.store.host_changes import Change
+from provd.store.recovery import discarded_old_data
+from provd.store.unfinished_steps import paused_replication_step
 
 
 def _start(
@@ -31,7 +34,7 @@ def _start(
     another rescue is still restoring onto the target.
     """
     orders = options.orders
-    is_empty = not orders.guests and not orders.lower_expected_votes
+    is_empty = not (orders.guests or orders.lower_expected_votes or orders.keep_old_data or options.discarded)
     if is_empty or len({order.vmid for order in orders.guests}) < len(orders.guests):
         raise Invalid("name at least one guest, and each only once", "guests")
     findings = {task.vmid: task.finding for task in guest_orders.of(change.db, host.id)}
@@ -47,12 +50,24 @@ def _start(
                 f"or choose another node for guest {order.vmid}"
             )
     guest_orders.put_orders(change.db, operation.id, orders)
+    discarded_old_data.forget(change.db, host.id, options.kept)
+    discarded_old_data.add(change.db, host.id, options.discarded)
     waiting = (GuestProgress(order.vmid, GuestStage.WAITING, order.target) for order in pending)
     guest_progress.put(change.db, operation.id, *waiting, *options.already_running, *options.stay_behind)
-    chosen = ", ".join(f"{order.vmid} ({order.action})" for order in orders.guests)
-    work = f"starts or restores these guests: {chosen}" if chosen else "lowers the expected votes"
-    message = f"{operation.started_by} {work}"
+    message = f"{operation.started_by} {', and '.join(_work(options))}"
     change.note(NewActivity(event=Event.REPAIR_STARTED, message=message, host_id=host.id))
+
+
+def _work(options: RescueOptions) -> Iterator[str]:
+    """Yield a clause for each thing that the owner has ordered."""
+    orders = options.orders
+    if chosen := ", ".join(f"{order.vmid} ({order.action})" for order in orders.guests):
+        yield f"starts or restores these guests: {chosen}"
+    elif orders.lower_expected_votes:
+        yield "lowers the expected votes"
+    for verb, vmids in (("keeps", orders.keep_old_data), ("discards", options.discarded)):
+        if vmids:
+            yield f"{verb} the old data of these guests: {', '.join(map(str, vmids))}"
 
 
 def _require_offered(host: Host, order: GuestOrder, finding: Finding | None) -> None:
@@ -76,7 +91,8 @@ async def _recover(context: Context) -> str:
     if orders.lower_expected_votes:
         is_off = declared_off and not await confirmation.why_ended(context)
         await lower_votes(context, declared_off=is_off)
-    problems = await carry_out(context, orders.guests, declared_off=declared_off)
+    problems = await _keep_old_data(context, orders.keep_old_data)
+    problems += await carry_out(context, orders.guests, declared_off=declared_off)
     ordered = [order.vmid for order in orders.guests]
     again = f"To do what is left, run `{_command_of(context.host, orders)}`."
     advice = [again] if problems and any(order.target for order in orders.guests) else []
@@ -103,6 +119,21 @@ def _command_of(host: Host, orders: GuestOrders) -> str:
         "--accept-missing": any(order.without for order in orders.guests),
     }
     return " ".join([f"provd host rescue {host.hostname}", *(flag for flag in flags if flags[flag])])
+
+
+async def _keep_old_data(context: Context, vmids: Collection[int]) -> list[str]:
+    """Keep the old data of guests that have left the dead node already, and return the problems."""
+    if not vmids:
+        return []
+    try:
+        await context.services[ReplicationGuard].keep_old_data(context.host, vmids)
+    except (ClusterFailed, SshFailed) as exc:
+        return [f"replication can still overwrite old data on {context.node} ({exc})"]
+    return [
+        f"provd has not kept the old data of guest {vmid}: its job to {context.node} has run or changed"
+        for vmid in vmids
+        if not context.has_unfinished(paused_replication_step(vmid))
+    ]
 
 
 def _on_cancel(context: Context) -> Iterator[str]:

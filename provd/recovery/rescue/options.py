@@ -14,3 +14,7 @@ class RescueOptions(OperationOptions):
     """The guests that a rescue cannot bring up, although the owner has not left them out."""
     already_running: tuple[GuestProgress, ...] = ()
     """The guests that the owner wants started, and that run already."""
+    discarded: tuple[int, ...] = ()
+    """The guests whose old data on the dead node replication may overwrite."""
+    kept: tuple[int, ...] = ()
+    """The guests whose old data is kept, whatever the owner has chosen before."""

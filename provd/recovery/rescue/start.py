@@ -134,7 +134,12 @@ class Rescues:
             GuestProgress(guest.vmid, _stage_behind(plan, guest), detail=guest.why_it_stays)
             for guest in behind
         )
-        options = RescueOptions(orders=orders, stay_behind=tuple(staying))
+        options = RescueOptions(
+            orders=orders,
+            stay_behind=tuple(staying),
+            discarded=tuple(old.vmid for old in plan.decided_old_data if not old.is_kept),
+            kept=tuple(old.vmid for old in plan.decided_old_data if old.is_kept),
+        )
         return await self.operations.start_on(list_guests, Kind.GUESTS, by, options)
 
 

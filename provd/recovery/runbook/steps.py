@@ -7,7 +7,7 @@ from provd import __version__
 from provd.domain.guests.infrastructure_guests import NETWORK
 from provd.domain.recovery.paused_replication import WITHOUT_PROVD
 from provd.domain.text.wording import listed
-from provd.recovery.forecast.side_effects.own_service import OWN_REPLICA, UNWATCHED
+from provd.recovery.forecast.side_effects.own_service import OWN_REPLICA
 from provd.recovery.runbook.facts import ClusterFacts
 from provd.store.admin.self_backup import Kind
 
@@ -82,11 +82,11 @@ def _needs_console(facts: ClusterFacts) -> bool:
 def _switch_off_text(facts: ClusterFacts) -> str:
     """Return the text of the step that switches the dead node off.
 
-    It has extra precautions for nodes whose replicas HA would start while provd is down.
+    It has extra precautions for nodes after whose death HA would start provd from a replica.
     """
-    if names := [node.name for node in facts.nodes if node.stops(UNWATCHED) or node.stops(OWN_REPLICA)]:
+    if names := [node.name for node in facts.nodes if node.stops(OWN_REPLICA)]:
         return (
-            f"Keep all its disks. If {' or '.join(names)} has died, pull its plug, and get provd back before "
+            f"Keep all its disks. If {' or '.join(names)} has died, pull its plug, and run a rescue before "
             f"you start it. If provd cannot come back, protect the node yourself. {WITHOUT_PROVD} "
             "For another node, check its power, cable and screen first, and pull its plug if it stays dead."
         )

@@ -8,6 +8,7 @@ from attrs import frozen
 from quart import Blueprint, g
 
 from provd.cluster.connect.connect import ConnectRequest
+from provd.cluster.connect.forget import not_undone
 from provd.domain.cluster.cluster import parse_cluster_name
 from provd.domain.errors import ClusterFailed, Conflict
 from provd.domain.hosts import HostId
@@ -69,6 +70,11 @@ class ImportView(TypedDict):
     """The users, tokens and SSH keys of another provd."""
 
 
+class UnfinishedChangesView(TypedDict):
+    changes: Sequence[str]
+    """Each one says how to undo it by hand."""
+
+
 class DisconnectedView(TypedDict):
     left: Sequence[str]
     """What may remain in the cluster, and how to remove it. Empty: nothing of provd is left."""
@@ -112,6 +118,12 @@ def blueprint(parts: Parts) -> Blueprint:
         await parts.cluster.connector.create_cluster(body.name, g.actor)
         await parts.monitoring.node_watch.check_everything()
         return import_view(parts, {})
+
+    @routes.get("/connection/unfinished")
+    @endpoint
+    async def list_changes_to_undo() -> UnfinishedChangesView:
+        """List the temporary changes of guests that provd could no longer undo after a disconnect."""
+        return {"changes": parts.store.read(not_undone)}
 
     @routes.delete("/connection")
     @endpoint
@@ -174,5 +186,6 @@ def connection_context(parts: Parts) -> Mapping[str, object]:
         "default_server_type": default_server_type(parts.server_types),
         "lacks_access": not parts.proxmox.access.credentials.has_own_access,
         "file_node": parts.config.proxmox.existing_node,
+        "not_undone": parts.store.read(not_undone),
         "config_file": parts.config.source,
     }

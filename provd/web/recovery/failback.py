@@ -13,9 +13,11 @@ from provd.domain.errors import Conflict
 from provd.domain.hosts import Host, HostId
 from provd.domain.operations import Kind
 from provd.domain.recovery.failback import ReturnOrders, Spare
+from provd.domain.recovery.old_volume_names import is_dated
 from provd.domain.text.wording import listed
 from provd.parts import Parts
 from provd.recovery.failback import choices as record
+from provd.recovery.failback.delete_volumes import delete_old_volumes
 from provd.recovery.failback.operation import resolve_orders
 from provd.recovery.failback.options import FailbackOptions
 from provd.recovery.failback.plan import PlannedFailback, Planner
@@ -61,6 +63,7 @@ class OldVolumeView(TypedDict):
     in_use_from: Time | None
     """The time of the backup or replica with which that one has begun."""
     can_use: bool
+    can_delete: bool
     message: str
 
 
@@ -73,6 +76,8 @@ class ReturnView(TypedDict):
 class OldVolumes:
     volumes: tuple[str, ...]
     """The ID of a guest means all its old volumes."""
+    delete: bool = False
+    """Also delete them, which frees their space. provd only deletes volumes that it has renamed."""
 
 
 def return_card(parts: Parts, host: Host) -> dict[str, object]:
@@ -171,6 +176,7 @@ def _volume_view(spare: Spare, planner: Planner, *, is_spare: bool) -> OldVolume
         "in_use": in_use,
         "in_use_from": rfc3339(guest.data_at) if in_use and guest.data_at else None,
         "can_use": can_use,
+        "can_delete": is_dated(old.name, guest.at),
         "message": message,
     }
 
@@ -223,5 +229,12 @@ def add_routes(api: Blueprint, parts: Parts) -> None:
     @api.post("/hosts/<id:host_id>/return/give-up")
     @endpoint
     async def discard_old_volumes(host_id: HostId, body: OldVolumes) -> None:
-        """No longer protect or attach these old volumes of rescued guests. This deletes nothing."""
+        """No longer protect or attach these old volumes of rescued guests.
+
+        Replication may then overwrite those that provd has not renamed. Only `delete` deletes any.
+        """
+        if body.delete:
+            host = parts.fleet.host(host_id)
+            await delete_old_volumes(parts.fleet, parts.proxmox.admin, host, body.volumes, g.actor)
+            return
         await parts.fleet.change(partial(record.discard, host_id=host_id, words=body.volumes, by=g.actor))

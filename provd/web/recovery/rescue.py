@@ -82,6 +82,18 @@ class ConfirmationView(TypedDict):
     only_chosen: bool
     old_system_is_off: bool
     lower_expected_votes: bool
+    discard_old_data: bool
+    old_data_of: Sequence[int]
+
+
+class OldDataView(TypedDict):
+    vmid: int
+    label: str
+    sizes: Mapping[str, int]
+    """The bytes of its old volumes, by storage. If they are kept, a new replica needs as much again."""
+    has_other_replica: bool
+    can_discard: bool
+    is_kept: bool
 
 
 class RescueView(TypedDict):
@@ -94,6 +106,8 @@ class RescueView(TypedDict):
     needs_word: bool
     """No power driver reports the old system as off, so `old_system_is_off` is needed."""
     needs_lower_votes: bool
+    old_data: Sequence[OldDataView]
+    """The replicated guests that may have newer data on the dead node."""
     confirmation: ConfirmationView
     """The request that carries out exactly this plan, and accepts its losses."""
 
@@ -113,6 +127,17 @@ def rescue_view(plan: RescuePlan) -> RescueView:
         "guests": [_guest_view(guest, plan.at) for guest in plan.guests],
         "needs_word": plan.needs_word,
         "needs_lower_votes": plan.lowers_votes,
+        "old_data": [
+            {
+                "vmid": old.vmid,
+                "label": old.label,
+                "sizes": old.sizes,
+                "has_other_replica": old.has_other_replica,
+                "can_discard": old.can_discard,
+                "is_kept": old.is_kept,
+            }
+            for old in plan.old_data
+        ],
         "confirmation": {
             "leave_out": plan.request.leave_out,
             "guests": [
@@ -129,6 +154,8 @@ def rescue_view(plan: RescuePlan) -> RescueView:
             "only_chosen": True,
             "old_system_is_off": plan.request.old_system_is_off,
             "lower_expected_votes": plan.request.lower_expected_votes,
+            "discard_old_data": plan.request.discard_old_data,
+            "old_data_of": [old.vmid for old in plan.old_data],
         },
     }
 
@@ -146,6 +173,9 @@ def _conclusion(plan: RescuePlan) -> str:
         f"{counted(coming, 'guest')} can be rescued{losses}." if coming else "",
         f"{listed(stuck)} cannot be rescued." if stuck else "",
     ]
+    if plan.old_data and not coming:
+        verb = "discards" if plan.request.discard_old_data else "keeps"
+        sentences.append(f"The rescue {verb} the old data of {counted(plan.old_data, 'guest')}.")
     return " ".join(filter(None, sentences)) or f"No guest of {plan.node} is left to rescue."
 
 
@@ -200,7 +230,7 @@ def _as_rows(parts: Parts, plan: RescuePlan) -> Response:
         rows=planned_rows(plan, report.reading.guests if report is not None else ()),
         vmids=[guest.vmid for guest in plan.guests],
         obstacles=[preflight_check_view(check) for check in blocking],
-        is_idle=not (has_choices or plan.lowers_votes or blocking),
+        is_idle=not (has_choices or plan.lowers_votes or plan.old_data or blocking),
     )
 
 

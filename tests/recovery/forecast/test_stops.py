@@ -22,7 +22,7 @@ from provd.recovery.forecast.side_effects.alert_delivery import of_alarm
 from provd.recovery.forecast.side_effects.downtime import Downtime
 from provd.recovery.forecast.side_effects.network import of_network
 from provd.recovery.forecast.side_effects.own_facts import OwnFacts, read_own_facts
-from provd.recovery.forecast.side_effects.own_service import of_own_replica, of_provd
+from provd.recovery.forecast.side_effects.own_service import of_provd
 from provd.store.admin.self_backup import Kind, Place
 from provd.store.database import now
 from recovery.forecast.scripted_cluster import SERVER, SERVES, share
@@ -235,29 +235,6 @@ async def test_ha_needs_quorum_and_disks_to_restart_provd(lab, size, home, stora
     assert lab.own_guest.last.vmid == PROVD
 
 
-@pytest.mark.parametrize(
-    ("home", "services", "severities"),
-    [
-        ("pve3", [NAS], ["obstacle"]),
-        ("pve3", [NAS, PROVD], ["note"]),
-        ("pve1", [NAS], []),
-        ("pve3", [], []),
-        pytest.param(None, [NAS], [], id="outside the cluster, as advised"),
-    ],
-)
-async def test_a_replica_that_ha_starts_while_provd_is_down_is_named(lab, home, services, severities):  # noqa: F811
-    lab.guest(NAS, on="tank")
-    lab.replicate(NAS, 1)
-    if home:
-        lab.guest(PROVD, "net0: name=eth0,hwaddr=BC:24:11:00:00:99", on="nas", node=home)
-    started = tuple(HaService(sid=f"ct:{vmid}", node="pve3", state="started") for vmid in services)
-    lab.survey = evolve(lab.survey, ha_services=started)
-    lab.own = evolve(lab.own, guest=home and evolve(OWN, node=home))
-    stops = (await lab.observe()).scenarios[0].stops
-    named = [(effect.guests, effect.severity) for effect in stops if "unwatched replica" in effect.name]
-    assert named == [((NAS,), severity) for severity in severities]
-
-
 async def test_ha_for_a_replica_of_provd_itself_is_a_gap(lab):  # noqa: F811
     lab.guest(PROVD, "net0: name=eth0,hwaddr=BC:24:11:00:00:99", on="tank")
     lab.replicate(PROVD, 1)
@@ -269,13 +246,8 @@ async def test_ha_for_a_replica_of_provd_itself_is_a_gap(lab):  # noqa: F811
     assert f"`ha-manager remove {service.sid}`" in effect.advice
 
 
-def test_provd_is_not_taken_out_of_ha_if_it_has_to_pause_the_job_of_another_guest():
-    [effect] = of_own_replica(OwnFacts(guest=OWN), downtime(restarted={PROVD, NAS}), [PROVD, NAS])
-    assert effect.advice.startswith("Run provd outside")
-
-
-@pytest.mark.parametrize(("home", "advice"), [("pve1", "Replicate it"), ("pve3", "Run provd outside")])
-async def test_more_replicas_are_only_advised_if_provd_can_protect_the_old_volume(lab, home, advice):  # noqa: F811
+@pytest.mark.parametrize("home", ["pve1", "pve3"])
+async def test_more_replicas_are_advised_wherever_provd_runs(lab, home):  # noqa: F811
     lab.guest(NAS, on="tank")
     lab.replicate(NAS, 1)
     lab.guest(PROVD, "net0: name=eth0,hwaddr=BC:24:11:00:00:99", on="nas", node=home)
@@ -283,7 +255,7 @@ async def test_more_replicas_are_only_advised_if_provd_can_protect_the_old_volum
     lab.survey = evolve(lab.survey, ha_services=(service,), ha_rules=())
     lab.own = evolve(lab.own, guest=evolve(OWN, node=home))
     [effect] = [effect for effect in (await lab.observe()).scenarios[0].stops if effect.name == "ha replica"]
-    assert effect.advice.startswith(advice)
+    assert effect.advice.startswith("Replicate it")
 
 
 async def test_a_new_daemon_has_neither_copies_nor_targets(parts):  # noqa: F811

@@ -43,8 +43,7 @@ def test_a_node_whose_newer_data_only_provd_protects_stays_off_until_provd_is_ba
         return recovery_sheet(cluster([first, *others]))["steps"][0]["text"]
 
     assert first_step(PROVD).startswith("Check its power")
-    for name in ("unwatched replica", "own replica"):
-        assert "If pve1 has died, pull its plug" in first_step(evolve(PROVD, name=name))
+    assert "If pve1 has died, pull its plug" in first_step(evolve(PROVD, name="own replica"))
 
 
 def test_two_nodes_lower_the_votes():

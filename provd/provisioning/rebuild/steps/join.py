@@ -99,13 +99,13 @@ def _joiner(context: Context) -> ClusterCreation | ClusterJoin | LastNode:
 async def _wait_to_join(context: Context) -> None:
     """Wait for the lock that lets one host join at a time, and protect the host's disks from replication.
 
-    For a replaced node, or while replication is paused, it removes the jobs that would overwrite newer data.
+    For a replaced node, or one whose jobs provd will enable, it removes those that endanger newer data.
     """
     joiner = _joiner(context)
     await joiner.acquire_lock(context := await context.with_password())
     was_replaced = context.store.read(lambda db: replace.of_host(db, context.host_id))
     if isinstance(joiner, ClusterJoin) and (
-        was_replaced or context.store.read(unfinished_steps.guests_with_paused_replication)
+        was_replaced or context.has_unfinished(unfinished_steps.RESUME_REPLICATION)
     ):
         await keep_old_disks(context)
 

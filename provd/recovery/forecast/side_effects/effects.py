@@ -13,10 +13,8 @@ from provd.recovery.forecast.side_effects.downtime import Downtime
 from provd.recovery.forecast.side_effects.network import of_download, of_network
 from provd.recovery.forecast.side_effects.own_facts import OwnFacts
 from provd.recovery.forecast.side_effects.own_service import (
-    OUTLIVE_THE_NODE,
     of_own_replica,
     of_provd,
-    of_unwatched_replicas,
 )
 from provd.recovery.forecast.side_effects.unknown_servers import of_hidden_servers
 
@@ -46,7 +44,7 @@ def what_else_stops(
     )
     others = {vmid for vmid in from_replicas if own is None or own.guest is None or vmid != own.guest.vmid}
     if missed := [guests[vmid] for vmid in astray if vmid in others]:
-        yield _of_missed_replicas(own, downtime, missed)
+        yield _of_missed_replicas(missed)
     yield from of_network(downtime)
     yield from _of_downloads(death, downtime, guests)
     yield from of_hidden_servers(downtime, guests.values())
@@ -54,16 +52,11 @@ def what_else_stops(
         return
     yield from of_provd(own, downtime)
     yield from of_own_replica(own, downtime, from_replicas)
-    yield from of_unwatched_replicas(own, downtime, others)
     yield from of_alarm(own, downtime)
 
 
-def _of_missed_replicas(own: OwnFacts | None, downtime: Downtime, guests: Sequence[GuestForecast]) -> Effect:
-    """Return the note that HA may pick a node without a replica for these guests.
-
-    Restricting HA to the replicas is only advised if provd would keep running or be restarted, since only a
-    running provd makes it safe that HA starts them.
-    """
+def _of_missed_replicas(guests: Sequence[GuestForecast]) -> Effect:
+    """Return the note that HA may pick a node without a replica for these guests."""
     advice = (
         "Replicate it to each other node, or keep it on the nodes with a replica under "
         "Datacenter > HA in Proxmox VE."
@@ -74,7 +67,7 @@ def _of_missed_replicas(own: OwnFacts | None, downtime: Downtime, guests: Sequen
         severity=Severity.NOTE,
         message=f"HA can choose a node without a replica for {listed([guest.label for guest in guests])}. "
         "Such a guest stays off until a rescue.",
-        advice=OUTLIVE_THE_NODE if own is not None and own.stops_in(downtime) else advice,
+        advice=advice,
         guests=vmids,
     )
 

@@ -10,9 +10,7 @@ from provd.recovery.forecast.side_effects.own_facts import OwnFacts
 from provd.store.admin.self_backup import Kind, Place
 
 _effect = partial(Effect, name="provd")
-UNWATCHED = "unwatched replica"
 OWN_REPLICA = "own replica"
-OUTLIVE_THE_NODE = "Run provd outside the cluster, or in a guest on shared storage that HA restarts."
 _DOWNLOAD = "Download a backup to another machine each month, on the page Recovery."
 
 
@@ -28,37 +26,8 @@ def of_provd(own: OwnFacts, downtime: Downtime) -> Iterator[Effect]:
         yield Effect(name="own guest", severity=Severity.UNKNOWN, message=message, advice=NAME_IT)
 
 
-def of_unwatched_replicas(own: OwnFacts, downtime: Downtime, replicas: Collection[int]) -> Iterator[Effect]:
-    """Yield a warning if HA would start `replicas` while provd is down and cannot pause their jobs.
-
-    If the node returned meanwhile, replication would overwrite its newer data.
-    """
-    node = downtime.node
-    if replicas and own.stops_in(downtime):
-        yield Effect(
-            name=UNWATCHED,
-            severity=Severity.OBSTACLE,
-            message=f"HA starts the replica of {downtime.names(replicas)} while provd is down. If {node} "
-            f"returned first, replication would overwrite the newer data on {node}.",
-            advice=f"{OUTLIVE_THE_NODE} Until then, recover provd before you start {node} again.",
-            guests=tuple(sorted(replicas)),
-        )
-    elif replicas and own.guest is not None and own.guest.vmid in downtime.restarted:
-        yield Effect(
-            name="briefly unwatched replica",
-            severity=Severity.NOTE,
-            message=f"HA starts the replica of {downtime.names(replicas)} while provd restarts. If {node} "
-            f"returned in that moment, replication would overwrite the newer data on {node}.",
-            advice="To rule that out, run provd outside the cluster.",
-            guests=tuple(sorted(replicas)),
-        )
-
-
 def of_own_replica(own: OwnFacts, downtime: Downtime, replicas: Collection[int]) -> Iterator[Effect]:
-    """Yield a warning if provd's own guest is among the `replicas` that HA would start.
-
-    provd cannot pause that job before HA turns it around. Without HA, it could not pause those of the others.
-    """
+    """Yield a warning if provd's own guest is among the `replicas` that HA would start."""
     if (guest := own.guest) is not None and guest.vmid in replicas:
         sid = f"{'ct' if guest.kind == 'lxc' else 'vm'}:{guest.vmid}"
         leave_ha = (
@@ -69,8 +38,8 @@ def of_own_replica(own: OwnFacts, downtime: Downtime, replicas: Collection[int])
             name=OWN_REPLICA,
             severity=Severity.OBSTACLE,
             message=f"HA starts provd from a replica of {guest.label}. If {downtime.node} returned "
-            "before provd runs again, replication would overwrite provd's newest data.",
-            advice=OUTLIVE_THE_NODE if len(replicas) > 1 else leave_ha,
+            "before a rescue, replication would overwrite provd's newest data.",
+            advice=leave_ha,
         )
 
 
