@@ -17,7 +17,7 @@ class GuestStage(StrEnum):
     DONE = "done"
     FAILED = "failed"
     STAYS = "stays"
-    """The confirmed plan has said that it cannot be rescued."""
+    """The confirmed plan has said that it cannot be rescued, or it runs on its own node again."""
     INTERRUPTED = "interrupted"
     """The operation has ended first."""
 

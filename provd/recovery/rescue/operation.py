@@ -1,6 +1,9 @@
 """The operation that starts or restores the chosen guests of a host. The host itself may be dead."""
 
 from collections.abc import Collection, Iterator
+from functools import partial
+
+from attrs import evolve
 
 from provd.cluster.dead_node import confirmation
 from provd.cluster.guests import unfinished
@@ -8,7 +11,7 @@ from provd.cluster.guests.run_orders import carry_out
 from provd.cluster.old_volumes.guard import ReplicationGuard
 from provd.domain.activity import Event, NewActivity
 from provd.domain.errors import ClusterFailed, Conflict, Invalid, SshFailed
-from provd.domain.guests.guest_orders import Finding, GuestAction, GuestOrder, GuestOrders
+from provd.domain.guests.guest_orders import Finding, GuestAction, GuestOrder
 from provd.domain.guests.guest_progress import NOT_RESCUED, GuestProgress, GuestStage
 from provd.domain.hosts import Host
 from provd.domain.lifecycle import State
@@ -19,6 +22,7 @@ from provd.operations.definition import Definition, Phase
 from provd.operations.step import Step
 from provd.recovery.rescue.lower_votes import lower_votes
 from provd.recovery.rescue.options import RescueOptions
+from provd.store.cluster import signs_of_life
 from provd.store.guests import guest_orders, guest_progress
 from provd.store.host_changes import Change
 from provd.store.recovery import discarded_old_data
@@ -82,8 +86,8 @@ def _require_offered(host: Host, order: GuestOrder, finding: Finding | None) -> 
 async def _recover(context: Context) -> str:
     """Lower the expected votes if ordered, and start or restore the ordered guests.
 
-    Returns a warning about the guests that stay as the confirmed plan has said. Raises `ClusterFailed` at the
-    end if any other guest has failed or stays behind.
+    Returns a warning about the guests that stay as the confirmed plan has said, or run on their node again.
+    Raises `ClusterFailed` at the end if any other guest has failed or stays behind.
     """
     read, operation = context.store.read, context.operation.id
     orders = read(lambda db: guest_orders.orders(db, operation))
@@ -94,8 +98,9 @@ async def _recover(context: Context) -> str:
     problems = await _keep_old_data(context, orders.keep_old_data)
     problems += await carry_out(context, orders.guests, declared_off=declared_off)
     ordered = [order.vmid for order in orders.guests]
-    again = f"To do what is left, run `{_command_of(context.host, orders)}`."
-    advice = [again] if problems and any(order.target for order in orders.guests) else []
+    rescued = {order.vmid for order in orders.guests if order.target}
+    await context.fleet.change(partial(_mark_unmoved, context, rescued))
+    advice = [_next_step(context)] if problems and rescued else []
     progress = read(lambda db: guest_progress.of(db, operation))
     labels = {guest.vmid: f"guest {guest.vmid}" for guest in progress}
     labels |= {task.vmid: task.label for task in read(lambda db: guest_orders.of(db, context.host_id))}
@@ -111,14 +116,25 @@ async def _recover(context: Context) -> str:
     return NOT_RESCUED.format(names) if staying else ""
 
 
-def _command_of(host: Host, orders: GuestOrders) -> str:
-    """Return the command that repeats a rescue, with the consents that it has needed."""
-    flags = {
-        "--old-system-is-off": orders.old_system_is_off,
-        "--lower-expected-votes": orders.lower_expected_votes,
-        "--accept-missing": any(order.without for order in orders.guests),
-    }
-    return " ".join([f"provd host rescue {host.hostname}", *(flag for flag in flags if flags[flag])])
+def _mark_unmoved(context: Context, rescued: Collection[int], change: Change) -> None:
+    """Mark each guest of a rescue that has never left its node as staying, instead of done."""
+    unmoved = (
+        evolve(guest, stage=GuestStage.STAYS, detail=f"{context.node} is online again, so it stays there")
+        for guest in guest_progress.of(change.db, context.operation.id)
+        if guest.vmid in rescued and (guest.stage, guest.node) == (GuestStage.DONE, context.node)
+    )
+    guest_progress.put(change.db, context.operation.id, *unmoved)
+
+
+def _next_step(context: Context) -> str:
+    """Return the advice after a failed rescue. It repeats no confirmation: each ends with its operation."""
+    name = context.host.hostname
+    if context.store.read(lambda db: signs_of_life.is_recorded(db, context.operation)):
+        return (
+            f"{name} has run again. If it is online, `provd host return {name}` brings back the guests that "
+            f"have left it. Otherwise switch it off, and run `provd host rescue {name}`."
+        )
+    return f"To do what is left, run `provd host rescue {name}`."
 
 
 async def _keep_old_data(context: Context, vmids: Collection[int]) -> list[str]:

@@ -11,7 +11,7 @@ from deploy.lab.homelab import free_port
 from deploy.lab.machine.outage import cut_off, reconnect
 from endtoend.cluster.test_gate import hold_last_looks
 from endtoend.cluster.test_replace_guards import held_replacement
-from endtoend.command import provd
+from endtoend.command import at_terminal, provd
 from endtoend.recovery.faulty_programs import held
 from endtoend.recovery.test_guest_tasks import guest
 from endtoend.recovery.test_rescue_path import container, died_with, rescue, share
@@ -51,13 +51,15 @@ async def test_a_rescue_takes_no_guest_from_a_node_that_has_run_again(tmp_path, 
         await reconnect(machine)
         assert world.member_states()["pve3"]
         await world.power_off(machine)
-        ended = await world.until_over(await rescue(world, {100: "pve1", 101: "pve1"}))
-        assert (ended["outcome"], running(world)) == ("done", {100, 101})
+        _, again = re.findall(r"`provd (.*?)`", " ".join(ended["advice"]))
+        asked = await at_terminal(*again.split(), "--wait", answers=["y"], config=world.lab.configuration)
+        assert (asked.status, "Is pve3 off" in asked.out, running(world)) == (0, True, {100, 101})
 
 
 @pytest.mark.parametrize("keeps", ["the backup", "the old disk"])
 async def test_a_guest_stays_off_if_its_node_returns_during_the_restore(tmp_path, keeps):
-    async with died_with(tmp_path, [container(100)], share("nas", [100])) as (world, machine):
+    guests = [container(100), container(101)]
+    async with died_with(tmp_path, guests, share("nas", [100, 101])) as (world, machine):
 
         async def follow(command, *options):
             done = await provd(*command.split(), *options, config=world.lab.configuration)
@@ -65,15 +67,19 @@ async def test_a_guest_stays_off_if_its_node_returns_during_the_restore(tmp_path
             return done.out
 
         async with held([world.members["pve1"].root], "pct", "restore*") as restoring:
-            operation = await rescue(world, {100: "pve1"})
+            operation = await rescue(world, {100: "pve1", 101: "pve1"})
             await restoring()
             await world.power_on_member(machine)
         ended = await world.until_over(operation)
-        assert (ended["outcome"], running(world)) == ("failed", set())
+        assert (ended["outcome"], running(world)) == ("failed", {101})
+        progress = await world.call("GET", f"/api/operations/{operation['id']}/progress")
+        assert [row["stage"] for row in progress["guests"]] == ["failed", "stays"]
+        assert "are done" not in ended["cause"]
         go_back, volumes, start = re.findall(r"`provd (.*?)`", ended["cause"])
+        assert f"`provd {go_back}`" in ended["advice"][0]
         if keeps == "the backup":
             await follow(start, "--yes", "--wait")
-            assert running(world) == {100}
+            assert running(world) == {100, 101}
         else:
             await follow(go_back, "--yes", "--wait")
             old_volume = re.search(r"local-lvm:\S+", await follow(volumes))[0]
