@@ -97,6 +97,20 @@ async def test_a_node_that_starts_again_is_not_replaced(tmp_path):
         assert await kinds(terminal) == ["guests", "homecoming"]
 
 
+async def test_a_script_locks_out_no_node_that_has_the_only_data_of_a_guest(tmp_path):
+    case = case_with(tmp_path, ("all 1", "vmid 101"))
+    async with after_death(tmp_path, case, loses_disk=False) as terminal:
+        for options, expected in (("", 3), ("--dry-run", 0), (f"{OFF} {GO}", 3), ("--dry-run --yes", 0)):
+            status, said = await terminal.run(f"{RECOVER} {options}")
+            assert (status, "locks the old pve1 out" in said) == (expected, True)
+            assert "in the old system: rootfs of CT 100 (wiki)." in said
+        status, said = await terminal.converse(RECOVER, "", "y", "n")
+        assert (status, "If you can repair pve1, start it" in said) == (130, True)
+        await terminal.site.switch_on(terminal.site.machines["pve1"])
+        assert ((await terminal.converse(RECOVER, "y"))[0], at_home(terminal)) == (0, {100, 101})
+        assert await kinds(terminal) == ["guests", "homecoming"]
+
+
 async def test_a_single_node_gets_its_guests_back_and_a_loss_is_a_failure(tmp_path):
     others = "".join(
         f"      lxc/{vmid}.conf: |\n        hostname: {name}\n        onboot: {starts}\n"
@@ -108,6 +122,8 @@ async def test_a_single_node_gets_its_guests_back_and_a_loss_is_a_failure(tmp_pa
         status, said = await terminal.run(f"{RECOVER} {GO}")
         assert (status, said.endswith("add: --all-nodes-are-off")) == (3, True)
         status, said = await terminal.run(f"{RECOVER} --all-nodes-are-off {GO}")
+        assert (status, said.endswith("add: --abandon-guest 103"), await kinds(terminal)) == (3, True, [])
+        status, said = await terminal.run(f"{RECOVER} --all-nodes-are-off {GO} --abandon-guest 103")
         assert (status, at_home(terminal)) == (1, {100, 101})
         assert "pve1 is online, but without CT 103 (scratch)." in said
         await terminal.run("recovery expendable 103")

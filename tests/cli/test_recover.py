@@ -145,3 +145,24 @@ def test_the_replacement_leaves_out_a_guest_that_may_have_newer_data():
     guest = {"restorable": True, "backup": "nas:a", "replica": None, "had_no_backup": False}
     guests = [guest | {"vmid": 100 + doubt, "may_have_newer_data": doubt} for doubt in (False, True)]
     assert guest_choices.restorable({"guests": guests}) == [100]
+
+
+@pytest.mark.parametrize(
+    ("backup", "marked", "options", "stops"),
+    [
+        (None, [], {}, True),
+        (None, [""], {}, False),
+        (None, ["mp0"], {}, True),
+        (None, ["mp0", "mp1"], {}, False),
+        (None, [], {"abandoned": (100,)}, False),
+        (None, [], {"abandoned": (101,)}, True),
+        (None, [], {"accept_missing": True}, True),
+        ("nas:a", [], {}, True),
+        ("nas:a", [], {"accept_missing": True}, False),
+    ],
+)
+def test_a_script_stops_for_data_whose_loss_nobody_has_accepted(backup, marked, options, stops):
+    guest = TASK | {"backup": backup, "replica": None, "only_on_old_system": ["mp0", "mp1"]}
+    client = Mock(get=lambda _: {"expendable": [{"vmid": 100, "key": key} for key in marked]})
+    with pytest.raises(Blocked, match="add: --abandon-guest 100") if stops else nullcontext():
+        recovery(client, **options)._warn_of_stranded({"hostname": "pve1", "guests": [guest]})

@@ -18,6 +18,21 @@ def restorable(report: Json) -> list[int]:
     ]
 
 
+def stranded(report: Json, marks: list[Json], *, accepts_missing: bool) -> list[Json]:
+    """Return the guests of a replacement with data that only the old system has, and that is not expendable.
+
+    With `accepts_missing`, a guest does not count if a backup or replica has a part of it.
+    """
+    expendable = {(mark["vmid"], mark["key"]) for mark in marks}
+    return [
+        guest
+        for guest in report["guests"]
+        if any((guest["vmid"], key) not in expendable for key in guest.get("only_on_old_system", ()))
+        and (guest["vmid"], "") not in expendable
+        and not (accepts_missing and (guest["backup"] or guest["replica"]))
+    ]
+
+
 def is_as_before(task: Json) -> bool:
     """Whether a guest was off before, and has all its data."""
     return bool(task.get("was_off")) and "start" in task["actions"] and not task["came_without"]

@@ -49,6 +49,14 @@ WAYS = {
     is_flag=True,
     help="With --yes, also rescue or start guests without a disk, a device, or data that their backup lacks.",
 )
+@click.option(
+    "--abandon-guest",
+    "abandoned",
+    type=int,
+    multiple=True,
+    metavar="VMID",
+    help="With --yes, replace the node although only its old system has this guest's data. Can be repeated.",
+)
 @untested_option
 @click.option(
     "--new-root-password", is_flag=True, help="Root gets the password for new hosts, not its old one."
@@ -65,6 +73,7 @@ def recover(
     /,
     host: str,
     accept_missing: bool,
+    abandoned: tuple[int, ...],
     new_root_password: bool,
     mac: str | None,
     onto: str | None,
@@ -82,6 +91,9 @@ def recover(
     guests, and returns them all. It shows each plan and asks first. You can stop between two steps: the same
     command goes on with the next one.
 
+    The replacement locks the old system out of the cluster. With --yes, it stops before that with exit code 3
+    if only the old system has the data of a guest that is not expendable.
+
     In a script, it starts only the next step, or all of them with --wait. The exit code is 1 if a guest still
     waits for a restore or a return at the end, unless it is lost and marked as expendable. Guests that HA has
     moved stay where they are. If the node was only off, it starts its guests by their own "Start at boot".
@@ -94,6 +106,7 @@ def recover(
         path=f"/api/hosts/{found['id']}",
         consents=chosen_fields(consents),
         accept_missing=accept_missing,
+        abandoned=abandoned,
         keeps_password=not new_root_password,
         mac=mac,
         onto=onto,
@@ -116,6 +129,7 @@ class Recovery:
     consents: Json
     """The request fields of the confirmations that the owner has given."""
     accept_missing: bool
+    abandoned: tuple[int, ...] = ()
     keeps_password: bool
     mac: str | None
     onto: str | None
@@ -127,6 +141,8 @@ class Recovery:
     yes: bool
     _down_since: tuple[str | None, ...] = field(init=False, default=(None, None))
     """The start of the outage for which the confirmations were given."""
+    _is_removed: bool = field(init=False, default=False)
+    """The cluster no longer lists the node, so a repair cannot bring its old system back."""
     _moved: dict[int, str] = field(init=False, factory=dict)
     """The guests that were on other nodes before the replacement, and that no return has brought back."""
     _offered: set[int] = field(init=False, factory=set)
@@ -147,9 +163,11 @@ class Recovery:
         cluster = self._cluster()
         if not self._is_online(cluster):
             self._down_since = self._outage_start()
+            self._is_removed = bool(cluster["members"]) and not self._is_listed(cluster)
             self._require_consents(cluster)
             if self._rescue(cluster) and self.dry_run:
                 click.echo(f"\nAfterwards, provd replaces {self.name} and returns its guests.")
+                click.echo(self._replacement_warning(self._preview_replacement()))
                 return
             if not self._replace():
                 return
@@ -217,6 +235,9 @@ class Recovery:
             raise Failed("provd cannot tell which nodes are online. To see why: provd cluster check")
         return cluster
 
+    def _is_listed(self, cluster: Json) -> bool:
+        return any(node["name"].lower() == self.name.lower() for node in cluster["members"])
+
     def _is_online(self, cluster: Json) -> bool:
         return any(node["online"] for node in cluster["members"] if node["name"].lower() == self.name.lower())
 
@@ -234,15 +255,50 @@ class Recovery:
         """In a script, raise one `Blocked` that names the confirmations of all steps that are missing."""
         if self.asks or self.dry_run:
             return
-        report = self.client.post(f"{self.path}/replace", self.consents, dry_run="true")
+        report = self._preview_replacement()
         if open_consents(report, self.consents) or not self.yes:
             options = missing_options(report, self.consents) + ["--yes"] * (not self.yes)
             checks = {consent.check for consent in open_consents(report, self.consents)}
             reset = f" {HA_RESET} Then try again in three minutes." * _may_be_reset(cluster)
             raise Blocked(
-                f"The recovery of {self.name} needs your confirmation.{reset}{to_go_on(options)}",
+                f"The recovery of {self.name} needs your confirmation.{reset}\n"
+                f"{self._replacement_warning(report)}{to_go_on(options)}",
                 [check for check in report["checks"] if check["name"] in checks],
             )
+
+    def _preview_replacement(self) -> Json:
+        return replace.check_replacement(self.client, f"{self.path}/replace", self.consents)
+
+    def _expendable_marks(self) -> list[Json]:
+        marks: list[Json] = self.client.get("/api/recovery/forecast")["expendable"]
+        return marks
+
+    def _stranded(self, report: Json) -> list[Json]:
+        """Return the guests whose data the replacement would leave in the old system, without consent."""
+        if self._is_removed or not report["guests"]:
+            return []
+        found = guest_choices.stranded(report, self._expendable_marks(), accepts_missing=self.accept_missing)
+        return [guest for guest in found if guest["vmid"] not in self.abandoned]
+
+    def _replacement_warning(self, report: Json) -> str:
+        """Return what the replacement makes final, and the guests for which --yes does not confirm it."""
+        warning = f"The replacement {replace.lockout(report)}. A repaired old system cannot rejoin."
+        if stranded := self._stranded(report):
+            warning += f" {_only_data(stranded)} So --yes stops before the replacement."
+        return warning
+
+    def _warn_of_stranded(self, report: Json) -> None:
+        """Name the guests that the replacement would strand. Raises `Blocked` if no question follows."""
+        if not (stranded := self._stranded(report)):
+            return
+        advice = (
+            f"If you can repair {self.name}, start it instead, and run `provd host recover {self.name}`. "
+            "Otherwise keep its disks."
+        )
+        if not self.asks:
+            options = (f"--abandon-guest {guest['vmid']}" for guest in stranded)
+            raise Blocked(f"{self._replacement_warning(report)} {advice}{to_go_on(options)}")
+        click.secho(f"Warning: {_only_data(stranded)} {advice}", fg="yellow", err=True)
 
     def _wait_for_other_node(self, cluster: Json) -> Json:
         """Ask whether all nodes are off, and otherwise wait for one. Returns the state of the cluster."""
@@ -261,8 +317,7 @@ class Recovery:
         """Run the guests on the other nodes, as far as possible. Returns whether any can run there."""
         if self.asks and _may_be_reset(cluster) and "all_nodes_are_off" not in self.consents:
             cluster = self._wait_for_other_node(cluster)
-        is_listed = any(node["name"].lower() == self.name.lower() for node in cluster["members"])
-        if not is_listed or self._is_online(cluster) or self._is_moving():
+        if not self._is_listed(cluster) or self._is_online(cluster) or self._is_moving():
             return False
         path, accepts = f"{self.path}/rescue", self._accepts_missing
         body: Json = {
@@ -340,7 +395,9 @@ class Recovery:
         report = replace.check_replacement(self.client, path, body)
         replace.show_replacement(report, body, force=False, verbose=self.verbose, with_plan=True)
         if self.dry_run:
+            click.echo(self._replacement_warning(report))
             return False
+        self._warn_of_stranded(report)
         replace.confirm_replacement(report, body, self.yes)
         if self._was_back():
             raise Blocked(f"{self.name} was online meanwhile. Switch it off, and run this command again.")
@@ -433,6 +490,12 @@ class Recovery:
             raise Failed(
                 f"{self.name} is not online in a cluster with quorum. To see why: provd cluster check"
             )
+        attention = self.client.get(self.path)["attention"]
+        if attention == "failed":
+            raise Failed(
+                f"{self.name} is online, but its last operation did not finish. If it works, run "
+                f"`provd host repair {self.name} --mark-ready`, and then `provd host recover {self.name}`."
+            )
         plan, tasks = self._return_plan(), self._tasks()
         if plan["volumes"]:
             advice = f"To use or discard them: provd host volumes {self.name}"
@@ -450,19 +513,24 @@ class Recovery:
                 f"provd does not return guests that HA or you have moved: {', '.join(self._moved.values())}. "
                 "They follow their HA rules. To move one, press Migrate in Proxmox VE."
             )
-        marks = self.client.get("/api/recovery/forecast")["expendable"]
-        expendable = {mark["vmid"] for mark in marks if not mark["key"]}
+        expendable = {mark["vmid"] for mark in self._expendable_marks() if not mark["key"]}
         needed = [
             task for task in tasks["guests"] if task["fate"] != "lost" or task["vmid"] not in expendable
         ]
         if missing := dict.fromkeys(map(guest_label, (*needed, *plan["guests"]))):
             raise Failed(f"{self.name} is online, but without {', '.join(missing)}. The lines above say why.")
-        if self.client.get(self.path)["attention"] in ("failed", "leftovers"):
+        if attention == "leftovers":
             raise Failed(f"{self.name} is online, but not finished. See: provd host unfinished {self.name}")
         if tasks["guests"]:
             click.echo(f"{self.name} is online. The guests that are lost were marked as expendable.")
         else:
             click.echo(f"{self.name} is online, and none of its guests waits for a restore or a return.")
+
+
+def _only_data(stranded: list[Json]) -> str:
+    """Return the sentence that names the volumes which only the old system has."""
+    volumes = (f"{', '.join(guest['only_on_old_system'])} of {guest_label(guest)}" for guest in stranded)
+    return f"provd knows of no backup or replica of this data in the old system: {'; '.join(volumes)}."
 
 
 def _may_be_reset(cluster: Json) -> bool:

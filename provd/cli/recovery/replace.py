@@ -154,7 +154,7 @@ def replace(
         report = check_replacement(client, path, body)
     show_replacement(report, body, force=force, verbose=verbose, with_plan=not dry_run)
     if dry_run:
-        click.echo(report["message"], err=True)
+        click.echo(f"The replacement {lockout(report)}.\n{report['message']}", err=True)
     else:
         confirm_replacement(report, body, yes)
         finish(client, start_replacement(client, path, report, body, force=force), waits, output)
@@ -214,8 +214,16 @@ def confirm_replacement(report: Json, body: Json, yes: bool) -> None:
     """Ask whether the replacement may lock the old system out, and erase or take over the new one."""
     erased = ", ".join(body.get("disks", ())) or "a blank disk, or one that you select later"
     target = f"takes over the system at {body['onto']['address']}" if "onto" in body else f"erases {erased}"
+    effects = f"This {lockout(report)}, and {target}."
+    if yes:
+        click.echo(effects, err=True)
+    confirm(f"{effects} Continue?", yes)
+
+
+def lockout(report: Json) -> str:
+    """Return what a replacement does to the cluster, as a clause without a subject."""
     effect = "makes {} the only node of" if report.get("last_node") else "locks the old {} out of"
-    confirm(f"This {effect.format(report['hostname'])} its cluster, and {target}. Continue?", yes)
+    return f"{effect.format(report['hostname'])} its cluster"
 
 
 def start_replacement(client: Client, path: str, report: Json, body: Json, *, force: bool) -> Json:

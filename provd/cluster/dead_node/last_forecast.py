@@ -31,7 +31,7 @@ def with_last_forecast(
     ]:
         seen_at, data_at, backup = max(backups)
         hint = f"The forecast of {age(seen_at, at)} ago saw the backup {backup}, now {age(data_at, at)} old."
-        return evolve(recovery, message=f"{recovery.message} {hint}")
+        return evolve(recovery, message=f"{recovery.message} {hint}", had_backup=True)
     if {guest.origin for _, guest in seen} == {Origin.NOTHING}:
         hint = (
             f"The forecast of {age(max(when for when, _ in seen), at)} ago saw no backup that would survive."

@@ -294,6 +294,8 @@ class GuestRecovery:
     """The replica from which provd can start the guest."""
     had_no_backup: bool = False
     """provd cannot search for one yet, but the last forecast saw none that would survive."""
+    had_backup: bool = False
+    """provd cannot search for one yet, but the last forecast saw one."""
 
 
 def recovery_of(guest: GuestCondition, at: datetime) -> GuestRecovery:

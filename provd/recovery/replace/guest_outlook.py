@@ -8,6 +8,7 @@ from attrs import Factory, frozen
 from provd.domain.guests.final_backup import BackedUpGuest
 from provd.domain.guests.infrastructure_guests import Proof, Role, Servers
 from provd.domain.guests.recovery_options import GONE, GuestRecovery, Place, RecoveryOption
+from provd.recovery.forecast.not_backed_up import has_no_data
 
 
 @frozen(kw_only=True, slots=False)
@@ -57,6 +58,20 @@ class GuestOutlook:
         guest = found.guest
         needed = {server.vmid for server in guest.disks_wait_for} or {guest.vmid}
         return has_its_disks(found) and needed <= self.backed_up_guests.keys()
+
+    def only_on_old_system(self, found: GuestRecovery) -> list[str]:
+        """Return the keys of the volumes that may stay in the old system, and are in no known copy."""
+        guest = found.guest
+        if guest.runs or found.had_backup or self.final_backup(found):
+            return []
+        copied = {key for copy in (guest.backup, guest.replica) if copy for key in copy.holds}
+        return [
+            volume.key
+            for volume in guest.volumes
+            if volume.place in (Place.SYSTEM_DISK, Place.MISSING_DISK, Place.UNKNOWN)
+            and volume.key not in copied
+            and not has_no_data(volume.name)
+        ]
 
     def restores(self, found: GuestRecovery) -> bool:
         """Whether this request restores the guest: it is chosen, and a backup is or may come within reach."""

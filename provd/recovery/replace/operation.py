@@ -116,5 +116,6 @@ REPLACE = evolve(
     ],
     options=ReplaceOptions,
     on_start=_start,
+    explain=steps.with_lockout,
     is_urgent=True,
 )

@@ -20,7 +20,7 @@ from provd.cluster.membership_lock import MembershipLock
 from provd.cluster.replication.steps import keep_old_disks
 from provd.domain.activity import Event, Level
 from provd.domain.baremetal.power import WakeOnLan
-from provd.domain.errors import CannotInstall, ClusterFailed, Conflict
+from provd.domain.errors import CannotInstall, ClusterFailed, Conflict, Reason
 from provd.domain.hosts import Host
 from provd.domain.lifecycle import ANSWERED, SETTLED
 from provd.domain.operations import Stage
@@ -47,6 +47,7 @@ ONLINE_SECONDS = 60.0
 POLL_SECONDS = 1.0
 COMMAND_SECONDS = 300.0
 
+_STAYS_LOCKED_OUT = "The old system of {} stays locked out of the cluster."
 _BEGIN_AGAIN = "Switch it off, and replace it again."
 
 
@@ -447,9 +448,16 @@ async def _until_online(context: Context, name: str) -> None:
 def _on_cancel(context: Context) -> Iterator[str]:
     """Yield sentences on what a cancellation does not undo: the lockout, and the removal of the node."""
     if _has_switched_key(context):
-        yield f"The old system of {context.node} stays locked out of the cluster."
+        yield _STAYS_LOCKED_OUT.format(context.node)
     if context.has_left:
         yield f"{context.node} stays removed from the cluster. The configurations of its guests stay."
+
+
+def with_lockout(context: Context, reason: Reason) -> Reason:
+    """Add to the reason of a failure or cancellation that the old system is locked out, if it is."""
+    if not context.has_done(RENEW_KEY.name):
+        return reason
+    return evolve(reason, evidence=[*reason.evidence, _STAYS_LOCKED_OUT.format(context.node)])
 
 
 CONFIRM_DEAD = Step(

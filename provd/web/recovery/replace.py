@@ -80,6 +80,8 @@ class GuestFateView(TypedDict):
     """Its replica is newer than `backup`, or `backup` is old and provd cannot read all backup storages."""
     replica: str | None
     """The node on which provd can start it from a replica."""
+    only_on_old_system: Sequence[str]
+    """The keys of its volumes that may stay in the old system, and have no known backup or replica."""
     volumes: Sequence[VolumeFateView]
 
 
@@ -175,6 +177,7 @@ def _guest_recovery_view(facts: ReplacementFacts, recovery: GuestRecovery) -> Gu
         "had_no_backup": recovery.had_no_backup,
         "may_have_newer_data": may_have_newer_data(guest, now()),
         "replica": recovery.replica.node if recovery.replica is not None else None,
+        "only_on_old_system": facts.outlook.only_on_old_system(recovery),
         "volumes": [
             {
                 "key": volume.key,

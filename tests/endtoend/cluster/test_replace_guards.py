@@ -82,7 +82,9 @@ async def test_an_old_system_that_returns_late_ends_the_replacement(tmp_path, mo
         )
         await world.power_on_member(machine)
         held.unlink()
-        assert "runs again" in (await world.until_over(operation))["cause"]
+        over = await world.until_over(operation)
+        assert "runs again" in over["cause"]
+        assert ("stays locked out" in " ".join(over["evidence"])) == (step == "remove_dead")
         assert "pve3" in world.member_states()
         now = await world.host(host)
         if step == "remove_dead":

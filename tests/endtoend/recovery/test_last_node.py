@@ -1,6 +1,7 @@
 """When no node is left, one comes back with the cluster's configuration."""
 
 import json
+import re
 
 from deploy.lab.cluster.state import Guest, Storage
 from deploy.lab.machine.root_directory import write_file
@@ -191,7 +192,9 @@ async def test_an_old_machine_that_returns_ends_the_replacement_and_can_stay(tmp
         over = await world.until_over(operation)
         assert (over["outcome"], "old system of pve2 runs again" in over["cause"]) == ("failed", True)
         assert (await world.request_script(new.mac)).status_code == 404
-        await world.call("POST", f"{path}/ready")
+        stopped = await provd("host", "recover", "pve2", "--yes", "--wait", config=world.lab.configuration)
+        for command in re.findall(r"`provd ([^`]+)`", stopped.err):
+            assert (await provd(*command.split(), config=world.lab.configuration)).status == 0
         kept = await world.host(host)
         assert (kept["state"], kept["mac"]) == ("ready", old.mac)
         await world.call("POST", f"{path}/snapshots")

@@ -96,3 +96,20 @@ def test_a_rescued_guest_is_not_said_to_have_needed_no_restore():
     assert guest_checks.guests(facts(guests)).message.endswith(
         "Already on another node: CT 101. Lost: CT 103."
     )
+
+
+@pytest.mark.parametrize(
+    ("found", "keys"),
+    [
+        (guest(100), ["rootfs"]),
+        (guest(100, Place.MISSING_DISK), ["rootfs"]),
+        (guest(100, Place.UNKNOWN), ["rootfs"]),
+        (guest(100, unsearched=["nas"]), ["rootfs"]),
+        (evolve(guest(100, unsearched=["nas"]), had_backup=True), []),
+        (guest(100, backup=BACKUP), []),
+        (guest(100, Place.DATA_DISK), []),
+        (guest(100, Place.SHARED), []),
+    ],
+)
+def test_a_volume_is_only_on_the_old_system_unless_a_copy_is_known(found, keys):
+    assert facts([found]).outlook.only_on_old_system(found) == keys
