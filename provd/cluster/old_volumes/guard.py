@@ -32,6 +32,7 @@ from provd.store.recovery import discarded_old_data
 
 UNDO_SECONDS = 10.0
 """How long the pause of a job waits for its undo to be written to /etc/pve."""
+_OFF_IN_HA = ("disabled", "error")
 
 
 @frozen(eq=False)
@@ -78,7 +79,10 @@ class ReplicationGuard:
         *,
         takes_from_ha: bool = False,
     ) -> None:
-        """Disable these jobs of the guest, and list that as an unfinished step of the host."""
+        """Disable these jobs of the guest, and list that as an unfinished step of the host.
+
+        If it `takes_from_ha`, HA ignores the guest first.
+        """
         async with self._locks[guest.vmid]:
             view = await ClusterView.read(self.admin)
             existing = view.jobs_of(guest.vmid)
@@ -88,11 +92,16 @@ class ReplicationGuard:
             home = view.cluster.node(host.hostname) if view.cluster else None
             if home is not None and not any(job.involves(home.name) for job in existing):
                 jobs = [evolve(job, source=home.name) for job in jobs]  # HA chose a node without a replica.
-            await self.fleet.change(partial(records.record_pause, host, guest, jobs))
-            await self._try_to_write_undo(view, guest.vmid)
             service = view.service(guest.vmid)
-            if takes_from_ha and service is not None and service.state not in ("disabled", "error"):
-                await self._ignore(view, service)
+
+            def record(change: Change) -> None:
+                records.record_pause(host, guest, jobs, change)
+                if takes_from_ha and service is not None and service.state not in _OFF_IN_HA:
+                    records.record_ignored(service, change)
+
+            await self.fleet.change(record)
+            await self._try_to_write_undo(view, guest.vmid)
+            await self._ignore(view, guest.vmid)
             staying = [job.id for job in jobs if not job.removing]
             await replication.set_enabled(self.admin, staying, enabled=False, avoid="")
 
@@ -104,18 +113,24 @@ class ReplicationGuard:
         async with self._locks[service.vmid]:
             if not self.has_paused_jobs(service.vmid):
                 return False
-            await self._ignore(view, service)
+            await self.fleet.change(partial(records.record_ignored, service))
+            await self._try_to_write_undo(view, service.vmid)
+            await self._set_ignored(view, service.sid)
             return True
 
-    async def _ignore(self, view: ClusterView, service: HaService) -> None:
-        """Record and set the state `ignored`, which `resume` undoes.
+    async def _ignore(self, view: ClusterView, vmid: int) -> None:
+        """Let HA ignore the guest, if its record asks for that and HA could still start it."""
+        paused, service = self._paused(vmid), view.service(vmid)
+        if paused and paused.ignored_service and service and service.state not in _OFF_IN_HA:
+            await self._set_ignored(view, service.sid)
+
+    async def _set_ignored(self, view: ClusterView, sid: str) -> None:
+        """Give an HA service the state `ignored`, which `resume` undoes.
 
         HA knows nothing of replicas. It would start the guest from a volume that no job updates, also while
         provd is down. And without a job, its failback copies whole disks, or fails without end.
         """
-        await self.fleet.change(partial(records.record_ignored, service))
-        await self._try_to_write_undo(view, service.vmid)
-        await guests.output_of(partial(self._any_node.run, view.online), ignore_command(service.sid))
+        await guests.output_of(partial(self._any_node.run, view.online), ignore_command(sid))
 
     async def finish_pauses(self, view: ClusterView) -> None:
         """Remove the jobs that an operation has only disabled, if a migration could run them."""
@@ -144,6 +159,7 @@ class ReplicationGuard:
             paused = await self._update_record(guest, view.jobs_of(vmid))
             assert paused is not None
             for job in self._to_remove(view, vmid, is_leaving=is_leaving):
+                await self._ignore(view, vmid)  # The pause can have ended before that.
                 options = await commands.read_job_options(run, job.id)
                 [before] = (record for record in paused.jobs if record.id == job.id)
                 removed = evolve(before, is_removed=True, is_gone=False, options=options)
@@ -160,6 +176,10 @@ class ReplicationGuard:
     def has_adopted(self) -> bool:
         """Whether the database has all paused jobs that /etc/pve had at the start of provd."""
         return self._undo_files.are_adopted
+
+    @property
+    def has_outdated_undo_files(self) -> bool:
+        return bool(self.admin.paused_replication and self._undo_files.outdated_guests())
 
     async def adopt_undo_files(self) -> None:
         """Correct the records of paused jobs by those in /etc/pve, which may be newer, unless that is done.

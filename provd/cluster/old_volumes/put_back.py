@@ -132,8 +132,9 @@ class Resumption:
         if self._paused.copying and not paused.copying:
             await self._note(guest.node, f"provd no longer waits for a replica of {guest.label}")
         states = {service.sid: service.state for service in view.services}
-        if states.get(paused.ignored_service) != "ignored":  # The owner has changed or removed the service.
-            paused = evolve(paused, ignored_service="")
+        if states.get(paused.ignored_service) != "ignored":
+            if all(job.is_removed for job in paused.jobs):  # The pause is complete, so it was the owner.
+                paused = evolve(paused, ignored_service="")
         elif not paused.copying and not any(map(self._may_be_stale, paused.jobs)):
             await self._return_to_ha(guest, paused.ignored_service)
             paused = evolve(paused, ignored_service="")

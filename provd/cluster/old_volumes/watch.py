@@ -83,7 +83,7 @@ class OldVolumeWatch:
     def _are_jobs_due(self, _subject: str, record: Record) -> bool:
         """Whether to check the replication jobs ahead of their schedule.
 
-        That is so if the online nodes have changed, until the jobs in /etc/pve are adopted, while a paused
+        That is so if the online nodes have changed, while the records in /etc/pve differ, while a paused
         job is only disabled, and when a choice to discard old data has ended.
         """
         online = self._nodes(Contact.ONLINE)
@@ -91,7 +91,8 @@ class OldVolumeWatch:
             return True
         paused = self.guard.admin.paused_replication.values()
         is_any_only_disabled = any(not job.is_removed for guest in paused for job in guest.jobs)
-        has_work = not self.guard.has_adopted or is_any_only_disabled or self._has_ended_discards(online)
+        do_files_differ = not self.guard.has_adopted or self.guard.has_outdated_undo_files
+        has_work = do_files_differ or is_any_only_disabled or self._has_ended_discards(online)
         return has_work and not record.failures
 
     def _has_ended_discards(self, online: Collection[str]) -> bool:

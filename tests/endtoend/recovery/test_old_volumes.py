@@ -21,7 +21,6 @@ from endtoend.recovery.faulty_programs import faulty
 from endtoend.recovery.test_last_node import install
 from endtoend.updates.small_clusters import run
 from endtoend.world import open_world
-from provd.cluster.old_volumes.guard import ReplicationGuard
 from provd.store.database import now, timestamp
 
 HOST, DISK = "/api/hosts/1", "tank:vm-100-disk-0"
@@ -84,6 +83,15 @@ class Replicated:
         with self.world.cluster.edit() as state:
             ha.move_guest(state, 100, node)
         self.write("after the rescue")
+
+    def add_to_ha(self):
+        with self.world.cluster.edit() as state:
+            state.ha_resources.append(HaResource(sid="vm:100", node="pve3"))
+
+    async def keep(self, node="pve2"):
+        """The guest starts on this node without provd, and the owner then has its old data kept."""
+        self.take_over(node)
+        await self.provd("host rescue pve3 -y --wait")
 
     async def until_targets(self, **targets):
         with trio.fail_after(self.world.patience):
@@ -192,46 +200,6 @@ async def test_a_replacement_keeps_the_disk_of_a_guest_that_the_owner_has_moved(
         await lab.use_old()
 
 
-@pytest.mark.parametrize("node", ["pve1", "pve2"])
-async def test_ha_starts_a_replica_and_the_node_comes_back_without_any_operation(tmp_path, node):
-    """If HA chooses the older replica, the newer one is kept too."""
-    async with replicated(tmp_path) as lab:
-        with lab.world.cluster.edit() as state:
-            state.ha_resources.append(HaResource(sid="vm:100", node="pve3"))
-        await lab.die()
-        await lab.until_targets()
-        lab.take_over(node)
-        [third] = {"pve1", "pve2"} - {node}
-        await lab.until_targets(**{third: True})
-        health = partial(lab.world.call, "GET", "/api/health")
-        await lab.world.when(health, lambda found: "Leave pve3 off" not in str(found))
-        with lab.world.cluster.edit() as state:
-            state.ha_resources.clear()
-        lab.run_jobs()
-        assert ("vm-100-disk-0" in await lab.provd(f"host volumes {third}")) == (third == "pve2")
-        await lab.world.restart_killed()
-        await lab.world.power_on_member(lab.machine)
-        lab.run_jobs()
-        await lab.until_nothing_is_left()
-        assert lab.targets == {third: True, "pve3": True}
-        assert "first migrate the guest to pve3" in await lab.provd("host volumes pve3")
-        lab.migrate("pve3")
-        await lab.use_old()
-
-
-async def test_a_node_that_returns_before_ha_acts_keeps_its_jobs_and_replicas(tmp_path):
-    async with replicated(tmp_path) as lab:
-        with lab.world.cluster.edit() as state:
-            state.ha_resources.append(HaResource(sid="vm:100", node="pve3"))
-            state.replication[0].disable = True
-        await lab.die()
-        await lab.until_targets()
-        await lab.world.power_on_member(lab.machine)
-        await lab.until_nothing_is_left()
-        after = lab.world.cluster.read()
-        assert (lab.targets, after.volumes.keys()) == ({"pve1": False, "pve2": True}, state.volumes.keys())
-
-
 @pytest.mark.simulated
 async def test_the_advice_of_the_forecast_keeps_the_old_volume(tmp_path, simulation):
     async with replicated(tmp_path) as lab:
@@ -272,9 +240,9 @@ async def test_no_job_points_at_an_old_volume_that_keeps_its_name_until_the_owne
             state.guests.append(Guest(vmid=200, node="pve3", status="stopped", config={"unused0": DISK}))
             state.replication[1].disable = True
         await lab.die()
-        await lab.until_targets()
-        await lab.world.stop()
         lab.take_over("pve2")
+        await lab.provd("host rescue pve3 --leave-out 200 -y --wait")
+        await lab.world.stop()
         with lab.world.cluster.edit() as state:
             state.ha_resources.clear()
         await lab.world.power_on_member(lab.machine)
@@ -287,47 +255,6 @@ async def test_no_job_points_at_an_old_volume_that_keeps_its_name_until_the_owne
         await lab.until_targets(pve1=True, pve3=False)
         lab.migrate("pve3")
         assert lab.data == "after the rescue"
-
-
-@pytest.mark.simulated
-async def test_nodes_that_are_no_hosts_keep_their_newer_data_too(tmp_path):
-    async with replicated(tmp_path, others=()) as lab:
-        lab.migrate("pve1")
-        lab.write("newest")
-        await lab.world.member_down("pve1")
-        assert run_program(lab.machine.root, "pvesr", "delete", "100-0", "--force", "1") == 0
-        lab.take_over("pve2")
-        await lab.until_targets()
-        assert "set aside" not in str(await lab.world.call("POST", f"{HOST}/rebuild?dry_run=true"))
-        await lab.world.member_up("pve1")
-        advice = await lab.until_unfinished(r"run `provd ([^`]+)`")
-        lab.run_jobs()
-        await lab.provd(advice[1])
-        await lab.until_targets(pve1=True)
-        lab.run_jobs()
-        assert "vm-100-disk-0" in await lab.provd("host volumes pve1")
-
-
-@pytest.mark.simulated
-async def test_neither_a_node_without_ssh_nor_a_stuck_guest_delays_a_pause(tmp_path, monkeypatch, simulation):
-    check_jobs = ReplicationGuard.check_jobs
-
-    async def while_busy_with_guest_50(guard, view, **options):
-        if not guard._locks[50].locked():
-            guard._locks[50].acquire_nowait()
-        await check_jobs(guard, view, **options)
-
-    monkeypatch.setattr(ReplicationGuard, "check_jobs", while_busy_with_guest_50)
-    async with replicated(tmp_path) as lab:
-        with lab.world.cluster.edit() as state:
-            state.ha_resources.append(HaResource(sid="vm:100", node="pve3"))
-            state.guests.append(Guest(vmid=50, node="pve2", config={"scsi0": "tank:vm-50-disk-0,size=1G"}))
-            state.replication.append(ReplicationJob(id="50-0", guest=50, source="pve2", target="pve3"))
-        sshd = simulation.ssh_servers[lab.world.members["pve1"].root]
-        sshd.close_ports()
-        sshd.drop_sessions()
-        await lab.die()
-        await lab.until_targets(pve3=True)
 
 
 @pytest.mark.simulated
@@ -392,8 +319,7 @@ async def test_a_removal_that_waits_for_the_dead_node_does_not_delete_its_newer_
         await lab.die()
         assert run_program(lab.world.cluster.machine_root("pve1"), "pvesr", "delete", "100-1") == 0
         if has_ha:
-            await lab.until_targets()
-            lab.take_over("pve2")
+            await lab.keep()
         else:
             await lab.provd("host rescue pve3 --target 100=pve2 --old-system-is-off -y --wait")
         await lab.world.power_on_member(lab.machine)
@@ -403,23 +329,6 @@ async def test_a_removal_that_waits_for_the_dead_node_does_not_delete_its_newer_
         assert "newest" in [
             volume.data for volume in contents.owned_by(lab.world.cluster.read(), "pve3", 100)
         ]
-
-
-@pytest.mark.simulated
-@pytest.mark.parametrize("is_paused_first", [False, True])
-async def test_a_waiting_removal_does_not_run_while_the_owner_restores_the_guest(tmp_path, is_paused_first):
-    async with replicated(tmp_path) as lab:
-        await lab.die()
-        lab.take_over("pve2")
-        with lab.world.cluster.edit() as state:
-            state.guests[0].config["lock"] = "create"
-        if is_paused_first:
-            await lab.until_targets(pve1=False, pve3=False)
-        assert lab.type("pvesr delete 100-1") == 0
-        await lab.until_targets()
-        await lab.world.power_on_member(lab.machine)
-        lab.run_jobs()
-        assert contents.read(lab.world.cluster.read(), "pve3", DISK) == "newest"
 
 
 @pytest.mark.simulated
@@ -448,30 +357,6 @@ async def test_after_a_failed_restore_the_jobs_come_back_with_the_node(tmp_path)
         assert (lab.data, lab.targets) == ("newest", {"pve1": True, "pve2": True})
 
 
-@pytest.mark.simulated
-@pytest.mark.parametrize("has_provd", [False, True])
-async def test_a_node_that_reboots_while_ha_fences_it_keeps_its_data_despite_a_failback(tmp_path, has_provd):
-    async with replicated(tmp_path) as lab:
-        with lab.world.cluster.edit() as state:
-            state.ha_resources.append(HaResource(sid="vm:100", node="pve3"))
-        await lab.die()
-        if not has_provd:
-            await lab.until_targets()
-        with lab.world.cluster.edit() as state:
-            state.ha_resources[0].state, state.guests[0].status = "fence", "stopped"
-        await lab.world.power_on_member(lab.machine)
-        if has_provd:
-            await lab.world.restart_killed()
-        await lab.until_targets()
-        await trio.sleep(45)  # HA waits for the lock of the node.
-        lab.take_over("pve2")
-        with lab.world.cluster.edit() as state:
-            state.ha_resources.clear()
-        lab.migrate("pve3")
-        await lab.until_targets(pve1=True, pve2=True)
-        await lab.use_old()
-
-
 async def test_an_idle_disk_is_kept_with_the_others_and_a_cloud_init_drive_stops_no_job(tmp_path):
     async with replicated(tmp_path) as lab:
         with lab.world.cluster.edit() as state:
@@ -481,8 +366,7 @@ async def test_an_idle_disk_is_kept_with_the_others_and_a_cloud_init_drive_stops
             }
         lab.run_jobs()
         await lab.die()
-        lab.take_over("pve2")
-        await lab.until_targets(pve1=True)
+        await lab.keep()
         await lab.world.power_on_member(lab.machine)
         await lab.until_targets(pve1=True, pve3=True)
         kept = [name[: len(DISK)] for (name,) in lab.world.rows("SELECT name FROM spare_volumes")]
@@ -492,8 +376,7 @@ async def test_an_idle_disk_is_kept_with_the_others_and_a_cloud_init_drive_stops
 async def test_a_new_guest_with_the_same_id_gets_neither_the_job_nor_the_old_volume(tmp_path):
     async with replicated(tmp_path) as lab:
         await lab.die()
-        lab.take_over("pve2")
-        await lab.until_targets(pve1=True)
+        await lab.keep()
         with lab.world.cluster.edit() as state:
             state.guests[0].config["smbios1"] = "uuid=11111111-0000-4000-8000-000000000000"
             state.replication.clear()

@@ -45,28 +45,21 @@ def undo_files(lab):
 
 
 @pytest.mark.parametrize("decision", ["keep", "restore"])
-async def test_an_outdated_provd_pauses_the_jobs_and_they_come_back_after_the_decision(tmp_path, decision):
+async def test_an_outdated_provd_puts_the_job_back_after_the_decision(tmp_path, decision):
     async with replicated(tmp_path) as lab:
         world, key = lab.world, tmp_path / "key"
         key.write_text(await turn_on(world))
         start_replica = await replicate_provd(world)
         await world.call("POST", "/api/recovery/copies")
-        await world.kill()
-        with world.cluster.edit() as state:
-            state.ha_resources.append(HaResource(sid="vm:100", node="pve3"))
-        lab.write("newest")
-        await world.power_off(lab.machine)
-        lab.take_over("pve2")
+        await lab.die()
+        await lab.keep()
+        world.expected_violations = UNTIL_ADOPTED
         await start_replica()
         await until(world, lambda now: now["outdated"])
-        await lab.until_targets()
-        with world.cluster.edit() as state:
-            state.ha_resources.clear()
         await world.power_on_member(lab.machine)
         lab.run_jobs()
         lab.migrate("pve3")
         options = {"keep": "-y", "restore": f"--replace --key-file {key}"}[decision]
-        world.expected_violations = UNTIL_ADOPTED if decision == "restore" else []
         await lab.provd(f"recovery {decision} {options}")
         await lab.until_targets(pve1=True, pve2=True)
         await lab.until_nothing_is_left()
@@ -80,35 +73,33 @@ async def test_jobs_come_back_although_provd_has_lost_their_record(tmp_path):
             state.ha_resources.append(HaResource(sid="vm:100", node="pve3"))
         start_replica = await replicate_provd(lab.world)
         await lab.die()
-        await lab.until_targets()
-        assert undo_files(lab) == ["100-0.json", "100-1.json"]
+        await lab.keep()
+        assert undo_files(lab) == ["100-1.json"]
         (lab.world.cluster.pve / "priv/provd-paused-replication/100-7.json").write_text('{"paused": 7}\n')
-        lab.world.expected_violations = UNTIL_ADOPTED
+        lab.world.expected_violations = UNTIL_ADOPTED * 2  # the job and the HA service
         await start_replica()
         await lab.until_unfinished("paused the replication of guest 100")
-        lab.take_over("pve2")
         await lab.world.power_on_member(lab.machine)
         await lab.until_targets(pve1=True, pve3=True)
         await lab.until_nothing_is_left()
         assert undo_files(lab) == ["100-7.json"]
+        assert lab.world.cluster.read().ha_resources[0].state == "started"
         with lab.world.cluster.edit() as state:
             state.ha_resources.clear()
         lab.migrate("pve3")
         await lab.use_old()
 
 
-@pytest.mark.parametrize("disabled", ["", "100-0", "100-1"])
+@pytest.mark.parametrize("disabled", ["", "100-1"])
 @pytest.mark.parametrize("knows_it", [True, False])
 async def test_an_outdated_record_changes_no_job_that_is_back(tmp_path, disabled, knows_it):
-    """100-1 comes back turned around."""
     async with replicated(tmp_path) as lab:
         await turn_on(world := lab.world)
         with world.cluster.edit() as state:
             state.ha_resources.append(HaResource(sid="vm:100", node="pve3"))
         await lab.die()
-        await lab.until_targets()
+        await lab.keep()
         start_replica = await replicate_provd(world)
-        lab.take_over("pve2")
         await world.power_on_member(lab.machine)
         await lab.until_nothing_is_left()
         lab.run_jobs()
@@ -119,7 +110,7 @@ async def test_an_outdated_record_changes_no_job_that_is_back(tmp_path, disabled
         await start_replica()
         await world.when(partial(checks_of_jobs, world), partial(ne, await checks_of_jobs(world)))
         assert not knows_it or (await world.call("GET", "/api/recovery"))["outdated"]
-        assert (lab.targets, world.rows(REMOVALS)) == (before, [(2,)])
+        assert (lab.targets, world.rows(REMOVALS)) == (before, [(1,)])
 
 
 async def test_a_restart_after_the_return_of_the_node_removes_no_job_again(tmp_path):
@@ -127,14 +118,13 @@ async def test_a_restart_after_the_return_of_the_node_removes_no_job_again(tmp_p
         with (world := lab.world).cluster.edit() as state:
             state.ha_resources.append(HaResource(sid="vm:100", node="pve3"))
         await lab.die()
-        await lab.until_targets()
+        await lab.keep()
         await world.stop()
-        lab.take_over("pve2")
         await world.power_on_member(lab.machine)
         await world.start()
         await world.when(partial(checks_of_jobs, world), partial(ne, await checks_of_jobs(world)))
         await lab.until_nothing_is_left()
-        assert (lab.targets, world.rows(REMOVALS)) == ({"pve1": True, "pve3": True}, [(2,)])
+        assert (lab.targets, world.rows(REMOVALS)) == ({"pve1": True, "pve3": True}, [(1,)])
         assert undo_files(lab) == []
 
 
@@ -144,8 +134,7 @@ async def test_the_undo_files_are_only_trusted_with_quorum(tmp_path):
             state.ha_resources.append(HaResource(sid="vm:100", node="pve3"))
         start_replica = await replicate_provd(world)
         await lab.die()
-        await lab.until_targets()
-        lab.take_over("pve2")
+        await lab.keep()
         await world.kill()
         world.expected_violations = UNTIL_ADOPTED
         with world.cluster.edit() as state:
@@ -207,12 +196,12 @@ async def test_a_job_is_removed_although_its_undo_cannot_be_written(tmp_path, fa
             faulty(second, "mkdir", "*provd-paused*", fault),
         ):
             await lab.die()
-            await lab.until_targets()
+            await lab.keep()
             with trio.fail_after(lab.world.patience):
                 while error not in str(lab.world.rows("SELECT * FROM duties")):
                     await wait_for_change(0.2)
         with trio.fail_after(lab.world.patience):
-            while undo_files(lab) != ["100-0.json", "100-1.json"]:
+            while undo_files(lab) != ["100-1.json"]:
                 await wait_for_change(0.2)
 
 

@@ -11,7 +11,6 @@ from deploy.lab.cluster.state import HaResource
 from endtoend.command import provd
 from endtoend.recovery.test_old_volumes import DISK, replicated
 from endtoend.world import patch_daemons
-from provd.cluster.old_volumes.guard import ReplicationGuard
 from provd.domain.errors import ClusterFailed
 from provd.domain.recovery.paused_replication import MAY_STAY_OFF, WITHOUT_PROVD
 from provd.proxmox.admin import ClusterAdmin
@@ -28,17 +27,10 @@ async def check_that_the_newest_data_outlives_the_start(lab):
     assert "newest" in [volume.data for volume in contents.owned_by(lab.world.cluster.read(), "pve3", 100)]
 
 
-def break_the_pause(monkeypatch):
-    """provd pauses no job while the returned list has an error."""
-    faults, check_jobs = [], ReplicationGuard.check_jobs
-
-    async def unless_broken(guard, view, **options):
-        if faults:
-            raise ClusterFailed(faults[0])
-        await check_jobs(guard, view, **options)
-
-    monkeypatch.setattr(ReplicationGuard, "check_jobs", unless_broken)
-    return faults
+async def follow_the_warning(lab):
+    warning = await until_health(lab, lambda text: "Starting pve3 discards" in text)
+    await lab.provd(re.search("`provd (host rescue .*?)`", warning)[1] + " -y --wait")
+    await until_health(lab, lambda text: "pve3 discards" not in text)
 
 
 async def take_over_without_provd(lab):
@@ -61,40 +53,33 @@ async def test_without_provd_the_advised_removal_of_the_job_keeps_the_newer_data
 
 
 @pytest.mark.simulated
-@pytest.mark.parametrize("is_corrected", [True, False])
-async def test_a_provd_that_cannot_pause_a_job_says_to_leave_the_node_off(
-    tmp_path, monkeypatch, is_corrected
-):
-    faults = break_the_pause(monkeypatch)
+async def test_the_alert_the_notification_and_the_page_name_the_command_that_keeps_the_data(tmp_path):
     async with replicated(tmp_path) as lab:
-        world = lab.world
-        with world.cluster.edit() as state:
-            state.ha_resources.append(HaResource(sid="vm:100", node="pve3"))
+        lab.add_to_ha()
         await lab.provd("cluster check")
-        faults.append("the test broke the pause")
         await lab.die()
         notification = await lab.until_notified()
-        status, page = await lab.provd("status"), (await world.client.get("/hosts/1")).text
-        for text in (notification, status, page):
-            assert ("Leave pve3 off" in text, "Start pve3" in text) == (True, False)
-        assert "rescue its guests now" in status
-        assert "pvesr delete" not in status, "a rescue still needs the job"
+        status, page = await lab.provd("status"), (await lab.world.client.get("/hosts/1")).text
+        for text in (notification, " ".join(status.split()), page):
+            assert "starting pve3 discards what VM 100" in text
+            assert "provd host rescue pve3" in text
+            assert "Start pve3" not in text
+        assert lab.targets == {"pve1": True, "pve2": True}
         lab.take_over("pve2")
-        advice = await until_health(lab, lambda text: "pvesr delete" in text)
-        await world.member_down("pve1")
-        await until_health(lab, lambda text: "no quorum" in text)
-        assert "Start pve3" not in await lab.provd("status")
-        await world.member_up("pve1")
-        if is_corrected:
-            faults.clear()
-            await lab.until_targets(pve1=True)
-        else:
-            for command in set(re.findall("`(pvesr .*?)`", advice)):
-                assert lab.type(command) == 0
-        await until_health(lab, lambda text: "Leave pve3 off" not in text)
-        with world.cluster.edit() as state:
-            state.ha_resources.clear()
+        await follow_the_warning(lab)
         await check_that_the_newest_data_outlives_the_start(lab)
+
+
+@pytest.mark.simulated
+async def test_a_new_job_to_a_node_that_is_off_is_no_reason_to_warn_or_to_rescue(tmp_path):
+    async with replicated(tmp_path) as lab:
+        lab.migrate("pve2")
+        assert lab.type("pvesr delete 100-1") == 0
+        assert lab.type("pvesr create-local-job 100-1 pve3") == 0
+        await lab.world.power_off(lab.machine)
+        assert "Start pve3" in await lab.until_notified()
+        await lab.provd("host rescue pve3 --old-system-is-off -y --wait")
+        assert lab.targets == {"pve1": True, "pve3": True}
 
 
 @pytest.mark.simulated
@@ -136,7 +121,7 @@ async def test_a_job_that_has_turned_is_found_without_quorum(tmp_path):
         assert MAY_STAY_OFF in refused.err
         assert "Leave pve3 off" in await lab.provd("status", status=3)
         await lab.world.member_up("pve1")
-        await until_health(lab, lambda text: "Leave pve3 off" not in text)
+        await follow_the_warning(lab)
         await check_that_the_newest_data_outlives_the_start(lab)
 
 
@@ -150,7 +135,8 @@ async def test_a_warning_stays_when_no_node_answers(tmp_path):
         await lab.world.member_down("pve2")
         await until_health(lab, lambda text: "None of the 3 nodes" in text)
         for text in (await lab.provd("status", status=3), (await lab.world.client.get("/hosts/1")).text):
-            assert ("Leave pve3 off" in text, "Start pve3" in text) == (True, False)
+            assert "Leave pve3 off" in " ".join(text.split())
+            assert "Start pve3" not in text
 
 
 @pytest.mark.simulated
@@ -172,29 +158,14 @@ async def test_jobs_that_provd_cannot_check_are_left_to_the_owner(tmp_path, monk
         await check_that_the_newest_data_outlives_the_start(lab)
 
 
-@pytest.mark.simulated
-async def test_a_node_whose_guests_ha_has_not_moved_may_be_started_after_five_minutes(tmp_path, monkeypatch):
-    faults = break_the_pause(monkeypatch)
-    async with replicated(tmp_path) as lab:
-        with lab.world.cluster.edit() as state:
-            state.ha_resources.append(HaResource(sid="vm:100", node="pve3"))
-        faults.append("the test broke the pause")
-        await lab.die()
-        assert "after five minutes" in await lab.until_notified()
-        await trio.sleep(300)
-        assert lab.guest.node == "pve3"
-        await check_that_the_newest_data_outlives_the_start(lab)
-        assert (lab.data, lab.targets) == ("newest", {"pve1": True, "pve2": True})
-
-
-async def test_a_provd_without_a_key_pauses_the_job_once_it_is_connected(tmp_path):
+async def test_a_provd_without_a_key_keeps_the_data_once_it_is_connected(tmp_path):
     async with replicated(tmp_path) as lab:
         await take_over_without_provd(lab)
         for key in ("cluster_token_file", "cluster_ssh_key_file"):
             lab.world.configure(lambda document, key=key: document["credentials"].pop(key))
         await lab.world.start()
-        await until_health(lab, lambda text: "It needs `provd cluster connect`" in text)
+        await until_health(lab, lambda text: "first run `provd cluster connect`" in text)
         (password := tmp_path / "password").write_text(lab.world.password)
         await lab.provd(f"cluster connect --password-file {password}")
-        await until_health(lab, lambda text: "Leave pve3 off" not in text)
+        await follow_the_warning(lab)
         await check_that_the_newest_data_outlives_the_start(lab)

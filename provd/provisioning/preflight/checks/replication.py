@@ -23,10 +23,16 @@ def replication(facts: Facts) -> Check | None:
             f"Run `provd cluster connect`, or remove the jobs first with {deletion(jobs)}",
         )
     guests = listed([str(vmid) for vmid in sorted({job.guest for job in jobs})])
+    old_data = ""
+    if not facts.member.online and any(job.target == facts.member.name for job in jobs):
+        old_data = (
+            "If one of them has started from its replica, provd keeps its old volumes, and HA ignores it "
+            f"meanwhile. `provd host rescue {facts.name} --dry-run` shows the cost, and the other choice. "
+        )
     return facts.untested(
         Untested.REPLICATION,
         f"provd suspends the replication to {facts.name} and completes it afterwards. Meanwhile these guests "
-        f"have no current replica there: {guests}. This was not tested with ZFS on real disks.",
+        f"have no current replica there: {guests}. {old_data}This was not tested with ZFS on real disks.",
         evidence,
     )
 
