@@ -57,6 +57,7 @@ WAYS = {
     metavar="VMID",
     help="With --yes, replace the node although only its old system has this guest's data. Can be repeated.",
 )
+@rescue.discard_option
 @untested_option
 @click.option(
     "--new-root-password", is_flag=True, help="Root gets the password for new hosts, not its old one."
@@ -74,6 +75,7 @@ def recover(
     host: str,
     accept_missing: bool,
     abandoned: tuple[int, ...],
+    discard_old_data: bool,
     new_root_password: bool,
     mac: str | None,
     onto: str | None,
@@ -107,6 +109,7 @@ def recover(
         consents=chosen_fields(consents),
         accept_missing=accept_missing,
         abandoned=abandoned,
+        discards_old_data=discard_old_data,
         keeps_password=not new_root_password,
         mac=mac,
         onto=onto,
@@ -130,6 +133,7 @@ class Recovery:
     """The request fields of the confirmations that the owner has given."""
     accept_missing: bool
     abandoned: tuple[int, ...] = ()
+    discards_old_data: bool = False
     keeps_password: bool
     mac: str | None
     onto: str | None
@@ -323,6 +327,8 @@ class Recovery:
         body: Json = {
             key: True for key in ("old_system_is_off", "lower_expected_votes") if key in self.consents
         }
+        if self.discards_old_data:
+            body["discard_old_data"] = True
         plan, asked = rescue.plan_rescue(self.client, path, body, asks=self.asks or self.dry_run)
         has_work = bool(rescue.with_verdict(plan, "comes", "needs_consent") or plan["needs_lower_votes"])
         if plan["verdict"] == "blocked" and (self.asks or self.onto or not has_work):

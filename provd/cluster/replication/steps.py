@@ -123,6 +123,7 @@ async def _resume(context: Context) -> str:
             await commands.synchronize(context.services.admin, job)
         except ClusterFailed as exc:
             failures.append(f"the replication job {job} failed: {exc}")
+    await _protect_old_volumes(context)  # HA gets the guests back whose replicas are complete now.
     if failures:
         raise context.incomplete(Event.CLUSTER_REPLICATION, "; ".join(failures))
     result = f"the replicas on {context.node} are complete: {', '.join(job.id for job in jobs)}"

@@ -141,7 +141,7 @@ def _next_step(host: Host | None, reading: Reading, *, was_rescued: bool, may_st
         advice = (
             f"Start {name}, or replace it if it is dead." if may_start else f"Replace {name} if it is dead."
         )
-        if was_rescued and contact is Contact.OFFLINE:
+        if was_rescued and may_start and contact is Contact.OFFLINE:
             advice = f"The rescue is done. Fix or replace {name}."
     elif was_rescued:
         why = f"`provd host rescue {name} --dry-run` shows what the remaining guests need."

@@ -90,7 +90,8 @@ class StartWarnings:
         if self.store.read(partial(host_of, node=node)) is None:
             return f"provd cannot keep that, because {node} is none of its hosts. {WITHOUT_PROVD}"
         connect = "" if self.admin.key is not None else "`provd cluster connect` and "
-        return f"To keep that, first run {connect}`provd host rescue {node.lower()}`."
+        commands = f"{connect}`provd host rescue {node.lower()}`"
+        return f"To keep that, first run {commands}. Otherwise you can start it."
 
 
 def _has_no_job(node: str, survey: Survey | None) -> bool:

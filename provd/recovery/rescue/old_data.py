@@ -55,7 +55,7 @@ def _old_data(
 def old_data_checks(node: str, guests: Sequence[OldData]) -> Iterator[Check]:
     """Yield the warnings that name the cost of the old data that is kept, and the old data that is lost."""
     if kept := [guest for guest in guests if guest.is_kept]:
-        yield warning("old data", " ".join(_costs(node, kept)), advice=_other_choice(node, kept))
+        yield from _costs(node, kept)
     if discarded := [guest.label for guest in guests if not guest.is_kept]:
         yield warning(
             "discarded data",
@@ -64,26 +64,28 @@ def old_data_checks(node: str, guests: Sequence[OldData]) -> Iterator[Check]:
         )
 
 
-def _costs(node: str, kept: Sequence[OldData]) -> Iterator[str]:
-    yield (
-        f"provd keeps the old volumes of {_names(kept)} on {node}, which may have newer data, and removes "
-        f"their replication jobs to it until it is back."
-    )
+def _costs(node: str, kept: Sequence[OldData]) -> Iterator[Check]:
     needed = Counter[str]()
     for guest in kept:
         for target in guest.copied_to:
             needed.update({f"{storage} on {target}": count for storage, count in guest.sizes.items()})
     amounts = listed([f"{size(count)} more in {place}" for place, count in needed.items()], len(needed))
-    yield (
-        f"New replicas beside them need up to {amounts}, plus their snapshots. A job waits for your choice "
-        f"if less than {RESERVE_PERCENT}% of its pool would stay free."
+    yield warning(
+        "old data",
+        f"provd keeps the volumes of {_names(kept)} on {node}, which may have newer data. New replicas "
+        f"beside them need up to {amounts}, plus their snapshots. A job waits for your choice if less than "
+        f"{RESERVE_PERCENT}% of its pool would stay free.",
+        advice=_other_choice(node, kept),
     )
+    jobs = f"provd removes their jobs to {node} until it is back."
     if alone := [guest for guest in kept if not guest.has_other_replica]:
-        yield f"Without any replica until a full copy has ended: {_names(alone)}."
+        jobs += f" These guests have no replica until a full copy has ended: {_names(alone)}."
+    yield warning("replication", jobs)
     if managed := [guest for guest in kept if guest.has_ha]:
-        yield (
+        yield warning(
+            "ha",
             f"HA ignores {_names(managed)} until the copy to {node} has ended, so that it starts no guest "
-            "from an old volume. Meanwhile it does not restart such a guest after a failure or a reboot."
+            "from an old volume. Meanwhile it does not restart such a guest after a failure or a reboot.",
         )
 
 

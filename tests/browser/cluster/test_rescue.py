@@ -1,12 +1,15 @@
 """From the alarm of a dead node to its running guests."""
 
 import time
+from functools import partial
+from operator import itemgetter
 
 from playwright.sync_api import expect
 
 from browser.homelab import open_homelab
 from browser.pages import open_page
-from deploy.lab.cluster.state import Guest, Storage
+from deploy.lab.cluster import contents, ha, replication
+from deploy.lab.cluster.state import Guest, HaResource, ReplicationJob, Storage
 
 OLD, NEW = (f"nas:backup/vzdump-qemu-102-2026_01_0{day}-03_00_00.vma.zst" for day in (1, 2))
 MARKUP = "<b>'\"" + "w" * 60
@@ -96,3 +99,58 @@ def test_the_alarm_leads_to_a_plan_that_the_owner_changes_and_confirms(tmp_path,
         expect(page.locator("#open-rescue")).to_be_hidden()
         page.goto("/hosts/1#answer")
         expect(page.locator("#answer-file > *")).to_be_visible()
+
+
+def test_the_page_keeps_and_later_deletes_the_old_data_of_a_guest_that_ha_has_started(
+    tmp_path, visit, screenshots
+):
+    disk = "tank:vm-100-disk-0"
+    with open_homelab(tmp_path / "lab", members=2, trusted=True) as lab:
+        lab.start()
+        machine = lab.world.member_machine(3)
+        lab.do(lab.world.register_member, machine)
+        lab.do(lab.world.power_on_member, machine)
+        with lab.world.cluster.edit() as state:
+            state.storages.append(Storage(storage="tank", type="zfspool"))
+            state.guests.append(
+                Guest(vmid=100, node="pve3", name="wiki", config={"scsi0": f"{disk},size=8G"})
+            )
+            state.replication.append(ReplicationJob(id="100-0", guest=100, source="pve3", target="pve1"))
+            state.ha_resources.append(HaResource(sid="vm:100", node="pve3"))
+        with lab.world.cluster.edit() as state:
+            replication.run_jobs(state, time.time() - 300)
+            contents.write(state, "pve3", disk, "newest")
+        lab.call("POST", "/api/cluster")
+        lab.do(lab.world.power_off, machine)
+        with lab.world.cluster.edit() as state:
+            ha.recover(state, "pve3")
+        lab.call("POST", "/api/cluster")
+        page = visit(lab, motion="reduce")
+        open_page(page, "/hosts/1")
+        expect(page.locator("#leave-it-off")).to_contain_text(
+            "Starting pve3 discards what VM 100 (wiki) wrote"
+        )
+        screenshots.observe(page, "old data at risk")
+        page.locator("#open-rescue").click()
+        go = page.locator("#rescue-go")
+        page.locator("#rescue-discard").check()
+        expect(go).to_have_text("Discard the old data")
+        page.locator("#rescue-discard").uncheck()
+        expect(go).to_have_text("Keep the old data")
+        screenshots.observe(page, "keep old data")
+        go.click()
+        page.wait_for_url("**/ops/1")
+        lab.do(lab.world.when, partial(lab.world.call, "GET", "/api/operations/1"), itemgetter("outcome"))
+        assert lab.world.cluster.read().replication == []
+
+        lab.do(lab.world.power_on_member, machine)
+        lab.call("POST", "/api/cluster")
+        unfinished = partial(lab.world.call, "GET", "/api/hosts/1/leftovers")
+        lab.do(lab.world.when, unfinished, lambda found: not found["leftovers"])
+        open_page(page, "/hosts/1#return")
+        page.get_by_text("Keep only the one in use").click()
+        screenshots.observe(page, "delete old data")
+        lab.world.judge.data.accept_loss(100)
+        page.get_by_role("button", name="Delete the old one").click()
+        expect(page.locator("#return-verdict")).to_have_text("Nothing is left to do.")
+        assert [volume.volid for volume in contents.owned_by(lab.world.cluster.read(), "pve3", 100)] == [disk]

@@ -517,3 +517,40 @@ def test_a_share_only_stays_on_the_dead_node_if_that_has_served_it(host, stays):
     [loss] = row.losses
     expected = "stays on pve3" if stays else f"is on a share: mount {host} at /mnt/cloud on {row.target} too"
     assert loss.reason == f"/mnt/cloud/files {expected}"
+
+
+def replicated_facts(*guests, **more):
+    found = facts(*guests, replica_nodes={affected.vmid: {"pve2"} for affected in guests}, **more)
+    return evolve(found, storages=found.storages | {"zfs": evolve(found.storages["zfs"], type="zfspool")})
+
+
+def test_the_plan_adds_up_the_space_of_old_data_and_names_the_guests_without_a_replica():
+    found = replicated_facts(*(guest(vmid, "scsi0: zfs:a,size=10G", replica="pve2") for vmid in (100, 101)))
+    messages = {check.name: check.message for check in decide(found, RescueRequest()).checks}
+    assert "20 GiB more in zfs on pve3" in messages["old data"]
+    assert "no replica until a full copy has ended: VM 100, VM 101." in messages["replication"]
+
+
+def test_only_old_data_that_a_complete_replica_replaces_is_discarded():
+    found = replicated_facts(
+        guest(100, "scsi0: zfs:a,size=1G", replica="pve2"),
+        guest(101, "scsi0: zfs:a,size=1G", backup=1),
+        guest(102, "scsi0: zfs:a,size=1G", "scsi1: zfs:b,size=1G", replica="pve2"),
+    )
+    plan = decide(found, RescueRequest(discard_old_data=True))
+    assert {old.vmid: old.is_kept for old in plan.old_data} == {100: False, 101: True, 102: True}
+
+
+@pytest.mark.parametrize(
+    ("request_", "kept"),
+    [
+        (RescueRequest(), (100, 101)),
+        (RescueRequest(leave_out=(100,)), (101,)),
+        (RescueRequest(only_chosen=True, old_data_of=(100,)), (100,)),
+    ],
+)
+def test_the_old_data_of_running_guests_is_kept_as_confirmed_even_if_the_node_may_run(request_, kept):
+    running = (guest(vmid, "scsi0: zfs:a,size=1G", node="pve2", runs=True) for vmid in (100, 101, 102))
+    plan = decide(replicated_facts(*running, with_reversed_job={100, 101}), request_)
+    assert plan.orders().keep_old_data == kept
+    assert not plan.is_blocked
