@@ -4,7 +4,7 @@ import click
 
 from provd.cli.client import Client, Json
 from provd.cli.errors import Failed
-from provd.cli.output import age, output_option, print_json, print_table
+from provd.cli.output import age, can_ask, output_option, print_json, print_table, yes_option
 from provd.cli.provisioning.new_machine import discovered_machines
 
 QUESTIONS = {
@@ -24,6 +24,14 @@ def waiting_machines(client: Client) -> list[Json]:
     return machines
 
 
+def _described(pending: Json) -> str:
+    """Return the lines about a waiting machine: its host, its hardware, and what a confirmation does."""
+    seen = pending["machine"]
+    title = f"{click.style(pending['key'], bold=True)}  {pending['hostname']} ({pending['mac']})"
+    model = f"{seen['model']}, serial number {seen['serial']}"
+    return "\n  ".join([title, model, *seen["disks"], QUESTIONS.get(pending["question"], "")])
+
+
 @machine.command("list")
 @output_option
 @click.pass_obj
@@ -34,11 +42,7 @@ def list_machines(client: Client, output: str) -> None:
         print_json(machines)
         return
     for pending in machines:
-        seen = pending["machine"]
-        click.echo(f"{click.style(pending['key'], bold=True)}  {pending['hostname']} ({pending['mac']})")
-        click.echo(f"  {seen['model']}, serial number {seen['serial']}")
-        for part in (*seen["disks"], QUESTIONS.get(pending["question"], "")):
-            click.echo(f"  {part}")
+        click.echo(_described(pending))
     if not machines:
         click.echo("No machines are waiting for a decision", err=True)
 
@@ -68,9 +72,16 @@ def discovered(client: Client, output: str) -> None:
 
 @machine.command()
 @click.argument("keys", nargs=-1, required=True, metavar="KEY...")
+@yes_option
 @click.pass_obj
-def confirm(client: Client, keys: tuple[str, ...]) -> None:
-    """Confirm machines as yours. KEY is from `provd machine list`."""
+def confirm(client: Client, keys: tuple[str, ...], yes: bool) -> None:
+    """Confirm machines as yours. KEY is from `provd machine list`.
+
+    At a terminal, it asks first if that erases a machine.
+    """
+    for pending in waiting_machines(client) if can_ask(yes) else ():
+        if pending["key"] in keys and pending["question"] == "other":
+            click.confirm(f"{_described(pending)}\nContinue?", abort=True, err=True)
     decide(client, keys, "POST", "confirmed")
 
 

@@ -20,6 +20,7 @@ from provd.cli.output import (
     print_table,
     test_option,
     wait_option,
+    yes_option,
 )
 from provd.cli.provisioning.restore_preview import (
     keep_password_option,
@@ -28,7 +29,7 @@ from provd.cli.provisioning.restore_preview import (
     untested_option,
 )
 from provd.cli.tree.grouped_help import CLUSTER_JOBS, SectionedGroup
-from provd.cli.updates.rollout import ROLLOUT, finish_rollout, print_rollout
+from provd.cli.updates.rollout import ROLLOUT, finish_rollout, hosts_to_erase, print_rollout
 
 
 @click.group(cls=SectionedGroup, jobs=CLUSTER_JOBS)
@@ -165,18 +166,24 @@ def renew(
     "--leave-out", "host", metavar="HOST", help="Leave out this host first.", shell_complete=complete_host
 )
 @wait_option
+@yes_option
 @output_option
 @click.pass_obj
-def renewal(client: Client, action: str, host: str | None, waits: bool, output: str) -> None:
+def renewal(client: Client, action: str, host: str | None, waits: bool, yes: bool, output: str) -> None:
     """Follow, pause or end an update, reboot or rebuild.
 
     \b
     pause   start with no further node
     resume  continue, and repeat what failed; a rebuild erases the remaining hosts
     end     leave out all hosts that wait
+
+    At a terminal, it asks before it resumes a rebuild.
     """
-    if host is not None:
-        client.request("DELETE", f"{ROLLOUT}/hosts/{client.host(host)['id']}")
+    left_out = client.host(host)["id"] if host is not None else None
+    if action == "resume" and can_ask(yes) and (names := hosts_to_erase(client.get(ROLLOUT), left_out)):
+        confirm(f"This erases the system disks of {', '.join(names)}. Resume the rebuild?", yes)
+    if left_out is not None:
+        client.request("DELETE", f"{ROLLOUT}/hosts/{left_out}")
     if action in ("pause", "resume"):
         client.post(f"{ROLLOUT}/{action}")
     elif action == "end":

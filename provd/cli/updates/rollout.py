@@ -35,6 +35,23 @@ def print_rollout(found: Json, output: str) -> None:
             click.echo(f"{title}: {text}")
 
 
+def hosts_to_erase(found: Json, left_out: int | None) -> list[str]:
+    """Return the hosts that a paused rollout erases if it resumes without the host with the ID `left_out`."""
+    rollout = found["renewal"]
+    if (
+        not rollout
+        or not rollout["paused"]
+        or rollout["ended_at"]
+        or rollout.get("kind", "rebuild") != "rebuild"
+    ):
+        return []
+    return [
+        host["hostname"]
+        for host in rollout["hosts"]
+        if host["state"] not in ("done", "running") and host["host_id"] != left_out
+    ]
+
+
 def finish_rollout(client: Client, started: Json, waits: bool, output: str) -> None:
     """Print a rollout that has started, or with `waits` follow it until it ends or pauses.
 
