@@ -91,6 +91,18 @@ class UpdateScheduler:
         schedule = stored.get(db)
         return (schedule.timezone if schedule else None) or local_zone_name(self.clock())
 
+    def warning(self, schedule: Schedule) -> str | None:
+        """Return why the schedule cannot update a single node that needs a reboot, with advice, or None."""
+        nodes = self.pending.connection.known.listed_last()
+        if len(nodes) != 1 or schedule.shut_down_guests or not schedule.restart_hosts:
+            return None
+        again = f"provd cluster schedule set {schedule.week} {schedule.weekday} --between {schedule.window}"
+        return (
+            f"{nodes[0].name} is the only node, so its guests cannot migrate. While one runs, this schedule "
+            "installs nothing once an update needs a reboot. Let it shut guests down "
+            f"(`{again} --shut-down-guests`), or turn its reboots off (`{again} --no-restart`)."
+        )
+
     async def save(self, schedule: Schedule, by: str) -> None:
         """Store a new or changed schedule, and log that. Raises `Conflict` if its time zone is unknown.
 

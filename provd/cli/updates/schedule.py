@@ -70,6 +70,8 @@ def resume(client: Client, output: str) -> None:
 
 def print_schedule(found: Json, output: str) -> None:
     """Print the update schedule with its time zone, its next and last run, and why it is suspended."""
+    if warning := found.get("warning"):
+        click.secho(f"Warning: {warning}", fg="yellow", err=True)
     if output == "json":
         print_json(found)
         return

@@ -94,7 +94,7 @@ def quorum(stop_request: StopRequest, facts: StopFacts) -> Check | None:
         case Quorum.LAST_MEMBER if stop_request.restores_cluster and facts.is_only_node:
             message = f"{name} is the only node. provd saves /etc/pve, and restores it."
             return ok("quorum", message)
-        case Quorum.LAST_MEMBER if stop_request.purpose is Purpose.RESTART:
+        case Quorum.LAST_MEMBER if stop_request.purpose in (Purpose.RESTART, Purpose.MAINTENANCE):
             return ok("quorum", f"{name} is the only node.")
         case Quorum.VOTE_EXPECTED if _goes_without_quorum(stop_request, facts):
             if facts.others_away:
@@ -122,6 +122,16 @@ def quorum(stop_request: StopRequest, facts: StopFacts) -> Check | None:
                 "Select “Guests that cannot migrate go through a backup” (`--back-up-guests`). provd also "
                 "saves and restores the cluster's configuration.",
             )
+        case Quorum.LAST_MEMBER:
+            advice = (
+                f"`provd host remove {name} --cluster keep` removes it from provd only, with its "
+                "configuration backups."
+            )
+            if stop_request.erases:
+                advice = erase_only_node(name.lower())
+            return impossible(
+                "quorum", f"{name} is the only node, so it has no cluster to leave.", advice=advice
+            )
     why, advice = _loss(outcome, stop_request, facts, rest)
     return impossible(
         "quorum", f"The cluster would lose its quorum while {name} is away: {why}.", votes, advice
@@ -140,6 +150,15 @@ def reinstall_only_node(name: str) -> str:
     return (
         f"To reinstall the only node, run `provd host rebuild {name} --back-up-guests`. For a new disk or "
         f"machine, or with a USB stick, run `provd host move {name} --back-up-guests`."
+    )
+
+
+def erase_only_node(name: str) -> str:
+    """Return advice with the commands that erase a standalone node, or a cluster's only one."""
+    return (
+        "Erasing it destroys all its guests. If you want that, run `provd cluster disconnect` and "
+        f"`provd cluster forget {name}`. If provisioning.yaml names the cluster, remove it there too, and "
+        f"restart provd. Then run `provd host erase {name}`."
     )
 
 
@@ -227,14 +246,6 @@ def _loss(outcome: Quorum, stop_request: StopRequest, facts: StopFacts, rest: Cl
         )
     if outcome is Quorum.QDEVICE_OFFLINE:
         return "the QDevice is offline", f"Bring the QDevice back, or {REMOVE_QDEVICE}"
-    if outcome is Quorum.LAST_MEMBER:
-        advice = "Let another node join first."
-        if stop_request.purpose is Purpose.REMOVAL:
-            advice += (
-                f" `provd host remove {facts.name} --cluster keep` removes it from provd only, with its "
-                "configuration backups."
-            )
-        return "it is the only node", advice
     if not stop_request.leaves:
         return "the others have too few votes", MORE_VOTES
     if stop_request.keep_entry:

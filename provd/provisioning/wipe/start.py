@@ -8,6 +8,7 @@ from provd.baremetal.images.installer_access import InstallerAccess
 from provd.baremetal.protection import Protection
 from provd.cluster.ok_to_stop import protected_volumes
 from provd.cluster.ok_to_stop.guests import with_last_guests
+from provd.cluster.ok_to_stop.quorum import erase_only_node
 from provd.cluster.ok_to_stop.unavailable import Away
 from provd.domain.activity import Event, NewActivity
 from provd.domain.baremetal.wipe import DiskState, WipedDisk, choose
@@ -138,9 +139,7 @@ def _check_cluster(host: Host, lookup: Lookup) -> Check:
         return impossible(
             "cluster",
             f"{host.hostname} is the only node of its cluster.",
-            advice="Erasing it destroys the cluster and all its guests. If you want that, run "
-            f"`provd cluster disconnect` and `provd cluster forget {host.hostname}` first. If "
-            "provisioning.yaml names the cluster, remove it there too, and restart provd.",
+            advice=erase_only_node(host.hostname),
         )
     if lookup.node(host.hostname) is not None:
         return impossible(

@@ -60,6 +60,8 @@ class ScheduleStatus(TypedDict):
     last_run: LastRunView | None
     suspended: SuspensionView | None
     """No run starts until an operator resumes the schedule."""
+    warning: str | None
+    """Why its options will keep it from installing updates, and what to change."""
 
 
 def blueprint(parts: Parts) -> Blueprint:
@@ -111,6 +113,7 @@ def schedule_status(parts: Parts) -> ScheduleStatus:
             "next_run": None,
             "last_run": None,
             "suspended": None,
+            "warning": None,
         }
         if (last := stored.last_run(db)) is not None:
             message = f"{capitalized(last.message).rstrip('.')}."
@@ -119,6 +122,7 @@ def schedule_status(parts: Parts) -> ScheduleStatus:
             return status
         schedule, opening = upcoming
         status["summary"] = f"{capitalized(str(schedule))}: {schedule.options}."
+        status["warning"] = parts.updates.scheduler.warning(schedule)
         status["schedule"] = {
             "weekday": schedule.weekday,
             "week": schedule.week,

@@ -165,7 +165,27 @@ async def test_the_advised_commands_allow_its_erasure(unconnected):
     async def check():
         return next(one for one in (await world.call("GET", path))["checks"] if one["name"] == "cluster")
 
-    disconnect, forget = commands(await check())
+    disconnect, forget, erase = commands(await check())
+    removal = "host remove pve2 --cluster remove --erase -y"
+    said = " ".join((await provd(*removal.split(), config=world.lab.configuration)).err.split())
+    assert ((await check())["advice"] in said, "lose its quorum" in said) == (True, False), said
     await follow(world, *disconnect, "-y")
     await follow(world, *forget)
     assert (await check())["result"] == "ok"
+    await follow(world, *erase, "--dry-run")
+
+
+async def test_maintenance_and_schedule_speak_of_guests_and_not_of_quorum(tmp_path):
+    async with cluster_of(tmp_path, 2) as (world, _, [host]):
+        plan = await world.call("POST", f"/api/hosts/{host['id']}/maintenance?dry_run=true", {})
+        assert [check["result"] for check in plan["checks"] if check["name"] == "quorum"] == ["ok"]
+
+        line = "cluster schedule set every sunday --between 02:00-05:00 --restart-guests"
+        saved = await provd(*line.split(), config=world.lab.configuration)
+        assert (saved.status, "guests cannot migrate" in (await world.client.get("/updates")).text) == (
+            0,
+            True,
+        )
+        shut_down, no_restart = commands({"advice": saved.err})
+        for command in (shut_down, no_restart):
+            assert json.loads(await follow(world, *command, "-o", "json"))["warning"] is None

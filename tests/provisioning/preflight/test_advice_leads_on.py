@@ -144,7 +144,7 @@ STEPS = {
     r"`pvesr (enable|delete) \S+`": drop_copy,
     r"recover them from their replicas": lambda lab, _: written(lab, PVE3) and OWNER,
     r"switch it off, then run `pvecm expected 1` and `pvecm delnode pve3`": lambda lab, _: OWNER,
-    r"To reinstall the only node, run.*|Let another node join first.*": lambda lab, _: (
+    r"(To reinstall the only node|Erasing it|`provd host remove \S+ --cluster keep`).*": lambda lab, _: (
         len(lab.cluster.nodes) == 1 and OWNER
     ),
 }
