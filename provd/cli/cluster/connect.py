@@ -9,6 +9,7 @@ from provd.cli.client import Client, Json
 from provd.cli.cluster.root_login import PATH, ask_login, login_options, retry_login
 from provd.cli.errors import Blocked, Unanswered
 from provd.cli.output import confirm, output_option, print_json, print_table, yes_option
+from provd.domain.cluster import unattended
 from provd.domain.cluster.cluster import cluster_label
 
 
@@ -32,6 +33,7 @@ def connect(
     ADDRESS is any node. The default is proxmox.existing_node. provd logs in as root@pam once, creates its own
     API token and SSH key, and does not keep the password.
     """
+    _print_unattended()
     login = ask_login(client, address, fingerprint, password, second_factor)
     try:
         imported = retry_login(login, lambda: client.post(PATH, {**login, "create_cluster": create_cluster}))
@@ -53,6 +55,15 @@ def connect(
         "configuration backups are lost, and `provd recovery others --remove` removes its access",
         err=True,
     )
+
+
+def _print_unattended() -> None:
+    """Print what provd does by itself once it is connected."""
+    actions = (
+        click.wrap_text(action, initial_indent="- ", subsequent_indent="  ") for action in unattended.ACTIONS
+    )
+    lines = [click.wrap_text(unattended.ACCESS), *actions, click.wrap_text(unattended.LIMIT), ""]
+    click.echo("\n".join(lines), err=True)
 
 
 @click.command()

@@ -9,6 +9,7 @@ from quart import Blueprint, g
 
 from provd.cluster.connect.connect import ConnectRequest
 from provd.cluster.connect.forget import not_undone
+from provd.domain.cluster import unattended
 from provd.domain.cluster.cluster import parse_cluster_name
 from provd.domain.errors import ClusterFailed, Conflict
 from provd.domain.hosts import HostId
@@ -185,6 +186,7 @@ def connection_context(parts: Parts) -> Mapping[str, object]:
         "server_types": list(parts.server_types.current.values()),
         "default_server_type": default_server_type(parts.server_types),
         "lacks_access": not parts.proxmox.access.credentials.has_own_access,
+        "unattended": unattended,
         "file_node": parts.config.proxmox.existing_node,
         "not_undone": parts.store.read(not_undone),
         "config_file": parts.config.source,
