@@ -6,7 +6,7 @@ from typing import Any
 import pytest
 from attrs import evolve
 
-from provd.domain.baremetal.hardware import Disk, Hardware, Link, differences
+from provd.domain.baremetal.hardware import Disk, Hardware, Link, differences, with_volatile_links
 from provd.domain.hosts import Mac
 
 SAMSUNG = Disk(device="/dev/nvme0n1", model="Samsung SSD 980", serial="S6B0", firmware="3B2QGXA7")
@@ -65,3 +65,16 @@ def test_counts_disks_without_a_serial_number() -> None:
     """As in virtual machines."""
     one, three = (evolve(BEFORE, disks=(VIRTUAL,) * count) for count in (1, 3))
     assert list(differences(one, three)) == ["new disk /dev/vda"] * 2
+
+
+@pytest.mark.parametrize(("prefix", "changes"), [("0a", 0), ("08", 2)])
+def test_a_random_address_of_a_usb_card_is_no_change_whatever_its_name(prefix: str, changes: int) -> None:
+    """Only the first report knows the bus. The others are the installer's."""
+    first, second, third = (
+        evolve(
+            BEFORE, links=(ENO1, Link("eth0", Mac(f"{prefix}:00:00:00:00:0{boot}"), is_volatile=boot == 1))
+        )
+        for boot in (1, 2, 3)
+    )
+    assert len(list(differences(first, second))) == changes
+    assert len(list(differences(with_volatile_links(first, second), third))) == changes

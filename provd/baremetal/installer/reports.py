@@ -70,7 +70,7 @@ def _link(entry: Mapping[str, object]) -> Link | None:
     name, mac = entry.get("link", entry.get("name")), entry.get("mac")
     with suppress(Invalid):
         if isinstance(name, str) and isinstance(mac, str):
-            return Link(name, Mac.parse(mac))
+            return Link(name, Mac.parse(mac), _is_true(entry.get("volatile")))
     return None
 
 
@@ -195,7 +195,7 @@ class MachineInfo:
     @property
     def stored_links(self) -> tuple[Link, ...]:
         """The NICs as provd stores them: with escaped names, and limited in size and number."""
-        return tuple(Link(one_line(link.name, MAX_NAME), link.mac) for link in self.links[:MAX_REMEMBERED])
+        return tuple(evolve(link, name=one_line(link.name, MAX_NAME)) for link in self.links[:MAX_REMEMBERED])
 
     @property
     def identity(self) -> Identity:

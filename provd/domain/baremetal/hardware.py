@@ -10,7 +10,7 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
 from typing import TypeVar
 
-from attrs import frozen
+from attrs import evolve, field, frozen
 
 from provd.domain.disks.contents import Content, in_words
 from provd.domain.disks.names import BY_ID, family
@@ -42,6 +42,8 @@ class Link:
 
     name: str
     mac: Mac
+    is_volatile: bool = field(default=False, eq=False, repr=False)  # `Identity.key` hashes the repr.
+    """It is on USB, or the kernel has made up its address. The installer does not report that."""
 
     @property
     def key(self) -> str:
@@ -55,8 +57,9 @@ class Link:
 
     @property
     def may_be_random(self) -> bool:
-        """Whether it is a USB card with a locally administered address, like the one of many BMCs."""
-        return self.has_local_address and bool(re.fullmatch(r"usb\d+|enx\w+|en\w*\du\d\w*", self.name))
+        """Whether its address may change with each boot, like that of the USB card of many BMCs."""
+        has_usb_name = bool(re.fullmatch(r"usb\d+|enx\w+|en\w*\du\d\w*", self.name))
+        return self.has_local_address and (self.is_volatile or has_usb_name)
 
     @property
     def described(self) -> str:
@@ -210,13 +213,20 @@ def with_listed(known: tuple[Disk, ...] | None, listed: Iterable[Disk]) -> tuple
 def _comparable_links(hardware: Hardware, other: Hardware) -> tuple[Link, ...]:
     """Return the cards of `hardware` without those that may have a random address.
 
-    Before udev runs, a USB card can have a name like `eth1`. Only the `other` report then identifies it.
+    In the installer, a USB card can have a name like `eth1`. Only the `other` report then identifies it.
     """
     links = tuple(link for link in hardware.links if not link.may_be_random)
     known = {link.key for link in other.links}
     unknown = [link for link in links if link.has_local_address and link.key not in known]
     unnamed = sum(link.may_be_random for link in other.links) - (len(hardware.links) - len(links))
     return tuple(link for link in links if link not in unknown) if len(unknown) <= unnamed else links
+
+
+def with_volatile_links(before: Hardware, after: Hardware) -> Hardware:
+    """Return `after` with a mark on the cards that only `before` identifies as having a random address."""
+    stable = _comparable_links(after, before)
+    links = (link if link in stable else evolve(link, is_volatile=True) for link in after.links)
+    return evolve(after, links=tuple(links))
 
 
 def differences(before: Hardware, after: Hardware) -> Iterator[str]:

@@ -218,9 +218,13 @@ class NodeImporter:
             )
         repositories = None
         if running is not None:
+            volatile = {link.mac for link in links if link.is_volatile}
             async with self.admin.open_node(node.name) as session:
                 # A hardware report has the names of a new installation.
-                links = tuple(Link(nic.new_name or nic.name, nic.mac) for nic in await read_nics(session.run))
+                links = tuple(
+                    Link(nic.new_name or nic.name, nic.mac, nic.mac in volatile)
+                    for nic in await read_nics(session.run)
+                )
                 with suppress(OutsideFailed):
                     profile = (await read_current_settings(session.run, HostOptions())).options.profile
                     repositories = profile.repositories if profile is not None else None

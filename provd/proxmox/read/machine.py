@@ -61,6 +61,7 @@ for device in "$r"/sys/class/net/*/device; do
     echo
     echo "INTERFACE=${card##*/}"
     echo "MAC=$(cat "$card/bonding_slave/perm_hwaddr" 2>/dev/null || cat "$card/address")"
+    ! grep -qsE '^(1$|usb:)' "$card/addr_assign_type" "$device/modalias" || echo VOLATILE=1
 done
 for device in "$r"/sys/class/block/[!fs]*/device "$r"/sys/class/block/sd*/device; do
     [ -e "$device" ] || continue
@@ -227,4 +228,8 @@ def _links(devices: Iterable[Mapping[str, str]]) -> Iterator[Link]:
     """
     for device in devices:
         with suppress(Invalid):
-            yield Link(hardware_name(device.get("INTERFACE", "")), Mac.parse(device.get("MAC", "")))
+            yield Link(
+                hardware_name(device.get("INTERFACE", "")),
+                Mac.parse(device.get("MAC", "")),
+                "VOLATILE" in device,
+            )

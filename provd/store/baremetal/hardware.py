@@ -5,7 +5,7 @@ from datetime import datetime
 
 from attrs import evolve, frozen
 
-from provd.domain.baremetal.hardware import Hardware, differences
+from provd.domain.baremetal.hardware import Hardware, differences, with_volatile_links
 from provd.domain.hosts import HostId
 from provd.store.database import Db, parse_timestamp, timestamp
 from provd.store.json_columns import from_json, to_json
@@ -77,6 +77,8 @@ def remember(db: Db, host_id: HostId, at: datetime) -> str:
     if (reported := get(db, host_id)) is None:
         return ""
     before = next(iter(history(db, host_id)), None)
+    if before is not None:
+        reported = evolve(reported, hardware=with_volatile_links(before.hardware, reported.hardware))
     changes = "; ".join(differences(before.hardware, reported.hardware)) if before is not None else ""
     if before is not None and not changes:
         db.execute(

@@ -151,6 +151,7 @@ def test_erases_only_the_disks_that_provd_names(machine: Machine) -> None:
     """All of it, and reports what the machine has."""
     erased, kept = machine.add_disk("sda"), machine.add_disk("sdb")
     before = kept.read_bytes()
+    (machine.root / "sys/class/net/eth0/device/modalias").write_text("usb:v046BpFFB0\n")
     provd = Provd("erase sda\n")
     assert machine.run(provd) == 3
     assert erased.read_bytes() == bytes(SIZE)
@@ -158,7 +159,7 @@ def test_erases_only_the_disks_that_provd_names(machine: Machine) -> None:
     assert provd.last == {"sda": "erased 100 overwrite"}
     assert provd.machine["dmi"]["system"]["serial"] == "G6 TN"
     assert provd.machine["network_interfaces"] == [
-        {"link": "eth0", "mac": "02:00:00:00:00:01", "carrier": False}
+        {"link": "eth0", "mac": "02:00:00:00:00:01", "volatile": True, "carrier": False}
     ]
     assert provd.machine["disks"][0] == {
         "device": "/dev/sda",

@@ -105,6 +105,9 @@ describe_machine() {
     for link in $(list_cards); do
         [ "$(text "/sys/class/net/$link/carrier")" = 1 ] && carrier=true || carrier=false
         printf '%s{"link": "%s", "mac": "%s", ' "$comma" "$link" "$(text "/sys/class/net/$link/address")"
+        case "$(text "/sys/class/net/$link/addr_assign_type") $(text "/sys/class/net/$link/device/modalias")" in
+            "1 "* | *" usb"*) printf '"volatile": true, ' ;;
+        esac
         printf '"carrier": %s}' $carrier
         comma=', '
     done
