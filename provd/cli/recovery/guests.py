@@ -155,8 +155,7 @@ def print_tasks(listed: Json, hostname: str, output: str) -> None:
     for task in listed["guests"]:
         click.echo(task_line(task))
         for action in (offered for offered in task["actions"] if offered in _FLAGS):
-            confirmation = " --old-system-is-off" if action == "replica" and task["needs_word"] else ""
-            click.echo(f"  provd host guests {hostname} {_FLAGS[action]} {task['vmid']}{confirmation}")
+            click.echo(f"  provd host guests {hostname} {_FLAGS[action]} {task['vmid']}")
     if not listed["offline"] and any(
         task["fate"] == "lost" or task["came_without"] for task in listed["guests"]
     ):

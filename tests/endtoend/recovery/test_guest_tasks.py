@@ -8,7 +8,7 @@ import pytest
 from deploy.lab.cluster.state import Guest, HaResource, ReplicationJob, Storage
 from deploy.lab.runtime import true_time
 from endtoend.cluster.test_members import cluster_with
-from endtoend.command import provd
+from endtoend.command import at_terminal, provd
 from simulator.daemon import SimulatedDaemon
 
 PATH = "/api/hosts/1/guests"
@@ -107,11 +107,15 @@ async def test_a_replica_starts_before_the_replacement_only_if_that_is_safe(tmp_
         await world.member_up("pve1")
         assert {one.node for one in world.cluster.read().guests} == {"pve3"}
 
-        command = ("host", "guests", "pve3", "--from-replica", "101", "--old-system-is-off", "--wait", "-y")
+        command = ("host", "guests", "pve3", "--from-replica", "101")
+        offers = await provd("host", "guests", "pve3", config=world.lab.configuration)
+        assert f"provd {' '.join(command)}\n" in offers.out
         refused = await provd(*command, config=world.lab.configuration)
         assert (refused.status, "--accept-missing" in refused.err) == (1, True)
-        done = await provd(*command, "--accept-missing", config=world.lab.configuration)
-        assert done.status == 0, done.err
+        done = await at_terminal(
+            *command, "--accept-missing", "--wait", answers=["y", "y"], config=world.lab.configuration
+        )
+        assert (done.status, "Is the old system off" in done.out) == (0, True), done.out
         moved = guest(world, 101)
         assert (moved.node, moved.status, list(moved.config)) == ("pve2", "running", ["scsi0"])
         assert (world.cluster.pve / "nodes/pve2/qemu-server/101.conf.before-replica").read_text() == before
