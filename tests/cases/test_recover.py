@@ -196,6 +196,22 @@ async def test_a_guest_that_came_without_a_volume_stays_on_the_list_until_it_is_
         assert at_home(terminal) == {100, 101}
 
 
+async def test_the_plans_explain_a_limited_storage_and_a_mount_point_from_run(tmp_path):
+    changes = ("export /pve", "export /pve\n    nodes pve1"), ("memory: 512", "mp0: /run/agent,mp=/agent")
+    async with build_case(tmp_path / "lab", case_with(tmp_path, *changes)) as site:
+        terminal = Terminal(site)
+        await terminal.connect()
+        await site.kill()
+        _, said = await terminal.run(f"host rescue pve1 {OFF} --dry-run")
+        assert ("edit nas, and add the other nodes" in said, "mount its disk" in said) == (True, False)
+        with site.world.cluster.edit() as state:
+            contents.storage_of(state, "nas").nodes.append("pve2")
+        assert "CT 100 (wiki): to pve2" in (await terminal.run(f"host rescue pve1 {OFF} --dry-run"))[1]
+        wiki, _ = (await terminal.read(f"host replace pve1 {OFF} --dry-run"))["guests"]
+        assert "mp0 is in its node's memory" in wiki["message"]
+        assert ("lacks" in wiki["message"], wiki["only_on_old_system"]) == (False, [])
+
+
 USB_DISK = """\
   pve1:
     disks:

@@ -167,6 +167,7 @@ async def with_backup(
         is_backup_chosen=bool(wanted),
         unsearched=[*condition.unsearched, *unsearched],
         unsearched_in_node=[name for name in unsearched if await _is_in_dead_node(guest_query, guest, name)],
+        unsearched_limited=[name for name in unsearched if _is_limited(guest_query, name)],
         passed_over=_by_reason(passed_over | {row: search.unfit[row] for row in search.unread}),
         has_unread_backup=bool(search.unread),
         shares_id_on=sorted(foreign),
@@ -225,6 +226,14 @@ def _by_reason(unfit: Mapping[backups.ListedBackup, str]) -> list[str]:
         f"{newest}, because {reason}" + (f" (likewise {len(others)} more)" if others else "")
         for reason, (newest, *others) in list(volumes.items())[:BACKUPS_READ]
     ]
+
+
+def _is_limited(guest_query: GuestQuery, name: str) -> bool:
+    """Whether this backup storage is on another machine, and no online node may use it."""
+    storage = guest_query.storages.get(name)
+    if storage is None or storage.disable or not storage.is_shared or storage.needs_shared_flag:
+        return False
+    return not guest_query.is_served_by_dead(name) and not any(map(storage.is_on, guest_query.view.online))
 
 
 async def _is_in_dead_node(guest_query: GuestQuery, guest: StoredGuest, name: str) -> bool:

@@ -36,7 +36,7 @@ from provd.domain.text.untrusted_json import one_line
 from provd.host_os.restore.mounts import unescape
 from provd.proxmox.read import guests as guest_reader
 from provd.proxmox.read import services
-from provd.proxmox.read.guest_config import Volume, is_true
+from provd.proxmox.read.guest_config import Volume, is_runtime_path, is_true
 from provd.proxmox.read.guests import StorageDefinition, StoredGuest
 from provd.proxmox.read.probe import ClusterView, NoAnswer, Probe, RunOn, each
 
@@ -211,7 +211,7 @@ class RecoveryReader(GuestQuery):
                 place, note = Place.DATA_DISK, f"of {self.node}{unread}"
             elif place is Place.ABSENT:
                 place = behind
-        return VolumeCondition(volume.key, volume.name, place, note)
+        return VolumeCondition(volume.key, volume.name, place, note, is_runtime_path(volume.name))
 
     async def _find_volume(self, home: str, volume: Volume) -> Located:
         """Return where a volume or path is as seen from `home`, by a query or the configuration backup."""
@@ -276,7 +276,7 @@ class RecoveryReader(GuestQuery):
         if await self.is_remote(nodes, volume.name):
             return Place.SHARED, ""
         if not is_online:
-            return self.saved_place(volume.name, home), ""
+            return Place.UNKNOWN if is_runtime_path(volume.name) else self.saved_place(volume.name, home), ""
         if problem := await self._why_not_there(home, volume.name):
             return Place.UNKNOWN, problem
         directory = await self.probe.ask([home], guest_reader.read_directory, volume.name)

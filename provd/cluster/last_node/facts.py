@@ -30,7 +30,7 @@ from provd.domain.text.wording import duration, listed
 from provd.host_os.config_backup.etc_pve.prepare import CLUSTER_ID, HA, REPLICATION, STORAGE, ClusterFiles
 from provd.host_os.config_backup.etc_pve.save import cluster_part
 from provd.host_os.config_backup.read_node import SystemReader
-from provd.proxmox.read.guest_config import Volume, is_true
+from provd.proxmox.read.guest_config import Volume, is_runtime_path, is_true
 from provd.proxmox.read.guests import StoredGuest
 from provd.store import hosts
 from provd.store.database import Db
@@ -282,6 +282,8 @@ def saved_recoveries(
 
     def volume_condition(volume: Volume) -> VolumeCondition:
         """Return the volume with its place. One on a shared or unknown storage counts as unreachable."""
+        if is_runtime_path(volume.name):
+            return VolumeCondition(volume.key, volume.name, Place.UNKNOWN, is_in_memory=True)
         storage = storages.get(volume.storage)
         is_unread = volume.storage and (storage is None or storage.is_shared)
         return VolumeCondition(

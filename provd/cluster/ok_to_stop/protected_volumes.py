@@ -21,6 +21,7 @@ from provd.domain.recovery.failback import OldVolume
 from provd.domain.text.wording import listed
 from provd.store.unfinished_steps import paused_replication_step
 
+_AT_RISK = "is at risk of being erased"
 NAME = "set aside"
 
 
@@ -81,7 +82,7 @@ def check_protected_volumes(stop_request: StopRequest, facts: StopFacts) -> Chec
         return moved
     places, here = Places(stop_request, facts), copies_on(facts.name, facts.survey, facts.away)
     if lost := [copy for copy in here if _is_lost(places, copy)]:
-        return refusal(lost, "may be erased" if stop_request.erases else "would leave the cluster")
+        return refusal(lost, _AT_RISK if stop_request.erases else "would leave the cluster")
     return ok(NAME, f"provd leaves this data as it is: {_named(here)}.") if here else None
 
 
@@ -145,7 +146,7 @@ def erased(copies: Sequence[Copy]) -> Check | None:
 
     It is for a machine on which provd cannot find out which disks they are on.
     """
-    return refusal(copies, "may be erased") if copies else None
+    return refusal(copies, _AT_RISK) if copies else None
 
 
 def refusal(copies: Sequence[Copy], outcome: str) -> Check:
@@ -153,7 +154,7 @@ def refusal(copies: Sequence[Copy], outcome: str) -> Check:
     commands = " and ".join(dict.fromkeys(f"`{copy.discard_command}`" for copy in copies))
     return impossible(
         NAME,
-        f"This data is protected, and {outcome}: {_named(copies)}.",
+        f"Protected data {outcome}: {_named(copies)}.",
         advice=f"It can have newer data. Save what you need, then discard it for good with {commands}.",
     )
 

@@ -51,6 +51,7 @@ GONE = frozenset({Place.SYSTEM_DISK, Place.ABSENT, Place.HALF_WRITTEN})
 HA_HAS_GIVEN_UP = ("recovery", "error", "disabled", "ignored")
 
 RESTORE_BY_HAND = "`provd manual restore-guest`"
+ADD_OTHER_NODES = "Under Datacenter > Storage in Proxmox VE, edit {}, and add the other nodes."
 
 _WHERE = {
     Place.SHARED: "is on shared storage",
@@ -73,6 +74,8 @@ class VolumeCondition:
     """`storage:volume`, or the path of a device or bind mount."""
     place: Place
     note: str = ""
+    is_in_memory: bool = False
+    """It is a path that is empty after each boot, such as one in /run."""
 
     @property
     def is_path(self) -> bool:
@@ -85,7 +88,10 @@ class VolumeCondition:
         return self.place in (Place.SHARED, Place.PRESENT)
 
     def __str__(self) -> str:
-        return f"{self.key} {_WHERE[self.place]}" + (f" ({self.note})" if self.note else "")
+        where = (
+            "is in its node's memory, and has no data to lose" if self.is_in_memory else _WHERE[self.place]
+        )
+        return f"{self.key} {where}" + (f" ({self.note})" if self.note else "")
 
 
 @frozen(kw_only=True)
@@ -176,6 +182,8 @@ class GuestCondition:
     """Storages and nodes on which provd could not search for a backup or replica."""
     unsearched_in_node: Sequence[str] = ()
     """The storages among them that only its dead node has, apart from the system disk."""
+    unsearched_limited: Sequence[str] = ()
+    """The shared storages among them that no running node may use."""
     unsearched_behind_server: Sequence[str] = ()
     """The storages among them that need a guest which does not run. Only an infrastructure guest has any."""
     restore_obstacle: str = ""
@@ -483,6 +491,9 @@ def _way_to_copies(guest: GuestCondition) -> Iterator[str]:
     others = dict.fromkeys(str(server) for server in guest.backups_wait_for if server.vmid != guest.vmid)
     if others:
         yield f"A backup or replica there may be intact, and can be read when {' and '.join(others)} is back."
+    elif guest.unsearched_limited and not guest.backups_wait_for:
+        for storage in guest.unsearched_limited:
+            yield f"No running node may use {storage}. {ADD_OTHER_NODES.format(storage)}"
     elif guest.unsearched_in_node and not guest.backups_wait_for:
         storages = ", ".join(guest.unsearched_in_node)
         yield f"{storages} is on a data disk or share of {guest.node}. provd looks there when it is back."

@@ -124,3 +124,8 @@ async def test_a_guest_is_not_parked_where_that_could_delete_its_old_volume(read
     services = [HaService(sid="vm:100", node="pve3", state="started")]
     by_ha = evolve(facts, survey=evolve(facts.survey, ha_services=services))
     assert (protected_volumes.moved_by_ha(evolve(REBUILD, given_up=None), by_ha) is None) == is_parked
+
+
+def test_the_refusal_does_not_read_as_a_permission():
+    check = protected_volumes.erased([protected_volumes.Copy(100, "pve3", "pvesr enable 100-0")])
+    assert check.message.startswith("Protected data is at risk of being erased: ")

@@ -172,6 +172,13 @@ def test_backups_on_the_system_disk_have_died_with_it(storages, fate):
     assert found.fate == fate
 
 
+def test_a_mount_point_from_run_is_on_no_disk():
+    saved = ClusterFiles(entries({"nodes/pve1/lxc/100.conf": "mp0: /run/agent,mp=/agent\n"}))
+    dead = DeadNode(Settings({"provd/mounts": Entry.of("/ /dev/mapper/pve-root\n")}))
+    [found] = saved_recoveries(saved, "pve1", dead, datetime.now(UTC), Servers())
+    assert ("system disk" in found.message, found.guest.backup_lacks) == (False, ())
+
+
 @pytest.mark.parametrize("name", ["web", "later"])
 def test_the_last_forecast_names_the_backup_of_the_same_guest(name):
     guest = {"nodes/pve1/lxc/100.conf": f"hostname: {name}\nrootfs: local:100/vm-100-disk-0.raw\n"}
