@@ -144,7 +144,7 @@ class World:
     patience: float = TIMEOUT
     """The time limit of `when`. A test raises it to wait for one of provd's own."""
     judge: Judge = field(init=False)
-    """Of the five invariants. It sees nothing on real sockets."""
+    """Of the invariants. It sees nothing on real sockets."""
     expected_violations: list[str] = field(factory=list)
     """The invariants that this test breaks on purpose, such as `I4`."""
     _hold: tuple[int, State] | None = None
@@ -187,6 +187,8 @@ class World:
                 simulation, self.lab.configuration, log=self.log, environ=settings, before=before
             )
             await self.daemon.wait_started()
+            if self._is_serving():
+                self.judge.consent.accept_stored_work()
         elif environ:
             with self.log.open("ab") as log:
                 self.daemon = await trio.lowlevel.open_process(
@@ -351,7 +353,9 @@ class World:
         """In this block, `rows` keeps its connection. Each new one would parse the whole schema."""
         with ExitStack() as stack:
             if self._reader is None:
-                self._reader = stack.enter_context(closing(sqlite3.connect(self.database)))
+                # The judge also reads in the threads of the lab's programs, while the event loop waits.
+                connection = sqlite3.connect(self.database, check_same_thread=False)
+                self._reader = stack.enter_context(closing(connection))
                 stack.callback(setattr, self, "_reader", None)
             yield self._reader
 
@@ -574,7 +578,7 @@ async def open_world(
         try:
             yield world
             violations = await world.verdict() if simulation else world.expected_violations
-            if [violation[:2] for violation in violations] != world.expected_violations:
+            if [violation.partition(":")[0] for violation in violations] != world.expected_violations:
                 raise AssertionError("\n".join(violations) or f"expected {world.expected_violations}")
         finally:
             if simulation:

@@ -49,13 +49,14 @@ class Owner:
     async def type_at(self, node: str, line: str) -> str:
         machine = self.site.machines[node]
         system = InstalledSystem(root=machine.root, ip=machine.ip, ssh_port=0, say=print)
-        done = await trio.run_process(
-            ["sh", "-c", line.replace(" /etc/pve/", f" {machine.root}/etc/pve/")],
-            env=system.environment,
-            capture_stdout=True,
-            stderr=subprocess.STDOUT,
-            check=False,
-        )
+        with self.world.judge.while_owner_types():
+            done = await trio.run_process(
+                ["sh", "-c", line.replace(" /etc/pve/", f" {machine.root}/etc/pve/")],
+                env=system.environment,
+                capture_stdout=True,
+                stderr=subprocess.STDOUT,
+                check=False,
+            )
         print(f"{node}# {line}\n{done.stdout.decode()}")
         if done.returncode:
             raise DeadEnd(f"`{line}` fails: {done.stdout.decode()}")

@@ -1,17 +1,24 @@
-"""Checks the five invariants after each command, from the state of the lab. It imports nothing of provd.
+"""Checks the invariants after each command, from the state of the lab. It imports nothing of provd.
 
 A change has a cause if a program on a node, its API, HA or an installer has made it. Without a cause, the
 test has changed the lab itself: a disk has died, or a guest has written. That is never a violation.
 """
 
+import re
+import threading
 from collections import Counter
 from contextlib import contextmanager
 
 from deploy.lab.runtime import true_time
+from invariants.consent import ConsentRule
 from invariants.data import DataRule
 from invariants.disks import DiskRule
+from invariants.pools import PoolRule
 from invariants.quorum import QuorumRule
 from invariants.temporary_changes import UndoRule
+
+_SCRIPT_OR_HA = "a script or HA"
+_API_REQUEST = re.compile(r"(POST|PUT|DELETE) /")
 
 
 class Judge:
@@ -19,15 +26,29 @@ class Judge:
         self.cluster, self._is_provd_running = cluster, is_provd_running
         self.data, self.quorum = DataRule(), QuorumRule()
         self.disks, self._undo = DiskRule(rows), UndoRule(rows)
+        self.consent, self._pools = ConsentRule(rows, cluster.pve), PoolRule()
         self.violations = {}
         """The cause of each. A violation begins with the name of its invariant, such as `I1`."""
         self.is_replaying = False
         """Machines get the recorded answers of an earlier release, whose database is not in place yet."""
         self._commands, self._taken = [], 0
+        self._pending_ha_moves, self._is_owner_typing = set(), False
+
+    @contextmanager
+    def while_owner_types(self):
+        """The owner's shell runs in this block, perhaps beside a command of provd."""
+        self._is_owner_typing = True
+        try:
+            yield
+        finally:
+            self._judge_authorship(self.cluster.read(), "")
+            self._is_owner_typing = False
 
     @contextmanager
     def during(self, command):
         """provd's SSH command runs in this block."""
+        if not self._commands and self.cluster.document.exists():  # The test may have edited files.
+            self._judge_authorship(self.cluster.read(), "")
         self._commands.append(command)
         files = self.data.bind_mounts.files()
         try:
@@ -47,7 +68,7 @@ class Judge:
 
     def before_edit(self, state):
         """Scripts edit and move the files of guests, and HA migrates them, without a program of the lab."""
-        self.after_edit(state, "a script or HA")
+        self.after_edit(state, _SCRIPT_OR_HA)
 
     def after_edit(self, state, cause):
         self._note(self.data.losses(state, cause), cause)
@@ -55,6 +76,7 @@ class Judge:
         self._note((f"I2: guest {vmid} was taken from a node that runs it" for vmid in taken), cause)
         self._note(self.quorum.losses(state, cause, true_time()), cause)
         self._undo.follow(state, is_by_provd=bool(cause and self._commands))
+        self._judge_authorship(state, cause)
 
     def before_erasure(self, machine, disk):
         if not self.is_replaying:
@@ -63,6 +85,23 @@ class Judge:
 
     def verdict(self):
         return [f"{violation} ({cause})" for violation, cause in self.violations.items()]
+
+    def _judge_authorship(self, state, cause):
+        """Apply the rules that forbid provd what the owner and HA may do."""
+        is_by_provd, is_running = self._is_by_provd(state, cause), self._is_provd_running()
+        self._pending_ha_moves = set(state.ha_moves_at)
+        unasked = self.consent.unasked_changes(state, is_by_provd=is_by_provd, is_provd_running=is_running)
+        self._note([*unasked, *self._pools.overfilled(state, is_by_provd=is_by_provd)], cause)
+
+    def _is_by_provd(self, state, cause):
+        if _API_REQUEST.match(cause):
+            return True
+        if not (cause and self._commands) or self._is_owner_typing:
+            return False
+        if cause == _SCRIPT_OR_HA:
+            return self._pending_ha_moves <= state.ha_moves_at.keys()
+        # A program that a shell has started has its own thread. A test calls it as a function.
+        return threading.current_thread() is not threading.main_thread()
 
     def _doubled_configurations(self):
         files = Counter(file.stem for file in self.cluster.pve.glob("nodes/*/*/[0-9]*.conf"))

@@ -3,6 +3,8 @@
 import re
 from collections import Counter
 
+from deploy.lab.cluster import transfers
+
 _LISTED = """
     SELECT step || ' ' || message || ' ' || failure FROM leftovers
     UNION ALL SELECT 'guest task ' || vmid FROM guest_tasks
@@ -57,6 +59,15 @@ def _needs_undo(original, value):
     return isinstance(value, str) or value < original
 
 
+def _all_jobs_fail(state, guest):
+    """Whether the guest has its disks and enabled jobs, but no run of them would leave a current replica."""
+    jobs = [job for job in state.replication if job.guest == guest.vmid and not (job.disable or job.removal)]
+    if not jobs or guest.lost:
+        return False
+    problems = (transfers.replication_problem(state, guest, job.target) for job in jobs)
+    return not transfers.replicated(state, guest) or all(problems)
+
+
 def _settings(state):
     """Yield the name of each setting with the pattern of an unfinished step that lists it, and its value."""
     yield ("HA's fencing", "arm_ha"), not state.ha_disarmed
@@ -71,6 +82,7 @@ def _settings(state):
     for guest in state.guests:
         pattern = rf"replication_{guest.vmid}\b|\b{guest.vmid}-\d"
         yield (f"the number of enabled replication jobs of {guest.vmid}", pattern), jobs[guest.vmid]
+        yield (f"whether a job can keep a replica of {guest.vmid}", pattern), not _all_jobs_fail(state, guest)
         # A restore sets the configuration aside. The record of a rescue does not list that.
         pattern, has_drive = (
             rf"(?m)^(?!return of).*\b{guest.vmid}\b",

@@ -41,7 +41,8 @@ async def test_a_command_is_judged_by_its_effect(tmp_path, simulation, command, 
             state.guests.append(Guest(vmid=100, node="pve1", config={"scsi0": DISK}))
             state.ha_resources.append(HaResource(sid="vm:100", node="pve1"))
             contents.write(state, "pve1", DISK, "the only copy")
-        done = await simulation.execute(world.members["pve1"].ssh_server, command, b"")
+        with world.judge.consent.during_request("POST /api/hosts/1/repair?"):
+            done = await simulation.execute(world.members["pve1"].ssh_server, command, b"")
         assert done.returncode == 0, done
         assert [violation[:2] for violation in await world.verdict()] == expected
         world.expected_violations = expected

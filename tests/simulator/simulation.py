@@ -17,6 +17,7 @@ from pathlib import Path
 
 import pytest
 import trio
+from quart_trio import QuartTrio
 from trio._core import _run as scheduler
 from trio.testing import wait_all_tasks_blocked
 
@@ -84,6 +85,7 @@ class Simulation:
             }
             self.lockstep = stack.enter_context(closing(Lockstep(self.clock, self.note_change)))
             self.terminals = self.lockstep.terminals
+            patch.setattr(QuartTrio, "handle_request", self._shown_to_judges(QuartTrio.handle_request))
             # As pytest-trio does for Hypothesis.
             patch.setattr(scheduler, "_ALLOW_DETERMINISTIC_SCHEDULING", True)
             try:
@@ -91,6 +93,18 @@ class Simulation:
             finally:
                 if self._hang:
                     raise Hang(self._hang)
+
+    def _shown_to_judges(self, handle_request):
+        """Wrap provd's handler of requests, so that the judges know what the owner asks for."""
+
+        async def handle(app, request):
+            line = f"{request.method} {request.path}?{request.query_string.decode('latin-1')}"
+            with ExitStack() as stack:
+                for judge in self.observers.values():
+                    stack.enter_context(judge.consent.during_request(line))
+                return await handle_request(app, request)
+
+        return handle
 
     @contextmanager
     def _watchdog(self):

@@ -211,11 +211,14 @@ def _restore(
 
 def _fill(state: ClusterState, guest: Guest, backup: str, details: dict[str, Any]) -> str:
     """Take the space for the data of a backup. Returns the line of the error if it does not fit."""
+    restored = {}
     for key, volid in contents.named(guest).items():
         volume, is_tar = contents.find(state, guest.node, volid), ".tar" in backup
         # Programs do not get the environment, so only its size shows that TAR_OPTIONS skips a mount point.
         if volume is None or key not in details["data"] or (is_tar and volume.size == 64 << 20):
             continue
+        restored[key], volume.restored_bytes = volume, 1  # It is still empty while the others are filled.
+    for key, volume in restored.items():
         if not space.fill(state, guest.node, volume, space.used(details, key), has_files=guest.type == "lxc"):
             path = "".join(re.findall(r",mp=([^,]+)", guest.config[key]))
             action = f"tar: .{path}/data: Cannot write" if is_tar else "write failed"

@@ -33,8 +33,8 @@ def total(state: ClusterState, node: str, storage: Storage) -> int:
 
 
 def taken(storage: Storage, volume: Volume) -> int:
-    """Return the bytes that a volume takes of its storage."""
-    return volume.restored_bytes or (volume.size if storage.type == "zfspool" else 0)
+    """Return the bytes that a volume takes of its storage. An empty one takes none."""
+    return volume.restored_bytes or (volume.size if storage.type == "zfspool" and volume.data else 0)
 
 
 def pool_of(storage: Storage) -> str:
