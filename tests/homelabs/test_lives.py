@@ -1,17 +1,16 @@
-"""Drawn homelabs keep the five invariants, whatever follows a failure. PROVD_HOMELABS=7,20-30 runs others."""
+"""Drawn homelabs keep the invariants, whatever follows a failure. PROVD_HOMELABS=7,20-30 runs others."""
 
-import os
 
 import pytest
 
 from homelabs.builder import build
 from homelabs.generator import draw_for_life
 from homelabs.life import Life
-from homelabs.test_seeds import seeds_in
+from homelabs.seeds import chosen_seeds
 
 
 @pytest.mark.simulated
-@pytest.mark.parametrize("seed", seeds_in(os.environ.get("PROVD_HOMELABS", "1-4,1101")))
+@pytest.mark.parametrize("seed", chosen_seeds("1-4,1101"))
 async def test_the_invariants_hold(tmp_path, seed):
     print(home := draw_for_life(seed))
     async with build(tmp_path, home) as site:

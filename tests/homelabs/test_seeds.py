@@ -1,6 +1,5 @@
 """A few of the drawn homelabs, from Connect to the return. PROVD_HOMELABS=7,20-30 runs others."""
 
-import os
 
 import pytest
 import trio
@@ -11,16 +10,12 @@ from homelabs.builder import build
 from homelabs.generator import DAY, HOUR, Backup, Disk, Guest, Homelab, draw
 from homelabs.judge import Judge, doubles
 from homelabs.owner import Owner
+from homelabs.seeds import chosen_seeds
 from homelabs.trial import findings_in
 from timeouts import TIMEOUT
 
 
-def seeds_in(text):
-    ranges = (word.split("-") for word in text.split(","))
-    return [seed for ends in ranges for seed in range(int(ends[0]), int(ends[-1]) + 1)]
-
-
-@pytest.mark.parametrize("seed", seeds_in(os.environ.get("PROVD_HOMELABS", "3,19,21")))
+@pytest.mark.parametrize("seed", chosen_seeds("3,19,21"))
 async def test_the_forecast_comes_true(tmp_path, seed):
     with trio.fail_after(3 * TIMEOUT):
         assert await findings_in(tmp_path, draw(seed)) == []

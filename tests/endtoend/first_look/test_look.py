@@ -20,7 +20,7 @@ from endtoend.steps.lab_digest import LabDigest
 from homelabs.builder import build
 from homelabs.generator import DAY, Backup, Disk, Guest, Homelab, draw
 from homelabs.owner import Owner
-from homelabs.test_seeds import seeds_in
+from homelabs.seeds import chosen_seeds
 from provd.first_look.login import Login
 from provd.system.keys import KeyPair
 from provd.web.recovery.forecast_views import forecast_view
@@ -51,7 +51,7 @@ def outcomes(found):
 
 
 @pytest.mark.simulated
-@pytest.mark.parametrize("seed", seeds_in(os.environ.get("PROVD_HOMELABS", "2,3,19")))
+@pytest.mark.parametrize("seed", chosen_seeds("2,3,19"))
 async def test_it_changes_nothing_and_agrees_with_the_daemon(tmp_path, monkeypatch, simulation, seed):
     async with build(tmp_path / "lab", evolve(draw(seed), provd="outside")) as site:
         world, owner = site.world, Owner(site)
