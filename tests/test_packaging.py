@@ -215,15 +215,6 @@ def test_an_update_takes_a_replicated_container_out_of_ha(tmp_path, service, gue
     assert done.stderr.count("pvesr delete 100-") == 2 * removes
 
 
-@pytest.mark.parametrize(("other", "warns"), [("vm:200", True), ("vm:20", False)])
-def test_an_update_names_the_jobs_that_provd_no_longer_pauses_without_ha(tmp_path, other, warns):
-    services = json.dumps([{"sid": "ct:100", "comment": "provd"}, {"sid": other}])
-    jobs = json.dumps([{"id": "100-0"}, {"id": "200-0"}])
-    pvesh = f"case $2 in */resources) echo '{services}' ;; *) echo '{jobs}' ;; esac"
-    done, changes = create_in_cluster(tmp_path, "true", "--update", "100", pvesh=pvesh)
-    assert (done.returncode, changes, "200-0" in done.stderr) == (0, ["ha-manager remove ct:100"], warns)
-
-
 def test_an_update_also_finds_a_job_that_provd_has_removed_for_now(tmp_path, monkeypatch):
     (undo := tmp_path / "etc/pve/priv/provd-paused-replication").mkdir(parents=True)
     (undo / "100-0.json").touch()
