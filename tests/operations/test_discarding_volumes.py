@@ -11,13 +11,16 @@ from provd.domain.cluster.config_backup import NodeFacts
 from provd.domain.disks.contents import ZFS, Content
 from provd.domain.hosts import HostOptions, Mac
 from provd.domain.operations import Kind
+from provd.domain.recovery.failback import OldVolume, RescuedGuest
 from provd.operation_registry import REGISTRY
 from provd.operations.unfinished import dismiss
 from provd.provisioning.callbacks.disk_reports import _lost_copies
+from provd.recovery.failback.choices import discard
 from provd.recovery.replace.checks import copies
 from provd.recovery.replace.facts import ReplacementFacts
 from provd.store import hosts, operations, unfinished_steps
 from provd.store.host_os import config_backup
+from provd.store.recovery import discarded_old_data, failback
 from provisioning.preflight.test_checks import GOOD, host
 from recovery.replace.test_checks import dead
 from web.conftest import parts as parts
@@ -49,3 +52,29 @@ def test_only_a_stable_name_shows_that_a_disk_is_not_the_one_with_the_copy(monke
     away = Away(set_aside=frozenset({(host().hostname, 103)}))
     check = copies(evolve(dead(disks=(name,)), newcomer=evolve(GOOD, away=away)))
     assert (check is None) == (name == "NEWDISK1")
+
+
+@pytest.mark.parametrize(
+    ("protected", "word", "may_overwrite"),
+    [
+        pytest.param([], "100", True, id="provd has seen no volume yet"),
+        pytest.param([True], "100", False, id="the volume of an earlier failure"),
+        pytest.param([False, False], "100", True, id="all disks"),
+        pytest.param([False, False], "tank:vm-100-disk-0", False, id="one of two disks"),
+    ],
+)
+async def test_a_job_may_only_overwrite_what_the_owner_has_meant(parts, protected, word, may_overwrite):
+    def give_up(change):
+        db = change.db
+        home = hosts.register(db, "pve3", Mac("02:00:00:00:00:03"), "compute", HostOptions(), change.at)
+        unfinished_steps.list_paused_replication(db, home.id, 100, [], "It is paused.")
+        guest = RescuedGuest(vmid=100, kind="qemu", name="", at=change.at, settings={})
+        volumes = [
+            OldVolume(key=f"scsi{number}", name=f"tank:vm-100-disk-{number}", is_protected=is_protected)
+            for number, is_protected in enumerate(protected)
+        ]
+        failback.put_spares(db, home.id, guest.spares(volumes))
+        discard(change, home.id, [word], "a test")
+        return ("pve3", 100) in discarded_old_data.everyone(db)
+
+    assert await parts.fleet.change(give_up) == may_overwrite

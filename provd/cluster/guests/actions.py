@@ -19,6 +19,7 @@ from provd.cluster.guests.recheck import GuestObservation, GuestObserver, run_on
 from provd.cluster.guests.restore import restore, settle
 from provd.cluster.ok_to_stop.unavailable import why_takes_no_guest
 from provd.cluster.old_volumes.guard import ReplicationGuard
+from provd.cluster.old_volumes.records import record_start
 from provd.cluster.rescued_guests.record import record_rescue, restore_record
 from provd.domain.activity import Event, Level
 from provd.domain.cluster.cluster import HaService
@@ -62,12 +63,23 @@ class GuestActions:
         Afterwards the guest is on a node that has all its disks.
         """
         await temporary_options.undo(self.context.fleet, self.context.services.admin, self.order.vmid)
-        return await self._bring()
+        observed = await self._bring()
+        service = self._service(observed)
+        if service is not None and service.state == "disabled":
+            await self._take_from_ha(observed, service)  # A start in Proxmox VE would enable the service.
+        if observed.found.guest.runs or not self.order.starts:
+            await self.keep_old_data()
+        return observed
 
     async def keep_old_data(self) -> None:
-        """Remove the job that points at the dead node, if HA or the owner has taken the guest from there."""
-        if self.order.target and self.observer.first.view.jobs_of(self.order.vmid):
-            await self.context.services[ReplicationGuard].keep_old_data(self.context.host, [self.order.vmid])
+        """Remove the job that points at the dead node, if HA or the owner has taken the guest from there.
+
+        HA must not be starting the guest. The end of the rescue tries it again, and reports a failure.
+        """
+        guard, vmid = self.context.services[ReplicationGuard], self.order.vmid
+        if self.order.target and self.observer.first.view.jobs_of(vmid) and not guard.has_paused_jobs(vmid):
+            with suppress(ClusterFailed, SshFailed):
+                await guard.keep_old_data(self.context.host, [vmid])
 
     async def _bring(self) -> GuestObservation:
         """Give the guest all its disks by a rescue, a restore or its replica, unless it has them already."""
@@ -108,6 +120,8 @@ class GuestActions:
                 if not await self.observer.is_running(observed):
                     refusal = one_line(done.stderr.strip()) if done.exit_status != 0 else ""
                     raise ClusterFailed(refusal or "it does not run after its start. See its task log")
+        if context.services[ReplicationGuard].has_paused_jobs(guest.vmid):
+            await context.fleet.change(partial(record_start, guest.vmid))
         await self.remove_from_task_list()
         await context.report(Event.GUEST_STARTED, f"{guest.label} runs")
         return node
@@ -357,7 +371,8 @@ class GuestActions:
         await ha.disable(context, observed.view.service(guest.vmid))
         # A system disk survives if only the power supply has died.
         is_replica = isinstance(copy, Replica)
-        has_old_data = any(volume.place not in (Place.ABSENT, Place.SHARED) for volume in guest.volumes)
+        places = {volume.place for volume in guest.volumes}
+        has_old_data = bool(self.order.target or places - {Place.ABSENT, Place.SHARED})
         discarded = self._discarded_volumes(stored, copy)
         turns_home = any(job.involves(context.node) for job in observed.view.jobs_of(guest.vmid))
         if not is_replica or (has_old_data and not (discarded and turns_home)):

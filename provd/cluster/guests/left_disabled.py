@@ -35,6 +35,8 @@ def sentences(view: ClusterView, order: GuestOrder, home: str) -> Iterator[str]:
     disabled = (job for job in view.jobs_of(order.vmid) if job.disabled and not job.removing)
     if jobs := sorted({job.id for job in paused if not job.stays_removed} | {job.id for job in disabled}):
         yield f"Its replication ({', '.join(jobs)}) stays paused until it has its disks again"
+    if order.vmid in view.paused and (sid := view.paused[order.vmid].ignored_service):
+        yield f"HA ignores {sid} meanwhile"
     if (service := view.service(order.vmid)) is None or service.state != "disabled":
         return
     yield f"{service.sid} stays disabled in HA until provd starts it"

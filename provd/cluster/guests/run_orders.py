@@ -146,11 +146,6 @@ class Schedule:
             )
         job.tried.set()
         job.ended.set()
-        try:
-            await job.actions.keep_old_data()
-        except (ClusterFailed, SshFailed) as exc:
-            problem = f"replication can still overwrite its old data on {self.context.node} ({exc})"
-            job.problem = ", and ".join(filter(None, (job.problem, problem)))
 
     async def _carry_out(self, job: Job) -> None:
         """Wait for what the guest depends on, move or restore it, and start it if the order says so."""
@@ -177,6 +172,8 @@ class Schedule:
         async with self._starts[observed.stored.node].take(job.rank):
             node = await actions.start(observed)
         job.tried.set()
+        if not observed.found.guest.runs:
+            await actions.keep_old_data()
         await actions.show(GuestStage.DONE, node, await self._wait_for_own_answer(job, node))
 
     @asynccontextmanager

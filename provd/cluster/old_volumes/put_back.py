@@ -72,6 +72,11 @@ class Resumption:
                 return
             if guest and job and not job.stays_removed and await volumes.began_as_replica(job):
                 await self._put_back(guest, job)
+            elif job:
+                self.reasons.append(
+                    f"no job can update the old volumes on {node}, so it has to be online. If it never "
+                    f"returns, remove it with `provd host remove {node.lower()} --cluster remove`"
+                )
             if not any(job.target == node for job in self._paused.jobs):
                 self.protected.append(node.lower())
         elif guest is None or job is None or job.stays_removed:
@@ -161,9 +166,9 @@ class Resumption:
         return job.target in self._cluster_nodes or self.volumes.fleet.store.read(may_return)
 
     async def _return_to_ha(self, guest: StoredGuest, sid: str) -> None:
-        """Give the service the state that neither starts nor stops its guest."""
+        """Give the service its former state, unless that would stop its guest."""
         runs = await guests.is_running(run_on_node(self.volumes.admin, guest.node), guest.kind, guest.vmid)
-        state = "started" if runs else "stopped"
+        state = "started" if runs else self._paused.former_ha_state
         await self._run(guest, shell('ha-manager set "$1" --state "$2"', sid, state))
         await self._note(guest.node, f"HA manages {sid} again, with the state {state}")
 

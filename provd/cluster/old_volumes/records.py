@@ -19,6 +19,8 @@ from provd.store.database import Db
 from provd.store.host_changes import Change
 from provd.store.recovery import discarded_old_data, failback
 
+_STATES_WHILE_OFF = {"stopped": "stopped", "stopping": "stopped", "disabled": "disabled", "error": "disabled"}
+
 
 def unprotected(db: Db) -> dict[int, set[str]]:
     """Return, for each guest, the nodes that provd still has to check for old volumes, in lower case."""
@@ -89,7 +91,8 @@ def adopt(found: PausedReplication, hostnames: Collection[str], change: Change) 
     for job in found.copying:
         if paused.job(job.id) is None and job not in paused.copying:
             paused = paused.with_job_back(job)
-    paused = evolve(paused, ignored_service=paused.ignored_service or found.ignored_service)
+    if found.ignored_service and not paused.ignored_service:
+        paused = evolve(paused, ignored_service=found.ignored_service, former_ha_state=found.former_ha_state)
     if paused != before:
         listed = {host.hostname for host in listed_on(db, vmid)}
         unlisted = {*paused.unlisted_hosts, *hostnames} - listed
@@ -127,9 +130,18 @@ def save(paused: PausedReplication, change: Change) -> None:
 def record_ignored(service: HaService, change: Change) -> None:
     """Record that provd lets HA ignore the service of a guest with paused jobs."""
     paused = paused_replication.by_guest(change.db)[service.vmid]
-    save(evolve(paused, ignored_service=service.sid), change)
+    if paused.ignored_service:
+        return
+    state = _STATES_WHILE_OFF.get(service.state, "started")
+    save(evolve(paused, ignored_service=service.sid, former_ha_state=state), change)
     describe(service.vmid, (), (), change)
     note(service.node, f"HA ignores {service.sid} until its replication works again", change)
+
+
+def record_start(vmid: int, change: Change) -> None:
+    """Record that provd has started a guest, so that HA keeps it running once it has the guest back."""
+    if paused := paused_replication.by_guest(change.db).get(vmid):
+        save(evolve(paused, former_ha_state="started"), change)
 
 
 def note(node: str, message: str, change: Change) -> None:
@@ -196,4 +208,9 @@ def _message(paused: PausedReplication, host: Host, reasons: Sequence[str]) -> s
         text = f"{host.hostname} may have newer data of guest {paused.vmid}. provd looks when it is online."
     if paused.ignored_service:
         text += f" HA ignores {paused.ignored_service} meanwhile."
+        if not any(reasons) and any(job.target.lower() == host.hostname for job in paused.jobs):
+            text += (
+                " If you need HA more than the old data, run "
+                f"`provd host volumes {host.hostname} --give-up {paused.vmid}`."
+            )
     return " ".join([text, *(f"It has to wait: {reason.removesuffix('.')}." for reason in reasons if reason)])

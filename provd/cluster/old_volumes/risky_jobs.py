@@ -24,7 +24,9 @@ async def find_reversed_jobs(admin: ClusterAdmin, view: ClusterView, node: str) 
     found = []
     for source in sorted({job.source for job in jobs}.intersection(view.online)):
         without_run = await admin.jobs_without_run(source, view.cluster.offline if view.cluster else ())
-        if suspects := [job for job in jobs if job.source == source and job.id in without_run]:
+        suspects = [job for job in jobs if job.source == source and job.id in without_run]
+        # Once a run has reached the node, removing its job saves nothing.
+        if suspects := [job for job in suspects if not (without_run[job.id] and job.target in view.online)]:
             with_run = {job.id for job in view.jobs or () if job.id not in without_run}
             found += await _without_new_jobs(admin, suspects, with_run)
     return found

@@ -17,5 +17,5 @@ def by_hand(paused: PausedReplication) -> Iterator[str]:
     if paused.ignored_service:
         yield (
             f"HA ignores {paused.label}. When its replicas are complete, run "
-            f"`ha-manager set {paused.ignored_service} --state started`"
+            f"`ha-manager set {paused.ignored_service} --state {paused.former_ha_state}`"
         )

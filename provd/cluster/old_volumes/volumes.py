@@ -26,6 +26,8 @@ from provd.proxmox.read.guests import Run, StorageDefinition, StoredGuest
 from provd.store.host_changes import Change, Fleet
 from provd.store.recovery import discarded_old_data, failback
 
+_MAKE_ROOM = "Make room there. Or copy what you need from the old data"
+
 
 @frozen(kw_only=True)
 class GuestVolumes:
@@ -126,10 +128,10 @@ class GuestVolumes:
         own = [spare.volume for spare in self._recorded(host)]
         if unprotected := [volume.name for volume in own if not volume.is_protected]:
             options = " ".join(f"--give-up {name}" for name in unprotected)
-            return f"Make room there, or let the job overwrite the old data with `{command} {options}`"
+            return f"{_MAKE_ROOM}, and let the job overwrite it with `{command} {options}`"
         if renamed := [old.name for old in own if without_base(old.name) in room.old_volumes]:
             options = " ".join(f"--give-up {name}" for name in renamed)
-            return f"Make room there, or delete the old data with `{command} {options} --delete`"
+            return f"{_MAKE_ROOM}, and delete it with `{command} {options} --delete`"
         return f"Make room there. `{command}` lists its old volumes"
 
     def is_discarded_on(self, node: str) -> bool:

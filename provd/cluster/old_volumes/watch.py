@@ -162,9 +162,9 @@ class OldVolumeWatch:
     def _situation(self, guest: str) -> object:
         """Return all whose change triggers a new attempt: nodes, paused jobs, and the owner's choices."""
         paused = self.guard.admin.paused_replication.get(int(guest))
-        lacks_room = paused is not None and any(job.lacks_room for job in paused.jobs)
+        lacks_room = paused is not None and bool(paused.full_nodes)
         old_volumes = self.fleet.store.read_cached(failback.kept) if lacks_room else None
-        return self._nodes(Contact.ONLINE), paused, self._discarded, old_volumes
+        return self._nodes(Contact.ONLINE), self._nodes(Contact.OFFLINE), paused, self._discarded, old_volumes
 
     async def _protect(self, guest: str) -> str:
         """Protect the guest's old volumes and resume its replication, and return the errors as one text."""

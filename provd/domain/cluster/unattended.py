@@ -15,7 +15,7 @@ ACTIONS = (
     "It stores backups of itself on the nodes and installs scheduled updates, once you turn these on.",
     "It finishes or undoes what you have started: it installs missed packages, resets temporary guest "
     "options, removes test VMs and the access of a former provd, protects old volumes after a rescue, and "
-    "puts replication jobs back.",
+    "puts replication jobs and HA states back.",
 )
 LIMIT = (
     "provd installs, reboots and erases only for an operation that you confirm or schedule. The same holds "

@@ -55,7 +55,7 @@ class GuestOrders:
     lower_expected_votes: bool = False
     """In a cluster of two, the survivor may decide alone."""
     keep_old_data: tuple[int, ...] = ()
-    """Guests that have left the dead node already, and whose volumes there are kept. The plan sets this."""
+    """The replicated guests whose volumes on the dead node are kept. The plan of a rescue sets this."""
 
 
 @frozen(kw_only=True)

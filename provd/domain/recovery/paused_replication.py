@@ -17,7 +17,7 @@ A job deletes each volume of its guest that the guest does not use, if it has a 
 """
 
 RESERVE_PERCENT = 20
-"""The share of a pool with old volumes that stays free. A full pool stops its guests."""
+"""The share of a ZFS storage that stays free while its pool has old volumes. A full pool stops its guests."""
 
 MAY_STAY_OFF = "`provd status` says if a node has to stay off"
 """It follows the advice to start a node in messages that do not know whether a job points at that node."""
@@ -114,6 +114,8 @@ class PausedReplication:
     """The jobs that are back, but have not completed their first run."""
     ignored_service: str = ""
     """Its HA service, like `vm:100`, if provd has set that to `ignored` or is about to."""
+    former_ha_state: str = "started"
+    """The state that this service gets back, unless its guest runs by then."""
 
     @property
     def label(self) -> str:
@@ -136,12 +138,17 @@ class PausedReplication:
         return sorted({job.target for job in (*self.owed_jobs, *self.copying) if job.was_enabled})
 
     @property
+    def full_nodes(self) -> list[str]:
+        """The nodes that had no room for a new replica."""
+        return [job.target for job in self.jobs if job.lacks_room]
+
+    @property
     def consequence(self) -> str:
         """Sentences on the replicas and the HA service that the guest lacks. Empty if it lacks neither."""
         sentences = []
         if self.without_replica:
             sentences.append(f"{self.label} has no current replica on {listed(self.without_replica)}.")
-        if full := [job.target for job in self.jobs if job.lacks_room]:
+        if full := self.full_nodes:
             sentences.append(f"There is no room for a new one on {listed(full)}, so you have to choose.")
         if self.ignored_service:
             sentences.append(f"HA ignores {self.label} until its replication works again.")

@@ -219,10 +219,9 @@ class RescuePlan:
             for guest in self.guests
             if not guest.stays_behind and guest.source is not None
         )
-        kept = {old.vmid for old in self.decided_old_data if old.is_kept}
         return GuestOrders(
             guests=guests,
-            keep_old_data=tuple(sorted(kept - {order.vmid for order in guests})),
+            keep_old_data=tuple(old.vmid for old in self.decided_old_data if old.is_kept),
             old_system_is_off=self.request.old_system_is_off,
             lower_expected_votes=self.request.lower_expected_votes,
         )

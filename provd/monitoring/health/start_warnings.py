@@ -17,7 +17,6 @@ from provd.domain.text.wording import listed
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.read.probe import ClusterView
 from provd.store.database import Store
-from provd.store.recovery import discarded_old_data
 
 READ_SECONDS = 10.0
 _MAY_BE_OFF = (Contact.OFFLINE, Contact.SILENT, Contact.UNKNOWN)
@@ -73,10 +72,8 @@ class StartWarnings:
 
     async def _warning(self, view: ClusterView, node: str) -> str:
         """Return what a start of the node would discard, with the way to keep it. Raises `ClusterFailed`."""
-        discarded = self.store.read(discarded_old_data.everyone)
-        wanted = [job for job in view.jobs or () if (node.lower(), job.guest) not in discarded]
-        turned = await find_reversed_jobs(self.admin, evolve(view, jobs=wanted), node)
-        jobs = [*turned, *(job for job in wanted if job.source == node and will_reverse(view, job))]
+        turned = await find_reversed_jobs(self.admin, view, node)
+        jobs = [*turned, *(job for job in view.jobs or () if job.source == node and will_reverse(view, job))]
         if not jobs:
             return ""
         if not view.is_quorate:

@@ -67,14 +67,14 @@ def let_stay(change: Change, host_id: HostId, vmid: int, by: str) -> None:
 def discard(change: Change, host_id: HostId, words: Collection[str], by: str) -> None:
     """Stop protecting the old volumes that `words` name. It deletes none, but a job may overwrite them.
 
-    The ID of a guest with paused replication also means the volumes that provd has not seen yet. Raises
+    The ID of a paused guest without recorded volumes means those that provd has not seen yet. Raises
     `Conflict` during a rescue or failback of the host, and `NotFound` for an unknown volume.
     """
     db, name = change.db, idle_host(change.db, host_id)
     paused = {vmid for host, vmid in unfinished_steps.guests_with_paused_replication(db) if host == name}
-    vmids = {vmid for vmid in paused if str(vmid) in words}
     recorded = failback.old_volumes(db, host_id)
-    unseen = vmids - {spare.guest.vmid for spare in recorded}
+    unseen = {vmid for vmid in paused if str(vmid) in words} - {spare.guest.vmid for spare in recorded}
+    vmids = set(unseen)
     messages = [f"{by} discarded the old data of guest {vmid} on {name}" for vmid in sorted(unseen)]
     for spare in chosen(recorded, set(words) - set(map(str, unseen)), name):
         failback.forget_volume(db, host_id, spare.volume.name)

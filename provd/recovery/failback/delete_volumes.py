@@ -37,7 +37,7 @@ async def delete_old_volumes(
         name = spare.volume.name
         if observed.home.has(name) is not False:
             await output_of(run_on_node(admin, node), shell('pvesm free "$1"', name))
-        # `pvesm free` can exit with 0 although its task has failed.
+        # That command can exit with 0 although its task has failed.
         if (await observe_home(admin, host, [spare.guest])).home.has(name) is not False:
             raise ClusterFailed(f"{name} may still be on {node}. See the task log of that node")
         await fleet.change(partial(_forget, host, name, by))

@@ -131,8 +131,7 @@ class Planner:
         if why := self.closed.get(stored.node.lower()) or self.closed.get(home.node.lower()):
             return evolve(plan, obstacle=why)
         paused = self.observation.view.paused.get(guest.vmid)
-        full = [job.target for job in paused.jobs if job.lacks_room] if paused else []
-        if home.node in full and stored.node != home.node:
+        if paused is not None and home.node in paused.full_nodes and stored.node != home.node:
             advice = f"see `provd host unfinished {home.node.lower()}`"
             return evolve(plan, obstacle=f"{home.node} has no room for it beside the old volumes: {advice}")
         if lock != "create":

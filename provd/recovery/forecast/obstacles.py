@@ -3,7 +3,7 @@
 from collections.abc import Iterator, Mapping
 
 from provd.domain.checks import Check, Result
-from provd.domain.guests.recovery_options import MissingRoom
+from provd.domain.guests.recovery_options import ADD_OTHER_NODES, MissingRoom
 from provd.domain.recovery.forecast.result import Effect, GuestForecast, Severity, Way
 from provd.domain.recovery.paused_replication import MAY_STAY_OFF, PausedReplication
 from provd.domain.recovery.rescue import PlannedGuest, RescuePlan
@@ -118,7 +118,7 @@ def of_limited_storages(death: AssumedDeath, guests: Mapping[int, GuestForecast]
                 severity=Severity.NOTE,
                 message=f"A rescue cannot take {listed([guest.label for guest in saved], 8)}, because no "
                 f"other node may use the backup storage {name}.",
-                advice=f"Under Datacenter > Storage in Proxmox VE, edit {name}, and add the other nodes.",
+                advice=ADD_OTHER_NODES.format(name),
                 guests=tuple(guest.vmid for guest in saved),
             )
 

@@ -14,7 +14,7 @@ def of_missing_replicas(db: Db) -> list[Alert]:
 
 def _alert(db: Db, paused: PausedReplication) -> Alert:
     """Return the alert of one guest. A lack of room is urgent, because only the owner can end it."""
-    full = {f"no room on {job.target}" for job in paused.jobs if job.lacks_room}
+    full = {f"no room on {node}" for node in paused.full_nodes}
     hosts = listed_on(db, paused.vmid)
     return Alert(
         name="no_replica",
@@ -23,5 +23,5 @@ def _alert(db: Db, paused: PausedReplication) -> Alert:
         action=host_action(hosts[0], "See why", "unfinished", "#leftovers") if hosts else CHECK_PROVD,
         is_urgent=bool(full),
         facts=frozenset({*paused.without_replica, *full}),
-        can_accept=True,
+        can_accept=not paused.ignored_service,
     )

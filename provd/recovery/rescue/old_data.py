@@ -21,7 +21,8 @@ def old_data_of(
             continue
         affected = guests[row.vmid]
         if row.verdict is Verdict.DONE or (affected.guest.has_moved and affected.guest.is_whole):
-            is_open = row.vmid in facts.with_reversed_job and row.vmid not in facts.discarded
+            is_repeated = request.discard_old_data and row.vmid in facts.discarded
+            is_open = row.vmid in facts.with_reversed_job and not is_repeated
         else:
             is_open = bool(row.target and facts.replica_nodes.get(row.vmid))
         if is_open:
@@ -73,8 +74,8 @@ def _costs(node: str, kept: Sequence[OldData]) -> Iterator[Check]:
     yield warning(
         "old data",
         f"provd keeps the volumes of {_names(kept)} on {node}, which may have newer data. New replicas "
-        f"beside them need up to {amounts}, plus their snapshots. A job waits for your choice if less than "
-        f"{RESERVE_PERCENT}% of its pool would stay free.",
+        f"beside them need up to {amounts}, plus ZFS snapshots. A job waits for your choice if less than "
+        f"{RESERVE_PERCENT}% of its storage would stay free.",
         advice=_other_choice(node, kept),
     )
     jobs = f"provd removes their jobs to {node} until it is back."
@@ -84,7 +85,7 @@ def _costs(node: str, kept: Sequence[OldData]) -> Iterator[Check]:
     if managed := [guest for guest in kept if guest.has_ha]:
         yield warning(
             "ha",
-            f"HA ignores {_names(managed)} until the copy to {node} has ended, so that it starts no guest "
+            f"HA ignores {_names(managed)} until all replicas are complete, so that it starts no guest "
             "from an old volume. Meanwhile it does not restart such a guest after a failure or a reboot.",
         )
 

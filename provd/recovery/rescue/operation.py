@@ -26,7 +26,6 @@ from provd.store.cluster import signs_of_life
 from provd.store.guests import guest_orders, guest_progress
 from provd.store.host_changes import Change
 from provd.store.recovery import discarded_old_data
-from provd.store.unfinished_steps import paused_replication_step
 
 
 def _start(
@@ -54,7 +53,7 @@ def _start(
                 f"or choose another node for guest {order.vmid}"
             )
     guest_orders.put_orders(change.db, operation.id, orders)
-    discarded_old_data.forget(change.db, host.id, options.kept)
+    discarded_old_data.forget(change.db, host.id, orders.keep_old_data)
     discarded_old_data.add(change.db, host.id, options.discarded)
     waiting = (GuestProgress(order.vmid, GuestStage.WAITING, order.target) for order in pending)
     guest_progress.put(change.db, operation.id, *waiting, *options.already_running, *options.stay_behind)
@@ -95,9 +94,11 @@ async def _recover(context: Context) -> str:
     if orders.lower_expected_votes:
         is_off = declared_off and not await confirmation.why_ended(context)
         await lower_votes(context, declared_off=is_off)
-    problems = await _keep_old_data(context, orders.keep_old_data)
-    problems += await carry_out(context, orders.guests, declared_off=declared_off)
     ordered = [order.vmid for order in orders.guests]
+    if ordered:  # Their restores can take hours. The second call reports what fails here.
+        await _keep_old_data(context, set(orders.keep_old_data).difference(ordered))
+    problems = await carry_out(context, orders.guests, declared_off=declared_off)
+    problems += await _keep_old_data(context, orders.keep_old_data)
     rescued = {order.vmid for order in orders.guests if order.target}
     await context.fleet.change(partial(_mark_unmoved, context, rescued))
     advice = [_next_step(context)] if problems and rescued else []
@@ -138,17 +139,18 @@ def _next_step(context: Context) -> str:
 
 
 async def _keep_old_data(context: Context, vmids: Collection[int]) -> list[str]:
-    """Keep the old data of guests that have left the dead node already, and return the problems."""
+    """Keep the old data of those guests that have left the dead node, and return the problems."""
     if not vmids:
         return []
     try:
         await context.services[ReplicationGuard].keep_old_data(context.host, vmids)
+        jobs = await context.services.admin.replication_jobs(None, avoid=context.node)
     except (ClusterFailed, SshFailed) as exc:
         return [f"replication can still overwrite old data on {context.node} ({exc})"]
     return [
-        f"provd has not kept the old data of guest {vmid}: its job to {context.node} has run or changed"
-        for vmid in vmids
-        if not context.has_unfinished(paused_replication_step(vmid))
+        f"provd has not kept the old data of guest {job.guest}, because its job to {job.target} has run"
+        for job in jobs
+        if job.guest in vmids and job.target.lower() == context.host.hostname
     ]
 
 

@@ -16,5 +16,3 @@ class RescueOptions(OperationOptions):
     """The guests that the owner wants started, and that run already."""
     discarded: tuple[int, ...] = ()
     """The guests whose old data on the dead node replication may overwrite."""
-    kept: tuple[int, ...] = ()
-    """The guests whose old data is kept, whatever the owner has chosen before."""

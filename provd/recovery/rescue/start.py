@@ -135,10 +135,9 @@ class Rescues:
             for guest in behind
         )
         options = RescueOptions(
-            orders=orders,
+            orders=evolve(orders, keep_old_data=plan.orders().keep_old_data),
             stay_behind=tuple(staying),
             discarded=tuple(old.vmid for old in plan.decided_old_data if not old.is_kept),
-            kept=tuple(old.vmid for old in plan.decided_old_data if old.is_kept),
         )
         return await self.operations.start_on(list_guests, Kind.GUESTS, by, options)
 

@@ -165,7 +165,9 @@ def _volume_view(spare: Spare, planner: Planner, *, is_spare: bool) -> OldVolume
     if can_use and (clients := ", ".join(map(str, planner.clients(guest.vmid)))):
         message += f" A change also restarts the guests that use its storage: {clients}."
     if is_spare and stored is not None and stored.node != observation.home.node:
-        message += f" To use the old one, first migrate the guest to {observation.home.node}."
+        paused, home = observation.view.paused.get(guest.vmid), observation.home.node
+        room = "make room, and " if paused is not None and home in paused.full_nodes else ""
+        message += f" To use the old one, first {room}migrate the guest to {home}."
     return {
         "volume": old.name,
         "vmid": guest.vmid,

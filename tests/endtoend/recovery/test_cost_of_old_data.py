@@ -9,9 +9,10 @@ import trio
 
 from deploy.lab.cluster import contents, ha, ha_rounds, replication, space, transfers
 from deploy.lab.cluster.state import Guest, HaResource, HaRule, ReplicationJob
-from deploy.lab.runtime import true_time
+from deploy.lab.runtime import true_time, wait_for_change
 from endtoend.recovery.faulty_programs import faulty
 from endtoend.recovery.test_old_volumes import DISK, HOST, replicated
+from provd.cluster.guests.actions import GuestActions
 
 pytestmark = pytest.mark.simulated
 
@@ -66,7 +67,12 @@ async def test_ha_fails_back_only_when_the_new_replica_is_complete(tmp_path):
         assert lab.guest.node == "pve3"
         assert lab.targets == {"pve1": True, "pve2": True}
         assert volumes_on(lab, "pve2") == {DISK: "after the rescue"}
-        await lab.provd("host volumes pve3 --give-up 200 --delete -y", status=1)
+        [old] = volumes_on(lab, "pve3").keys() - {DISK}
+        with lab.world.cluster.edit() as state:
+            state.guests[0].config["scsi1"] = old
+        await lab.provd("host volumes pve3 --give-up 100 --delete -y", status=1)
+        with lab.world.cluster.edit() as state:
+            del state.guests[0].config["scsi1"]
         lab.world.judge.data.accept_loss(100)
         await lab.provd("host volumes pve3 --give-up 100 --delete -y")
         assert volumes_on(lab, "pve3") == {DISK: "after the rescue"}
@@ -107,7 +113,7 @@ async def test_ha_starts_no_stale_volume_while_provd_is_down(tmp_path, chosen_by
             ha.recover(state, "pve2")
         assert lab.guest.node == "pve2"
         await lab.world.member_up("pve2")
-        lab.type("qm start 100")
+        lab.type("qm stop 100")
         await lab.world.start()
         await lab.until_nothing_is_left()
         assert lab.targets == {"pve3": True}
@@ -125,6 +131,35 @@ async def test_no_job_goes_before_ha_ignores_its_guest(tmp_path):
             assert lab.targets == {"pve1": True, "pve3": True}
         await lab.until_targets(pve1=True)
         assert ha_state(lab) == "ignored"
+
+
+async def test_a_rescue_that_waits_for_ha_keeps_the_old_data_even_if_its_first_attempt_is_lost(tmp_path):
+    async with replicated(tmp_path) as lab:
+        lab.add_to_ha()
+        await lab.die()
+        with patch.object(GuestActions, "keep_old_data"):
+            await lab.provd("host rescue pve3 --old-system-is-off -y")
+            lab.take_over("pve2")
+            operation = partial(lab.world.call, "GET", "/api/operations/1")
+            ended = await lab.world.when(operation, lambda found: found["outcome"])
+        assert ended["outcome"] == "done"
+        assert lab.targets == {"pve1": True}
+        assert ha_state(lab) == "ignored"
+
+
+async def test_ha_also_ignores_a_guest_that_stays_off_and_gets_its_state_back(tmp_path):
+    async with replicated(tmp_path) as lab:
+        with lab.world.cluster.edit() as state:
+            state.ha_resources.append(HaResource(sid="vm:100", node="pve3", state="disabled"))
+            state.guests[0].status = "stopped"
+            del state.guests[0].config["onboot"]
+        await lab.provd("cluster check")
+        await lab.die()
+        await lab.rescue()
+        assert ha_state(lab) == "ignored"
+        await lab.world.power_on_member(lab.machine)
+        await lab.until_nothing_is_left()
+        assert ha_state(lab) == "disabled"
 
 
 async def test_a_second_replica_stays_in_use_although_it_is_newer(tmp_path):
@@ -203,17 +238,45 @@ async def test_discarded_old_data_costs_neither_a_job_nor_ha_and_holds_for_one_o
             lab.take_over("pve2")
         if when == "after keeping it":
             await lab.keep()
-            await lab.provd("host volumes pve3 --give-up 100 -y")
+            advice = await lab.until_unfinished("`provd (host volumes .*?)`")
+            await lab.provd(f"{advice[1]} -y")
             await lab.until_nothing_is_left()
         else:
             await lab.provd("host rescue pve3 --discard-old-data --old-system-is-off -y --wait")
-        await lab.rescue()
+        lab.write("after the rescue")
+        again = await lab.world.call("POST", f"{HOST}/rescue?dry_run=true", {"discard_old_data": True})
+        assert again["old_data"] == []
         assert lab.targets == {"pve1": True, "pve3": True}
         assert when == "in the rescue" or ha_state(lab) == "started"
         await lab.world.power_on_member(lab.machine)
         lab.run_jobs()
         assert volumes_on(lab, "pve3") == {DISK: "after the rescue"}
         await lab.world.when(partial(discards, lab), lambda rows: not rows)
+
+
+async def test_discarded_old_data_can_be_kept_until_the_node_is_back(tmp_path):
+    async with replicated(tmp_path) as lab:
+        await lab.die()
+        await lab.provd("host rescue pve3 --discard-old-data --old-system-is-off -y --wait")
+        await lab.rescue()
+        await lab.world.power_on_member(lab.machine)
+        await lab.until_nothing_is_left()
+        assert sorted(volumes_on(lab, "pve3").values()) == ["after the rescue", "newest"]
+
+
+async def test_ha_gets_a_restored_guest_back_if_its_node_never_returns(tmp_path):
+    async with replicated(tmp_path) as lab:
+        assert lab.type("vzdump 100 --storage nas --compress zstd") == 0
+        with lab.world.cluster.edit() as state:
+            state.ha_resources.append(HaResource(sid="vm:100", node="pve3", state="disabled"))
+        await lab.die()
+        await lab.rescue()
+        for command, options in (("volumes", "-y"), ("remove", "-y --wait")):
+            advice = await lab.until_unfinished(f"`provd (host {command} .*?)`")
+            await lab.provd(f"{advice[1]} {options}")
+        with trio.fail_after(lab.world.patience):
+            while ha_state(lab) != "started":
+                await wait_for_change(0.2)
 
 
 async def discards(lab):

@@ -75,6 +75,7 @@ async def test_a_restore_and_a_start_count_only_if_they_had_their_effect(tmp_pat
         await world.power_on_member(machine)
         with world.cluster.edit() as state:
             state.storages[-1].backups["nas:backup/vzdump-qemu-103-2026_01_01-03_00_00.vma"] = true_time()
+            state.replication.clear()  # HA would ignore a guest whose job is paused.
         await actions(world)
         file = '"$PROVD_ROOT/etc/pve/nodes/pve3/lxc/102.conf"'
         without_disks = f"cp {file}.restoring {file}; exit"

@@ -26,8 +26,8 @@ def replication(facts: Facts) -> Check | None:
     old_data = ""
     if not facts.member.online and any(job.target == facts.member.name for job in jobs):
         old_data = (
-            "If one of them has started from its replica, provd keeps its old volumes, and HA ignores it "
-            f"meanwhile. `provd host rescue {facts.name} --dry-run` shows the cost, and the other choice. "
+            "If one of them has started from its replica, provd keeps its old volumes unless you have "
+            f"discarded them, and HA ignores it meanwhile. See `provd host rescue {facts.name} --dry-run`. "
         )
     return facts.untested(
         Untested.REPLICATION,
