@@ -1,6 +1,5 @@
 """Drawn homelabs keep the invariants, whatever follows a failure. PROVD_HOMELABS=7,20-30 runs others."""
 
-
 import pytest
 
 from homelabs.builder import build

@@ -1,6 +1,5 @@
 """A few of the drawn homelabs, from Connect to the return. PROVD_HOMELABS=7,20-30 runs others."""
 
-
 import pytest
 import trio
 from attrs import evolve
