@@ -10,7 +10,7 @@ from homelabs.seeds import chosen_seeds
 
 
 @pytest.mark.simulated
-@pytest.mark.parametrize("seed", chosen_seeds("1-3"))
+@pytest.mark.parametrize("seed", chosen_seeds("1,2,6"))
 async def test_a_life_ends_the_same_with_and_without_provd(tmp_path, seed):
     life = OrdinaryLife(seed)
     async with build(tmp_path, homelab_of(life)) as site:
