@@ -76,6 +76,7 @@ def parse_guest_values(
     "--accept-missing", is_flag=True, help="With --yes, also rescue guests that lose a disk or device."
 )
 @discard_option
+@click.option("--keep-old-data", is_flag=True, help="Keep that data although you have discarded it before.")
 @old_system_option
 @lower_votes_option
 @verbose_option

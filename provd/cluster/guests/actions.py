@@ -19,7 +19,7 @@ from provd.cluster.guests.recheck import GuestObservation, GuestObserver, run_on
 from provd.cluster.guests.restore import restore, settle
 from provd.cluster.ok_to_stop.unavailable import why_takes_no_guest
 from provd.cluster.old_volumes.guard import ReplicationGuard
-from provd.cluster.old_volumes.records import record_start
+from provd.cluster.old_volumes.records import record_ha_state
 from provd.cluster.rescued_guests.record import record_rescue, restore_record
 from provd.domain.activity import Event, Level
 from provd.domain.cluster.cluster import HaService
@@ -67,6 +67,8 @@ class GuestActions:
         service = self._service(observed)
         if service is not None and service.state == "disabled":
             await self._take_from_ha(observed, service)  # A start in Proxmox VE would enable the service.
+            if (before := self.observer.first.view.service(service.vmid)) and before.state == "stopped":
+                await self._record_ha_state("stopped")
         if observed.found.guest.runs or not self.order.starts:
             await self.keep_old_data()
         return observed
@@ -120,8 +122,7 @@ class GuestActions:
                 if not await self.observer.is_running(observed):
                     refusal = one_line(done.stderr.strip()) if done.exit_status != 0 else ""
                     raise ClusterFailed(refusal or "it does not run after its start. See its task log")
-        if context.services[ReplicationGuard].has_paused_jobs(guest.vmid):
-            await context.fleet.change(partial(record_start, guest.vmid))
+        await self._record_ha_state("started")
         await self.remove_from_task_list()
         await context.report(Event.GUEST_STARTED, f"{guest.label} runs")
         return node
@@ -132,6 +133,10 @@ class GuestActions:
         if service.state == "error" and guard.has_paused_jobs(service.vmid):
             await ha.disable(self.context, service)  # HA leaves that state in no other way.
         return await guard.take_from_ha(observed.view, service)
+
+    async def _record_ha_state(self, state: str) -> None:
+        if self.order.vmid in self.context.services.admin.paused_replication:
+            await self.context.fleet.change(partial(record_ha_state, self.order.vmid, state))
 
     async def remove_from_task_list(self) -> None:
         """Remove the guest from the host's list of guests that need action."""
@@ -528,6 +533,7 @@ class GuestActions:
         It happens before the guest moves, because nothing may depend on a step after that.
         """
         guard, vmid = self.context.services[ReplicationGuard], self.order.vmid
+        await self._record_ha_state("stopped")  # It gets other data, on which only provd may start it.
         if jobs := [job.id for job in observed.view.jobs_of(vmid)]:
             await guard.pause(self.context.host, observed.stored, jobs)
             await guard.remove_jobs(vmid, is_leaving=True)

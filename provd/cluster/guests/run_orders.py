@@ -144,6 +144,7 @@ class Schedule:
             await self.context.report(
                 Event.GUEST_NOT_STARTED, f"{job.actions.label}: {job.problem}", Level.WARNING
             )
+            await job.actions.keep_old_data()
         job.tried.set()
         job.ended.set()
 

@@ -32,7 +32,6 @@ from provd.store.recovery import discarded_old_data
 
 UNDO_SECONDS = 10.0
 """How long the pause of a job waits for its undo to be written to /etc/pve."""
-_OFF_IN_HA = ("disabled", "error")
 
 
 @frozen(eq=False)
@@ -96,7 +95,7 @@ class ReplicationGuard:
 
             def record(change: Change) -> None:
                 records.record_pause(host, guest, jobs, change)
-                if takes_from_ha and service is not None and service.state not in _OFF_IN_HA:
+                if takes_from_ha and service is not None and service.state != "error":
                     records.record_ignored(service, change)
 
             await self.fleet.change(record)
@@ -119,9 +118,9 @@ class ReplicationGuard:
             return True
 
     async def _ignore(self, view: ClusterView, vmid: int) -> None:
-        """Let HA ignore the guest, if its record asks for that and HA could still start it."""
+        """Let HA ignore the guest, if its record asks for that. HA refuses it in the state `error`."""
         paused, service = self._paused(vmid), view.service(vmid)
-        if paused and paused.ignored_service and service and service.state not in _OFF_IN_HA:
+        if paused and paused.ignored_service and service and service.state != "error":
             await self._set_ignored(view, service.sid)
 
     async def _set_ignored(self, view: ClusterView, sid: str) -> None:

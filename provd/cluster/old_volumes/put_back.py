@@ -7,7 +7,7 @@ import trio
 from attrs import Factory, evolve, frozen
 
 from provd.cluster.old_volumes import records
-from provd.cluster.old_volumes.nodes import run_on_node
+from provd.cluster.old_volumes.nodes import host_of, run_on_node
 from provd.cluster.old_volumes.volumes import GuestVolumes
 from provd.cluster.replication import commands as replication
 from provd.cluster.rescued_guests import commands
@@ -49,6 +49,7 @@ class Resumption:
                 await self._resume_on(node)
             except (ClusterFailed, SshFailed, Conflict) as exc:
                 self.errors[node] = str(exc)
+        await self._drop_jobs_to_removed_nodes()
         if guest is not None and returns_to_ha:
             await self._finish(guest)
 
@@ -74,7 +75,7 @@ class Resumption:
                 await self._put_back(guest, job)
             elif job:
                 self.reasons.append(
-                    f"no job can update the old volumes on {node}, so it has to be online. If it never "
+                    f"no job can update the old volumes on {node}, so start or replace it. If it never "
                     f"returns, remove it with `provd host remove {node.lower()} --cluster remove`"
                 )
             if not any(job.target == node for job in self._paused.jobs):
@@ -126,6 +127,16 @@ class Resumption:
         await self._save(self._paused.with_job_back(job))
         if job.was_enabled and job.target in self.view.online:
             await self._run(guest, replication.schedule_command(job.id))
+
+    async def _drop_jobs_to_removed_nodes(self) -> None:
+        """Forget each paused job whose target the owner has removed from the cluster and from provd."""
+        read, paused = self.volumes.fleet.store.read, self._paused
+        if paused.unlisted_hosts or paused.listed_by:  # Its target may never have been a host.
+            return
+        for job in paused.jobs:
+            if job.target not in self._cluster_nodes and read(partial(host_of, node=job.target)) is None:
+                await self._save(self._paused.without_job(job.id))
+                await self._note(job.target, f"the job {job.id} does not come back: {job.target} was removed")
 
     async def _finish(self, guest: StoredGuest) -> None:
         """Forget the jobs whose first run has completed, and return the guest to HA after the last one."""

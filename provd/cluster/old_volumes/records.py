@@ -19,7 +19,8 @@ from provd.store.database import Db
 from provd.store.host_changes import Change
 from provd.store.recovery import discarded_old_data, failback
 
-_STATES_WHILE_OFF = {"stopped": "stopped", "stopping": "stopped", "disabled": "disabled", "error": "disabled"}
+_FORMER_STATES = {"started": "started", "starting": "started", "disabled": "disabled", "error": "disabled"}
+"""Any other state, such as `request_stop`, comes back as `stopped`, which starts nothing."""
 
 
 def unprotected(db: Db) -> dict[int, set[str]]:
@@ -132,16 +133,16 @@ def record_ignored(service: HaService, change: Change) -> None:
     paused = paused_replication.by_guest(change.db)[service.vmid]
     if paused.ignored_service:
         return
-    state = _STATES_WHILE_OFF.get(service.state, "started")
+    state = _FORMER_STATES.get(service.state, "stopped")
     save(evolve(paused, ignored_service=service.sid, former_ha_state=state), change)
     describe(service.vmid, (), (), change)
     note(service.node, f"HA ignores {service.sid} until its replication works again", change)
 
 
-def record_start(vmid: int, change: Change) -> None:
-    """Record that provd has started a guest, so that HA keeps it running once it has the guest back."""
-    if paused := paused_replication.by_guest(change.db).get(vmid):
-        save(evolve(paused, former_ha_state="started"), change)
+def record_ha_state(vmid: int, state: str, change: Change) -> None:
+    """Change the state that the guest's ignored HA service gets back."""
+    if (paused := paused_replication.by_guest(change.db).get(vmid)) and paused.ignored_service:
+        save(evolve(paused, former_ha_state=state), change)
 
 
 def note(node: str, message: str, change: Change) -> None:
@@ -210,7 +211,7 @@ def _message(paused: PausedReplication, host: Host, reasons: Sequence[str]) -> s
         text += f" HA ignores {paused.ignored_service} meanwhile."
         if not any(reasons) and any(job.target.lower() == host.hostname for job in paused.jobs):
             text += (
-                " If you need HA more than the old data, run "
+                " If you need HA more than all its old volumes there, begin with "
                 f"`provd host volumes {host.hostname} --give-up {paused.vmid}`."
             )
     return " ".join([text, *(f"It has to wait: {reason.removesuffix('.')}." for reason in reasons if reason)])

@@ -147,7 +147,8 @@ class OldVolumeWatch:
             self._visited.pop(guest, None)
             return "an operation runs on a node that has its volumes"
         is_discarded = any((node, int(guest)) in self._discarded for node in nodes)
-        if is_discarded or (paused is not None and (paused.copying or paused.ignored_service)):
+        is_any_removed = not nodes <= self._nodes(*Contact)
+        if is_discarded or (paused and (paused.copying or paused.ignored_service or is_any_removed)):
             return cluster_deferral(self.fleet.store, guest)
         is_offline = nodes and all(host_deferral(self.fleet.store, node) for node in nodes)
         return "its volumes are on nodes that are not online" if is_offline else ""

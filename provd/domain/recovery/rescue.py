@@ -43,6 +43,8 @@ class RescueRequest:
     """In a cluster of two, the survivor may decide alone."""
     discard_old_data: bool = False
     """Replication may overwrite what guests wrote on the dead node after their last replication."""
+    keep_old_data: bool = False
+    """Keep that data even if you have discarded it before."""
     old_data_of: tuple[int, ...] = ()
     """With `only_chosen`, the guests besides `guests` whose old data is kept or discarded."""
 

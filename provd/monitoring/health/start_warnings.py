@@ -17,6 +17,7 @@ from provd.domain.text.wording import listed
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.read.probe import ClusterView
 from provd.store.database import Store
+from provd.store.recovery import discarded_old_data
 
 READ_SECONDS = 10.0
 _MAY_BE_OFF = (Contact.OFFLINE, Contact.SILENT, Contact.UNKNOWN)
@@ -81,13 +82,16 @@ class StartWarnings:
         labels = {guest.vmid: guest.label for guest in view.guests}
         names = listed([labels.get(vmid, f"guest {vmid}") for vmid in sorted({job.guest for job in jobs})])
         start = f"Starting {node}" if turned else f"Once HA has recovered its guests, starting {node}"
-        return f"{start} discards what {names} wrote there after the last replication. {self._advice(node)}"
+        advice = self._advice(node, turned)
+        return f"{start} discards what {names} wrote there after the last replication. {advice}"
 
-    def _advice(self, node: str) -> str:
+    def _advice(self, node: str, jobs: Sequence[ReplicationJob]) -> str:
         if self.store.read(partial(host_of, node=node)) is None:
             return f"provd cannot keep that, because {node} is none of its hosts. {WITHOUT_PROVD}"
         connect = "" if self.admin.key is not None else "`provd cluster connect` and "
-        commands = f"{connect}`provd host rescue {node.lower()}`"
+        discarded = self.store.read(discarded_old_data.everyone)
+        option = " --keep-old-data" if any((node.lower(), job.guest) in discarded for job in jobs) else ""
+        commands = f"{connect}`provd host rescue {node.lower()}{option}`"
         return f"To keep that, first run {commands}. Otherwise you can start it."
 
 

@@ -121,6 +121,8 @@ def _check_request(facts: RescueFacts, request: RescueRequest) -> None:
 
     A backup for a guest whose disks have survived is refused too.
     """
+    if request.keep_old_data and request.discard_old_data:
+        raise Invalid("either keep or discard the old data", "keep_old_data")
     known, chosen = {guest.vmid: guest for guest in facts.guests}, [choice.vmid for choice in request.guests]
     for field, vmids in (("leave_out", request.leave_out), ("guests", chosen)):
         if unknown := [str(vmid) for vmid in vmids if vmid not in known]:

@@ -21,8 +21,8 @@ def old_data_of(
             continue
         affected = guests[row.vmid]
         if row.verdict is Verdict.DONE or (affected.guest.has_moved and affected.guest.is_whole):
-            is_repeated = request.discard_old_data and row.vmid in facts.discarded
-            is_open = row.vmid in facts.with_reversed_job and not is_repeated
+            is_settled = row.vmid in facts.discarded and not request.keep_old_data
+            is_open = row.vmid in facts.with_reversed_job and not is_settled
         else:
             is_open = bool(row.target and facts.replica_nodes.get(row.vmid))
         if is_open:

@@ -16,6 +16,7 @@ from provd.domain.guests.guest_progress import NOT_RESCUED, GuestProgress, Guest
 from provd.domain.hosts import Host
 from provd.domain.lifecycle import State
 from provd.domain.operations import Operation
+from provd.domain.recovery.paused_replication import MAY_STAY_OFF
 from provd.domain.text.wording import capitalized, listed
 from provd.operations.context import Context, Services
 from provd.operations.definition import Definition, Phase
@@ -142,15 +143,19 @@ async def _keep_old_data(context: Context, vmids: Collection[int]) -> list[str]:
     """Keep the old data of those guests that have left the dead node, and return the problems."""
     if not vmids:
         return []
+    guard, node = context.services[ReplicationGuard], context.node
     try:
-        await context.services[ReplicationGuard].keep_old_data(context.host, vmids)
-        jobs = await context.services.admin.replication_jobs(None, avoid=context.node)
+        await guard.keep_old_data(context.host, vmids)
+        jobs = await context.services.admin.replication_jobs(None, avoid=node)
     except (ClusterFailed, SshFailed) as exc:
-        return [f"replication can still overwrite old data on {context.node} ({exc})"]
+        return [f"replication can still overwrite old data on {node} ({exc})"]
+    progress = context.store.read(lambda db: guest_progress.of(db, context.operation.id))
+    unmoved = {guest.vmid for guest in progress if guest.stage is not GuestStage.DONE or guest.node == node}
+    exposed = {job.guest for job in jobs if job.target.lower() == node.lower()}
     return [
-        f"provd has not kept the old data of guest {job.guest}, because its job to {job.target} has run"
-        for job in jobs
-        if job.guest in vmids and job.target.lower() == context.host.hostname
+        f"provd has not kept the old data of guest {vmid}. If {node} is off, leave it off and try again"
+        for vmid in vmids
+        if vmid in exposed or not (vmid in unmoved or guard.has_paused_jobs(vmid))
     ]
 
 
@@ -160,6 +165,8 @@ def _on_cancel(context: Context) -> Iterator[str]:
     if context.has_unfinished(unfinished.SETTLE_RESCUE.name):
         yield f"If such a restore fails, its guest goes back to {context.node}."
         yield "Its HA service and its replication jobs, if it has any, stay disabled."
+    if context.store.read(lambda db: guest_orders.orders(db, context.operation.id)).keep_old_data:
+        yield f"Old data may not be kept yet. {MAY_STAY_OFF}."
     yield "Guests that do not run stay on the list."
 
 

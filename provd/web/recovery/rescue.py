@@ -83,6 +83,7 @@ class ConfirmationView(TypedDict):
     old_system_is_off: bool
     lower_expected_votes: bool
     discard_old_data: bool
+    keep_old_data: bool
     old_data_of: Sequence[int]
 
 
@@ -155,6 +156,7 @@ def rescue_view(plan: RescuePlan) -> RescueView:
             "old_system_is_off": plan.request.old_system_is_off,
             "lower_expected_votes": plan.request.lower_expected_votes,
             "discard_old_data": plan.request.discard_old_data,
+            "keep_old_data": plan.request.keep_old_data,
             "old_data_of": [old.vmid for old in plan.old_data],
         },
     }

@@ -70,7 +70,7 @@ async def test_ha_fails_back_only_when_the_new_replica_is_complete(tmp_path):
         [old] = volumes_on(lab, "pve3").keys() - {DISK}
         with lab.world.cluster.edit() as state:
             state.guests[0].config["scsi1"] = old
-        await lab.provd("host volumes pve3 --give-up 100 --delete -y", status=1)
+        await lab.world.call("POST", f"{HOST}/return/give-up", {"volumes": [old], "delete": True}, expect=409)
         with lab.world.cluster.edit() as state:
             del state.guests[0].config["scsi1"]
         lab.world.judge.data.accept_loss(100)
@@ -162,6 +162,29 @@ async def test_ha_also_ignores_a_guest_that_stays_off_and_gets_its_state_back(tm
         assert ha_state(lab) == "disabled"
 
 
+@pytest.mark.parametrize(("before", "after"), [("request_stop", "stopped"), ("disabled", "disabled")])
+async def test_a_guest_that_ha_has_moved_while_it_was_off_is_not_started(tmp_path, before, after):
+    async with replicated(tmp_path) as lab:
+        with lab.world.cluster.edit() as state:
+            state.ha_resources.append(HaResource(sid="vm:100", node="pve3", state=before))
+            state.guests[0].status = "stopped"
+            del state.guests[0].config["onboot"]
+        await lab.provd("cluster check")
+        await lab.die()
+        await lab.keep()
+        assert ha_state(lab) == "ignored"
+        await lab.world.power_on_member(lab.machine)
+        await lab.until_nothing_is_left()
+        assert ha_state(lab) == after
+
+
+async def test_an_order_to_keep_old_data_fails_if_the_guest_is_back_on_its_node(tmp_path):
+    async with replicated(tmp_path) as lab:
+        order = {"guests": [], "keep_old_data": [100]}
+        ended = await lab.world.until_over(await lab.world.call("POST", f"{HOST}/guests", order, expect=202))
+        assert "has not kept the old data of guest 100" in ended["cause"]
+
+
 async def test_a_second_replica_stays_in_use_although_it_is_newer(tmp_path):
     async with replicated(tmp_path) as lab:
         lab.add_to_ha()
@@ -243,9 +266,7 @@ async def test_discarded_old_data_costs_neither_a_job_nor_ha_and_holds_for_one_o
             await lab.until_nothing_is_left()
         else:
             await lab.provd("host rescue pve3 --discard-old-data --old-system-is-off -y --wait")
-        lab.write("after the rescue")
-        again = await lab.world.call("POST", f"{HOST}/rescue?dry_run=true", {"discard_old_data": True})
-        assert again["old_data"] == []
+        await lab.rescue()
         assert lab.targets == {"pve1": True, "pve3": True}
         assert when == "in the rescue" or ha_state(lab) == "started"
         await lab.world.power_on_member(lab.machine)
@@ -258,7 +279,12 @@ async def test_discarded_old_data_can_be_kept_until_the_node_is_back(tmp_path):
     async with replicated(tmp_path) as lab:
         await lab.die()
         await lab.provd("host rescue pve3 --discard-old-data --old-system-is-off -y --wait")
-        await lab.rescue()
+        lab.write("after the rescue")
+        command = "host rescue pve3 --keep-old-data"
+        await lab.world.when(
+            partial(lab.world.call, "GET", "/api/health"), lambda found: command in str(found)
+        )
+        await lab.provd(f"{command} -y --wait")
         await lab.world.power_on_member(lab.machine)
         await lab.until_nothing_is_left()
         assert sorted(volumes_on(lab, "pve3").values()) == ["after the rescue", "newest"]
@@ -271,12 +297,14 @@ async def test_ha_gets_a_restored_guest_back_if_its_node_never_returns(tmp_path)
             state.ha_resources.append(HaResource(sid="vm:100", node="pve3", state="disabled"))
         await lab.die()
         await lab.rescue()
+        lab.world.expected_violations = ["I5"]  # The job to pve3 goes with that node.
         for command, options in (("volumes", "-y"), ("remove", "-y --wait")):
             advice = await lab.until_unfinished(f"`provd (host {command} .*?)`")
             await lab.provd(f"{advice[1]} {options}")
         with trio.fail_after(lab.world.patience):
-            while ha_state(lab) != "started":
+            while lab.world.rows("SELECT 1 FROM paused_replication"):
                 await wait_for_change(0.2)
+        assert ha_state(lab) == "started"
 
 
 async def discards(lab):
