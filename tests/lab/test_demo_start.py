@@ -84,6 +84,16 @@ def test_names_the_program_that_has_ended_and_keeps_the_log(tmp_path, program, s
     assert set(tmp_path.iterdir()) == {tmp_path / "bin", log}
 
 
+def test_a_single_run_takes_a_port_that_no_outgoing_connection_gets(tmp_path):
+    python = f"""#!/bin/sh
+        case "$2 $3" in "deploy.lab check") echo "$@" >&2; exit 1;; esac
+        exec "{sys.executable}" "$@"
+        """
+    write_file(tmp_path / "bin/python", python, 0o755)
+    messages = failed_demo(tmp_path, "--once", PROVD_VENV=str(tmp_path), PROVD_PORT="")
+    assert int(messages.split()[-1]) in range(20_000, 32_000)
+
+
 def test_a_silent_command_shows_progress_and_keeps_its_exit_status():
     script = f'. "{DEPLOY}/environment.sh"; with_progress sh -c "cat; exit 7"'
     with subprocess.Popen(["bash", "-c", script], stdin=subprocess.PIPE, stderr=subprocess.PIPE) as shell:
