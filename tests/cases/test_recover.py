@@ -4,6 +4,8 @@ import re
 from contextlib import asynccontextmanager
 from pathlib import Path
 
+import pytest
+
 from cases.building import build_case, without_cds
 from cases.case_file import read_case
 from cases.terminal import Terminal
@@ -111,6 +113,39 @@ async def test_a_script_locks_out_no_node_that_has_the_only_data_of_a_guest(tmp_
         assert await kinds(terminal) == ["guests", "homecoming"]
 
 
+PHOTOS = "memory: 512", "mp0: local-lvm:vm-100-disk-1,mp=/photos,size=8G"
+DETACHED = "memory: 512", "unused0: local-lvm:vm-100-disk-1"
+HOST_PATH = "memory: 512", "lxc.mount.entry: /srv/photos photos none bind 0 0"
+UNREAD = "export /pve", "export /pve\n    nodes pve1"
+STANDALONE = ("qdevice: 192.0.2.3\n", ""), ("  pve2: {}\n", "")
+
+
+@pytest.mark.parametrize(
+    ("changes", "key"),
+    [
+        ((PHOTOS, UNREAD), "mp0"),
+        ((DETACHED,), "unused0"),
+        ((DETACHED, *STANDALONE), "unused0"),
+        ((HOST_PATH, *STANDALONE), "lxc.mount.entry"),
+    ],
+)
+async def test_a_script_stops_for_the_unsaved_part_of_a_guest(tmp_path, changes, key):
+    async with build_case(tmp_path / "lab", case_with(tmp_path, *changes)) as site:
+        terminal, is_standalone = Terminal(site), len(site.machines) == 1
+        await terminal.connect()
+        await terminal.run("recovery check pve1")
+        await site.world.power_off(site.machines["pve1"])
+        status, said = await terminal.run(f"{RECOVER} {'--all-nodes-are-off' if is_standalone else OFF} {GO}")
+        assert (status, "replacement" in await kinds(terminal)) == (3, False)
+        assert f"old system: {key} of CT 100 (wiki). The rest of CT 100 (wiki) comes back." in said
+        assert ["its cluster" in said, "rejoin" in said] == [not is_standalone] * 2
+        assert "--yes stops" not in (await terminal.run(f"{RECOVER} --dry-run --accept-missing"))[1]
+        await terminal.run("recovery check")
+        await terminal.run(f"recovery expendable 100 {key}")
+        await terminal.run("recovery check")
+        assert "--yes stops" not in (await terminal.run(f"{RECOVER} --dry-run"))[1]
+
+
 async def test_a_single_node_gets_its_guests_back_and_a_loss_is_a_failure(tmp_path):
     others = "".join(
         f"      lxc/{vmid}.conf: |\n        hostname: {name}\n        onboot: {starts}\n"
@@ -206,7 +241,11 @@ async def test_the_plans_explain_a_limited_storage_and_a_mount_point_from_run(tm
         assert ("edit nas, and add the other nodes" in said, "mount its disk" in said) == (True, False)
         with site.world.cluster.edit() as state:
             contents.storage_of(state, "nas").nodes.append("pve2")
-        assert "CT 100 (wiki): to pve2" in (await terminal.run(f"host rescue pve1 {OFF} --dry-run"))[1]
+        _, said = await terminal.run(f"host rescue pve1 {OFF} --dry-run")
+        assert ("CT 100 (wiki): to pve2" in said, "/run/agent was in the memory of pve1" in said) == (
+            True,
+            True,
+        )
         wiki, _ = (await terminal.read(f"host replace pve1 {OFF} --dry-run"))["guests"]
         assert "mp0 is in its node's memory" in wiki["message"]
         assert ("lacks" in wiki["message"], wiki["only_on_old_system"]) == (False, [])

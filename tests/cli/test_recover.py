@@ -162,7 +162,7 @@ def test_the_replacement_leaves_out_a_guest_that_may_have_newer_data():
     ],
 )
 def test_a_script_stops_for_data_whose_loss_nobody_has_accepted(backup, marked, options, stops):
-    guest = TASK | {"backup": backup, "replica": None, "only_on_old_system": ["mp0", "mp1"]}
+    guest = TASK | {"partly_saved": bool(backup), "only_on_old_system": ["mp0", "mp1"]}
     client = Mock(get=lambda _: {"expendable": [{"vmid": 100, "key": key} for key in marked]})
     with pytest.raises(Blocked, match="add: --abandon-guest 100") if stops else nullcontext():
         recovery(client, **options)._warn_of_stranded({"hostname": "pve1", "guests": [guest]})

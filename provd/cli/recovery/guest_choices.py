@@ -21,7 +21,7 @@ def restorable(report: Json) -> list[int]:
 def stranded(report: Json, marks: list[Json], *, accepts_missing: bool) -> list[Json]:
     """Return the guests of a replacement with data that only the old system has, and that is not expendable.
 
-    With `accepts_missing`, a guest does not count if a backup or replica has a part of it.
+    With `accepts_missing`, a guest does not count if it can come back without that data.
     """
     expendable = {(mark["vmid"], mark["key"]) for mark in marks}
     return [
@@ -29,7 +29,7 @@ def stranded(report: Json, marks: list[Json], *, accepts_missing: bool) -> list[
         for guest in report["guests"]
         if any((guest["vmid"], key) not in expendable for key in guest.get("only_on_old_system", ()))
         and (guest["vmid"], "") not in expendable
-        and not (accepts_missing and (guest["backup"] or guest["replica"]))
+        and not (accepts_missing and guest["partly_saved"])
     ]
 
 

@@ -47,7 +47,8 @@ WAYS = {
 @click.option(
     "--accept-missing",
     is_flag=True,
-    help="With --yes, also rescue or start guests without a disk, a device, or data that their backup lacks.",
+    help="With --yes, also rescue or start guests without a disk, a device, or data that their backup lacks. "
+    "Also replace the node although only its old system has a part of a guest's data.",
 )
 @click.option(
     "--abandon-guest",
@@ -286,7 +287,8 @@ class Recovery:
 
     def _replacement_warning(self, report: Json) -> str:
         """Return what the replacement makes final, and the guests for which --yes does not confirm it."""
-        warning = f"The replacement {replace.lockout(report)}. A repaired old system cannot rejoin."
+        limit = "must then stay off the network" if report.get("standalone") else "cannot rejoin"
+        warning = f"The replacement {replace.lockout(report)}. A repaired old system {limit}."
         if stranded := self._stranded(report):
             warning += f" {_only_data(stranded)} So --yes stops before the replacement."
         return warning
@@ -534,9 +536,12 @@ class Recovery:
 
 
 def _only_data(stranded: list[Json]) -> str:
-    """Return the sentence that names the volumes which only the old system has."""
+    """Return the sentences that name the volumes which only the old system has, and what comes back."""
     volumes = (f"{', '.join(guest['only_on_old_system'])} of {guest_label(guest)}" for guest in stranded)
-    return f"provd knows of no backup or replica of this data in the old system: {'; '.join(volumes)}."
+    text = f"provd knows of no backup or replica of this data in the old system: {'; '.join(volumes)}."
+    if partly_saved := [guest_label(guest) for guest in stranded if guest["partly_saved"]]:
+        text += f" The rest of {' and '.join(partly_saved)} comes back."
+    return text
 
 
 def _may_be_reset(cluster: Json) -> bool:

@@ -221,7 +221,9 @@ def confirm_replacement(report: Json, body: Json, yes: bool) -> None:
 
 
 def lockout(report: Json) -> str:
-    """Return what a replacement does to the cluster, as a clause without a subject."""
+    """Return what a replacement does to the old system, as a clause without a subject."""
+    if report.get("standalone"):
+        return f"gives the name and address of {report['hostname']} to a new system"
     effect = "makes {} the only node of" if report.get("last_node") else "locks the old {} out of"
     return f"{effect.format(report['hostname'])} its cluster"
 

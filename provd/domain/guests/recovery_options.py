@@ -302,8 +302,10 @@ class GuestRecovery:
     """The replica from which provd can start the guest."""
     had_no_backup: bool = False
     """provd cannot search for one yet, but the last forecast saw none that would survive."""
-    had_backup: bool = False
-    """provd cannot search for one yet, but the last forecast saw one."""
+    seen_in_backup: frozenset[str] = frozenset()
+    """provd cannot search for one yet, but the last forecast saw one with the volumes of these keys."""
+    other_losses: tuple[str, ...] = ()
+    """The keys of data outside `guest.volumes` that the last forecast saw only on the system disk."""
 
 
 def recovery_of(guest: GuestCondition, at: datetime) -> GuestRecovery:

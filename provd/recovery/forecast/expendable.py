@@ -19,7 +19,7 @@ async def mark(fleet: Fleet, vmid: int, volume: str | None, by: str) -> None:
     """
 
     def write(change: Change) -> None:
-        guest, old = _guest(change.db, vmid), forecast.record(change.db)
+        guest, old = _guest(change.db, vmid, volume), forecast.record(change.db)
         whole = Mark(
             vmid=vmid, kind=guest.kind, name=guest.name, identity=identity_of(guest), by=by, at=change.at
         )
@@ -64,14 +64,18 @@ def note(change: Change, message: str) -> None:
     change.note(NewActivity(event=Event.FORECAST_MARKED, message=message))
 
 
-def _guest(db: Db, vmid: int) -> GuestForecast:
-    """Return the guest's entry in the newest stored forecast that has it. Raises `NotFound`."""
+def _guest(db: Db, vmid: int, volume: str | None) -> GuestForecast:
+    """Return the guest's entry in the newest stored forecast that has it. Raises `NotFound`.
+
+    An entry with `volume` comes first, because a rescued guest can have left that on its dead node.
+    """
     newest_first = sorted(forecast.everyone(db).values(), key=lambda result: result.at, reverse=True)
-    if (found := next((guest for guest in guests_in(newest_first) if guest.vmid == vmid), None)) is None:
+    if not (entries := [guest for guest in guests_in(newest_first) if guest.vmid == vmid]):
         raise NotFound(
             f"the last forecast has no guest {vmid}. If it is new, run `provd recovery check` first"
         )
-    return found
+    with_volume = (guest for guest in entries for part in guest.volumes if volume in (part.key, part.name))
+    return next(with_volume, entries[0])
 
 
 def _volumes(guest: GuestForecast, wanted: str) -> list[VolumeForecast]:

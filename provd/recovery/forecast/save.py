@@ -6,7 +6,7 @@ from attrs import evolve
 
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.recovery.forecast import changes
-from provd.domain.recovery.forecast.expendable import has_ended, with_marks
+from provd.domain.recovery.forecast.expendable import guests_in, has_ended, with_marks
 from provd.domain.recovery.forecast.result import NodeForecast
 from provd.domain.recovery.forecast.words import overall
 from provd.recovery.forecast import expendable
@@ -27,7 +27,15 @@ def save_results(
         for result in found
     ]
     current = [result for result in results if not result.problem]
-    ended = [mark for mark in old.marks if current and has_ended(mark, current, homes)]
+    # A volume that a rescued guest has left on its dead node is not gone.
+    unchecked = [
+        guest for guest in guests_in(result for result in results if result.problem) if guest.vmid in homes
+    ]
+    ended = [
+        mark
+        for mark in old.marks
+        if current and has_ended(mark, current, homes) and not (mark.key and any(map(mark.is_in, unchecked)))
+    ]
     marks = tuple(mark for mark in old.marks if mark not in ended)
     shown = [with_marks(result, marks) for result in results]
     known, worse = changes.compare(old.known, shown, change.at) if current else (old.known, [])

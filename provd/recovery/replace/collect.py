@@ -11,7 +11,7 @@ from attrs import evolve, frozen
 from provd.baremetal.installer.plan import plan_or_reason
 from provd.cluster.dead_node.disks import DeadNode
 from provd.cluster.dead_node.guests import read_recoveries
-from provd.cluster.dead_node.last_forecast import with_last_forecast
+from provd.cluster.dead_node.last_forecast import with_last_forecast, with_other_losses
 from provd.cluster.dead_node.power_check import OldMachines, SignsOfLife
 from provd.cluster.dead_node.saved_config import candidate_backups, known_addresses, open_first_readable
 from provd.cluster.last_node.facts import read_last_node, saved_recoveries
@@ -65,11 +65,13 @@ class ReplacementReader:
         facts = await self._with_guests(await self._of_node(host_id, request))
         if isinstance(facts.guests, str):
             return facts
-        seen = self.old_system.store.read(forecast.everyone).values()
+        seen = self.old_system.store.read(forecast.everyone)
+        # A move has migrated guests since that forecast, and has asked before it left data behind.
+        own = None if facts.move and not facts.move.has_run_again else seen.get(facts.node.lower())
         recoveries = [
             recovery
             if recovery.guest.vmid in facts.backed_up_guests
-            else with_last_forecast(recovery, seen, facts.newcomer.at)
+            else with_last_forecast(with_other_losses(recovery, own), seen.values(), facts.newcomer.at)
             for recovery in facts.guests
         ]
         return evolve(facts, guests=recoveries)

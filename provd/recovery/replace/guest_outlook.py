@@ -61,17 +61,13 @@ class GuestOutlook:
 
     def only_on_old_system(self, found: GuestRecovery) -> list[str]:
         """Return the keys of the volumes that may stay in the old system, and are in no known copy."""
-        guest = found.guest
-        if guest.runs or found.had_backup or self.final_backup(found):
-            return []
-        copied = {key for copy in (guest.backup, guest.replica) if copy for key in copy.holds}
-        return [
-            volume.key
-            for volume in guest.volumes
-            if volume.place in (Place.SYSTEM_DISK, Place.MISSING_DISK, Place.UNKNOWN)
-            and volume.key not in copied
-            and not has_no_data(volume.name)
-        ]
+        return [] if self.final_backup(found) else [*_attached_without_copy(found), *found.other_losses]
+
+    def is_partly_saved(self, found: GuestRecovery) -> bool:
+        """Whether some of the guest's data is only on the old system, and it can come back with the rest."""
+        has_copy = found.backup or found.replica or found.seen_in_backup
+        needs_no_copy = found.guest.runs or (has_its_disks(found) and not _attached_without_copy(found))
+        return bool(self.only_on_old_system(found) and (has_copy or needs_no_copy))
 
     def restores(self, found: GuestRecovery) -> bool:
         """Whether this request restores the guest: it is chosen, and a backup is or may come within reach."""
@@ -129,3 +125,18 @@ class GuestOutlook:
 def has_its_disks(found: GuestRecovery) -> bool:
     """Whether none of the guest's volumes is known to be lost. provd checks before it starts the guest."""
     return not any(volume.place in (*GONE, Place.MISSING_DISK) for volume in found.guest.volumes)
+
+
+def _attached_without_copy(found: GuestRecovery) -> list[str]:
+    """Return the keys of the attached volumes that may stay in the old system, and are in no known copy."""
+    guest = found.guest
+    if guest.runs:
+        return []
+    copied = found.seen_in_backup.union(*(copy.holds for copy in (guest.backup, guest.replica) if copy))
+    return [
+        volume.key
+        for volume in guest.volumes
+        if volume.place in (Place.SYSTEM_DISK, Place.MISSING_DISK, Place.UNKNOWN)
+        and volume.key not in copied
+        and not has_no_data(volume.name)
+    ]

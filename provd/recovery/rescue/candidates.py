@@ -145,6 +145,10 @@ def _lost_data(facts: RescueFacts, affected: AffectedGuest, copy: Copy, node: st
         if volume.key in copy.lacks and volume.is_path and (share := facts.share_of(volume.name)):
             advice = f"mount {share.source} at {share.mount_point} on {node} too"
             yield Loss(volume.key, f"{volume.name} is on a share: {advice}")
+        elif volume.key in copy.lacks and volume.is_in_memory:
+            yield Loss(
+                volume.key, f"{volume.name} was in the memory of {facts.node}, and has no data to lose"
+            )
         elif volume.key in copy.lacks:
             where = "is not on its storage" if volume.place is Place.ABSENT else f"stays on {facts.node}"
             held = "" if copy.source is Source.SHARED else f", and is not in its {copy.source}"

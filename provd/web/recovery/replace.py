@@ -82,6 +82,8 @@ class GuestFateView(TypedDict):
     """The node on which provd can start it from a replica."""
     only_on_old_system: Sequence[str]
     """The keys of its volumes that may stay in the old system, and have no known backup or replica."""
+    partly_saved: bool
+    """It has such volumes, and can come back without them."""
     volumes: Sequence[VolumeFateView]
 
 
@@ -111,6 +113,8 @@ class ReplacementView(TypedDict):
     """No power driver reports the old system as off, so `old_system_is_off` is needed."""
     last_node: bool
     """No node answers, so it gets the cluster's configuration. That needs `all_nodes_are_off`."""
+    standalone: bool
+    """It comes back without a cluster."""
     needs_lower_votes: bool
     untested: Sequence[Untested]
     steps: Sequence[str]
@@ -155,6 +159,7 @@ def replacement_view(parts: Parts, report: PreflightReport, facts: ReplacementFa
         else [_guest_recovery_view(facts, guest) for guest in facts.guests],
         "needs_word": not is_alive and facts.life.power is not PowerState.OFF and not facts.last_node,
         "last_node": facts.last_node is not None and not is_alive and not facts.last_node.running,
+        "standalone": facts.last_node is not None and not facts.last_node.revival.cluster,
         "needs_lower_votes": facts.cluster is not None and bool(votes_to_lower(facts.cluster, facts.name)),
         "untested": untested_parts(report.checks),
         "steps": [row.title for row in plan],
@@ -178,6 +183,7 @@ def _guest_recovery_view(facts: ReplacementFacts, recovery: GuestRecovery) -> Gu
         "may_have_newer_data": may_have_newer_data(guest, now()),
         "replica": recovery.replica.node if recovery.replica is not None else None,
         "only_on_old_system": facts.outlook.only_on_old_system(recovery),
+        "partly_saved": facts.outlook.is_partly_saved(recovery),
         "volumes": [
             {
                 "key": volume.key,
