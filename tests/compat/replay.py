@@ -126,4 +126,5 @@ class Replay:
             write_file(world.cluster.pve / path, text)
         snapshots.write_state(world, self.release, snapshot)
         world.judge.is_replaying = False
+        world.judge.consent.is_state_inherited = True
         await world.start()

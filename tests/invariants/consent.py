@@ -21,6 +21,9 @@ _OLD_VOLUMES = "SELECT name, record FROM spare_volumes"
 _IS_PROTECTED = re.compile(r'"is_protected": ?true')
 _ORDER = re.compile(r"(POST|PUT|PATCH|DELETE) /api/(hosts|operations|selftests|cluster|recovery)/")
 _ONLY_READS = re.compile(r"dry_run=(true|1)|[/-](check|snapshots|updates|fingerprint|import|copies)\?")
+_SETS_UP_PROVD = re.compile(
+    r"/cluster/(connection\?|servers/|update/schedule)|/recovery/(expendable|key|directory)"
+)
 
 
 class ConsentRule:
@@ -29,11 +32,13 @@ class ConsentRule:
         self._open_orders, self._last_operation, self._was_asked = 0, None, False
         self._begun = set()
         """The subjects with unfinished work. A record that provd has written unasked does not count."""
+        self.is_state_inherited = True
+        """The next start finds a state whose origin the judge has not seen, such as an earlier release's."""
 
     @contextmanager
     def during_request(self, line):
         """provd answers a request in this block, such as `POST /api/hosts/1/rescue?dry_run=true`."""
-        is_order = bool(_ORDER.match(line)) and not _ONLY_READS.search(line)
+        is_order = bool(_ORDER.match(line)) and not (_ONLY_READS.search(line) or _SETS_UP_PROVD.search(line))
         self._open_orders += is_order
         try:
             yield
@@ -42,8 +47,9 @@ class ConsentRule:
             self._was_asked |= is_order
 
     def accept_stored_work(self):
-        """provd may finish what its state lists at its start. An earlier release can have written that."""
-        self._begun = self._unfinished()
+        """provd may finish what an inherited state lists at its start. A plain restart allows nothing."""
+        if self.is_state_inherited:
+            self._begun, self.is_state_inherited = self._unfinished(), False
 
     def unasked_changes(self, state, *, is_by_provd, is_provd_running):
         before, self._values = self._values, dict(_values(state))
@@ -88,7 +94,7 @@ def _values(state):
         value = volume.data, volume.size, dict(volume.snapshots)
         yield (contents.owner_of(volume.volid), f"the volume {place.strip()}"), value
     for job in state.replication:
-        yield (job.guest, f"the job {job.id}"), (job.target, job.disable, job.removal)
+        yield (job.guest, f"the job {job.id}"), (job.target, job.disable, job.removal, dict(job.options))
     for service in state.ha_resources:
         value = service.state, service.failback, service.comment
         yield (service.vmid, f"the HA service {service.sid}"), value

@@ -3,7 +3,7 @@
 import re
 from collections import Counter
 
-from deploy.lab.cluster import transfers
+from deploy.lab.cluster import contents, transfers
 
 _LISTED = """
     SELECT step || ' ' || message || ' ' || failure FROM leftovers
@@ -20,10 +20,17 @@ class UndoRule:
         self._originals = {}
         """The owner's value of each setting that provd has changed."""
         self._owners_values, self._was_down = set(), False
+        self._replicas = {}
 
     def follow(self, state, *, is_by_provd):
         """A cluster without a node comes back with saved settings. Its plan says how old those are."""
         settings, was_down, self._was_down = dict(_settings(state)), self._was_down, not state.online_votes
+        earlier_replicas, self._replicas = self._replicas, dict(_replicas(state))
+        # After a pause of the job or a new installation of its target, the next run may copy in full.
+        for setting in earlier_replicas.keys() - self._replicas.keys():
+            del self._settings[setting]
+            self._originals.pop(setting, None)
+        settings |= self._replicas
         for setting, value in settings.items():
             before = self._settings.get(setting, value)
             if setting not in self._settings or (value != before and not is_by_provd):
@@ -59,13 +66,38 @@ def _needs_undo(original, value):
     return isinstance(value, str) or value < original
 
 
-def _all_jobs_fail(state, guest):
-    """Whether the guest has its disks and enabled jobs, but no run of them would leave a current replica."""
-    jobs = [job for job in state.replication if job.guest == guest.vmid and not (job.disable or job.removal)]
-    if not jobs or guest.lost:
+def _jobs(state):
+    """Yield each replication job with its guest, and the pattern of an unfinished step that lists it."""
+    guests = {guest.vmid: guest for guest in state.guests}
+    for job in state.replication:
+        if job.guest in guests:
+            yield job, guests[job.guest], rf"replication_{job.guest}\b|\b{job.id}\b"
+
+
+def _fails(state, job, guest):
+    """Whether the job is enabled and its guest has its disks, but no run would leave a current replica."""
+    if job.disable or job.removal or guest.lost:
         return False
-    problems = (transfers.replication_problem(state, guest, job.target) for job in jobs)
+    # After a failover, Proxmox VE soon runs each job, but the lab does not. Until then, the run of one job
+    # takes the common snapshot of the others, so they only count together.
+    enabled = [
+        other
+        for other in state.replication
+        if other.guest == job.guest and not (other.disable or other.removal)
+    ]
+    judged = [job] if job.has_state else enabled
+    problems = (transfers.replication_problem(state, guest, other.target) for other in judged)
     return not transfers.replicated(state, guest) or all(problems)
+
+
+def _replicas(state):
+    """Yield a setting for each volume that an enabled job keeps on an online node: whether it is there."""
+    online = {name for name, node in state.nodes.items() if node.online}
+    for job, guest, pattern in _jobs(state):
+        if job.target in online and not (job.disable or job.removal):
+            for volid in transfers.replicated(state, guest):
+                is_there = contents.find(state, job.target, volid) is not None
+                yield (f"whether {job.target} has a replica of {volid}", pattern), is_there
 
 
 def _settings(state):
@@ -78,11 +110,12 @@ def _settings(state):
     for service in state.ha_resources:
         pattern = rf"{service.sid}\b|guest task {service.sid.partition(':')[2]}\b"
         yield (f"HA's care for {service.sid}", pattern), service.state not in ("ignored", "disabled")
+    for job, guest, pattern in _jobs(state):
+        yield (f"whether the job {job.id} can keep a replica", pattern), not _fails(state, job, guest)
     jobs = Counter(job.guest for job in state.replication if not (job.disable or job.removal))
     for guest in state.guests:
         pattern = rf"replication_{guest.vmid}\b|\b{guest.vmid}-\d"
         yield (f"the number of enabled replication jobs of {guest.vmid}", pattern), jobs[guest.vmid]
-        yield (f"whether a job can keep a replica of {guest.vmid}", pattern), not _all_jobs_fail(state, guest)
         # A restore sets the configuration aside. The record of a rescue does not list that.
         pattern, has_drive = (
             rf"(?m)^(?!return of).*\b{guest.vmid}\b",

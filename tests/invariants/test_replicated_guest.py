@@ -5,7 +5,7 @@ from contextlib import asynccontextmanager, closing
 
 import pytest
 
-from deploy.lab.cluster import Guest, contents
+from deploy.lab.cluster import Guest, contents, replication
 from deploy.lab.cluster.programs import main as run_program
 from deploy.lab.machine.root_directory import write_file
 from deploy.lab.runtime import SIMULATOR
@@ -17,6 +17,7 @@ pytestmark = pytest.mark.simulated
 ORDER = "POST /api/hosts/1/rescue?"
 NEW_JOB = "pvesr create-local-job 100-1 pve3"
 BREAK_REPLICA = "zfs rename tank/vm-100-disk-0@__replicate_100-0_1__ @kept"
+FREE_REPLICA = f"pvesm free {DISK}"
 
 
 @asynccontextmanager
@@ -45,7 +46,9 @@ def write_undo_file(world, job):
     "command",
     [
         "echo cores: 2 >>$PROVD_ROOT/etc/pve/nodes/pve1/qemu-server/100.conf",
-        f"pvesm free {DISK}",
+        "pvesr update 100-0 --schedule yearly",
+        "pvesr update 100-0 --rate=1",
+        "pvesr update 100-0 --comment=mine",
         NEW_JOB,
         "ha-manager set vm:100 --failback 0",
     ],
@@ -53,6 +56,11 @@ def write_undo_file(world, job):
 async def test_objects_to_an_unasked_change(tmp_path, command):
     async with expecting(tmp_path, ["I6"]) as world:
         await send(world, command)
+
+
+async def test_objects_to_a_volume_that_is_freed_unasked(tmp_path):
+    async with expecting(tmp_path, ["I6", "I5"]) as world:
+        await send(world, FREE_REPLICA)
 
 
 async def test_objects_to_votes_that_are_lowered_unasked(tmp_path):
@@ -64,7 +72,13 @@ async def test_objects_to_votes_that_are_lowered_unasked(tmp_path):
 
 @pytest.mark.parametrize(
     ("line", "expected"),
-    [(ORDER, []), (f"{ORDER}dry_run=true", ["I6"]), ("POST /api/recovery/check?", ["I6"])],
+    [
+        (ORDER, []),
+        (f"{ORDER}dry_run=true", ["I6"]),
+        ("POST /api/recovery/check?", ["I6"]),
+        ("POST /api/cluster/connection?", ["I6"]),
+        ("PUT /api/recovery/expendable/100?", ["I6"]),
+    ],
 )
 async def test_only_an_order_allows_a_change(tmp_path, line, expected):
     async with expecting(tmp_path, expected) as world:
@@ -92,15 +106,17 @@ async def test_provd_may_finish_only_what_an_order_has_listed(tmp_path, job, exp
     async with expecting(tmp_path, expected) as world:
         with world.judge.consent.during_request(ORDER):
             write_undo_file(world, job)
+        await world.restart_killed()
         await send(world, NEW_JOB)
 
 
-@pytest.mark.parametrize(("is_from_before_the_start", "expected"), [(True, []), (False, ["I6"])])
-async def test_a_record_without_an_order_must_be_inherited(tmp_path, is_from_before_the_start, expected):
+@pytest.mark.parametrize(("is_inherited", "expected"), [(True, []), (False, ["I6"])])
+async def test_a_record_without_an_order_must_be_inherited(tmp_path, is_inherited, expected):
     async with expecting(tmp_path, expected) as world:
         write_undo_file(world, "100-1")
-        if is_from_before_the_start:
-            await world.restart_killed()
+        if is_inherited:
+            world.judge.consent.is_state_inherited = True
+        await world.restart_killed()
         await send(world, NEW_JOB)
 
 
@@ -123,11 +139,20 @@ async def test_a_pool_that_the_owner_has_overfilled_is_no_violation(tmp_path):
         await send(world, "pvesr status")
 
 
-@pytest.mark.parametrize("command", [BREAK_REPLICA, "pvesr delete 100-0"])
+@pytest.mark.parametrize("command", [BREAK_REPLICA, FREE_REPLICA, "pvesr delete 100-0"])
 @pytest.mark.parametrize(("listed_job", "expected"), [("100-0", []), ("101-0", ["I5"])])
 async def test_a_lost_replica_must_be_listed(tmp_path, command, listed_job, expected):
     async with expecting(tmp_path, expected) as world:
         await world.register(world.machine(5), hostname="pve5")
         with closing(sqlite3.connect(world.database)) as db, db:
             db.execute("INSERT INTO leftovers (host_id, step, message) VALUES (1, 'job', ?)", [listed_job])
+        await send(world, command, during=ORDER)
+
+
+@pytest.mark.parametrize("command", [BREAK_REPLICA, FREE_REPLICA])
+async def test_a_second_replica_does_not_excuse_the_loss_of_the_first(tmp_path, command):
+    async with expecting(tmp_path, ["I5"]) as world:
+        await send(world, NEW_JOB, during=ORDER)
+        with world.cluster.edit() as state:
+            replication.run_jobs(state, 1)
         await send(world, command, during=ORDER)

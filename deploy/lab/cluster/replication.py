@@ -7,10 +7,13 @@ from deploy.lab.cluster.services import cluster_of
 from deploy.lab.cluster.state import ClusterState, Guest, ReplicationJob
 from deploy.lab.runtime import true_time
 
+_OPTIONS = ("schedule", "rate", "comment")
+
 
 def job_row(job: ReplicationJob) -> dict[str, object]:
     """A row of GET /cluster/replication."""
     row = {"id": job.id, "guest": job.guest, "source": job.source, "target": job.target, "type": "local"}
+    row |= {key: float(value) if key == "rate" else value for key, value in job.options.items()}
     row |= {"remove_job": job.removal} if job.removal else {}
     return row | {"disable": 1} if job.disable else row
 
@@ -29,7 +32,7 @@ def pvesr(machine: Machine, words: list[str]) -> int:
         job = next((one for one in state.replication if one.id == name), None)
         guest = next((one for one in state.guests if name.startswith(f"{one.vmid}-")), None)
         if verb == "create-local-job":
-            _create(state, guest, name, arguments[1]).disable = options.get("disable") == "1"
+            _configure(_create(state, guest, name, arguments[1]), options)
         elif job is None:
             problem = "" if "force" in options else f"no such job '{name}'"
         elif job.removal and verb in ("run", "schedule-now"):
@@ -45,7 +48,7 @@ def pvesr(machine: Machine, words: list[str]) -> int:
         elif verb == "delete":
             _delete(state, job, options)
         elif verb == "update":
-            assert options.keys() == {"schedule"}, f"not simulated: {words}"
+            _configure(job, options)
         else:
             assert verb in ("enable", "disable"), f"not simulated: {words}"
             job.disable = verb == "disable"
@@ -87,6 +90,13 @@ def _create(state: ClusterState, guest: Guest | None, name: str, target: str) ->
     )
     state.replication.append(job)
     return job
+
+
+def _configure(job: ReplicationJob, options: dict[str, str]) -> None:
+    assert options.keys() <= {*_OPTIONS, "disable"}, f"not simulated: {options}"
+    job.options |= {key: options[key] for key in _OPTIONS if key in options}
+    if "disable" in options:
+        job.disable = options["disable"] == "1"
 
 
 def _delete(state: ClusterState, job: ReplicationJob, options: dict[str, str]) -> None:

@@ -215,6 +215,7 @@ class ReplicationJob:
     error: str = ""  # why each run fails
     has_state: bool = True  # the node of its guest knows of a run
     removal: str = ""  # `full` or `local`: it is deleted with its next run
+    options: dict[str, str] = Factory(dict)  # `schedule`, `rate` and `comment`, if they are set
 
 
 @define(kw_only=True)

@@ -156,6 +156,10 @@ async def replicated(directory, *, others=(1, 2)):
 @pytest.mark.parametrize("source", ["replica", "backup"])
 async def test_an_old_volume_outlives_the_return_and_the_next_reboot(tmp_path, source):
     async with replicated(tmp_path) as lab:
+        options = {"schedule": "mon..fri 2:30", "rate": "12.5", "comment": "-the owner's job"}
+        with lab.world.cluster.edit() as state:
+            for job in state.replication:
+                job.options = options
         if source == "backup":
             lab.write("backed up")
             assert lab.type("vzdump 100 --storage nas --compress zstd") == 0
@@ -163,6 +167,7 @@ async def test_an_old_volume_outlives_the_return_and_the_next_reboot(tmp_path, s
         await lab.rescue()
         await lab.world.power_on_member(lab.machine)
         await lab.provd("host return pve3 -y --wait")
+        assert [job.options for job in lab.world.cluster.read().replication] == [options] * 2
         lab.run_jobs()
         await run(lab.world, f"{HOST}/restart")
         for node in ("pve1", "pve2", "pve3"):
@@ -437,6 +442,7 @@ async def test_what_0_7_0_has_recorded_is_protected_and_gets_its_jobs_back(tmp_p
                     "INSERT INTO rescued_guests VALUES (1, 100, ?)",
                     [json.dumps(guest | {"volumes": [volume]})],
                 )
+        lab.world.judge.consent.is_state_inherited = True
         await lab.world.start()
         if stage != "returned":
             await lab.provd("host return pve3 -y --wait")
