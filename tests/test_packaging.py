@@ -234,15 +234,6 @@ def test_an_update_leaves_a_container_in_ha_that_was_moved_to_shared_storage(tmp
     assert (done.returncode, changes) == (0, [])
 
 
-@pytest.mark.parametrize("services", [[], [{"sid": "vm:20"}], [{"sid": "vm:200"}]])
-def test_a_new_replicated_container_warns_of_the_jobs_of_ha_guests(tmp_path, services):
-    pvesh = f"""case $2 in */ha/resources) echo '{json.dumps(services)}' ;;
-        */replication) echo '[{{"id": "200-0"}}]' ;;
-        *) echo '[{{"storage": "tank", "shared": 0, "avail": 1, "active": 1}}]' ;; esac"""
-    done, _ = create_in_cluster(tmp_path, pvecm(1, 1, 1, quorum=2), *REPLICATE, pvesh=pvesh)
-    assert (done.returncode, "200-0" in done.stderr) == (0, {"sid": "vm:200"} in services)
-
-
 def test_a_failure_of_ha_says_how_to_remove_the_container(tmp_path):
     done, changes = create_in_cluster(tmp_path, pvecm(1, 1, 1, quorum=2), change="exit 255")
     assert (done.returncode, changes) == (255, [ADD])

@@ -46,7 +46,7 @@ def run(monkeypatch):
                 await trio.sleep(RESTORE if one.action is GuestAction.RESTORE else 0)
                 if one.vmid in fails:
                     raise ClusterFailed("no space")
-                found = SimpleNamespace(guest=SimpleNamespace(is_template=False))
+                found = SimpleNamespace(guest=SimpleNamespace(is_template=False, runs=False))
                 return SimpleNamespace(stored=SimpleNamespace(node=one.target), found=found)
 
             async def start(look):

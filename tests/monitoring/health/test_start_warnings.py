@@ -13,5 +13,5 @@ def test_a_survey_from_before_the_failure_does_not_allow_a_start(was_online):
     survey = snapshot_of("pve1").survey
     cluster = evolve(survey.cluster, nodes=(evolve(survey.cluster.nodes[0], online=was_online),))
     survey = evolve(survey, cluster=cluster, replication=())
-    warning = StartWarnings(admin=None).of("pve1", Contact.OFFLINE, survey)
+    warning = StartWarnings(admin=None, store=None).of("pve1", Contact.OFFLINE, survey)
     assert ("has not checked the replication to pve1" in warning) is was_online

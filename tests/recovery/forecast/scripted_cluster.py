@@ -48,7 +48,8 @@ class ScriptedCluster:
                 node.program(program, body)
             for path in ("var/lib/vz/file", "mnt/data/file", "srv/file", "etc/pve/nodes/file"):
                 node.put(path, "")
-        admin, connection = SimpleNamespace(open_node=self._open), SimpleNamespace(survey=self._survey)
+        admin = SimpleNamespace(open_node=self._open, paused_replication={})
+        connection = SimpleNamespace(survey=self._survey)
         self.own_guest = connection.own_guest = OwnGuest(lambda: {"bc:24:11:00:00:99"})
         old_system = SimpleNamespace(admin=admin, connection=connection, store=store)
         replacements = SimpleNamespace(foresee=self._foresee)
