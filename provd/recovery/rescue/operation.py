@@ -165,8 +165,7 @@ def _on_cancel(context: Context) -> Iterator[str]:
     if context.has_unfinished(unfinished.SETTLE_RESCUE.name):
         yield f"If such a restore fails, its guest goes back to {context.node}."
         yield "Its HA service and its replication jobs, if it has any, stay disabled."
-    if context.store.read(lambda db: guest_orders.orders(db, context.operation.id)).keep_old_data:
-        yield f"Old data may not be kept yet. {MAY_STAY_OFF}."
+    yield f"The old data of a replicated guest may not be kept yet. {MAY_STAY_OFF}."
     yield "Guests that do not run stay on the list."
 
 
