@@ -30,6 +30,7 @@ class ConsentRule:
     def __init__(self, rows, pve):
         self._rows, self._pve, self._values, self._online_votes = rows, pve, {}, 0
         self._open_orders, self._last_operation, self._was_asked = 0, None, False
+        self._open_connects, self._cluster_name = 0, None
         self._begun = set()
         """The subjects with unfinished work. A record that provd has written unasked does not count."""
         self.is_state_inherited = True
@@ -39,11 +40,14 @@ class ConsentRule:
     def during_request(self, line):
         """provd answers a request in this block, such as `POST /api/hosts/1/rescue?dry_run=true`."""
         is_order = bool(_ORDER.match(line)) and not (_ONLY_READS.search(line) or _SETS_UP_PROVD.search(line))
+        is_connect = line.startswith("POST /api/cluster/connection?")
         self._open_orders += is_order
+        self._open_connects += is_connect
         try:
             yield
         finally:
             self._open_orders -= is_order
+            self._open_connects -= is_connect
             self._was_asked |= is_order
 
     def accept_stored_work(self):
@@ -54,6 +58,9 @@ class ConsentRule:
     def unasked_changes(self, state, *, is_by_provd, is_provd_running):
         before, self._values = self._values, dict(_values(state))
         votes_before, self._online_votes = self._online_votes, state.online_votes
+        name_before, self._cluster_name = self._cluster_name, state.name
+        if self._open_connects and name_before is None and state.name is not None:
+            return  # The option `create_cluster` orders that.
         # A node that fails can make provd write records, so the earlier ones are read then.
         if not is_provd_running or (before, votes_before) == (self._values, self._online_votes):
             return
