@@ -33,6 +33,8 @@ class Life:
     def __init__(self, site, seed):
         self.site, self.world, self.owner, self.dice = site, site.world, Owner(site), Random(f"life {seed}")
         self.paths, self.advice = {}, []
+        self.left_to_ha = {}
+        """The failed node of each guest that HA has recovered, until a rescue of that node is done."""
 
     async def run(self):
         await self.owner.connect()
@@ -50,7 +52,7 @@ class Life:
             self.run_jobs()
             self.work()
             await trio.sleep(self.dice.choice([1, 1, 40]))
-            assert self.world.judge.verdict() == []
+            assert not (violations := self.world.judge.verdict()), violations
         assert "Traceback" not in self.world.log.read_text()
 
     def choices(self):
@@ -102,6 +104,8 @@ class Life:
         state = self.world.cluster.read()
         for job in state.replication if state.quorate else ():
             if job.source in self.online and not job.disable:
+                if job.guest in self.left_to_ha and job.target in self.online and not job.has_state:
+                    self.world.judge.data.accept_loss_on(job.target, job.guest)  # as without provd
                 self.type(job.source, f"pvesr schedule-now {job.id}")
 
     async def fail(self, node):
@@ -123,6 +127,9 @@ class Life:
                     ha.fence(state, node)
             await trio.sleep(FENCING_SECONDS)
             with self.world.cluster.edit() as state:
+                self.left_to_ha |= {
+                    service.vmid: node for service in state.ha_resources if service.node == node
+                }
                 ha.recover(state, node)
             self.run_jobs()
 
@@ -229,6 +236,8 @@ class Life:
         over = await self.world.operation(operation)
         print(over["outcome"], over["detail"])
         self.advice = [over["detail"]]
+        if (action, over["outcome"]) == ("rescue", "done"):
+            self.left_to_ha = {vmid: home for vmid, home in self.left_to_ha.items() if home != node}
 
     async def interrupt(self, node, action):
         events = [(self.cancel,), (self.world.restart_killed,)]

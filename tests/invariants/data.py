@@ -19,6 +19,12 @@ class DataRule:
         self._accepted |= {data for data in self._places if data[0] in vmids}
         self.bind_mounts.accept_loss(*vmids)
 
+    def accept_loss_on(self, node, vmid):
+        """The owner accepts the loss of the data that this guest has only on this node."""
+        for data, places in self._places.items():
+            if data[0] == vmid and all(place.startswith(f"{node} ") for place in places):
+                self._accepted.add(data)
+
     def losses(self, state, cause):
         self.bind_mounts.follow(state)
         before, self._places = self._places, _places(state)
