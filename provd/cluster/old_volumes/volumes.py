@@ -17,7 +17,7 @@ from provd.domain.activity import Event, NewActivity
 from provd.domain.errors import ClusterFailed
 from provd.domain.hosts import Host
 from provd.domain.recovery.failback import OldVolume, RescuedGuest, Spare
-from provd.domain.recovery.old_volume_names import dated, has_date, is_dated, is_template, without_base
+from provd.domain.recovery.old_volume_names import dated, is_dated, is_template, without_base
 from provd.domain.recovery.paused_replication import REPLICATION_SNAPSHOT, Dataset, PausedJob
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.read import guests as guest_reader
@@ -120,11 +120,7 @@ class GuestVolumes:
     def advice_for(self, room: PoolRoom) -> str:
         """Return the sentence that says how the owner can end this lack of room."""
         host = self.fleet.store.read(partial(host_of, node=room.node))
-        spares = self.fleet.store.read(lambda db: failback.old_volumes(db, host.id)) if host else []
-        recorded = {without_base(spare.volume.name) for spare in spares}
         command = f"provd host volumes {room.node.lower()}"
-        if untracked := [name for name in room.old_volumes if has_date(name) and name not in recorded]:
-            return f"If you no longer need {untracked[0]}, run `pvesm free {untracked[0]}` on {room.node}"
         own = [spare.volume for spare in self._recorded(host)]
         if unprotected := [volume.name for volume in own if not volume.is_protected]:
             options = " ".join(f"--give-up {name}" for name in unprotected)
