@@ -9,9 +9,9 @@ from provd.operations.context import Context
 from provd.operations.definition import Definition
 from provd.operations.registry import Registry
 from provd.provisioning.inspection import operation as inspection
-from provd.provisioning.manual_install.operation import continuing_manual_install, with_manual_install
-from provd.provisioning.rebuild import only_node
+from provd.provisioning.manual_install import operation as manual_install
 from provd.provisioning.rebuild import operation as rebuild
+from provd.provisioning.rebuild import rejoin
 from provd.provisioning.rebuild.steps.temporary_key import can_retry
 from provd.provisioning.remove import operation as removal
 from provd.provisioning.resume.catch_up import record_departure, record_moved_guests
@@ -27,11 +27,11 @@ from provd.recovery.rescue import operation
 from provd.updates import operation as update
 
 KINDS: Mapping[Kind, Definition] = {
-    Kind.REBUILD: with_manual_install(only_node.with_only_node(rebuild.REBUILD)),
-    Kind.ADD: with_manual_install(rebuild.REBUILD),
+    Kind.REBUILD: rebuild.REBUILD,
+    Kind.ADD: manual_install.ADD,
     Kind.MOVE: move.MOVE,
-    Kind.REJOIN: continuing_manual_install(rebuild.REJOIN),
-    Kind.REPLACE: with_manual_install(replace.REPLACE),
+    Kind.REJOIN: rejoin.REJOIN,
+    Kind.REPLACE: replace.REPLACE,
     Kind.DECOMMISSION: removal.DECOMMISSION,
     Kind.WIPE: wipe.WIPE,
     Kind.INSPECTION: inspection.INSPECTION,

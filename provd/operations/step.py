@@ -2,7 +2,7 @@
 
 from collections.abc import Awaitable, Callable, Iterable
 
-from attrs import frozen
+from attrs import evolve, frozen
 
 from provd.domain.errors import Reason
 from provd.domain.hosts import Host
@@ -92,3 +92,11 @@ class Step:
 
     The value is its result if a later step is broken off.
     """
+
+    def only_if(self, condition: Callable[[Situation], bool]) -> "Step":
+        """Return a copy of the step that also needs `condition` to be planned."""
+        return evolve(self, when=lambda situation: self.when(situation) and condition(situation))
+
+    def unless(self, condition: Callable[[Situation], bool]) -> "Step":
+        """Return a copy of the step that is not planned if `condition` holds."""
+        return self.only_if(lambda situation: not condition(situation))

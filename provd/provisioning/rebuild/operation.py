@@ -1,6 +1,6 @@
-"""A rebuild, and the rejoin that repeats its end on the system that it has installed."""
+"""What a rebuild records at its start and its end. Its steps are in `sequence.py`."""
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 
 from attrs import evolve
 
@@ -8,21 +8,11 @@ from provd.baremetal import boot_steps
 from provd.baremetal.images.installer_mode import installer_of
 from provd.baremetal.installer import memory
 from provd.baremetal.progress.deadlines import HostDeadlines
-from provd.baremetal.progress.timeline import MILESTONES
-from provd.cluster.ceph import steps
-from provd.cluster.drain import steps as guests
-from provd.cluster.final_backup import back_up
-from provd.cluster.final_backup import restore as bring_back
-from provd.cluster.guests import autostart, restore_steps
-from provd.cluster.join import match_versions, weighted_votes
-from provd.cluster.leave import archive_files, save_config
-from provd.cluster.leave import steps as leave
-from provd.cluster.qdevice import steps as qdevice
-from provd.cluster.replication import steps as replication
+from provd.cluster.leave import save_config
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.baremetal.identity import HostIdentity
 from provd.domain.checks import Check
-from provd.domain.errors import Conflict
+from provd.domain.errors import Conflict, Reason
 from provd.domain.hosts import Host, StaticAddress
 from provd.domain.lifecycle import BOOTS, Boots, Fact, State, advance
 from provd.domain.operations import (
@@ -32,62 +22,17 @@ from provd.domain.operations import (
 from provd.domain.provisioning.products import Product
 from provd.host_os.profile.apply import HostProfiles
 from provd.operations.context import Context, Services
-from provd.operations.definition import Definition, Phase
-from provd.operations.step import Step
+from provd.operations.definition import Definition
 from provd.provisioning.hosts import inventory_outbox
 from provd.provisioning.preflight.last_check import LastCheck
+from provd.provisioning.rebuild import sequence
 from provd.provisioning.rebuild.options import RebuildOptions
-from provd.provisioning.rebuild.steps import join, restore, set_up, start_servers, temporary_key
-from provd.provisioning.rebuild.steps.release import RELEASE_FOR_REBUILD
+from provd.provisioning.rebuild.steps import join, only_node, temporary_key
 from provd.store import hosts, images, operations
 from provd.store.baremetal import boot_consents, disk_selections, first_networks, identities, manual_installs
 from provd.store.cluster import created_cluster, departures, node_machines, rejoins, safeguards
 from provd.store.host_changes import Change
 from provd.store.updates import pending
-
-SAVE_AND_DRAIN = (
-    save_config.SAVE_CONFIG,
-    archive_files.ARCHIVE,
-    back_up.TAKE_FROM_HA,
-    guests.START_MAINTENANCE,
-    guests.MOVE_GUESTS,
-    back_up.BACK_UP_GUESTS,
-    replication.SUSPEND_REPLICATION,
-)
-"""The steps that save a node's configuration and files, and move or back up its guests."""
-PREPARE = (*SAVE_AND_DRAIN, steps.STOP_CEPH, RELEASE_FOR_REBUILD)
-"""The steps before a node leaves its cluster. It works as before until the last of them has ended."""
-
-BEFORE_JOIN = (
-    join.CONFIRM,
-    restore.PACKAGES,
-    restore.FILES,
-    restore.NETWORK,
-    set_up.NETWORK,
-    set_up.DATA_DISKS,
-    set_up.PROFILE,
-    match_versions.MATCH_VERSIONS,
-    set_up.RESTART,
-    join.WAIT_TO_JOIN,
-)
-
-AFTER_JOIN = (
-    restore.SDN,
-    join.FINISH_JOIN,
-    weighted_votes.RESTORE_VOTES,
-    qdevice.CONNECT_QDEVICE,
-    steps.START_CEPH,
-    restore.SERVICES,
-    set_up.FINISH_PROFILE,
-    restore.COMPARE,
-    autostart.START_GUESTS,
-    temporary_key.REMOVE_KEY,
-    replication.RESUME_REPLICATION,
-    guests.END_MAINTENANCE,
-    *bring_back.STEPS,
-    guests.RETURN_GUESTS,
-    steps.WAIT_FOR_CEPH,
-)
 
 
 def _start(
@@ -149,24 +94,6 @@ def _prepare_installer(
         first_networks.put(change.db, operation.id, options.first_network)
     if not services.config.proxmox.installer_url:
         _choose_image(change, host, operation, services[HostProfiles].server_types.product_of(host))
-
-
-def _start_rejoin(
-    services: Services, change: Change, host: Host, operation: Operation, options: RebuildOptions
-) -> None:
-    """Record the start of a retry from the join. Raises `Conflict` if no temporary key was kept for that."""
-    if rejoins.of(change.db, host.id, change.at) is None:
-        is_joined = host.state is State.FAILED and join.has_joined(change.db, host.id)
-        advice = (
-            f"It has joined the cluster. {join.MARK_AS_READY}"
-            if is_joined
-            else "Rebuild, replace or add it again."
-        )
-        raise Conflict(
-            f"the join of {host.hostname} cannot be retried: it did not fail within the last day, or "
-            f"provd's temporary key was removed from the host. {advice}"
-        )
-    change.fact(host.id, Fact.REJOIN_STARTED, f"retry from join started by {operation.started_by}")
 
 
 def _require_key_and_image(context: Context) -> None:
@@ -265,87 +192,19 @@ def _choose_image(change: Change, host: Host, operation: Operation, product: Pro
         )
 
 
-def in_state(state: State, *taken: Step) -> Phase:
-    """Return the phase with the steps `taken` while the host is in `state`, titled after that state."""
-    return Phase(state, MILESTONES[state].title, taken)
+def _explain(context: Context, reason: Reason) -> Reason:
+    """Add the advice on how to continue with the only node."""
+    advice = only_node.advice_after_failure(context) if context.plans(only_node.RELEASE.name) else ()
+    return evolve(reason, advice=[*reason.advice, *advice])
 
-
-def _unless_joined(step: Step) -> Step:
-    """Return the step, planned only if the host has not joined yet.
-
-    A node must not reboot, change its network or join again.
-    """
-    return evolve(step, when=lambda situation: step.when(situation) and join.JOIN.name not in situation.done)
-
-
-def _start_guests_once(step: Step) -> Step:
-    """Return the step unchanged, except that the one that starts guests is skipped if it is done already.
-
-    The owner may have shut guests down since they were started.
-    """
-    if step is not autostart.START_GUESTS:
-        return step
-    return evolve(step, when=lambda situation: step.when(situation) and step.name not in situation.done)
-
-
-def with_servers(some: Iterable[Step]) -> list[Step]:
-    """Return the steps with those added that start the host's infrastructure guests.
-
-    These start after the temporary key is removed, because a restore can outlast the key, and its failure
-    must not fail the node.
-    """
-    return list(start_servers.with_servers(some, after=temporary_key.REMOVE_KEY))
-
-
-_LOST_GUESTS = evolve(
-    restore_steps.RESTORE_GUESTS,
-    when=lambda situation: restore_steps.RESTORE_GUESTS.name in situation.unfinished,
-)
-
-READY = Phase(State.READY, "Ready")
-
-PHASES = [
-    Phase("turn", "Prepare to leave", PREPARE),
-    in_state(State.PXE_READY, leave.LEAVE, boot_steps.BOOT),
-    in_state(State.PXE_BOOTED, leave.LEAVE_OFFLINE, boot_steps.START_INSTALLER),
-    in_state(State.INSTALLING, boot_steps.INSTALL),
-    in_state(State.INSTALLED, boot_steps.START_SYSTEM),
-    in_state(State.FIRST_BOOT, set_up.LOG_IN, *BEFORE_JOIN),
-    in_state(State.JOINING, join.JOIN, *AFTER_JOIN),
-    READY,
-]
-"""The phases of a rebuild, without the steps for infrastructure guests and for guests that have lost their
-disks.
-"""
-
-*_UNTIL_JOIN, _JOIN, _ = (evolve(phase, steps=with_servers(phase.steps)) for phase in PHASES)
 
 REBUILD = Definition(
-    phases=[
-        *_UNTIL_JOIN,
-        evolve(_JOIN, steps=[*_JOIN.steps, _LOST_GUESTS, start_servers.CHECK_RESTART]),
-        READY,
-    ],
+    phases=sequence.REBUILD,
     options=RebuildOptions,
     on_start=_start,
     on_run=_require_key_and_image,
     on_resume=_resume,
     on_success=_complete,
     on_failure=temporary_key.keep_for_retry,
-)
-
-REJOIN = evolve(
-    REBUILD,
-    phases=[
-        in_state(State.FIRST_BOOT, set_up.LOG_IN, *with_servers(map(_unless_joined, BEFORE_JOIN))),
-        in_state(
-            State.JOINING,
-            _unless_joined(join.JOIN),
-            *with_servers(map(_start_guests_once, AFTER_JOIN)),
-            _LOST_GUESTS,
-            start_servers.CHECK_RESTART,
-        ),
-        READY,
-    ],
-    on_start=_start_rejoin,
+    explain=_explain,
 )

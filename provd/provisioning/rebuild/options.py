@@ -41,6 +41,16 @@ class RebuildOptions(OperationOptions):
         """Whether the plan starts infrastructure guests of the host. None if it does not say."""
         return None
 
+    @property
+    def is_last_node(self) -> bool:
+        """Whether the host is dead, and no other node of its cluster is left."""
+        return False
+
+
+def is_last_node(situation: Situation) -> bool:
+    """Whether the operation replaces a dead node of whose cluster no other node is left."""
+    return isinstance(situation.options, RebuildOptions) and situation.options.is_last_node
+
 
 def is_only_node(situation: Situation) -> bool:
     """Whether the operation rebuilds the only node of its cluster."""

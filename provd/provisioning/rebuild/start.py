@@ -1,4 +1,4 @@
-"""Checks the request for a rebuild, and starts it. Its steps are in `operation.py`."""
+"""Checks the request for a rebuild, and starts it. Its steps are in `sequence.py`."""
 
 from collections.abc import Sequence
 from typing import Annotated

@@ -16,7 +16,8 @@ from provd.domain.operations import Operation, Outcome
 from provd.domain.provisioning.boot_mode import BootMode
 from provd.operations.context import Context, Services
 from provd.operations.definition import Definition, Phase
-from provd.provisioning.rebuild.operation import REBUILD, in_state
+from provd.provisioning.rebuild.operation import REBUILD
+from provd.provisioning.rebuild.sequence import in_state
 from provd.provisioning.rebuild.steps import set_up
 from provd.provisioning.selftest import steps as selftest
 from provd.provisioning.selftest.machines import describe_machine

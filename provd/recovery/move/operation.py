@@ -12,7 +12,7 @@ from provd.domain.operations import Departure, Operation, OperationOptions
 from provd.domain.recovery.move import next_steps
 from provd.operations.context import Services
 from provd.operations.definition import Definition, Phase
-from provd.provisioning.rebuild.operation import SAVE_AND_DRAIN
+from provd.provisioning.rebuild.sequence import SAVE_AND_DRAIN
 from provd.recovery.move import steps
 from provd.store import unfinished_steps
 from provd.store.cluster import departures, safeguards

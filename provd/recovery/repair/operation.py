@@ -1,6 +1,6 @@
 """Two operations on a running node: one applies its profile again, one finishes its unfinished steps."""
 
-from collections.abc import Iterator
+from collections.abc import Mapping, Sequence
 
 from attrs import evolve
 
@@ -24,6 +24,7 @@ from provd.operations.context import Services
 from provd.operations.definition import Definition, Phase
 from provd.operations.step import Situation, Step
 from provd.provisioning.rebuild.steps import offline_install, restore, set_up, start_servers
+from provd.provisioning.rebuild.steps.start_servers import needing_uplink
 from provd.proxmox.access import ClusterAccess
 from provd.recovery.repair.options import ProfileOptions, RepairOptions
 from provd.recovery.replace import steps as replace_steps
@@ -31,20 +32,25 @@ from provd.store import unfinished_steps
 from provd.store.host_changes import Change
 from provd.updates.steps import fencing, reboot, restart, verify
 
-SET_UP = (set_up.NETWORK, set_up.DATA_DISKS, set_up.PROFILE, steps.START_CEPH, set_up.FINISH_PROFILE)
+SET_UP = (set_up.NETWORK, set_up.DATA_DISKS, set_up.PROFILE)
 
-_STEPS = (
+REPAIRS = (
     replace_steps.RENEW_KEY,
     replace_steps.REVOKE_KEYS,
     replace_steps.SHARE_KEY,
-    restore.PACKAGES,
+    start_servers.POSTPONE,
+    needing_uplink(restore.PACKAGES),
     restore.FILES,
     restore.NETWORK,
     restore.SDN,
     weighted_votes.RESTORE_VOTES,
-    qdevice.CONNECT_QDEVICE,
+    needing_uplink(qdevice.CONNECT_QDEVICE),
     *SET_UP,
-    match_versions.MATCH_VERSIONS,
+    needing_uplink(steps.START_CEPH),
+    set_up.FINISH_PROFILE,
+    needing_uplink(match_versions.MATCH_VERSIONS),
+    start_servers.START_NETWORK,
+    start_servers.START_SERVERS,
     restore.SERVICES,
     restore.COMPARE,
     autostart.START_GUESTS,
@@ -52,6 +58,7 @@ _STEPS = (
     fencing.ARM_HA,
     steps.END_NOOUT,
     replication.RESUME_REPLICATION,
+    verify.VERIFY_NODE,
     guests.END_MAINTENANCE,
     end_move.KEEP_OLD_DISK,
     *bring_back.STEPS,
@@ -63,10 +70,16 @@ _STEPS = (
     set_up.CHECK_RESTART,
     offline_install.AWAIT,
 )
-REPAIRS = tuple(start_servers.with_servers(_STEPS, after=match_versions.MATCH_VERSIONS))
 """The steps that can resolve an unfinished step on a running node, in order."""
 
 _CHANGE_THE_BOOT = (restore.PACKAGES, restore.FILES, set_up.PROFILE, match_versions.MATCH_VERSIONS)
+
+_CAUSES: Mapping[str, Sequence[Step]] = {
+    **{step.name: start_servers.STEPS for step in start_servers.STEPS},
+    verify.VERIFY_NODE.name: (guests.END_MAINTENANCE, guests.RETURN_GUESTS),
+    set_up.CHECK_RESTART.name: (set_up.CHECK_RESTART, *_CHANGE_THE_BOOT),
+}
+"""The unfinished steps for which a step runs, if that is not just itself."""
 
 _NEED_A_RESTART = (restart.DECIDE_RESTART, reboot.WAIT_FOR_BOOT, reboot.CHECK_KERNEL)
 
@@ -137,39 +150,24 @@ def _is_only_repository(situation: Situation) -> bool:
 
 
 def _if_unfinished(step: Step) -> Step:
-    """Return a copy of the step that runs only if it is unfinished on the host.
+    """Return a copy of the step that runs only if it, or one of its `_CAUSES`, is unfinished on the host."""
+    causes = {cause.name for cause in _CAUSES.get(step.name, [step])}
 
-    The reboot check also runs for unfinished steps that affect booting, and the wait for the internet also
-    runs in a partial repair.
-    """
-    if step in start_servers.STEPS:
-        return evolve(step, when=start_servers.has_unfinished_servers)
-    if step is offline_install.AWAIT:  # The internet can fail again during the repair that has waited for it.
-        return evolve(
-            step, when=lambda situation: step.name in situation.unfinished or _is_partial_repair(situation)
-        )
-    causes = (step, *_CHANGE_THE_BOOT) if step is set_up.CHECK_RESTART else (step,)
-    return evolve(step, when=lambda situation: any(cause.name in situation.unfinished for cause in causes))
+    def when(situation: Situation) -> bool:
+        # The internet can fail again during the repair that has waited for it.
+        waits_again = step.name == offline_install.AWAIT.name and _is_partial_repair(situation)
+        return waits_again or not causes.isdisjoint(situation.unfinished)
 
-
-def _repair_steps() -> Iterator[Step]:
-    """Yield the repairs, with a verification of the node before any guest migrates back to it."""
-    returning = {guests.END_MAINTENANCE.name, guests.RETURN_GUESTS.name}
-    for step in REPAIRS:
-        if step.name == guests.END_MAINTENANCE.name:
-            yield evolve(verify.VERIFY_NODE, when=lambda situation: bool(returning & situation.unfinished))
-        yield _if_unfinished(step)
-
-
-def _unless_only_repository(step: Step) -> Step:
-    """Return a copy of the step that is skipped when only the profile's repository is applied."""
-    return evolve(step, when=lambda situation: step.when(situation) and not _is_only_repository(situation))
+    return evolve(step, when=when)
 
 
 _APPLY = (
     set_up.LOG_IN,
     evolve(set_up.FREE_REPOSITORY, when=_is_only_repository),
-    *map(_unless_only_repository, (*SET_UP, set_up.CHECK_RESTART)),
+    *(
+        step.unless(_is_only_repository)
+        for step in (*SET_UP, steps.START_CEPH, set_up.FINISH_PROFILE, set_up.CHECK_RESTART)
+    ),
 )
 
 PROFILE = Definition(
@@ -179,7 +177,7 @@ PROFILE = Definition(
 )
 
 REPAIR = Definition(
-    phases=[Phase(State.READY, "Repair", [set_up.LOG_IN, *_repair_steps()])],
+    phases=[Phase(State.READY, "Repair", [set_up.LOG_IN, *map(_if_unfinished, REPAIRS)])],
     options=RepairOptions,
     on_start=_start_repair,
     strict=True,

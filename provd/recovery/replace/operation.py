@@ -3,18 +3,22 @@
 from attrs import evolve
 
 from provd.baremetal import boot_steps
-from provd.cluster.guests import autostart, restore_steps
+from provd.cluster.guests import restore_steps
 from provd.cluster.join.weighted_votes import own_votes
-from provd.cluster.last_node import steps as last_node
-from provd.cluster.leave import steps as leave
+from provd.cluster.last_node.steps import while_old_system_is_off
 from provd.domain.cluster.config_backup import Membership, NodeFacts
 from provd.domain.hosts import Host
+from provd.domain.lifecycle import State
 from provd.domain.operations import Departure, Operation
 from provd.operations.context import Services
 from provd.operations.definition import Phase
-from provd.operations.step import Situation, Step
-from provd.provisioning.rebuild.operation import PHASES, REBUILD, prepare_installation, with_servers
-from provd.provisioning.rebuild.steps import join, set_up, start_servers
+from provd.operations.step import Step
+from provd.provisioning.manual_install.operation import ADAPT_SYSTEM, TAKE_OVER_PHASE
+from provd.provisioning.rebuild import sequence
+from provd.provisioning.rebuild.operation import REBUILD, prepare_installation
+from provd.provisioning.rebuild.options import is_last_node, is_manual_install
+from provd.provisioning.rebuild.sequence import in_state
+from provd.provisioning.rebuild.steps import join, offline_install, set_up, start_servers
 from provd.recovery.replace import steps
 from provd.recovery.replace.options import ReplaceOptions
 from provd.store.cluster import departures, safeguards
@@ -58,61 +62,41 @@ def _start(
     config_backup.set_facts(db, own, facts)
 
 
-def _instead_of(step: Step) -> tuple[Step, ...]:
-    """Return the steps that a replacement runs in place of this step of a rebuild.
+def _by_pxe(step: Step) -> Step:
+    return while_old_system_is_off(step).unless(is_manual_install)
 
-    Leaving the cluster becomes the lockout, and the installation steps run only while the old system is off.
-    Some steps are dropped.
-    """
-    if step is leave.LEAVE:
-        return steps.LOCK_OUT
-    if step in (
-        boot_steps.BOOT,
-        boot_steps.START_INSTALLER,
-        boot_steps.INSTALL,
-        boot_steps.START_SYSTEM,
-        set_up.LOG_IN,
-        join.CONFIRM,
-    ):
-        return (last_node.while_old_system_is_off(step),)
-    return () if step in (leave.LEAVE_OFFLINE, autostart.START_GUESTS) else (step,)
-
-
-def _unless_last_node(step: Step) -> Step:
-    """Return the step, made to be skipped for the last node if it needs the old cluster to be running."""
-
-    def when(situation: Situation) -> bool:
-        is_last_node = (
-            isinstance(situation.options, ReplaceOptions)
-            and situation.options.replacement.revival is not None
-        )
-        return step.when(situation) and not is_last_node
-
-    return evolve(step, when=when) if step.name in last_node.OF_THE_OLD_CLUSTER else step
-
-
-_, *_INSTALL, _JOIN, _READY = (
-    evolve(
-        phase, steps=with_servers(_unless_last_node(new) for step in phase.steps for new in _instead_of(step))
-    )
-    for phase in PHASES
-)
 
 REPLACE = evolve(
     REBUILD,
     phases=[
         Phase("turn", "Check the old system", [steps.CONFIRM_DEAD]),
-        *_INSTALL,
-        evolve(
-            _JOIN,
-            steps=[
-                *_JOIN.steps,
-                _unless_last_node(steps.SHARE_KEY),
-                restore_steps.RESTORE_GUESTS,
-                start_servers.CHECK_RESTART,
-            ],
+        TAKE_OVER_PHASE,
+        in_state(
+            State.PXE_READY, *(step.unless(is_last_node) for step in steps.LOCK_OUT), _by_pxe(boot_steps.BOOT)
         ),
-        _READY,
+        in_state(State.PXE_BOOTED, _by_pxe(boot_steps.START_INSTALLER)),
+        in_state(State.INSTALLING, _by_pxe(boot_steps.INSTALL)),
+        in_state(State.INSTALLED, _by_pxe(boot_steps.START_SYSTEM)),
+        in_state(
+            State.FIRST_BOOT,
+            *ADAPT_SYSTEM,
+            while_old_system_is_off(set_up.LOG_IN),
+            offline_install.CHECK_INTERNET.only_if(is_manual_install),
+            while_old_system_is_off(join.CONFIRM),
+            start_servers.POSTPONE,
+            *sequence.BEFORE_JOIN,
+        ),
+        in_state(
+            State.JOINING,
+            join.JOIN,
+            *sequence.AFTER_JOIN,
+            *sequence.RETURN_TO_SERVICE,
+            steps.SHARE_KEY.unless(is_last_node),
+            restore_steps.RESTORE_GUESTS,
+            *sequence.LATE_DOWNLOADS,
+            offline_install.AWAIT,
+        ),
+        sequence.READY,
     ],
     options=ReplaceOptions,
     on_start=_start,

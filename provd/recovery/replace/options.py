@@ -14,3 +14,7 @@ class ReplaceOptions(RebuildOptions):
     def starts_servers(self) -> bool:
         """Whether the replacement has to start infrastructure guests that died with the node."""
         return bool(self.replacement.servers)
+
+    @property
+    def is_last_node(self) -> bool:
+        return self.replacement.revival is not None

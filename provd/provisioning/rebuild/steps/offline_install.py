@@ -11,6 +11,7 @@ from provd.cluster.infrastructure_guests import uplink
 from provd.domain.activity import Event
 from provd.operations.context import Context
 from provd.operations.step import Step
+from provd.provisioning.rebuild.options import is_manual_install
 from provd.provisioning.rebuild.steps import restore, set_up, start_servers
 
 DOWNLOADS = frozenset({*start_servers.DOWNLOAD, set_up.PROFILE.name, set_up.FINISH_PROFILE.name})
@@ -61,4 +62,9 @@ CATCH_UP = Step(
     when=lambda situation: uplink.CATCH_UP in situation.unfinished,
     restores=True,
 )
-AWAIT = Step(name=uplink.AWAIT_INTERNET, title="Finish what needs the internet", do=_defer_failed_downloads)
+AWAIT = Step(
+    name=uplink.AWAIT_INTERNET,
+    title="Finish what needs the internet",
+    do=_defer_failed_downloads,
+    when=lambda situation: is_manual_install(situation) or uplink.AWAIT_INTERNET in situation.unfinished,
+)

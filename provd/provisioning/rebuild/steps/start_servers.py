@@ -230,11 +230,8 @@ def _with_their_servers(vmids: Iterable[int], recoveries: Sequence[GuestRecovery
     return needed.intersection(waiting)
 
 
-def _unless_cut_off(step: Step) -> Step:
-    """Wrap a download step so that it raises `Incomplete` while the host's router or DNS is down.
-
-    Other steps are returned unchanged.
-    """
+def needing_uplink(step: Step) -> Step:
+    """Wrap a step of `DOWNLOAD` so that it raises `Incomplete` while the host's router or DNS is down."""
 
     async def do(context: Context) -> str | None:
         """Run the step, or raise `Incomplete` if the host is cut off and no begun update must finish."""
@@ -242,20 +239,7 @@ def _unless_cut_off(step: Step) -> Step:
             raise Incomplete(reason)
         return await step.do(context)
 
-    return evolve(step, do=do) if step.name in DOWNLOAD else step
-
-
-def with_servers(some: Iterable[Step], *, after: Step) -> Iterator[Step]:
-    """Yield the steps of a phase, with those added that postpone downloads and start infrastructure guests.
-
-    These guests start after the step `after`.
-    """
-    for step in some:
-        if step.name == restore.PACKAGES.name:
-            yield POSTPONE
-        yield _unless_cut_off(step)
-        if step.name == after.name:
-            yield from (START_NETWORK, START_SERVERS)
+    return evolve(step, do=do)
 
 
 def has_servers(situation: Situation) -> bool:

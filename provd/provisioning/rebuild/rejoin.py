@@ -1,0 +1,83 @@
+"""The rejoin, which repeats the end of a failed rebuild, replacement or addition on its new system."""
+
+from attrs import evolve
+
+from provd.cluster.guests import autostart
+from provd.domain.errors import Conflict
+from provd.domain.hosts import Host
+from provd.domain.lifecycle import Fact, State
+from provd.domain.operations import Operation
+from provd.operations.context import Services
+from provd.operations.step import Situation, Step
+from provd.provisioning.manual_install.adapt_steps import ADAPT
+from provd.provisioning.manual_install.steps import TAKE_OVER
+from provd.provisioning.rebuild import sequence
+from provd.provisioning.rebuild.operation import REBUILD
+from provd.provisioning.rebuild.options import RebuildOptions
+from provd.provisioning.rebuild.sequence import in_state
+from provd.provisioning.rebuild.steps import join, offline_install, set_up, start_servers
+from provd.store.cluster import rejoins
+from provd.store.host_changes import Change
+
+
+def _start(
+    services: Services, change: Change, host: Host, operation: Operation, options: RebuildOptions
+) -> None:
+    """Record the start of a retry from the join. Raises `Conflict` if no temporary key was kept for that."""
+    if rejoins.of(change.db, host.id, change.at) is None:
+        is_joined = host.state is State.FAILED and join.has_joined(change.db, host.id)
+        advice = (
+            f"It has joined the cluster. {join.MARK_AS_READY}"
+            if is_joined
+            else "Rebuild, replace or add it again."
+        )
+        raise Conflict(
+            f"the join of {host.hostname} cannot be retried: it did not fail within the last day, or "
+            f"provd's temporary key was removed from the host. {advice}"
+        )
+    change.fact(host.id, Fact.REJOIN_STARTED, f"retry from join started by {operation.started_by}")
+
+
+def _has_joined(situation: Situation) -> bool:
+    return join.JOIN.name in situation.done
+
+
+def _was_taken_over(situation: Situation) -> bool:
+    return TAKE_OVER.name in situation.done
+
+
+def _awaits_internet(situation: Situation) -> bool:
+    return _was_taken_over(situation) or offline_install.AWAIT.name in situation.unfinished
+
+
+def _once(step: Step) -> Step:
+    return step.unless(lambda situation: step.name in situation.done)
+
+
+REJOIN = evolve(
+    REBUILD,
+    phases=[
+        in_state(
+            State.FIRST_BOOT,
+            *(_once(step).only_if(_was_taken_over) for step in ADAPT),  # They would undo restored files.
+            set_up.LOG_IN,
+            offline_install.CHECK_INTERNET.only_if(_was_taken_over),
+            join.CONFIRM.unless(_has_joined),
+            start_servers.POSTPONE,
+            # A node must not reboot or change its network again.
+            *(step.unless(_has_joined) for step in sequence.BEFORE_JOIN),
+        ),
+        in_state(
+            State.JOINING,
+            _once(join.JOIN),
+            *sequence.AFTER_JOIN,
+            _once(autostart.START_GUESTS),  # The owner may have shut guests down since.
+            *sequence.RETURN_TO_SERVICE,
+            sequence.RESTORE_LOST_GUESTS,
+            *sequence.LATE_DOWNLOADS,
+            evolve(offline_install.AWAIT, when=_awaits_internet),
+        ),
+        sequence.READY,
+    ],
+    on_start=_start,
+)

@@ -1,0 +1,121 @@
+"""The steps of a rebuild in their order. Other kinds of operations list some of the same groups."""
+
+from attrs import evolve
+
+from provd.baremetal import boot_steps
+from provd.baremetal.progress.timeline import MILESTONES
+from provd.cluster.ceph import steps as ceph
+from provd.cluster.drain import steps as guests
+from provd.cluster.final_backup import back_up
+from provd.cluster.final_backup import restore as bring_back
+from provd.cluster.guests import autostart, restore_steps
+from provd.cluster.join import match_versions, weighted_votes
+from provd.cluster.last_node.steps import while_old_system_is_off
+from provd.cluster.leave import archive_files, save_config
+from provd.cluster.leave import steps as leave
+from provd.cluster.qdevice import steps as qdevice
+from provd.cluster.replication import steps as replication
+from provd.domain.lifecycle import State
+from provd.operations.definition import Phase
+from provd.operations.step import Step
+from provd.provisioning.rebuild.options import is_last_node, is_only_node
+from provd.provisioning.rebuild.steps import (
+    join,
+    offline_install,
+    only_node,
+    restore,
+    set_up,
+    start_servers,
+    temporary_key,
+)
+from provd.provisioning.rebuild.steps.release import RELEASE_FOR_REBUILD
+from provd.provisioning.rebuild.steps.start_servers import needing_uplink
+
+
+def in_state(state: State, *taken: Step) -> Phase:
+    """Return the phase with the steps `taken` while the host is in `state`, titled after that state."""
+    return Phase(state, MILESTONES[state].title, taken)
+
+
+SAVE_AND_DRAIN = (
+    save_config.SAVE_CONFIG,
+    archive_files.ARCHIVE,
+    back_up.TAKE_FROM_HA,
+    guests.START_MAINTENANCE,
+    guests.MOVE_GUESTS,
+    back_up.BACK_UP_GUESTS,
+    replication.SUSPEND_REPLICATION,
+)
+
+BEFORE_JOIN = (
+    needing_uplink(restore.PACKAGES),
+    restore.FILES,
+    restore.NETWORK,
+    set_up.NETWORK,
+    set_up.DATA_DISKS,
+    set_up.PROFILE,
+    needing_uplink(match_versions.MATCH_VERSIONS),
+    set_up.RESTART,
+    join.WAIT_TO_JOIN,
+)
+
+AFTER_JOIN = (
+    restore.SDN,
+    join.FINISH_JOIN,
+    weighted_votes.RESTORE_VOTES.unless(is_last_node),
+    needing_uplink(qdevice.CONNECT_QDEVICE).unless(is_last_node),
+    needing_uplink(ceph.START_CEPH).unless(is_last_node),
+    restore.SERVICES,
+    set_up.FINISH_PROFILE,
+    restore.COMPARE,
+)
+
+RETURN_TO_SERVICE = (
+    # The key goes first: the restore of a guest can outlast it, and its failure must not fail the node.
+    temporary_key.REMOVE_KEY,
+    start_servers.START_NETWORK,
+    start_servers.START_SERVERS,
+    replication.RESUME_REPLICATION.unless(is_last_node),
+    guests.END_MAINTENANCE.unless(is_last_node),
+    *bring_back.STEPS,
+    guests.RETURN_GUESTS.unless(is_last_node),
+    ceph.WAIT_FOR_CEPH.unless(is_last_node),
+)
+
+RESTORE_LOST_GUESTS = evolve(
+    restore_steps.RESTORE_GUESTS,
+    when=lambda situation: restore_steps.RESTORE_GUESTS.name in situation.unfinished,
+)
+
+LATE_DOWNLOADS = (offline_install.CATCH_UP, start_servers.CHECK_RESTART)
+
+READY = Phase(State.READY, "Ready")
+
+REBUILD = (
+    Phase(
+        "turn",
+        "Prepare to leave",
+        [*SAVE_AND_DRAIN, ceph.STOP_CEPH, RELEASE_FOR_REBUILD.unless(is_only_node), only_node.RELEASE],
+    ),
+    in_state(
+        State.PXE_READY,
+        leave.LEAVE.unless(is_only_node),
+        only_node.RESTART,
+        while_old_system_is_off(boot_steps.BOOT),
+    ),
+    in_state(State.PXE_BOOTED, leave.LEAVE_OFFLINE, while_old_system_is_off(boot_steps.START_INSTALLER)),
+    in_state(State.INSTALLING, boot_steps.INSTALL),
+    in_state(State.INSTALLED, boot_steps.START_SYSTEM),
+    in_state(State.FIRST_BOOT, set_up.LOG_IN, join.CONFIRM, start_servers.POSTPONE, *BEFORE_JOIN),
+    in_state(
+        State.JOINING,
+        join.JOIN,
+        *AFTER_JOIN,
+        autostart.START_GUESTS,
+        *RETURN_TO_SERVICE,
+        RESTORE_LOST_GUESTS,
+        *LATE_DOWNLOADS,
+        offline_install.AWAIT,
+    ),
+    READY,
+)
