@@ -161,6 +161,7 @@ async def run_parts(
         await services.start(serving, "the image server", images)
         if config.pxe.enabled:
             services.start_soon(running, "the search for shim", parts.baremetal.shim_finder.serve)
+            services.start_soon(running, "the record of boot loaders", parts.baremetal.loader_records.serve)
             network_boot = partial(
                 boot_servers.serve, config, parts.baremetal.boot, parts.baremetal.boot_policy
             )

@@ -23,6 +23,7 @@ from provd.baremetal.pxe.boot_once import ToolStarter
 from provd.baremetal.pxe.boot_progress import BootTrail
 from provd.baremetal.pxe.boot_servers import NetworkBoot
 from provd.baremetal.pxe.database_policy import HostBootPolicy
+from provd.baremetal.pxe.loader_records import LoaderRecords
 from provd.baremetal.pxe.shim_finder import ShimFinder
 from provd.baremetal.pxe.start_machine import NetworkStart
 from provd.config.provisioning import Config
@@ -38,6 +39,7 @@ from provd.store.parts import CoreParts
 class BaremetalParts:
     boot: NetworkBoot
     boot_policy: HostBootPolicy
+    loader_records: LoaderRecords
     shim_finder: ShimFinder
     trail: BootTrail
     power: PowerControl
@@ -70,9 +72,13 @@ class BaremetalParts:
         downloads = Downloads(partial(boot_servers.report_download, fleet, trail.heard))
         live_system = await trio.to_thread.run_sync(build_system)
         tool_access = ToolAccess(config.server.image_url, image_jobs.library.tools, core.store, core.seal)
+        loader_records = LoaderRecords(core.store)
         parts = cls(
             boot=boot,
-            boot_policy=HostBootPolicy(fleet, config.pxe.unknown, trail.heard, lambda: boot.has_shim),
+            boot_policy=HostBootPolicy(
+                fleet, config.pxe.unknown, trail.heard, lambda: boot.loaders, loader_records
+            ),
+            loader_records=loader_records,
             shim_finder=ShimFinder(
                 fleet=fleet, boot=boot, images_dir=config.paths.images_dir, read_file=proxmox.admin.read_file
             ),
@@ -90,7 +96,7 @@ class BaremetalParts:
             deadlines=HostDeadlines(config, core.server_types, fleet),
             protection=Protection(proxmox.connection.own_guest),
         )
-        engine.services.add(parts.network_start, parts.deadlines, parts.protection)
+        engine.services.add(loader_records, parts.network_start, parts.deadlines, parts.protection)
         return parts
 
 

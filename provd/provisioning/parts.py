@@ -141,7 +141,9 @@ class ProvisioningParts:
                 installer_access=installer_access,
             ),
             selftest_starter=SelftestStarter(
-                SelftestChecks(config, fleet.store, server_types, selftest_machines, installer_access),
+                SelftestChecks(
+                    config, fleet.store, server_types, selftest_machines, installer_access, baremetal.boot
+                ),
                 operations,
             ),
             selftest_machines=selftest_machines,

@@ -4,9 +4,9 @@ from pathlib import Path
 
 from deploy.lab.vm_lab.machine import Firmware
 from firmware.vm_labs import messages, needs_rack, running
-from provd.baremetal.images.signed_loaders import SHIM
 from provd.baremetal.live_system.system import find_program
 from provd.domain.activity import Event
+from provd.domain.baremetal.boot_loaders import SHIM
 
 pytestmark = needs_rack
 

@@ -10,7 +10,7 @@ import pytest
 import trio
 
 from deploy.lab.homelab import free_port
-from deploy.lab.vm_guest.packages import CannotFetch, default_cache, newer_ipxe
+from deploy.lab.vm_guest.packages import NEWER_DEBIAN, CannotFetch, default_cache, newer_ipxe
 from deploy.lab.vm_lab.failures import raise_first_failure
 from deploy.lab.vm_lab.machine import AAVMF
 from deploy.lab.vm_lab.vm_lab import Json, VmLab, open_vm_lab
@@ -42,6 +42,7 @@ async def running(
     *,
     clustered: bool = True,
     expected_failure: str | None = None,
+    signed_from: str = NEWER_DEBIAN,
 ) -> AsyncIterator[VmLab]:
     """A lab with provd and an image. If a test fails, pytest shows all logs.
 
@@ -52,7 +53,7 @@ async def running(
             directory, port=free_port(), token=TOKEN, configure=configure, clustered=clustered
         ) as vm_lab:
             try:
-                await vm_lab.import_stand_in()
+                await vm_lab.import_stand_in(signed_from)
                 await vm_lab.start_provd()
                 async with trio.open_nursery() as nursery:
                     nursery.start_soon(raise_first_failure, vm_lab, expected_failure)

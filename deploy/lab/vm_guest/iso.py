@@ -16,10 +16,11 @@ from deploy.lab.vm_guest.grub import build_images
 from deploy.lab.vm_guest.initrd import DRIVERS, SCRIPTS, build_initrd
 from deploy.lab.vm_guest.kernel import Kernel
 from deploy.lab.vm_guest.packages import (
+    NEWER_DEBIAN,
     CannotFetch,
     newer_files,
     newer_kernel,
-    newer_package,
+    release_package,
     unpacked,
 )
 
@@ -36,18 +37,19 @@ SIGNED = {
 """Debian's packages for Secure Boot, which the original has too, and the loader for the disk in each."""
 
 
-def build_iso(target: Path, cache: Path) -> None:
+def build_iso(target: Path, cache: Path, signed_from: str = NEWER_DEBIAN) -> None:
     """Write the ISO to `target`, in its original form without an answer URL.
 
-    `cache` keeps packages and finished ISOs. Raises `CannotFetch`.
+    `cache` keeps packages and finished ISOs. `signed_from` is the Debian whose packages of shim and GRUB it
+    has. Raises `CannotFetch`.
     """
     kernel = Kernel.of_package(newer_kernel(cache))
-    finished = cache / "iso" / f"{_digest(kernel)}.iso"
+    finished = cache / "iso" / f"{_digest(kernel)}-{signed_from}.iso"
     finished.parent.mkdir(parents=True, exist_ok=True)
     with exclusive(finished), TemporaryDirectory(dir=cache) as scratch:
         if not finished.exists():
             tree = Path(scratch) / "tree"
-            _build_tree(tree, kernel, cache)
+            _build_tree(tree, kernel, cache, signed_from)
             draft = Path(scratch) / "iso"
             _run_xorriso(tree, draft)
             draft.replace(finished)
@@ -57,7 +59,7 @@ def build_iso(target: Path, cache: Path) -> None:
     draft.replace(target)
 
 
-def _build_tree(tree: Path, kernel: Kernel, cache: Path) -> None:
+def _build_tree(tree: Path, kernel: Kernel, cache: Path, signed_from: str) -> None:
     """`boot/` has the files for network boot. `lab/` replaces the squashfs images of the original."""
     boot, lab = tree / "boot", tree / "lab"
     for directory in (boot, lab):
@@ -71,7 +73,7 @@ def _build_tree(tree: Path, kernel: Kernel, cache: Path) -> None:
     packages = tree / "proxmox" / "packages"
     packages.mkdir(parents=True)
     for package, path in SIGNED.items():
-        shutil.copy(newer_package(package, cache), packages)
+        shutil.copy(release_package(package, signed_from, cache), packages)
         signed = newer_files(package, cache) / path
         shutil.copyfile(signed, lab / signed.stem)
     build_kernel_package(kernel, packages)

@@ -11,8 +11,8 @@ from tempfile import TemporaryDirectory
 
 from deploy.lab.cluster.locked_file import exclusive, replace_file
 
-NEWER_DEBIAN = "trixie"
-_SOURCES = f"deb [signed-by={{keyring}}] http://deb.debian.org/debian {NEWER_DEBIAN} main\n"
+OLDER_DEBIAN, NEWER_DEBIAN = "bookworm", "trixie"
+_SOURCES = "deb [signed-by={keyring}] http://deb.debian.org/debian {release} main\n"
 _KEYRING = "/usr/share/keyrings/debian-archive-keyring.gpg"
 
 
@@ -33,11 +33,16 @@ def unpacked(package: str, cache: Path) -> Path:
 
 def newer_package(package: str, cache: Path) -> Path:
     """The package file from Debian 13, on any Debian. Raises `CannotFetch`."""
-    directory = cache / NEWER_DEBIAN
+    return release_package(package, NEWER_DEBIAN, cache)
+
+
+def release_package(package: str, release: str, cache: Path) -> Path:
+    """The package file from the Debian with this code name. Raises `CannotFetch`."""
+    directory = cache / release
     sources, lists = directory / "sources.list", directory / "lists"
     (lists / "partial").mkdir(parents=True, exist_ok=True)
     if not sources.exists():  # a new one makes apt read all lists again
-        replace_file(sources, _SOURCES.format(keyring=_KEYRING).encode())
+        replace_file(sources, _SOURCES.format(keyring=_KEYRING, release=release).encode())
     places = {
         "Dir::Etc::sourcelist": str(sources),
         "Dir::Etc::sourceparts": "/dev/null",

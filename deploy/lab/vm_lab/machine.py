@@ -72,6 +72,8 @@ class VirtualMachine:
     """Files, and the devices of QEMU for them, like `nvme,serial=X1`."""
     force_boot_order: bool = True
     """QEMU puts the network first at each start. Without this, UEFI uses the order that it has stored."""
+    has_pxe: bool = True
+    """Without PXE, any OVMF uses HTTP boot."""
     process: trio.Process | None = field(default=None)
 
     @property
@@ -168,6 +170,6 @@ class VirtualMachine:
         if self.firmware is Firmware.SECURE_BOOT:
             # It keeps its keys where only System Management Mode can write.
             arguments += ["-machine", "smm=on", "-global", "driver=cfi.pflash01,property=secure,value=on"]
-        if self.firmware is Firmware.UEFI_HTTP:
+        if self.firmware is Firmware.UEFI_HTTP or not self.has_pxe:
             arguments += ["-fw_cfg", "name=opt/org.tianocore/IPv4PXESupport,string=n"]
         return arguments

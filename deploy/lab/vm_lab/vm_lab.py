@@ -24,7 +24,7 @@ from deploy.lab.database_writes import when
 from deploy.lab.homelab import CLUSTER_PASSWORD, ROOT_PASSWORD_HASH
 from deploy.lab.vm_guest.iso import build_iso
 from deploy.lab.vm_guest.kernel_arguments import KERNEL_ARGUMENTS
-from deploy.lab.vm_guest.packages import default_cache
+from deploy.lab.vm_guest.packages import NEWER_DEBIAN, default_cache
 from deploy.lab.vm_lab import processes
 from deploy.lab.vm_lab.lan import INTERFACE, LEASES, MEMBER, ROUTER6, SERVER, SUBNET, Lan, open_lan
 from deploy.lab.vm_lab.machine import Firmware, VirtualMachine
@@ -111,11 +111,11 @@ class VmLab:
             raise RuntimeError(f"provd {words[0]}: {done.stderr.decode(errors='replace').strip()}")
         return done.stdout.decode()
 
-    async def import_stand_in(self) -> None:
+    async def import_stand_in(self, signed_from: str = NEWER_DEBIAN) -> None:
         """Build a small replacement for the Proxmox ISO and import it. Only once per directory."""
         iso = self.directory / "stand-in.iso"
         if not iso.exists():
-            await trio.to_thread.run_sync(build_iso, iso, default_cache())
+            await trio.to_thread.run_sync(build_iso, iso, default_cache(), signed_from)
             await self.provd("image", "import", str(iso))
 
     async def call(self, method: str, path: str, body: object = None) -> Json:

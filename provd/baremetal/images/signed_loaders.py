@@ -12,10 +12,8 @@ from lzma import LZMAError
 from typing import BinaryIO
 
 from provd.baremetal.images.iso9660 import Volume
+from provd.domain.baremetal.boot_loaders import GRUB, SHIM
 from provd.domain.errors import BadImage
-
-SHIM, GRUB = "shimx64.efi", "grubx64.efi"
-"""shim loads GRUB by this name, from its own directory."""
 
 PACKAGES = "/proxmox/packages"
 SOURCES: Mapping[str, tuple[str, str]] = {

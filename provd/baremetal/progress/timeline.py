@@ -131,6 +131,7 @@ OTHER_MAC = (
     "If Linux sees another MAC address than the firmware, turn off MAC address pass-through in the firmware, "
     "use another network card, or install from a USB stick"
 )
+NEXT_LOADER = "At the next boot, provd offers another loader if it has one: shim, or ipxe.efi"
 LOOPS = (
     "boots the live system again and again. Its screen says why for 30 seconds. “got no address from DHCP”: "
     "make the switch port an edge port. “found no network card”: the driver is missing, or the address "
@@ -163,7 +164,7 @@ def _no_grub(_: BootFacts) -> str:
     """Return the diagnosis for a machine that downloaded shim, but did not continue in GRUB."""
     return (
         "downloaded shim, but GRUB did not continue. Some firmware stops in shim: disable Secure Boot, and "
-        "set the host's option loader: snponly.efi"
+        "provd offers iPXE at the next boot"
     )
 
 
@@ -172,9 +173,9 @@ def _no_ipxe(setting: BootFacts) -> str:
     other = "snponly.efi" if setting.loader == "ipxe.efi" else "ipxe.efi"
     return (
         "downloaded iPXE, but did not start it. Usual causes: Secure Boot refuses unsigned builds (“Access "
-        "Denied”, “Security Violation” or an empty screen): reboot the machine, and provd offers it shim "
-        "if the installer image has one; or the screen stops at “initialising devices”, because the drivers "
-        f"of this build do not fit the machine: set the host's option loader: {other}"
+        "Denied”, “Security Violation” or an empty screen); or the screen stops at “initialising devices”, "
+        "because the drivers of this build do not fit the machine. "
+        + (f"Remove the host's option loader, or set loader: {other}" if setting.loader else NEXT_LOADER)
     )
 
 

@@ -2,7 +2,7 @@
 
 from typing import Protocol
 
-from attrs import frozen
+from attrs import Factory, frozen
 
 from provd.domain.baremetal.machine_contacts import Contact
 from provd.domain.hosts import Discovery, Mac
@@ -17,7 +17,9 @@ class Policy:
     """What the host boots. None if the MAC is not registered."""
     discovery: Discovery = Discovery.OFFER
     loader: str | None = None
-    """File name of this host's iPXE build. None: the default for its architecture."""
+    """File name of this host's boot loader. None: the default for its architecture."""
+    http_loader: str | None = Factory(lambda self: self.loader, takes_self=True)
+    """The same for UEFI HTTP boot."""
     looping: bool = False
     """Whether it loads iPXE again and again, because provd does not recognize it as iPXE."""
 

@@ -12,24 +12,25 @@ from ipaddress import IPv4Address, IPv4Interface, ip_address
 from pathlib import Path
 
 import trio
-from attrs import define, evolve, field
+from attrs import Factory, define, evolve, field
 
 from provd.baremetal.images.downloads import Progress
 from provd.baremetal.images.installer_files import ISO, KERNEL, MERGED
 from provd.baremetal.images.live_file import LIVE
-from provd.baremetal.images.signed_loaders import GRUB, SHIM
 from provd.baremetal.power.wake_on_lan import Lan
 from provd.baremetal.pxe import interfaces
 from provd.baremetal.pxe.capture import PacketRecorder
 from provd.baremetal.pxe.database_policy import HostBootPolicy
 from provd.baremetal.pxe.dhcp import server as dhcp_server
 from provd.baremetal.pxe.dhcp.proxy import BootLocations, Ports
+from provd.baremetal.pxe.grub.version import grub_problem
 from provd.baremetal.pxe.ipxe.boot_files import BootFiles
 from provd.baremetal.pxe.ipxe.loaders import Loaders, identify, load_loaders
 from provd.baremetal.pxe.neighbours import Neighbours
 from provd.baremetal.pxe.tftp import server as tftp_server
 from provd.baremetal.pxe.tftp.transfer import Outcome, Read
 from provd.config.provisioning import Config, PxeSection, ServerSection
+from provd.domain.baremetal.boot_loaders import GRUB, SHIM
 from provd.domain.baremetal.machine_contacts import Contact, Hop
 from provd.domain.errors import ConfigError, NotFound, flatten_errors
 from provd.domain.hosts import HostId, Mac
@@ -45,6 +46,8 @@ RETRY_SECONDS = 10.0
 
 WHOLE = frozenset({ISO, MERGED})
 """A machine that has downloaded one of these has everything the installer needs to start."""
+
+NO_SHIM = "neither the default image nor a cluster node has shim and a network GRUB 2.12 or later"
 
 
 @define(kw_only=True)
@@ -65,11 +68,14 @@ class NetworkBoot:
     """The number of TFTP transfers by outcome, since provd started."""
     tftp_bytes: Counter[str] = field(factory=Counter)
     """The bytes sent by TFTP, by outcome."""
+    _configured: Loaders = field(init=False, default=Factory(lambda self: self.loaders, takes_self=True))
+    """The loaders in `pxe.loader_dir`."""
+    _image_problem: str = field(init=False, default=NO_SHIM)
 
     @property
-    def has_shim(self) -> bool:
-        """Whether provd has both shim and GRUB, which machines with Secure Boot need."""
-        return {SHIM, GRUB} <= self.loaders.by_name.keys()
+    def shim_problem(self) -> str:
+        """Why provd cannot boot machines with Secure Boot. Empty if it has shim and a usable GRUB."""
+        return "" if self.loaders.has_shim else self._image_problem
 
     @property
     def shim_source(self) -> Path:
@@ -77,16 +83,20 @@ class NetworkBoot:
         return self.loaders.by_name[SHIM].path.parent
 
     def use_signed_loaders(self, directory: Path) -> None:
-        """Serve shim and GRUB from the directory of an image, if it has them."""
-        signed = {}
+        """Serve shim and GRUB from the directory of an image if usable, else those in `loader_dir`."""
+        signed, self._image_problem = {}, NO_SHIM
         for name in (SHIM, GRUB):
             with suppress(OSError):
                 path = directory / name
-                if loader := identify(name, path, path.read_bytes()):
+                content = path.read_bytes()
+                if name == GRUB and (problem := grub_problem(content)):
+                    self._image_problem = f"the image {directory.name} has {problem}"
+                elif loader := identify(name, path, content):
                     signed[name] = loader
+        self.loaders = self._configured
         if len(signed) == 2:
             self.loaders = evolve(self.loaders, by_name={**self.loaders.by_name, **signed})
-            self.files.use(self.loaders)
+        self.files.use(self.loaders)
 
     @property
     def lan(self) -> Lan | None:
@@ -283,7 +293,7 @@ def report_read(boot: NetworkBoot, heard: Callable[[Contact], None], base_url: s
     else:
         message = f"failed to download {read.name} by TFTP ({read.sent} of {read.size} bytes): {read.reason}"
         hop = Hop.DISCOVER
-    heard(Contact(mac=mac, hop=hop, message=message, address=read.peer))
+    heard(Contact(mac=mac, hop=hop, message=message, address=read.peer, loader=file.loader))
 
 
 def record(boot: NetworkBoot, source: tuple[str, int], target: tuple[str, int], payload: bytes) -> None:

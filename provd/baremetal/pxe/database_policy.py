@@ -4,16 +4,18 @@ from collections.abc import Callable
 
 from attrs import field, frozen
 
-from provd.baremetal.images.signed_loaders import SHIM
 from provd.baremetal.pxe.boot_policy import Policy
 from provd.baremetal.pxe.dhcp.probe import PROBE_MAC
+from provd.baremetal.pxe.ipxe.loaders import Loaders
+from provd.baremetal.pxe.loader_records import LoaderRecords
 from provd.config.provisioning import Unknown
+from provd.domain.baremetal.boot_loaders import SHIM
 from provd.domain.baremetal.machine_contacts import Contact, Hop
 from provd.domain.errors import StoreUnavailable
 from provd.domain.hosts import Discovery, Host, Mac
 from provd.domain.lifecycle import Boots
 from provd.store import hosts
-from provd.store.baremetal import hardware, inspections, selftests
+from provd.store.baremetal import inspections
 from provd.store.host_changes import Fleet
 from provd.system.rate_limit import RateLimit
 
@@ -25,12 +27,10 @@ class HostBootPolicy:
     _fleet: Fleet
     _unknown: Unknown
     _tell: Callable[[Contact], None]
-    _has_shim: Callable[[], bool] = lambda: False
-    """Whether provd has shim and GRUB for Secure Boot."""
+    _loaders: Callable[[], Loaders]
+    _records: LoaderRecords
     _loads: RateLimit = field(init=False, factory=lambda: RateLimit(burst=3, seconds=120))
     """Downloads of iPXE since the machine last ran it. DHCP requests do not count: they can be forged."""
-    _not_started: RateLimit = field(init=False, factory=lambda: RateLimit(burst=1, seconds=3600))
-    """Machines that have downloaded iPXE, but not run it. Secure Boot may have refused it."""
 
     def policy(self, mac: Mac) -> Policy:
         """Return what the machine with this MAC may boot, and with which boot loader.
@@ -51,32 +51,28 @@ class HostBootPolicy:
         return Policy(
             boots=self._fleet.boots(found[0]),
             discovery=options.discovery or Discovery.OFFER,
-            loader=options.loader or (SHIM if self._has_shim() and self._needs_shim(found[0]) else None),
+            loader=self._loader(found[0], by_http=False),
+            http_loader=self._loader(found[0], by_http=True),
             looping=looping,
         )
 
-    def _needs_shim(self, host: Host) -> bool:
-        """Whether the host needs shim, because Secure Boot is or may be on. Otherwise iPXE is faster.
-
-        It may be on if the machine has downloaded iPXE without running it, or at its first installation or
-        inspection.
-        """
-        if self._not_started.exhausted(host.mac):
-            return True
-        test = self._fleet.store.read(lambda db: selftests.of_machine(db, host.mac)) if host.is_test else None
-        if test is not None and test.test.model.secure_boot:
-            return True
-        # Otherwise a test machine gets the boot loader of its model.
-        like = test.test.model.host_id if test is not None else host.id
-        reported = self._fleet.store.read(lambda db: hardware.get(db, like))
-        if reported is None or reported.hardware.disks is None or not reported.hardware.identity:
-            inspection = self._fleet.store.read(lambda db: inspections.current(db, host.id))
-            is_inspected = inspection is not None and inspection[0].active
-            return is_inspected or self._fleet.boots(host) is Boots.INSTALLER
-        return reported.hardware.secure_boot
+    def _loader(self, host: Host, *, by_http: bool) -> str | None:
+        """Return the file name of the host's boot loader, or None for the default of its architecture."""
+        loaders, wanted = self._loaders(), host.options.loader
+        if wanted and (wanted != SHIM or loaders.has_shim):
+            return wanted
+        inspection = self._fleet.store.read(lambda db: inspections.current(db, host.id))
+        is_inspected = inspection is not None and inspection[0].active
+        chosen = self._records.of(host).choose(
+            loaders.x64_builds,
+            has_shim=loaders.has_shim,
+            by_http=by_http,
+            has_task=is_inspected or self._fleet.boots(host) is Boots.INSTALLER,
+        )
+        return None if chosen in loaders.x64_builds[:1] else chosen
 
     def heard(self, contact: Contact) -> None:
-        """Count a machine's downloads of iPXE to detect boot loops and Secure Boot, and pass the contact on.
+        """Follow a machine's boot loaders to detect stalls and boot loops, and pass the contact on.
 
         Contacts of provd's own DHCP probe are dropped. With `pxe.unknown: ignore`, those of unregistered
         machines are not passed on.
@@ -85,9 +81,8 @@ class HostBootPolicy:
             return
         if contact.hop is Hop.LOADER:
             self._loads.allows(contact.mac)
-            self._not_started.allows(contact.mac)
         elif contact.hop is Hop.IPXE:
             self._loads.reset(contact.mac)
-            self._not_started.reset(contact.mac)
+        self._records.heard(contact)
         if self._unknown is not Unknown.IGNORE or self.policy(contact.mac).boots is not None:
             self._tell(contact)

@@ -1,6 +1,7 @@
 """Finds shim and GRUB for Secure Boot: on the default image's ISO, otherwise on a cluster node."""
 
 import logging
+import math
 from collections.abc import Awaitable, Callable
 from pathlib import Path
 
@@ -9,6 +10,8 @@ from attrs import frozen
 
 from provd.baremetal.images.signed_loaders import SOURCES
 from provd.baremetal.pxe.boot_servers import NetworkBoot
+from provd.baremetal.pxe.grub.version import grub_problem
+from provd.domain.baremetal.boot_loaders import GRUB
 from provd.domain.errors import ClusterFailed
 from provd.store import images
 from provd.store.host_changes import Fleet
@@ -41,20 +44,26 @@ class ShimFinder:
             if image is not None and image.name != used:
                 used, retry_at = image.name, 0.0
                 self.boot.use_signed_loaders(self.images_dir / used)
-            if used and not self.boot.has_shim and trio.current_time() >= retry_at:
-                retry_at = trio.current_time() + RETRY_SECONDS
-                await self._copy_from_node(self.images_dir / used)
+            if used and self.boot.shim_problem and trio.current_time() >= retry_at:
+                retry_at = trio.current_time() + await self._copy_from_node(self.images_dir / used)
                 self.boot.use_signed_loaders(self.images_dir / used)
             await changed.wait()
 
-    async def _copy_from_node(self, image: Path) -> None:
-        """Copy shim and GRUB from a cluster node into the directory of an image. A failure is only logged."""
+    async def _copy_from_node(self, image: Path) -> float:
+        """Copy shim and GRUB from a cluster node into the directory of an image. A failure is only logged.
+
+        Returns the seconds until another attempt is worthwhile.
+        """
         try:
             with trio.fail_after(COPY_SECONDS):
                 loaders = {name: await self.read_file(path[1:]) for name, (_, path) in SOURCES.items()}
+            if problem := grub_problem(loaders[GRUB]):
+                log.info("no shim and GRUB for Secure Boot from a cluster node: it has %s", problem)
+                return math.inf
             for name, content in loaders.items():
                 (image / name).write_bytes(content)
         except (ClusterFailed, OSError, trio.TooSlowError) as exc:
             log.info("no shim and GRUB for Secure Boot from a cluster node: %s", str(exc) or "too slow")
         else:
             log.info("copied shim and GRUB for Secure Boot from a cluster node")
+        return RETRY_SECONDS

@@ -20,6 +20,7 @@ CHECKS = {
     "cards": "network cards",
     "network-boot": "PXE boot",
     "network boot": "PXE boot",
+    "secure boot": "Secure Boot",
     "restart": "reboot",
     "restore room": "capacity",
     "set aside": "protected volumes",

@@ -16,6 +16,7 @@ from provd.baremetal.pxe.ipxe.loaders import IpxeVersion
 from provd.config.provisioning import Config, Unknown
 from provd.config.server_types import ServerTypes
 from provd.domain.activity import Event, Level, NewActivity
+from provd.domain.baremetal.boot_loaders import GRUB
 from provd.domain.baremetal.machine_contacts import Contact, Hop
 from provd.domain.errors import Invalid, MachineRefused
 from provd.domain.hosts import Host, LocalBoot, Mac
@@ -101,7 +102,7 @@ class BootScripts:
         known = registered_host(self._fleet, [mac])
         if known is None:
             raise MachineRefused(f"{mac} is not registered")
-        self._report(known, Hop.SCRIPT, "fetched its boot script with GRUB: Secure Boot is on", address)
+        self._report(known, Hop.SCRIPT, "fetched its boot script with GRUB: Secure Boot is on", address, GRUB)
         await self._refresh_authority(known)
         offer = await self._offer(known, address)
         if offer is None:
@@ -230,9 +231,9 @@ class BootScripts:
         self._heard(Contact(mac=mac, hop=Hop.SCRIPT, message=message, address=address))
         return scripts.listed_script(mac)
 
-    def _report(self, host: Host, hop: Hop, message: str, address: str) -> None:
+    def _report(self, host: Host, hop: Hop, message: str, address: str, loader: str = "") -> None:
         """Record a contact from the host in its boot progress."""
-        self._heard(Contact(mac=host.mac, hop=hop, message=message, address=address))
+        self._heard(Contact(mac=host.mac, hop=hop, message=message, address=address, loader=loader))
 
 
 def parse_mac(text: str) -> Mac:

@@ -29,7 +29,7 @@ class Callbacks:
         cls, core: CoreParts, proxmox: ProxmoxParts, operations: Operations, baremetal: BaremetalParts
     ) -> "Callbacks":
         config, server_types, fleet = core.config, core.server_types, core.fleet
-        installer_access, heard = baremetal.installer_access, baremetal.trail.heard
+        installer_access, heard = baremetal.installer_access, baremetal.boot_policy.heard
         disks = DiskReports(
             fleet, baremetal.deadlines, lambda host: plan_or_reason(config, server_types.of(host), host)
         )

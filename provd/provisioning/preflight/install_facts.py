@@ -13,13 +13,16 @@ from provd.cluster.join.addresses import resolve_names
 from provd.config.provisioning import Config
 from provd.domain.cluster.cluster import Cluster
 from provd.domain.errors import BadImage, ClusterFailed, ProfileFailed, SshFailed
-from provd.domain.hosts import Host, HostOptions, IPAddress, Mac, StaticAddress
+from provd.domain.hosts import Host, HostOptions, IPAddress, StaticAddress
 from provd.domain.text.secrets import Secret
+from provd.host_os.apt.replies import named_facts
 from provd.host_os.profile.current_settings import read_current_settings
 from provd.host_os.restore.nics import PhysicalNic, read_nics
+from provd.provisioning.preflight.secure_boot_facts import SecureBootFacts, SecureBootReader
 from provd.provisioning.preflight.trial_download import download_here, download_on_node
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.commands.leave import boot_entry_command
+from provd.proxmox.read.firmware import firmware_command, parse_firmware
 from provd.store.images import Image
 
 PER_NODE_SECONDS = 30.0
@@ -38,6 +41,8 @@ class InstallFacts:
     """The NICs of the running node. Empty if they are unknown."""
     lacks_boot_entry: bool = False
     """Whether the node shows no UEFI entry for a PXE boot with the host's NIC."""
+    secure_boot: SecureBootFacts | None = None
+    """None if provd serves no boot loaders."""
     address: StaticAddress | None = None
     """The static management address of the running node."""
     management_ports: frozenset[str] = frozenset()
@@ -53,6 +58,7 @@ class InstallFactsReader:
     config: Config
     admin: ClusterAdmin
     samples: ImageSamples
+    secure_boot: SecureBootReader
 
     async def read(
         self, host: Host, cluster: Cluster | None, image: Image | None, password: Secret | None
@@ -63,6 +69,8 @@ class InstallFactsReader:
         machine. Failures are recorded in the result.
         """
         facts = InstallFacts(image_problem=self.image_problem(image))
+        if self.config.pxe.enabled:
+            facts = evolve(facts, secure_boot=self.secure_boot.read(host))
         if cluster is None:
             return facts
         facts = evolve(facts, names=await self._resolve_names(host, cluster, password))
@@ -76,7 +84,7 @@ class InstallFactsReader:
                 if self.admin.key is None:
                     return evolve(facts, download_error=await download_here(samples[0]) if samples else None)
                 with trio.fail_after(PER_NODE_SECONDS):
-                    return await self._read_node(facts, node.name, host.mac, samples)
+                    return await self._read_node(facts, node.name, host, samples)
         except BadImage as exc:
             return evolve(facts, image_problem=f"The image is damaged: {exc}.")
         except (SshFailed, ProfileFailed, trio.TooSlowError) as exc:
@@ -87,14 +95,18 @@ class InstallFactsReader:
         return "" if image is None or self.config.proxmox.installer_url else self.samples.files.problem(image)
 
     async def _read_node(
-        self, facts: InstallFacts, name: str, mac: Mac, samples: Sequence[Sample]
+        self, facts: InstallFacts, name: str, host: Host, samples: Sequence[Sample]
     ) -> InstallFacts:
-        """Add the node's NICs, UEFI boot entry and static address over SSH, and download `samples` there."""
+        """Add the node's NICs, UEFI settings and static address over SSH, and download `samples` there."""
         async with self.admin.open_node(name) as session:
             cards = await read_nics(session.run)
             facts = evolve(facts, cards=cards, unread="" if cards else "it reported no network card")
-            if cards and (await session.run(boot_entry_command(mac))).exit_status != 0:
+            if cards and (await session.run(boot_entry_command(host.mac))).exit_status != 0:
                 facts = evolve(facts, lacks_boot_entry=True)
+            if facts.secure_boot is not None:
+                with suppress(ClusterFailed):  # It stays unknown.
+                    firmware = parse_firmware(named_facts(await session.run(firmware_command())))
+                    facts = evolve(facts, secure_boot=self.secure_boot.read(host, firmware))
             with suppress(ProfileFailed):  # It has no static address.
                 present = await read_current_settings(session.run, HostOptions())
                 facts = evolve(

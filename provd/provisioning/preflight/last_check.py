@@ -4,14 +4,22 @@ from attrs import frozen
 
 from provd.baremetal.images.files import IMPORT_AGAIN
 from provd.domain.errors import CannotInstall, ClusterFailed
-from provd.provisioning.preflight.checks import image, installation, network
+from provd.provisioning.preflight.checks import image, installation, network, secure_boot
 from provd.provisioning.preflight.collect import Preflight
 from provd.proxmox.context import OperationContext
 from provd.store import images, operations
 from provd.store.cluster import safeguards
 from provd.store.images import Image
 
-CHECKS = (image.image, image.download, installation.plan, network.nic, network.profile, network.links)
+CHECKS = (
+    image.image,
+    image.download,
+    installation.plan,
+    network.nic,
+    network.profile,
+    network.links,
+    secure_boot.secure_boot,
+)
 
 
 @frozen(eq=False)

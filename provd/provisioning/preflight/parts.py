@@ -8,6 +8,7 @@ from provd.provisioning.preflight.collect import Preflight
 from provd.provisioning.preflight.install_facts import InstallFactsReader
 from provd.provisioning.preflight.node_reader import NodeReader
 from provd.provisioning.preflight.restore_facts import RestorationReader
+from provd.provisioning.preflight.secure_boot_facts import SecureBootReader
 from provd.provisioning.preflight.unknown_systems import UnknownSystems
 from provd.proxmox.parts import ProxmoxParts
 from provd.store.parts import CoreParts
@@ -36,7 +37,9 @@ def build_preflight(
         access=proxmox.access,
         protection=baremetal.protection,
         power=baremetal.power,
-        install_facts=InstallFactsReader(config, admin, baremetal.image_samples),
+        install_facts=InstallFactsReader(
+            config, admin, baremetal.image_samples, SecureBootReader(baremetal.boot, baremetal.loader_records)
+        ),
         restoration=RestorationReader(config, host_os.system_reader),
         node_machines=proxmox.node_machines,
         reader=NodeReader(admin, connection),

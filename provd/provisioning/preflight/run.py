@@ -36,6 +36,7 @@ from provd.provisioning.preflight.checks import (
     reachability,
     replication,
     restore,
+    secure_boot,
     workload,
 )
 from provd.provisioning.preflight.facts import Facts
@@ -78,6 +79,7 @@ CHECKS: tuple[Callable[[Facts], Check | None], ...] = (
     image.download,
     installation.network_boot,
     installation.boot_evidence,
+    secure_boot.secure_boot,
     installation.memory_size,
     installation.plan,
     installation.answer,
@@ -107,7 +109,7 @@ INSTALLING = frozenset(
         *(disks.disks, layout.layout, boot.boot, old_system.unknown_system, only_node.dhcp),
         *(image.image, image.first_use, image.download, processor.processor, cluster.release),
         *(installation.network_boot, installation.boot_evidence, installation.memory_size),
-        *(installation.answer, installation.power, network.nic),
+        *(installation.answer, installation.power, secure_boot.secure_boot, network.nic),
         *(
             reachability.vlan,
             reachability.guest_network,

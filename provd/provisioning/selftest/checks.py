@@ -12,6 +12,7 @@ from provd.baremetal.images.installer_access import InstallerAccess
 from provd.baremetal.images.installer_mode import installer_of
 from provd.baremetal.installer import memory
 from provd.baremetal.installer.plan import plan_or_reason
+from provd.baremetal.pxe.boot_servers import NetworkBoot
 from provd.cluster.ok_to_stop.unavailable import Away, without
 from provd.config.first_start import unconfirmed_network
 from provd.config.provisioning import Config
@@ -38,10 +39,11 @@ from provd.domain.provisioning.selftest import (
 )
 from provd.domain.text.wording import listed, size
 from provd.provisioning.selftest.machines import ASK_SECONDS, SelftestMachines, describe_machine
-from provd.provisioning.selftest.node import Firmware, Offer, offer_command, parse_offer
+from provd.provisioning.selftest.node import Offer, offer_command, parse_offer
 from provd.provisioning.selftest.placement import Candidate, Needs, best_placement
 from provd.proxmox.admin import NO_KEY
 from provd.proxmox.read.capacity import read_capacities
+from provd.proxmox.read.firmware import Firmware
 from provd.store import hosts, images, operations
 from provd.store.baremetal import hardware, selftests
 from provd.store.database import Db, Store
@@ -100,6 +102,7 @@ class SelftestChecks:
     server_types: ServerTypes
     machines: SelftestMachines
     installer_access: InstallerAccess
+    boot: NetworkBoot
 
     async def check(self, request: SelftestRequest) -> CheckedSelftest:
         """Check whether a test installation can start, and plan its image, virtual machine and placement.
@@ -136,7 +139,7 @@ class SelftestChecks:
             *read(_other_tests),
             *await self._check_unknown_machines(),
             layout_check,
-            *self._check_installer(image, plan),
+            *self._check_installer(image, plan, model),
             *placement.checks,
         ]
         if placement.place is None or any(check.blocks for check in checks):
@@ -261,7 +264,7 @@ class SelftestChecks:
         message += f". provd could not read all that from {name}, so it used settings and earlier reports."
         return plan, model, warning("layout", message, advice="Check that it is what you want to test.")
 
-    def _check_installer(self, image: Image | None, plan: InstallPlan) -> list[Check]:
+    def _check_installer(self, image: Image | None, plan: InstallPlan, model: Model) -> list[Check]:
         """Return the checks that object to the test's image or to provd's PXE boot. Empty if all is well."""
         config, checks = self.config, []
         if image is None and not config.proxmox.installer_url:
@@ -274,6 +277,10 @@ class SelftestChecks:
         elif not config.pxe.enabled:
             message = "provd's PXE boot is off, so your own DHCP server must send the machine to provd."
             checks.append(warning("network boot", message))
+        elif model.secure_boot and self.boot.shim_problem and not self.boot.loaders.has_signed_ipxe():
+            message = f"{model.name} has Secure Boot on, and cannot PXE boot: {self.boot.shim_problem}."
+            advice = "Disable Secure Boot in its firmware, or name another host with `--like`."
+            checks.append(impossible("secure boot", message, advice=advice))
         return checks
 
 

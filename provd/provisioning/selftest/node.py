@@ -3,7 +3,6 @@
 import json
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
-from enum import StrEnum
 from importlib.resources import files
 from ipaddress import IPv4Interface
 
@@ -12,18 +11,12 @@ from attrs import frozen
 from provd.domain.cluster.storage_content import takes_disks_of
 from provd.domain.errors import ClusterFailed
 from provd.domain.text.untrusted_json import one_line
+from provd.proxmox.read.firmware import FIRMWARE, Firmware, parse_firmware
 from provd.proxmox.ssh.shell import shell
 
-FIRMWARE = files(__package__).joinpath("firmware.sh").read_text()
 _NODE = files(__package__).joinpath("node.sh").read_text()
 
 _CANNOT_ALLOCATE = ("iscsi", "iscsidirect")
-
-
-class Firmware(StrEnum):
-    BIOS = "bios"
-    UEFI = "uefi"
-    SECURE_BOOT = "secure-boot"
 
 
 @frozen
@@ -54,11 +47,6 @@ class Offer:
 def offer_command() -> str:
     """Return the shell command that prints a node's firmware mode, processor, KVM, network and storages."""
     return shell(FIRMWARE + _NODE)
-
-
-def parse_firmware(output: Mapping[str, Sequence[str]]) -> Firmware | None:
-    """Return the firmware mode in a script's output, or None if it names none."""
-    return next((mode for mode in Firmware if mode in output["firmware"]), None)
 
 
 def parse_offer(output: Mapping[str, Sequence[str]], node: str) -> Offer:

@@ -9,7 +9,7 @@ from provd.domain.activity import Event
 from provd.domain.provisioning.layout import Layout
 from provd.domain.provisioning.selftest import DATA_BYTES, Proof, Selftest, firmware_words
 from provd.host_os.apt.replies import named_facts
-from provd.provisioning.selftest.node import FIRMWARE, Firmware, parse_firmware
+from provd.proxmox.read.firmware import FIRMWARE, Firmware, parse_firmware
 from provd.proxmox.ssh.shell import shell
 from provd.system.ssh import Completed
 

@@ -13,10 +13,10 @@ from quart import Blueprint
 from provd.admin.doctor.ports import lan_address
 from provd.admin.settings import review
 from provd.baremetal.images.files import IMPORT_AGAIN
-from provd.baremetal.images.signed_loaders import SHIM
 from provd.baremetal.pxe.shim_authorities import describe_authorities
 from provd.config.provisioning import Unknown
 from provd.domain.background_jobs import Verdict
+from provd.domain.baremetal.boot_loaders import SHIM
 from provd.domain.checks import (
     Check,
     CheckView,
@@ -160,7 +160,7 @@ def secure_boot(parts: Parts) -> Check:
     """
     if not parts.config.pxe.enabled:
         return not_used("Secure Boot", "pxe.enabled is false.")
-    if parts.baremetal.boot.has_shim:
+    if parts.baremetal.boot.loaders.has_shim:
         slow = parts.baremetal.installer_access.live_system.problem
         signers = parts.baremetal.boot.loaders.by_name[SHIM].authorities
         verdict = "Can stay enabled" if signers else "Must be disabled on hosts without your own keys"
@@ -169,8 +169,8 @@ def secure_boot(parts: Parts) -> Check:
         return ok("Secure Boot", f"{sentence} GRUB loads the installer slowly: {slow}." if slow else sentence)
     return ok(
         "Secure Boot",
-        "Must be disabled on hosts: neither the default image nor a cluster node has shim and a network "
-        "GRUB. Add both to pxe.loader_dir.",
+        f"Must be disabled on hosts: {parts.baremetal.boot.shim_problem}. To keep it enabled, use an image "
+        "of Proxmox VE 9 or later, or see Secure Boot in `provd manual troubleshooting`.",
     )
 
 

@@ -69,7 +69,7 @@ def blueprint(
         mac = mac_of(address) if isinstance(address, IPv4Address) else None
         if mac is not None:
             message = f"downloaded {one_line(name, LONGEST_WORD)} by HTTP"
-            heard(Contact(mac=mac, hop=file.hop, message=message, address=str(address)))
+            heard(Contact(mac=mac, hop=file.hop, message=message, address=str(address), loader=file.loader))
 
     @machines.get("/ipxe/<mac>/hello")
     async def hello(mac: str) -> Response:

@@ -4,8 +4,8 @@ from collections.abc import Sequence
 
 from quart import Blueprint, Response
 
-from provd.baremetal.images.signed_loaders import GRUB
 from provd.baremetal.installer.plan import plan_or_reason
+from provd.domain.baremetal.boot_loaders import GRUB
 from provd.domain.baremetal.power import PowerAction, WakeOnLan
 from provd.domain.errors import NotFound
 from provd.domain.hosts import Discovery, Host, HostId, LocalBoot

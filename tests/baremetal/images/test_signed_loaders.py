@@ -8,7 +8,8 @@ import pytest
 
 from baremetal.images.iso_maker import make_iso
 from provd.baremetal.images.iso9660 import Volume
-from provd.baremetal.images.signed_loaders import GRUB, PACKAGES, SHIM, SOURCES, signed_loaders
+from provd.baremetal.images.signed_loaders import PACKAGES, SOURCES, signed_loaders
+from provd.domain.baremetal.boot_loaders import GRUB, SHIM
 
 
 def package(path: str, content: bytes, compression: str = "xz") -> bytes:

@@ -68,7 +68,7 @@ def test_warnings_precede_the_timeout() -> None:
     [
         (Hop.DISCOVER, {"discovery": Discovery.OFFER}, "discovery: boot-server"),
         (Hop.DISCOVER, {"discovery": Discovery.BOOT_SERVER}, "discovery: offer"),
-        (Hop.LOADER, {}, "loader: ipxe.efi"),
+        (Hop.LOADER, {}, "offers another loader"),
         (Hop.LOADER, {"loader": "snponly.efi"}, "loader: ipxe.efi"),
         (Hop.LOADER, {"loader": "ipxe.efi"}, "loader: snponly.efi"),
         (Hop.IPXE, {}, SETTING.public_url),

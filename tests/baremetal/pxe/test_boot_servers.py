@@ -11,18 +11,18 @@ import pytest
 import trio
 from attrs import evolve
 
+from baremetal.pxe.test_database_policy import policy_of
 from example_config import example_config
 from namespaces import bridge, namespaces, needs_namespaces, plug
 from provd.baremetal.images.downloads import Progress
 from provd.baremetal.pxe import boot_servers
 from provd.baremetal.pxe.boot_servers import NetworkBoot, amount, url_at
 from provd.baremetal.pxe.capture import PacketRecorder
-from provd.baremetal.pxe.database_policy import HostBootPolicy
 from provd.baremetal.pxe.ipxe.boot_files import BootFiles
 from provd.baremetal.pxe.ipxe.loaders import Loader, Loaders
 from provd.baremetal.pxe.neighbours import Neighbours
 from provd.baremetal.pxe.tftp.transfer import Outcome, Read
-from provd.config.provisioning import PxeSection, ServerSection, Unknown
+from provd.config.provisioning import PxeSection, ServerSection
 from provd.domain.baremetal.architectures import Architecture
 from provd.domain.baremetal.machine_contacts import Contact, Hop
 from provd.domain.hosts import HostId, HostOptions, Mac, OperationId
@@ -81,7 +81,11 @@ def test_reports_a_finished_tftp_download(boot: NetworkBoot) -> None:
     """With MAC, size and duration. A download of autoexec.ipxe means that iPXE runs."""
     assert read(boot) == [
         Contact(
-            mac=MAC, hop=Hop.LOADER, message="downloaded snponly.efi by TFTP: 2 KiB in 0.5 s", address=PEER
+            mac=MAC,
+            hop=Hop.LOADER,
+            loader="snponly.efi",
+            message="downloaded snponly.efi by TFTP: 2 KiB in 0.5 s",
+            address=PEER,
         )
     ]
     assert read(boot, name="autoexec.ipxe")[0].hop is Hop.IPXE
@@ -184,7 +188,7 @@ async def test_follows_the_address(tmp_path: Path) -> None:
     pxe = PxeSection(interface="eth0", subnet=IPv4Network("192.0.2.0/24"), loader_dir=tmp_path)
     config = evolve(config, pxe=pxe)
     with namespaces("provd", "lan") as (here, lan), open_store(tmp_path / "provd.db") as store:
-        policy = HostBootPolicy(Fleet(store, ChangeSignal()), Unknown.LOG, lambda contact: None)
+        policy = policy_of(store)
         with here.entered():
             boot = boot_servers.open_network_boot(config)
 

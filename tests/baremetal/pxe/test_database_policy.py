@@ -1,29 +1,49 @@
 """The boot policy for a MAC, from the database."""
 
+from collections.abc import Callable
 from datetime import UTC, datetime, timedelta
+from pathlib import Path
 
 import pytest
 import trio
 from attrs import evolve
 from trio.testing import MockClock
 
-from provd.baremetal.images.signed_loaders import SHIM
 from provd.baremetal.pxe.boot_policy import Policy
 from provd.baremetal.pxe.database_policy import HostBootPolicy
 from provd.baremetal.pxe.dhcp.probe import PROBE_MAC
+from provd.baremetal.pxe.ipxe.loaders import Loader, Loaders
+from provd.baremetal.pxe.loader_records import LoaderRecords
 from provd.config.provisioning import Unknown
-from provd.domain.baremetal.hardware import Hardware
+from provd.domain.baremetal.architectures import Architecture
+from provd.domain.baremetal.boot_loaders import GRUB, SHIM
 from provd.domain.baremetal.machine_contacts import Contact, Hop
 from provd.domain.hosts import Discovery, HostOptions, Mac
 from provd.domain.lifecycle import BOOTS, Boots, State
 from provd.store import hosts
-from provd.store.baremetal import hardware
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import Store, now
 from provd.store.host_changes import Fleet
 
 NOW = datetime(2026, 11, 23, tzinfo=UTC)
 MAC, STRANGER = Mac("02:00:00:00:00:01"), Mac("02:00:00:00:00:02")
+
+
+def policy_of(
+    store: Store,
+    unknown: Unknown = Unknown.LOG,
+    tell: Callable[[Contact], None] = lambda _: None,
+    *,
+    records: LoaderRecords | None = None,
+    has_shim: bool = True,
+) -> HostBootPolicy:
+    by_name = {
+        name: Loader(name=name, path=Path(name), architecture=Architecture.X64, version=None, signed=False)
+        for name in ("snponly.efi", "ipxe.efi", *((SHIM, GRUB) if has_shim else ()))
+    }
+    loaders = Loaders(directory=Path(), by_name=by_name, usual={Architecture.X64: by_name["snponly.efi"]})
+    fleet = Fleet(store, ChangeSignal())
+    return HostBootPolicy(fleet, unknown, tell, lambda: loaders, records or LoaderRecords(store))
 
 
 def contact(mac: Mac) -> Contact:
@@ -37,7 +57,7 @@ async def test_the_state_decides_what_a_host_boots(store: Store, state: State) -
     host = store.read(lambda db: hosts.register(db, "nuc1", MAC, "nuc", options, NOW))
     store.read(lambda db: hosts.set_state(db, host.id, state, now()))
     store.read(lambda db: hosts.arm(db, host.id, now() + timedelta(hours=1)))
-    boot_policy = HostBootPolicy(Fleet(store, ChangeSignal()), Unknown.LOG, lambda _: None)
+    boot_policy = policy_of(store)
     expected = Policy(boots=BOOTS[state], discovery=Discovery.BOOT_SERVER, loader="ipxe.efi")
     assert boot_policy.policy(MAC) == expected
     assert boot_policy.policy(STRANGER) == Policy(boots=None)
@@ -50,7 +70,7 @@ async def test_pxe_unknown_decides_whether_unregistered_machines_are_reported(
     """`ignore` drops them; registered hosts are always reported."""
     store.read(lambda db: hosts.register(db, "nuc1", MAC, "nuc", HostOptions(), NOW))
     heard: list[Contact] = []
-    boot_policy = HostBootPolicy(Fleet(store, ChangeSignal()), Unknown(unknown), heard.append)
+    boot_policy = policy_of(store, Unknown(unknown), heard.append)
     for mac in (MAC, STRANGER):
         boot_policy.heard(contact(mac))
     assert [one.mac for one in heard] == told
@@ -59,7 +79,7 @@ async def test_pxe_unknown_decides_whether_unregistered_machines_are_reported(
 async def test_answers_the_probe_of_the_doctor_without_reporting_it(store: Store) -> None:
     """`provd doctor` expects an answer from provd, but is not a machine."""
     heard: list[Contact] = []
-    boot_policy = HostBootPolicy(Fleet(store, ChangeSignal()), Unknown.LOG, heard.append)
+    boot_policy = policy_of(store, Unknown.LOG, heard.append)
     assert boot_policy.policy(PROBE_MAC).boots is Boots.LOCAL_DISK
     boot_policy.heard(contact(PROBE_MAC))
     assert heard == []
@@ -68,7 +88,7 @@ async def test_answers_the_probe_of_the_doctor_without_reporting_it(store: Store
 async def test_only_downloads_of_ipxe_count_as_a_boot_loop(store: Store, autojump_clock: MockClock) -> None:
     """Anyone can forge DHCP requests. A machine that runs iPXE is not in a loop."""
     store.read(lambda db: hosts.register(db, "nuc1", MAC, "nuc", HostOptions(), NOW))
-    boot_policy = HostBootPolicy(Fleet(store, ChangeSignal()), Unknown.LOG, lambda _: None)
+    boot_policy = policy_of(store)
 
     def reach(*hops: Hop) -> bool:
         for hop in hops:
@@ -83,33 +103,3 @@ async def test_only_downloads_of_ipxe_count_as_a_boot_loop(store: Store, autojum
     assert boot_policy.policy(MAC).looping, "the firmware asks for a minute before it boots from disk"
     await trio.sleep(1)
     assert not boot_policy.policy(MAC).looping
-
-
-async def test_offers_shim_where_secure_boot_may_be_on(store: Store) -> None:
-    """At the first installation, and later as the installer has reported it."""
-    host = store.read(lambda db: hosts.register(db, "nuc1", MAC, "nuc", HostOptions(), NOW))
-    boot_policy = HostBootPolicy(Fleet(store, ChangeSignal()), Unknown.LOG, lambda _: None, lambda: True)
-    assert boot_policy.policy(MAC).loader is None, "as before its first rebuild"
-    store.read(lambda db: hosts.set_state(db, host.id, State.PXE_READY, now()))
-    store.read(lambda db: hosts.arm(db, host.id, now() + timedelta(hours=1)))
-    assert boot_policy.policy(MAC).loader == SHIM
-    begun = Hardware(identity="a", product="", installer=(9, 2), links=())
-    for known, loader in (
-        (begun, SHIM),
-        (evolve(begun, disks=()), None),
-        (evolve(begun, disks=(), secure_boot=True), SHIM),
-    ):
-        store.read(lambda db, known=known: hardware.keep(db, host.id, known, NOW))
-        store.read(lambda db, known=known: hardware.update(db, host.id, lambda _: known, NOW))
-        assert boot_policy.policy(MAC).loader == loader
-    store.read(lambda db: hosts.set_options(db, host.id, HostOptions(loader="snponly.efi")))
-    assert boot_policy.policy(MAC).loader == "snponly.efi"
-
-
-async def test_offers_shim_after_the_firmware_has_refused_ipxe(store: Store) -> None:
-    """Somebody has enabled Secure Boot."""
-    store.read(lambda db: hosts.register(db, "nuc1", MAC, "nuc", HostOptions(), NOW))
-    boot_policy = HostBootPolicy(Fleet(store, ChangeSignal()), Unknown.LOG, lambda _: None, lambda: True)
-    for hop, loader in ((Hop.LOADER, SHIM), (Hop.IPXE, None)):
-        boot_policy.heard(evolve(contact(MAC), hop=hop))
-        assert boot_policy.policy(MAC).loader == loader

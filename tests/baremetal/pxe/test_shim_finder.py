@@ -6,14 +6,15 @@ import pytest
 import trio
 from trio.testing import wait_all_tasks_blocked
 
-from baremetal.pxe.ipxe.test_loaders import program
-from provd.baremetal.images.signed_loaders import GRUB, SHIM, SOURCES
+from baremetal.pxe.ipxe.test_loaders import grub, program
+from provd.baremetal.images.signed_loaders import SOURCES
 from provd.baremetal.pxe.boot_servers import NetworkBoot
 from provd.baremetal.pxe.capture import PacketRecorder
 from provd.baremetal.pxe.ipxe.boot_files import BootFiles
 from provd.baremetal.pxe.ipxe.loaders import Loaders
 from provd.baremetal.pxe.neighbours import Neighbours
 from provd.baremetal.pxe.shim_finder import ShimFinder
+from provd.domain.baremetal.boot_loaders import GRUB, SHIM
 from provd.domain.errors import ClusterFailed
 from provd.store import images
 from provd.store.change_signal import ChangeSignal
@@ -22,20 +23,30 @@ from provd.store.host_changes import Fleet
 from provd.store.images import NewImage
 
 
-@pytest.mark.parametrize("source", ["image", "member", "nowhere"])
-async def test_finds_shim(tmp_path: Path, source: str) -> None:
-    """On the default image's ISO, or else on a cluster member. That copy is kept."""
+@pytest.mark.parametrize(
+    ("on_image", "on_node", "problem"),
+    [
+        ("2.12", None, ""),
+        (None, "2.12", ""),
+        ("2.06", "2.12", ""),
+        (None, None, "neither"),
+        (None, "2.06", "2.12 or later"),
+        ("2.06", "2.06", "the image pve has GRUB 2.06"),
+    ],
+)
+async def test_finds_shim(tmp_path: Path, on_image: str | None, on_node: str | None, problem: str) -> None:
+    """On the default image's ISO, or else on a node. That copy is kept. An old GRUB does not count."""
     image, asked = tmp_path / "pve", list[str]()
     image.mkdir()
-    if source == "image":
-        for name in (SHIM, GRUB):
-            (image / name).write_bytes(program())
+    if on_image:
+        (image / SHIM).write_bytes(program())
+        (image / GRUB).write_bytes(grub(on_image))
 
     async def read_file(path: str) -> bytes:
         asked.append(path)
-        if source == "nowhere":
+        if on_node is None:
             raise ClusterFailed("there is no such file")
-        return program()
+        return grub(on_node) if "grub" in path else program()
 
     loaders = Loaders(directory=tmp_path, by_name={}, usual={})
     boot = NetworkBoot(
@@ -60,12 +71,13 @@ async def test_finds_shim(tmp_path: Path, source: str) -> None:
         async with trio.open_nursery() as nursery:
             nursery.start_soon(finder.serve)
             await wait_all_tasks_blocked()
-            assert not boot.has_shim
+            assert boot.shim_problem
             await fleet.change(lambda change: images.add(change.db, new, now()))
             await wait_all_tasks_blocked()
             nursery.cancel_scope.cancel()
-    assert boot.has_shim == (source != "nowhere")
-    assert (boot.files.read(SHIM, base_url="http://192.0.2.5") is not None) == boot.has_shim
-    assert (image / GRUB).exists() == boot.has_shim
-    expected = {"image": [], "member": [path[1:] for _, path in SOURCES.values()]}
-    assert asked == expected.get(source, [next(iter(SOURCES.values()))[1][1:]])
+    assert problem in boot.shim_problem
+    assert boot.loaders.has_shim == (not problem)
+    assert boot.files.read(GRUB, base_url="http://192.0.2.5") == (None if problem else grub())
+    assert (image / GRUB).exists() == bool(on_image or not problem)
+    paths = [path[1:] for _, path in SOURCES.values()]
+    assert asked == (paths if on_node else [] if on_image else paths[:1])

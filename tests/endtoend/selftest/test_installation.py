@@ -7,19 +7,16 @@ import pytest
 import trio
 from attrs import evolve
 
+from baremetal.pxe.test_database_policy import policy_of
 from deploy.lab.homelab import ROOT_PASSWORD_HASH, free_port
 from endtoend.inventory import TYPE_ID, new_inventory, use_inventory
 from endtoend.selftest.bench import MIRROR
-from provd.baremetal.images.signed_loaders import SHIM
-from provd.baremetal.pxe.database_policy import HostBootPolicy
-from provd.config.provisioning import Unknown
+from provd.domain.baremetal.boot_loaders import SHIM
 from provd.domain.baremetal.hardware import Hardware
 from provd.domain.hosts import Mac
 from provd.domain.provisioning.selftest import DATA_BYTES
 from provd.store.baremetal import hardware
-from provd.store.change_signal import ChangeSignal
 from provd.store.database import now, open_store
-from provd.store.host_changes import Fleet
 from provd.system.keys import Seal
 
 
@@ -256,5 +253,5 @@ async def test_the_loader_fits_the_machine_whatever_its_model_has_reported(bench
     with open_store(bench.world.database) as store:
         old = Hardware(identity="known", product="", installer=(9, 2), links=(), disks=())
         await store.write(lambda db: hardware.keep(db, 1, old, now()))
-        policy = HostBootPolicy(Fleet(store, ChangeSignal()), Unknown.LOG, print, has_shim=lambda: True)
+        policy = policy_of(store)
         assert policy.policy(mac).loader == loader

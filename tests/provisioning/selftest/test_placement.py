@@ -11,8 +11,9 @@ from deploy.lab.machine.kernel_view import SECURE_BOOT
 from deploy.lab.machine.root_directory import write_file
 from provd.domain.errors import ClusterFailed
 from provd.host_os.apt.replies import named_facts
-from provd.provisioning.selftest.node import Firmware, StorageSpace, offer_command, parse_offer
+from provd.provisioning.selftest.node import StorageSpace, offer_command, parse_offer
 from provd.provisioning.selftest.placement import Candidate, Needs, best_placement, place_on
+from provd.proxmox.read.firmware import Firmware
 from provd.system.ssh import Completed
 
 GIB = 1 << 30

@@ -6,8 +6,8 @@ from attrs import evolve
 from provd.domain.activity import Event
 from provd.domain.provisioning.layout import Layout
 from provd.domain.provisioning.selftest import Model, Place, Selftest, Vm
-from provd.provisioning.selftest.node import Firmware
 from provd.provisioning.selftest.verify import Installed, faults, proof_of, unread
+from provd.proxmox.read.firmware import Firmware
 
 VM = Vm.of("0123456789abcdef" * 2)
 TEST = Selftest(

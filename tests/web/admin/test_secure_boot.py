@@ -6,10 +6,10 @@ import pytest
 import trio
 from attrs import evolve
 
-from baremetal.pxe.ipxe.test_loaders import program
+from baremetal.pxe.ipxe.test_loaders import grub, program
 from debian_packages import files_of
-from provd.baremetal.images.signed_loaders import GRUB, SHIM
 from provd.baremetal.pxe.shim_authorities import CA_2011, CA_2023
+from provd.domain.baremetal.boot_loaders import GRUB, SHIM
 from provd.web.admin.readiness import secure_boot
 from tiers import needs
 
@@ -17,9 +17,9 @@ TABLE_ENTRY = 0x98 + 144
 """Where offset and size of the certificate table are, in shim and in `program`."""
 
 
-def message_for(shim, parts, directory):
+def message_for(shim, parts, directory, version="2.12"):
     (directory / SHIM).write_bytes(shim)
-    (directory / GRUB).write_bytes(program())
+    (directory / GRUB).write_bytes(grub(version))
     parts.baremetal.boot.use_signed_loaders(directory)
     config = evolve(parts.config, pxe=evolve(parts.config.pxe, enabled=True))
     return secure_boot(evolve(parts, config=config)).message
@@ -42,6 +42,13 @@ async def test_only_the_certificate_table_counts(parts, tmp_path, names, expecte
     shim = bytearray(program() + encode([CA_2011, CA_2023]))
     struct.pack_into("<II", shim, TABLE_ENTRY, len(shim), len(encode(names)))
     assert expected in message_for(shim + encode(names), parts, tmp_path)
+
+
+async def test_an_image_with_an_old_grub_needs_secure_boot_off(parts, tmp_path):
+    """The loaders of the former default image are withdrawn."""
+    message_for(program(), parts, tmp_path)
+    message = message_for(program(), parts, tmp_path, "2.06")
+    assert message.startswith(f"Must be disabled on hosts: the image {tmp_path.name} has GRUB 2.06")
 
 
 @needs("apt-get", "openssl")

@@ -116,7 +116,13 @@ async def test_reports_a_complete_download(world: World) -> None:
         assert body == CONTENT
         await until(lambda: bool(world.contacts))
     assert world.contacts == [
-        Contact(mac=MAC, hop=Hop.LOADER, message="downloaded snponly.efi by HTTP", address="127.0.0.1")
+        Contact(
+            mac=MAC,
+            hop=Hop.LOADER,
+            loader="snponly.efi",
+            message="downloaded snponly.efi by HTTP",
+            address="127.0.0.1",
+        )
     ]
 
 

@@ -204,9 +204,10 @@ def decide(
         return pxe_request.no_reply("iPXE does not support the Raspberry Pi")
     if policy.looping:
         return pxe_request.no_reply(BOOT_LOOP, warning=True)
-    loader = directions.loader_for(client.firmware, policy.loader)
+    wanted = policy.http_loader if client.via is Via.HTTP else policy.loader
+    loader = directions.loader_for(client.firmware, wanted)
     if loader is None:
-        wanted = policy.loader or f"an iPXE build for {client.firmware}"
+        wanted = wanted or f"an iPXE build for {client.firmware}"
         return pxe_request.no_reply(f"{wanted} not found in pxe.loader_dir", warning=True)
     file = directions.loader_url(arrival.local, loader) if client.via is Via.HTTP else loader
     outcome = f"got {loader} by {client.via.upper()}"

@@ -11,11 +11,11 @@ from enum import StrEnum
 
 from attrs import frozen
 
-from provd.baremetal.images.signed_loaders import GRUB, SHIM
 from provd.baremetal.pxe.grub.scripts import start_script
 from provd.baremetal.pxe.ipxe.loaders import Loader, Loaders
 from provd.baremetal.pxe.ipxe.scripts import autoexec_script
 from provd.domain.baremetal.architectures import Architecture
+from provd.domain.baremetal.boot_loaders import GRUB, SHIM
 from provd.domain.baremetal.machine_contacts import Hop
 from provd.domain.errors import Invalid
 
@@ -39,6 +39,8 @@ class BootFile:
     content_type: ContentType
     hop: Hop
     """The boot step that a download of this file shows."""
+    loader: str = ""
+    """The name of the boot loader. Empty for a script."""
 
 
 class BootFiles:
@@ -121,4 +123,5 @@ def _file_of(loader: Loader) -> BootFile:
         content=loader.content,
         content_type=ContentType.OTHER if is_bios else ContentType.EFI,
         hop=Hop.SHIM if loader.name in (SHIM, GRUB) else Hop.LOADER,
+        loader=loader.name,
     )

@@ -12,8 +12,10 @@ from pathlib import Path
 
 from attrs import frozen
 
+from provd.baremetal.pxe.grub.version import grub_problem
 from provd.baremetal.pxe.shim_authorities import find_authorities
 from provd.domain.baremetal.architectures import Architecture
+from provd.domain.baremetal.boot_loaders import GRUB, SHIM
 from provd.domain.errors import ConfigError
 
 LARGEST_LOADER = 16 << 20
@@ -186,6 +188,22 @@ class Loaders:
     complaints: tuple[str, ...] = ()
     """Files that could not be used, with the reason."""
 
+    @property
+    def has_shim(self) -> bool:
+        """Whether there are both shim and GRUB, which machines with Secure Boot need."""
+        return {SHIM, GRUB} <= self.by_name.keys()
+
+    @property
+    def x64_builds(self) -> tuple[str, ...]:
+        """The names of the iPXE builds to try on UEFI x64: the default, then those with other drivers."""
+        builds = (self.pick(Architecture.X64, name) for name in (None, "snponly.efi", "ipxe.efi"))
+        return tuple(dict.fromkeys(build.name for build in builds if build is not None))
+
+    def has_signed_ipxe(self, wanted: str | None = None) -> bool:
+        """Whether the owner has installed a signed iPXE for UEFI x64, as the default or named `wanted`."""
+        build = self.pick(Architecture.X64, wanted)
+        return build is not None and build.signed and build.name != SHIM
+
     def pick(self, architecture: Architecture, wanted: str | None = None) -> Loader | None:
         """Return the iPXE build named `wanted`, or without a name the default for the architecture, or None.
 
@@ -294,6 +312,8 @@ def _read(directory: Path, overrides: Mapping[Architecture, str], complaints: li
         loader = identify(name, path, content)
         if loader is None:
             complaints.append(f"{path} is not a UEFI program")
+        elif name == GRUB and (problem := grub_problem(content)):
+            complaints.append(f"{path} is not used: it is {problem}")
         else:
             yield loader
 

@@ -7,7 +7,17 @@ from provd.domain.cluster.untested import Untested
 from provd.domain.provisioning.products import Product
 from provd.provisioning.preflight.facts import Facts
 
-_NEEDED = {"image", "network boot", "root password", "memory", "download", "processor", "first use", "vlan"}
+_NEEDED = {
+    "image",
+    "network boot",
+    "root password",
+    "memory",
+    "download",
+    "processor",
+    "first use",
+    "vlan",
+    "secure boot",
+}
 """The names of the checks that a manual installation does not have to pass."""
 
 

@@ -104,6 +104,13 @@ def silence(data: bytes, **how: object) -> NoReply:
 # --- the offer -----------------------------------------------------------------------------------
 
 
+def test_http_boot_has_its_own_loader() -> None:
+    policy = evolve(INSTALL, loader="shimx64.efi", http_loader=None)
+    http = packet(architecture=16, vendor_class=b"HTTPClient:Arch:00016:UNDI:003000")
+    assert answer(packet(), policy=policy)[1].reply.file == b"shimx64.efi"
+    assert answer(http, policy=policy)[1].reply.file.endswith(b"/snponly.efi")
+
+
 def test_a_uefi_machine_is_offered_its_loader() -> None:
     """An OFFER with the file name in the header, provd's address in three places, and option 43."""
     seen, made = answer(packet())
@@ -308,7 +315,7 @@ def test_answers_hosts_that_boot_from_disk() -> None:
 
 def test_uses_the_ipxe_build_of_the_host() -> None:
     """By TFTP and by HTTP."""
-    policy = evolve(INSTALL, loader="ipxe.efi")
+    policy = evolve(INSTALL, loader="ipxe.efi", http_loader="ipxe.efi")
     assert reply(packet(), policy=policy).boot_file == "ipxe.efi"
     http = packet(architecture=16, vendor_class=b"HTTPClient:Arch:00016:UNDI:003000")
     assert reply(http, policy=policy).boot_file == f"http://{SERVER}:8081/loaders/ipxe.efi"

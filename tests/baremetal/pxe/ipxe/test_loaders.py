@@ -32,6 +32,11 @@ def program(
     return bytes(header) + f"iPXE/%s\0{version}\0".encode()
 
 
+def grub(version: str = "2.12") -> bytes:
+    """The head of a UEFI program, with the SBAT entries of GRUB."""
+    return program() + f"sbat,1,SBAT Version,sbat,1,url\ngrub,4,FSF,grub,{version},url\n".encode()
+
+
 def fill(directory: Path, *names: str, version: str = DEBIAN_13) -> Path:
     for name in names:
         path = directory / name
