@@ -7,9 +7,10 @@ server_types:
     # The disk to erase and install on: a kernel name, a serial number, a link in /dev/disk/by-id, or a rule such as
     # "smallest nvme". Kernel names change between boots, so provd asks if one is unclear (deploy/docs/data.md).
     boot_disk: /dev/nvme0n1
-    # The management NIC, with its name in the installer. Default: the NIC with the registered MAC.
+    # Optional: the management NIC, with its name in the installer. Default: the NIC that has the node's static
+    # address now, or else the one with the registered MAC.
     # With DHCP it must be the NIC with the default route, because the installer uses that one.
-    management_nic: enp1s0
+    # management_nic: enp1s0
     # Prepare the host for GPU passthrough.
     gpu: false
     # Default names of new hosts: pve-1, pve-2 and so on.
@@ -18,7 +19,6 @@ server_types:
   gpu:
     display_name: GPU node with mirrored disks
     boot_disk: /dev/sda
-    management_nic: eno1
     gpu: true
     hostname_prefix: gpu-
     # The keys below are optional and override those in provisioning.yaml.

@@ -68,6 +68,7 @@ class BaremetalParts:
             own_images=not config.proxmox.installer_url,
             pxe=config.pxe.enabled,
             downloading=lambda host_id: downloads.is_downloading(host_id),  # Each of the two needs the other.
+            kernel_arguments=core.server_types.installer_arguments,
         )
         downloads = Downloads(partial(boot_servers.report_download, fleet, trail.heard))
         live_system = await trio.to_thread.run_sync(build_system)

@@ -21,7 +21,7 @@ from provd.config.yaml_types import typed
 from provd.domain.baremetal.power import PowerDriver
 from provd.domain.errors import ConfigError, Invalid, Problem
 from provd.domain.hosts import TEST_MACHINE, AddressPool, Host, Membership, parse_hostname
-from provd.domain.provisioning import install_plan
+from provd.domain.provisioning import install_plan, kernel_workarounds
 from provd.domain.provisioning.disk_options import (
     DEFAULT_BTRFS,
     DEFAULT_LVM,
@@ -71,6 +71,7 @@ class ServerType:
     display_name: Prose
     boot_disk: Disk
     management_nic: Annotated[str, install_plan.parse_nic_name] | None = None
+    """Optional. Default: the NIC that has the node's static address now, or else the one that boots."""
     gpu: bool = False
     hostname_prefix: Annotated[str, parse_hostname_prefix]
 
@@ -235,11 +236,10 @@ class ServerTypes:
         return host.options.product or (server_type.product if server_type is not None else Product.PVE)
 
     def installer_arguments(self, host: Host) -> tuple[str, ...]:
-        """Return the installer's kernel arguments from the host's server type, or none if the type is
-        unknown.
-        """
+        """Return the installer's kernel arguments: those that the machine needs, and those of its type."""
         server_type = self.of(host)
-        return server_type.installer_arguments if server_type is not None else ()
+        configured = server_type.installer_arguments if server_type is not None else ()
+        return kernel_workarounds.merged(host.needs.kernel_arguments, configured)
 
     def is_standalone(self, host: Host) -> bool:
         """Whether the host joins no cluster, by its options or its product, and is ready after the

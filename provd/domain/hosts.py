@@ -226,6 +226,19 @@ class HostOptions:
                 yield ("power", number, *path), reason
 
 
+@frozen(kw_only=True)
+class MachineNeeds:
+    """What the installer needs on one machine, as provd has read it from that machine's system."""
+
+    kernel_arguments: tuple[str, ...] = ()
+    """The arguments that work around its hardware, such as `nomodeset`."""
+    management_mac: Mac | None = None
+    """The NIC that has the management address, if that is not the one that boots."""
+
+
+NO_NEEDS = MachineNeeds()
+
+
 @frozen(kw_only=True, cache_hash=True)
 class Host:
     """A registered machine."""
@@ -253,6 +266,8 @@ class Host:
 
     layout: Layout | None = None
     """How it was installed when a rebuild last found it running."""
+
+    needs: MachineNeeds = NO_NEEDS
 
     address_used_at: datetime | None = None
     """Since when provd knows that a system of it has had the option `address`. None: none has yet."""

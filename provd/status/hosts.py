@@ -79,6 +79,7 @@ def delay_of(parts: Parts, host: Host, operation: Operation | None) -> Delay:
             public_url=parts.config.server.public_url,
             other_change=lock if lock is not None and lock.operation_id != operation.id else None,
             cluster_trouble=parts.monitoring.cluster_monitor.trouble,
+            advice=parts.baremetal.deadlines.advice(host, host.state),
         )
     )
 

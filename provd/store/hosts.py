@@ -9,7 +9,17 @@ from ipaddress import ip_address
 
 from provd.domain.baremetal.identity import best_label
 from provd.domain.errors import Conflict, NotFound
-from provd.domain.hosts import TEST_MACHINE, Host, HostId, HostOptions, IPAddress, Mac, Sighting
+from provd.domain.hosts import (
+    NO_NEEDS,
+    TEST_MACHINE,
+    Host,
+    HostId,
+    HostOptions,
+    IPAddress,
+    Mac,
+    MachineNeeds,
+    Sighting,
+)
 from provd.domain.lifecycle import BOOTS, Boots, State
 from provd.domain.provisioning.layout import Layout
 from provd.store.database import ROWS_KNOWN, Db, parse_optional_timestamp, parse_timestamp, timestamp
@@ -28,7 +38,7 @@ Ignored ones have a separate, equal limit.
 
 _HOST = """
     SELECT h.id, hostname, mac, server_type, options, state, state_since, registered_at, ip, hardware_id,
-           memory_mib, armed_until, protected, layout, address_used_at,
+           memory_mib, armed_until, protected, layout, needs, address_used_at,
            EXISTS (SELECT 1 FROM registrations AS r WHERE r.host_id = h.id) AS inventory_pending,
            (SELECT expires_at FROM retries AS r WHERE r.host_id = h.id) AS retry_until
       FROM hosts AS h
@@ -156,6 +166,8 @@ def rename(db: Db, host_id: HostId, hostname: str) -> None:
 
 def set_mac(db: Db, host_id: HostId, mac: Mac) -> None:
     """Change the host's MAC, and remove the new one from the unknown machines."""
+    # The new MAC may be that of another machine.
+    db.execute("UPDATE hosts SET needs = NULL WHERE id = ? AND mac != ?", (host_id, str(mac)))
     db.execute("UPDATE hosts SET mac = ? WHERE id = ?", (str(mac), host_id))
     db.execute("DELETE FROM sightings WHERE mac = ?", (str(mac),))
 
@@ -165,8 +177,8 @@ def set_machine(db: Db, host_id: HostId, mac: Mac) -> None:
 
     No other host may have that MAC.
     """
-    db.execute("UPDATE hosts SET mac = ?, memory_mib = NULL WHERE id = ?", (str(mac), host_id))
-    db.execute("DELETE FROM sightings WHERE mac = ?", (str(mac),))
+    set_mac(db, host_id, mac)
+    db.execute("UPDATE hosts SET memory_mib = NULL WHERE id = ?", (host_id,))
 
 
 def set_server_type(db: Db, host_id: HostId, server_type: str) -> None:
@@ -180,6 +192,10 @@ def protect(db: Db, host_id: HostId, reason: str) -> None:
 
 def set_layout(db: Db, host_id: HostId, layout: Layout | None) -> None:
     db.execute("UPDATE hosts SET layout = ? WHERE id = ?", (to_json(layout) if layout else None, host_id))
+
+
+def set_needs(db: Db, host_id: HostId, needs: MachineNeeds) -> None:
+    db.execute("UPDATE hosts SET needs = ? WHERE id = ?", (to_json(needs), host_id))
 
 
 def set_address(
@@ -296,6 +312,12 @@ def has_network_booted(db: Db, mac: Mac) -> bool:
     return db.execute("SELECT 1 FROM network_boots WHERE mac = ?", (str(mac),)).fetchone() is not None
 
 
+def booted_nics(db: Db) -> frozenset[Mac]:
+    """Return the NICs from which provd has seen a PXE boot, whether they are registered or not."""
+    rows = db.execute("SELECT mac FROM network_boots UNION SELECT mac FROM sightings")
+    return frozenset(Mac(row["mac"]) for row in rows)
+
+
 def label_seen(db: Db, mac: Mac) -> str:
     """Return the serial number or UUID that an unregistered machine has reported. Empty: unknown."""
     row = db.execute("SELECT label FROM sightings WHERE mac = ?", (str(mac),)).fetchone()
@@ -303,8 +325,18 @@ def label_seen(db: Db, mac: Mac) -> str:
 
 
 def sightings(db: Db) -> list[Sighting]:
-    """Return the unregistered machines that have contacted provd, the last seen first."""
-    rows = db.execute("SELECT * FROM sightings ORDER BY last_seen DESC, mac")
+    """Return the unregistered machines that have contacted provd, the last seen first.
+
+    Another NIC of a node that has a host is no such machine.
+    """
+    rows = db.execute(
+        """WITH nics AS (SELECT name, json_extract(link.value, '$.mac') AS mac
+                           FROM member_machines, json_each(machine, '$.links') AS link WHERE NOT former)
+           SELECT * FROM sightings
+            WHERE mac NOT IN
+                  (SELECT mac FROM nics WHERE name IN (SELECT name FROM nics JOIN hosts USING (mac)))
+            ORDER BY last_seen DESC, mac"""
+    )
     return [from_row(row, Sighting) for row in rows]
 
 
@@ -328,4 +360,5 @@ def _host_from_row(row: sqlite3.Row) -> Host:
         address_used_at=parse_optional_timestamp(row["address_used_at"]),
         protected=row["protected"],
         layout=from_json(row["layout"], Layout) if row["layout"] else None,
+        needs=from_json(row["needs"], MachineNeeds) if row["needs"] else NO_NEEDS,
     )

@@ -42,12 +42,12 @@ def test_the_example_is_loadable_and_shows_every_key() -> None:
     """The example has every key of a server type."""
     types = load_server_types(EXAMPLE)
     assert list(types) == ["compute", "gpu"]
-    assert types["compute"].management_nic == "enp1s0"
+    assert types["compute"].management_nic is None
     gpu = types["gpu"]
     assert (gpu.key, gpu.gpu, gpu.disks) == ("gpu", True, ("/dev/sda", "/dev/sdb"))
     assert gpu.deadlines == {State.PXE_READY: 2700, State.INSTALLING: 5400}
     for key in attrs.fields(ServerType):
-        assert key.name == "key" or f"\n    {key.name}:" in EXAMPLE.read_text()
+        assert key.name == "key" or f"\n    {key.name}:" in EXAMPLE.read_text().replace("# ", "")
 
 
 def test_a_minimal_type(file: Path) -> None:

@@ -20,7 +20,16 @@ NOW = datetime(2026, 11, 22, 12, 0, 0, tzinfo=UTC)
 BEFORE = 2
 TABLES = ("hosts", "operations", "images", "activity", "registrations", "sightings")
 SINCE = {"concern", "firmware", "ignored", "label", "token_hash", "evidence", "advice"}
-SINCE |= {"armed_until", "paused", "protected", "test_minutes", "ending", "layout", "address_used_at"}
+SINCE |= {
+    "armed_until",
+    "paused",
+    "protected",
+    "test_minutes",
+    "ending",
+    "layout",
+    "address_used_at",
+    "needs",
+}
 """Columns that later schemas have added or dropped."""
 
 CONTENT = """

@@ -10,6 +10,8 @@ class Faults:
     never_powers_on: bool = False
     no_live_driver: bool = False
     """Only the installer has a driver for the network card, the live system has none."""
+    needs_argument: str = ""
+    """The installer hangs without this kernel argument."""
     port_forwards_late: bool = False
     """The installer gets its DHCP lease only after it has tried to request its answer file."""
     answer_response_lost: bool = False

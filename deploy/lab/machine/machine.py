@@ -308,6 +308,8 @@ class Machine:
             hardware = self._hardware()
         self._enter(Phase.INSTALLER, "boots the Proxmox installer")
         await self._moment(2)
+        if faults.needs_argument and faults.needs_argument not in boots.kernel.arguments.split():
+            await trio.sleep_forever()
         find_iso(boots)
         if not {"proxmox-start-auto-installer", "proxauto"} & set(boots.kernel.arguments.split()):
             raise InstallerRefused("the graphical installer waits for input")

@@ -86,12 +86,20 @@ def _management_link(plan: InstallPlan, machine: SystemInfo, boot_mac: Mac) -> L
 
     Raises `CannotInstall` if the machine does not have it.
     """
-    wanted = plan.management_nic or str(boot_mac)
+    mac = plan.management_mac or boot_mac
     for link in machine.links:
-        if link.name == plan.management_nic or (plan.management_nic is None and link.mac == boot_mac):
+        if link.name == plan.management_nic or (plan.management_nic is None and link.mac == mac):
             return link
     present = ", ".join(one_line(f"{link.name} ({link.mac})", 60) for link in machine.links[:16])
-    raise CannotInstall(f"the machine has no management NIC {wanted}. Its network links: {present or 'none'}")
+    advice = ""
+    if plan.management_nic:
+        advice = f". Correct management_nic in its server type, or remove this optional key to use {mac}"
+    elif plan.management_mac:
+        advice = ". The installer may lack its driver: name another NIC as management_nic in its server type"
+    raise CannotInstall(
+        f"the machine has no management NIC {plan.management_nic or mac}{advice}. "
+        f"Its network links: {present or 'none'}"
+    )
 
 
 def _global(plan: InstallPlan) -> Table:

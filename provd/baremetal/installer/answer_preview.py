@@ -82,11 +82,12 @@ def machine_of(
     return SystemInfo(
         release=release,
         product=plan.product,
-        links=links or (Link(plan.management_nic or "eth0", host.mac),),
+        links=links or (Link(plan.management_nic or "eth0", plan.management_mac or host.mac),),
         dmi=Dmi(uuid="", serial="", product_name=""),
     )
 
 
 def is_reported(host: Host, plan: InstallPlan, hardware: Hardware | None) -> bool:
     """Whether the hardware report contains the management NIC."""
-    return hardware is not None and hardware.link_of(plan.management_nic, host.mac) is not None
+    mac = plan.management_mac or host.mac
+    return hardware is not None and hardware.link_of(plan.management_nic, mac) is not None

@@ -29,3 +29,8 @@ def memory_needed(release: str) -> int:
 def fits(release: str, memory_mib: int | None) -> bool:
     """Whether a machine with this reported memory can install `release`. True if unknown."""
     return memory_mib is None or memory_mib >= memory_needed(release) * (1 - RESERVED_SHARE)
+
+
+def fits_every_release(memory_mib: int | None) -> bool:
+    """Whether a machine is known to have enough memory for each installer."""
+    return memory_mib is not None and memory_mib >= max(mib for _, mib in NEEDED_MIB) * (1 - RESERVED_SHARE)

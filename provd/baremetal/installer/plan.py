@@ -7,6 +7,7 @@ from provd.config.provisioning import Config
 from provd.config.server_types import ServerType
 from provd.domain.errors import Invalid
 from provd.domain.hosts import Host, Membership
+from provd.domain.provisioning import kernel_workarounds
 from provd.domain.provisioning.disk_options import options_key
 from provd.domain.provisioning.install_plan import RAIDS, InstallPlan, check_plan
 from provd.domain.provisioning.layout import Layout
@@ -46,8 +47,11 @@ def make_plan(config: Config, server_type: ServerType, host: Host) -> InstallPla
         disk_options=options,
         raid=_first_or_none("raid", *layers),
         disks=_first_or_none("disks", host.options, server_type, old) or (server_type.boot_disk,),
-        installer_arguments=server_type.installer_arguments,
+        installer_arguments=kernel_workarounds.merged(
+            host.needs.kernel_arguments, server_type.installer_arguments
+        ),
         management_nic=server_type.management_nic,
+        management_mac=host.needs.management_mac if host.options.address else None,
         address=host.options.address,
         was_member=host.layout is not None,
         root_password_hash=password_hash,

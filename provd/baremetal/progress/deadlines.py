@@ -8,7 +8,7 @@ from datetime import datetime, timedelta
 import trio
 from attrs import define, field
 
-from provd.baremetal.progress.timeline import MILESTONES
+from provd.baremetal.progress.timeline import MILESTONES, BootFacts, what_to_check
 from provd.config.provisioning import Config
 from provd.config.server_types import ServerTypes
 from provd.domain.disks.selection import DECISION_SECONDS
@@ -66,17 +66,30 @@ class HostDeadlines:
             self._running.discard(running)
         if running.scope.cancelled_caught:
             milestone = MILESTONES[state]
-            end = self._fleet.host(host_id).armed_until
+            host = self._fleet.host(host_id)
+            end, advice = host.armed_until, [self.advice(host, state)]
             if end is not None and end <= now():
                 raise DeadlinePassed(
                     f"The installer was offered until {end:%Y-%m-%d %H:%M} UTC, and provd still waited for "
                     f"{milestone.expected}.",
-                    advice=[milestone.check],
+                    advice=advice,
                 )
             raise DeadlinePassed(
                 f"Timed out after {duration(running.seconds)} waiting for {milestone.expected}.",
-                advice=[milestone.check],
+                advice=advice,
             )
+
+    def advice(self, host: Host, state: State) -> str:
+        """Return what to check if the host stays in `state` for too long."""
+        elsewhere = self._config.proxmox.installer_url
+        setting = BootFacts(
+            public_url=self._config.server.public_url,
+            installer_url=elsewhere or self._config.server.image_url,
+            own_images=not elsewhere,
+            memory_mib=host.memory_mib,
+            arguments=self._server_types.installer_arguments(host),
+        )
+        return what_to_check(state, setting)
 
     def update(self) -> None:
         """Recompute the deadlines of all running waits, after changed server types or a disk question."""

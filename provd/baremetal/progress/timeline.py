@@ -8,10 +8,11 @@ Two tables, one for each kind of milestone:
 Deadlines, delays, failures, the steps on an operation's page and the preview of a cancellation read them.
 """
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 
 from attrs import frozen
 
+from provd.baremetal.installer import memory
 from provd.domain.baremetal.machine_contacts import Hop
 from provd.domain.hosts import Discovery
 from provd.domain.lifecycle import State
@@ -48,8 +49,7 @@ MILESTONES: Mapping[State, Milestone] = {
         title="Start the installer",
         next=State.INSTALLING,
         expected="the installer to start and request its answer file",
-        check="Check the machine's screen. Usual causes: less than 8 GiB of memory, an installer_url that "
-        "the machine cannot reach, or a network link that comes up slowly.",
+        check="Check the machine's screen.",
         left=(
             NO_DISK,
             "An installer that is starting gets no answer file and stops. Reboot the machine then.",
@@ -106,6 +106,8 @@ class BootFacts:
     discovery: Discovery = Discovery.OFFER
     loader: str | None = None
     memory_mib: int | None = None
+    arguments: Sequence[str] = ()
+    """The kernel arguments of the installer."""
 
 
 @frozen(kw_only=True)
@@ -199,34 +201,58 @@ def _no_kernel(setting: BootFacts) -> str:
     )
 
 
-def _no_initrd(_: BootFacts) -> str:
+def _no_initrd(setting: BootFacts) -> str:
     """Return the diagnosis for a machine that has the kernel, but did not download all of initrd and ISO."""
+    too_little = "" if memory.fits_every_release(setting.memory_mib) else "too little memory, or "
     return (
         "has the kernel, but did not download initrd and ISO completely. “No space left on device” on its "
-        "screen: too little memory, or iPXE was started by BIOS and uses only memory below 4 GiB: boot by "
+        f"screen: {too_little}iPXE was started by BIOS and uses only memory below 4 GiB: boot by "
         "UEFI. If the download stopped halfway, check cable and switch port, or try another iPXE build with "
         "the host's option loader"
     )
 
 
-def _no_download(_: BootFacts) -> str:
+def _no_download(setting: BootFacts) -> str:
     """Return the diagnosis for a machine that loaded the live system, but did not continue."""
     return (
         "loaded the live system, but it did not continue. Usual causes: no driver for the network card, "
         "or the link came up slowly: make the switch port an edge port. Reboot the machine: the next time, "
-        "a rebuild without hardware test starts the installer directly"
+        "a rebuild without hardware test starts the installer directly. "
+        f"Another cause: {_hanging_kernel(setting)}"
     )
 
 
 def _no_answer(setting: BootFacts) -> str:
     """Return the diagnosis for a machine whose installer did not request its answer file."""
-    known = f" (it has {setting.memory_mib} MiB)" if setting.memory_mib else ""
     return (
-        "loaded the installer, but the installer did not request its answer file. Usual causes: less than 8 "
-        f"GiB of memory{known}: “Initramfs unpacking failed” and “no device with valid ISO found” on its "
-        "screen; no DHCP lease in time (“Network is unreachable”): make the switch port an edge port; "
-        "or the ISO was not prepared for this provd (a shell on its screen). It has touched no disk"
+        "loaded the installer, but the installer did not request its answer file. "
+        f"Usual causes: {_installer_causes(setting)}. It has touched no disk"
     )
+
+
+def what_to_check(state: State, setting: BootFacts) -> str:
+    """Return the advice for a host that has stayed in `state` for too long."""
+    check = MILESTONES[state].check
+    return f"{check} Usual causes: {_installer_causes(setting)}." if state is State.PXE_BOOTED else check
+
+
+def _installer_causes(setting: BootFacts) -> str:
+    """List why an installer does not request its answer file, without the causes that provd has ruled out."""
+    causes = []
+    if not memory.fits_every_release(setting.memory_mib):
+        known = f"it has {setting.memory_mib} MiB; " if setting.memory_mib else ""
+        causes.append(f"less than 8 GiB of memory ({known}“no device with valid ISO found”)")
+    causes.append(_hanging_kernel(setting))
+    causes.append("no DHCP lease in time (“Network is unreachable”): make the switch port an edge port")
+    if not setting.own_images:
+        causes.append("an installer_url that it cannot reach, or whose ISO was not prepared for this provd")
+    return "; ".join(causes)
+
+
+def _hanging_kernel(setting: BootFacts) -> str:
+    """Return the cause and the remedy for a kernel that hangs on the machine's hardware."""
+    argument = "what its hardware needs" if "nomodeset" in setting.arguments else "nomodeset"
+    return f"the kernel hangs (a frozen screen): add {argument} to installer_arguments in its server type"
 
 
 CONTACTS: Mapping[Hop, ExpectedContact] = {

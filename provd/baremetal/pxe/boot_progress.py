@@ -181,6 +181,7 @@ class BootTrail:
         own_images: bool,
         pxe: bool = True,
         downloading: Callable[[HostId], bool] = lambda host_id: False,
+        kernel_arguments: Callable[[Host], tuple[str, ...]] = lambda host: (),
     ) -> None:
         """`own_images`: provd serves kernel, initrd and ISO. `pxe`: it answers DHCP and TFTP.
 
@@ -198,6 +199,7 @@ class BootTrail:
         self._public_url = public_url
         self._installer_url = installer_url
         self._own_images = own_images
+        self._kernel_arguments = kernel_arguments
         self._downloading = downloading
         self._stopped, self.stopped = trio.open_memory_channel[Host](MACHINES)
         """Hosts whose boot did not go on, while the installer is offered."""
@@ -375,6 +377,7 @@ class BootTrail:
             discovery=host.options.discovery or Discovery.OFFER,
             loader=host.options.loader,
             memory_mib=host.memory_mib,
+            arguments=self._kernel_arguments(host),
         )
 
     # --- logging ---

@@ -16,7 +16,7 @@ from attrs import frozen
 from provd.domain.disks.names import Form, form_of
 from provd.domain.disks.names import parse_disk as parse_disk
 from provd.domain.errors import Invalid
-from provd.domain.hosts import StaticAddress
+from provd.domain.hosts import Mac, StaticAddress
 from provd.domain.provisioning.disk_options import DiskOptions
 from provd.domain.provisioning.products import Product
 from provd.domain.provisioning.timezones import TIMEZONES
@@ -87,7 +87,9 @@ class InstallPlan:
     address: StaticAddress | None
     """None: the installer keeps its DHCP lease as a static address."""
     management_nic: str | None
-    """None: the NIC with the registered MAC."""
+    """None: the NIC with `management_mac`."""
+    management_mac: Mac | None = None
+    """None: the registered MAC."""
     filesystem: str
     raid: str | None
     disks: tuple[str, ...]

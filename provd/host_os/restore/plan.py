@@ -8,6 +8,7 @@ from hashlib import md5
 from attrs import evolve, frozen
 
 from provd.domain.hosts import IPAddress
+from provd.domain.provisioning import kernel_workarounds
 from provd.domain.provisioning.network import IPInterface
 from provd.domain.provisioning.profile import NO_PROFILE, Profile, Repositories
 from provd.domain.provisioning.restore import Restore
@@ -246,7 +247,9 @@ class Plan:
         """
         if self.is_clean or self.profile.kernel_arguments is not None:
             return ()
-        plain = filter(software.PLAIN_ARGUMENT.fullmatch, software.kernel_arguments(self.old))
+        # The installer also writes its workarounds into the new system, so each rebuild would add a copy.
+        arguments = kernel_workarounds.without_repeats(software.kernel_arguments(self.old))
+        plain = filter(software.PLAIN_ARGUMENT.fullmatch, arguments)
         return without_blacklists(plain, self.lost_drivers(self.old.release))
 
     @property

@@ -91,16 +91,16 @@ def shown(names: Iterable[str]) -> str:
     return ", ".join(map(one_line, every[:MOST_SHOWN])) + more
 
 
-def forecast(plan: Plan, release: str) -> Forecast:
+def forecast(plan: Plan, release: str, installer_arguments: Iterable[str] = ()) -> Forecast:
     """Build the preview of what a rebuild with this plan restores, changes, archives and loses.
 
-    `release` is the code name of Debian in the new system.
+    `release` is the code name of Debian in the new system, which keeps the `installer_arguments`.
     """
     preview = Forecast()
     _add_network(plan, preview)
     _add_mounts(plan, preview)
     _add_files(plan, release, preview)
-    _add_software(plan, release, preview)
+    _add_software(plan, release, installer_arguments, preview)
     _add_packages(plan, release, preview)
     _add_unmeasured(plan, preview)
     if plan.old.source == "api":
@@ -328,11 +328,11 @@ def _add_packages(plan: Plan, release: str, preview: Forecast) -> None:
     )
 
 
-def _add_software(plan: Plan, release: str, preview: Forecast) -> None:
+def _add_software(plan: Plan, release: str, installer_arguments: Iterable[str], preview: Forecast) -> None:
     """Add to the preview what becomes of boot settings, drivers, repository, subscription and accounts."""
     old = plan.old
     arguments = software.kernel_arguments(old)
-    kept = {*plan.kernel_arguments, *(plan.profile.kernel_arguments or ())}
+    kept = {*installer_arguments, *plan.kernel_arguments, *(plan.profile.kernel_arguments or ())}
     _add(preview.comes_back, "kernel arguments", (word for word in arguments if word in kept))
     _add(preview.lost, "kernel arguments", (word for word in arguments if word not in kept))
     grub = [line for path in old.files if path.startswith("etc/default/grub") for line in old.lines(path)]

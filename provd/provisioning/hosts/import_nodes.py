@@ -15,8 +15,9 @@ from provd.domain.baremetal.hardware import Disk, Hardware, Link
 from provd.domain.baremetal.identity import Identity, Match, compare
 from provd.domain.cluster.cluster import Cluster, Node
 from provd.domain.errors import ClusterFailed, Conflict, Invalid, OutsideFailed, Refused
-from provd.domain.hosts import Host, HostOptions, Mac, parse_hostname
+from provd.domain.hosts import Host, HostOptions, Mac, MachineNeeds, parse_hostname
 from provd.domain.lifecycle import Fact, State
+from provd.domain.provisioning import kernel_workarounds
 from provd.domain.provisioning.layout import Layout
 from provd.domain.provisioning.profile import Repositories
 from provd.host_os.profile.current_settings import read_current_settings
@@ -56,6 +57,7 @@ class ImportedNode:
     """The machine's identity. It is None without SSH access, like the fields below."""
     layout: Layout | None
     repositories: Repositories | None
+    kernel_arguments: Sequence[str] | None = None
 
 
 @frozen(kw_only=True, eq=False)
@@ -216,7 +218,7 @@ class NodeImporter:
             raise ClusterFailed(
                 "its management network card is unclear: register it by the MAC address of that card"
             )
-        repositories = None
+        profile = None
         if running is not None:
             volatile = {link.mac for link in links if link.is_volatile}
             async with self.admin.open_node(node.name) as session:
@@ -227,7 +229,6 @@ class NodeImporter:
                 )
                 with suppress(OutsideFailed):
                     profile = (await read_current_settings(session.run, HostOptions())).options.profile
-                    repositories = profile.repositories if profile is not None else None
         memory = {row.node: row.maxmem >> 20 for row in await read_online_nodes(client)}
         return ImportedNode(
             node=node,
@@ -242,7 +243,8 @@ class NodeImporter:
             ),
             machine=running.identity if running is not None else None,
             layout=running.layout if running is not None else None,
-            repositories=repositories,
+            repositories=profile.repositories if profile is not None else None,
+            kernel_arguments=profile.kernel_arguments if profile is not None else None,
         )
 
     def _save(self, change: Change, *, found: ImportedNode, server_type: str | None, by: str) -> None:
@@ -264,6 +266,8 @@ class NodeImporter:
             host = self._register(change, found, name, choose_server_type(self.server_types, server_type), by)
         identities.update(db, host.id, lambda known: known.before_rebuild(found.machine))
         hosts.set_layout(db, host.id, found.layout)
+        workarounds = kernel_workarounds.for_installer(found.kernel_arguments or ())
+        hosts.set_needs(db, host.id, MachineNeeds(kernel_arguments=workarounds))
         hosts.set_found(db, host.id, found.node.address, found.hardware.memory_mib)
         replace_hardware(change, host.id, found.hardware)
         change.fact(host.id, Fact.IMPORTED, f"{name} is a running node of the cluster, imported by {by}")

@@ -24,8 +24,9 @@ from provd.domain.disks.selection import DiskSelection
 from provd.domain.errors import Invalid
 from provd.domain.guests.final_backup import FinalBackupPlan
 from provd.domain.guests.infrastructure_guests import Service
-from provd.domain.hosts import Host, IPAddress, StaticAddress
+from provd.domain.hosts import NO_NEEDS, Host, IPAddress, Mac, MachineNeeds, StaticAddress
 from provd.domain.operations import Guests
+from provd.domain.provisioning import kernel_workarounds
 from provd.domain.provisioning.boot_mode import BootMode
 from provd.domain.provisioning.first_network import FirstNetwork
 from provd.domain.provisioning.install_plan import InstallPlan
@@ -36,7 +37,7 @@ from provd.domain.provisioning.restore import Restore
 from provd.domain.text.wording import listed as listed
 from provd.host_os.config_backup.saved_system import Settings
 from provd.host_os.config_backup.tar import Entry
-from provd.host_os.restore import network
+from provd.host_os.restore import network, software
 from provd.host_os.restore.address import AddressChoice
 from provd.host_os.restore.interfaces import MAIN
 from provd.host_os.restore.plan import Plan
@@ -193,6 +194,10 @@ class Facts(StopFacts):
     """The doubts about the host's PXE boot that the owner has accepted in earlier rebuilds."""
     has_network_booted: bool = False
     """Whether the host's NIC has fetched a boot script before."""
+    booted_nics: frozenset[Mac] = frozenset()
+    """The NICs of all machines from which provd has seen a PXE boot."""
+    is_other_machine: bool = False
+    """Whether a replacement gives the host another machine than that of its old system."""
     hardware: Hardware | None
     others: tuple[OtherHost, ...]
     address_conflicts: tuple[AddressConflict, ...] = ()
@@ -359,6 +364,47 @@ class Facts(StopFacts):
         """Return the name that the old system has for the NIC that PXE boots, or None if it is unknown."""
         old = self.restoration.newest
         return network.nic_names(old).get(str(self.host.mac)) if old is not None else None
+
+    @property
+    def machine_system(self) -> Settings | None:
+        """Return the old system's settings, unless they are from another machine than provd installs."""
+        old = self.restoration.newest
+        if old is None or self.is_other_machine or (network.nic_names(old) and self.boot_nic is None):
+            return None
+        return old
+
+    @property
+    def needs(self) -> MachineNeeds:
+        """Return what the installer needs on this machine: as its old system shows, or else as stored."""
+        if self.is_other_machine or self.is_move or self.onto is not None:
+            return NO_NEEDS
+        if (old := self.machine_system) is None:
+            return self.host.needs
+        return MachineNeeds(
+            kernel_arguments=kernel_workarounds.for_installer(software.kernel_arguments(old)),
+            management_mac=self._other_management_mac(old),
+        )
+
+    def _other_management_mac(self, old: Settings) -> Mac | None:
+        """Return the NIC that has the static management address, if the one that boots cannot take it.
+
+        None also with a VLAN tag or a bond, whose NICs the first boot sets up.
+        """
+        address = self.host.options.address or self.install_facts.address
+        if address is None or self.first_network is not None:
+            return None
+        same_network = [own.ip for own in network.addresses(old) if own.network == address.cidr.network]
+        uplinks = self.uplinks.union(*(network.uplinks_to(old, ip) for ip in same_network))
+        if any(uplink.card == self.boot_nic and not uplink.tag for uplink in uplinks):
+            return None
+        macs = {name: Mac(mac) for mac, name in network.nic_names(old).items()}
+        return next((macs[uplink.card] for uplink in self.switch_uplinks if uplink.card in macs), None)
+
+    @property
+    def management_mac(self) -> Mac:
+        """Return the NIC that gets the management address, unless the server type names one."""
+        is_static = self.host.options.address or self.install_facts.address
+        return (self.needs.management_mac if is_static else None) or self.host.mac
 
     @property
     def switch_uplinks(self) -> list[Uplink]:

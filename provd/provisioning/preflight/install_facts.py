@@ -13,11 +13,12 @@ from provd.cluster.join.addresses import resolve_names
 from provd.config.provisioning import Config
 from provd.domain.cluster.cluster import Cluster
 from provd.domain.errors import BadImage, ClusterFailed, ProfileFailed, SshFailed
-from provd.domain.hosts import Host, HostOptions, IPAddress, StaticAddress
+from provd.domain.hosts import Host, HostOptions, IPAddress, Mac, StaticAddress
 from provd.domain.text.secrets import Secret
 from provd.host_os.apt.replies import named_facts
 from provd.host_os.profile.current_settings import read_current_settings
 from provd.host_os.restore.nics import PhysicalNic, read_nics
+from provd.host_os.scripts import Run
 from provd.provisioning.preflight.secure_boot_facts import SecureBootFacts, SecureBootReader
 from provd.provisioning.preflight.trial_download import download_here, download_on_node
 from provd.proxmox.admin import ClusterAdmin
@@ -43,6 +44,8 @@ class InstallFacts:
     """Whether the node shows no UEFI entry for a PXE boot with the host's NIC."""
     secure_boot: SecureBootFacts | None = None
     """None if provd serves no boot loaders."""
+    other_boot_entries: frozenset[Mac] = frozenset()
+    """The node's other NICs that have such an entry. Only read if the host's NIC has none."""
     address: StaticAddress | None = None
     """The static management address of the running node."""
     management_ports: frozenset[str] = frozenset()
@@ -101,12 +104,14 @@ class InstallFactsReader:
         async with self.admin.open_node(name) as session:
             cards = await read_nics(session.run)
             facts = evolve(facts, cards=cards, unread="" if cards else "it reported no network card")
-            if cards and (await session.run(boot_entry_command(host.mac))).exit_status != 0:
-                facts = evolve(facts, lacks_boot_entry=True)
             if facts.secure_boot is not None:
                 with suppress(ClusterFailed):  # It stays unknown.
                     firmware = parse_firmware(named_facts(await session.run(firmware_command())))
                     facts = evolve(facts, secure_boot=self.secure_boot.read(host, firmware))
+            if cards and not await _has_boot_entry(session.run, host.mac):
+                others = [card.mac for card in cards if card.mac != host.mac]
+                entries = [other for other in others if await _has_boot_entry(session.run, other)]
+                facts = evolve(facts, lacks_boot_entry=True, other_boot_entries=frozenset(entries))
             with suppress(ProfileFailed):  # It has no static address.
                 present = await read_current_settings(session.run, HostOptions())
                 facts = evolve(
@@ -140,3 +145,8 @@ class InstallFactsReader:
                 return await resolve_names(self.admin, cluster, host.hostname, password)
         except (ClusterFailed, trio.TooSlowError) as exc:
             return str(exc) or f"no response within {NAMES_SECONDS:.0f} s"
+
+
+async def _has_boot_entry(run: Run, mac: Mac) -> bool:
+    """Whether the node shows a UEFI entry for a PXE boot with this NIC."""
+    return (await run(boot_entry_command(mac))).exit_status == 0

@@ -48,7 +48,8 @@ async def forecast_for(plan: Plan, facts: Facts) -> Forecast:
     """Compute what `plan` restores, changes and loses, given the Debian release of the new image."""
     old = plan.old.release
     release = DEBIAN.get(str(facts.image).partition(".")[0], old) if old else ""
-    return await trio.to_thread.run_sync(forecast, plan, release)
+    needs = evolve(facts, restoration=Restoration(plan=plan)).needs
+    return await trio.to_thread.run_sync(forecast, plan, release, needs.kernel_arguments)
 
 
 def _with_present_data(saved: Settings, present: Settings) -> Settings:

@@ -80,6 +80,8 @@ CHECKS: tuple[Callable[[Facts], Check | None], ...] = (
     installation.network_boot,
     installation.boot_evidence,
     secure_boot.secure_boot,
+    installation.boot_entry,
+    installation.kernel_arguments,
     installation.memory_size,
     installation.plan,
     installation.answer,
@@ -110,6 +112,7 @@ INSTALLING = frozenset(
         *(image.image, image.first_use, image.download, processor.processor, cluster.release),
         *(installation.network_boot, installation.boot_evidence, installation.memory_size),
         *(installation.answer, installation.power, secure_boot.secure_boot, network.nic),
+        *(installation.boot_entry, installation.kernel_arguments),
         *(
             reachability.vlan,
             reachability.guest_network,

@@ -57,6 +57,8 @@ class Evidence:
     """Another operation that is adding or removing a node."""
     cluster_trouble: str
     """What was wrong with the cluster at the last check. Empty if nothing was."""
+    advice: str = ""
+    """What to check on this host. Default: the general advice for the state."""
 
     @property
     def heard_since(self) -> TimedContact | None:
@@ -126,7 +128,7 @@ def _reasons(evidence: Evidence) -> Iterator[LikelyCause]:
         missing = evidence.boot.missing
         yield LikelyCause(f"The machine {missing.message}.", evidence.boot.stations[missing.after].last)
     yield from CAUSES_BY_STATE[evidence.state](evidence)
-    yield LikelyCause(MILESTONES[evidence.state].check)
+    yield LikelyCause(evidence.advice or MILESTONES[evidence.state].check)
 
 
 def _not_booted(evidence: Evidence) -> Iterator[LikelyCause]:
@@ -162,7 +164,8 @@ def _not_booted(evidence: Evidence) -> Iterator[LikelyCause]:
     elif evidence.hears_dhcp:
         yield LikelyCause(
             "The machine may boot from another network card. If it is listed under “Discovered machines” "
-            "on the page Add a machine, register the host with that MAC address."
+            "on the page Add a machine, register the host with that MAC address. For a node, the plan of "
+            "its next rebuild names that card."
         )
 
 
@@ -171,8 +174,7 @@ def _no_installer(evidence: Evidence) -> Iterator[LikelyCause]:
     passed = evidence.boot.stations if evidence.boot is not None else {}
     if Hop.INITRD in passed:
         yield LikelyCause(
-            "The machine has kernel, initrd and ISO, but the installer did not request its answer file: too "
-            "little memory, or no network inside the installer.",
+            "The machine has kernel, initrd and ISO, but the installer did not request its answer file.",
             passed[Hop.INITRD].last,
         )
     elif Hop.LIVE_SYSTEM in passed:

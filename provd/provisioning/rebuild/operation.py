@@ -88,6 +88,8 @@ def _prepare_installer(
     _expect_machine(change, host, operation, options)
     if options.layout is not None:
         hosts.set_layout(change.db, host.id, options.layout)
+    if options.needs is not None:
+        hosts.set_needs(change.db, host.id, options.needs)
     if options.system_disks is not None:
         disk_selections.put(change.db, operation.id, options.system_disks)
     if options.first_network is not None:

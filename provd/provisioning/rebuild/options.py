@@ -5,7 +5,7 @@ from attrs import field, frozen
 from provd.domain.baremetal.identity import Identity
 from provd.domain.checks import Check
 from provd.domain.disks.selection import DiskSelection
-from provd.domain.hosts import StaticAddress
+from provd.domain.hosts import MachineNeeds, StaticAddress
 from provd.domain.operations import OperationOptions
 from provd.domain.provisioning.first_network import FirstNetwork
 from provd.domain.provisioning.layout import Layout
@@ -24,6 +24,7 @@ class RebuildOptions(OperationOptions):
     """The seed of the SSH key that the manual installation accepts already."""
     kept_address: StaticAddress | None = None
     """The address of the node, which becomes an option of the host."""
+    needs: MachineNeeds | None = None
     first_network: FirstNetwork | None = None
     accepted_boot_doubts: frozenset[str] = frozenset()
     overridden: tuple[Check, ...] = ()

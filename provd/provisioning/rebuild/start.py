@@ -228,6 +228,7 @@ def options_of(request: RebuildRequest, report: PreflightReport, facts: Facts) -
         layout=facts.host.layout,
         system_disks=facts.disk_selection,
         kept_address=kept_address(facts),
+        needs=facts.needs,
         first_network=facts.first_network,
         restore=facts.restoration.restore,
         keep_root_password=facts.restoration.keeps_root_password,

@@ -262,6 +262,7 @@ class ReplacementReader:
         return evolve(
             facts,
             host=evolve(host, memory_mib=candidate.memory_mib),
+            is_other_machine=True,
             hardware=None,  # The live system does not know the names that the installer gives the cards.
             lookup=evolve(facts.lookup, found=found),
             others=tuple(other for other in facts.others if other.hostname != spare),

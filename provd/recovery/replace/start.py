@@ -101,6 +101,7 @@ def options_of(
         layout=host.layout,
         system_disks=facts.disk_selection,
         kept_address=host.options.address,
+        needs=facts.newcomer.needs,
         first_network=facts.newcomer.first_network,
         restore=facts.newcomer.restoration.restore,
         keep_root_password=facts.newcomer.restoration.keeps_root_password,

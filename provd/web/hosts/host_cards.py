@@ -27,7 +27,7 @@ def installation(plan: InstallPlan | str, *, is_node: bool = False) -> Pairs:
         ("File system", " ".join(filter(None, [plan.filesystem, plan.raid]))),
         ("Name", plan.fqdn),
         ("Address", f"{address.cidr} via {address.gateway}, DNS {address.dns}" if address else unset),
-        ("Management NIC", plan.management_nic or "the one it boots from"),
+        ("Management NIC", str(plan.management_nic or plan.management_mac or "the one it boots from")),
         ("Time zone", plan.timezone),
         ("Keyboard", plan.keyboard),
         ("Country", plan.country),

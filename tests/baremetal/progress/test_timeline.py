@@ -1,8 +1,9 @@
 """The timeline: complete, and its texts match the host's settings."""
 
 import pytest
+from attrs import evolve
 
-from provd.baremetal.progress.timeline import MILESTONES, BootFacts, expected_after
+from provd.baremetal.progress.timeline import CONTACTS, MILESTONES, BootFacts, expected_after, what_to_check
 from provd.domain.baremetal.machine_contacts import Hop
 from provd.domain.hosts import Discovery
 from provd.domain.lifecycle import REBUILD_STATES, SETTLED, State
@@ -94,3 +95,19 @@ def test_no_downloads_expected_with_another_web_server() -> None:
     own = expected_after(Hop.SCRIPT, SETTING)
     assert own is not None
     assert own.next == (Hop.KERNEL,)
+
+
+@pytest.mark.parametrize(
+    ("cause", "possible", "ruled_out"),
+    [
+        ("8 GiB", {"memory_mib": None}, {"memory_mib": 32_000}),
+        ("8 GiB", {"memory_mib": 4000}, {"memory_mib": 7800}),
+        ("nomodeset to installer_arguments", {}, {"arguments": ["nomodeset"]}),
+        ("installer_url", {"own_images": False}, {"own_images": True}),
+    ],
+)
+def test_a_stalled_installer_gets_no_cause_that_is_ruled_out(cause, possible, ruled_out):
+    for changes, is_named in ((possible, True), (ruled_out, False)):
+        setting = evolve(SETTING, **changes)
+        assert (cause in what_to_check(State.PXE_BOOTED, setting)) is is_named
+        assert (cause in CONTACTS[Hop.INITRD].missing(setting)) is is_named

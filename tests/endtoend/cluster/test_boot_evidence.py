@@ -1,14 +1,21 @@
-"""A node only leaves with evidence that it can boot from the network, or with the owner's word."""
+"""What provd knows about the PXE boot of a node, and what the installer gets from its old system."""
 
+import re
 from functools import partial
 
+import pytest
+import trio
+
 from deploy.lab.machine.firmware import DISK
+from deploy.lab.machine.hardware import Nic
 from endtoend.cluster.test_connect import connect, hosts_of, unconnected  # noqa: F401
+from endtoend.command import provd
 from endtoend.steps.faults import install
 from endtoend.world import patch_daemons
+from provd.provisioning.preflight.checks import installation
 
 
-async def test_a_boot_entry_the_word_or_one_network_boot_lets_it_leave(unconnected):  # noqa: F811
+async def test_a_boot_entry_or_one_network_boot_ends_the_warning(unconnected):  # noqa: F811
     world, machine = unconnected, unconnected.member_machine(2)
     machine.boot_order.put_first(DISK)
     await world.power_on_member(machine)
@@ -17,12 +24,11 @@ async def test_a_boot_entry_the_word_or_one_network_boot_lets_it_leave(unconnect
 
     async def results(**request):
         checks = (await world.call("POST", path, request))["checks"]
-        return [one["result"] for one in checks if one["name"] == "network-boot"]
+        return [check["result"] for check in checks if check["name"] in ("boot entry", "network-boot")]
 
     assert await results() == []
     (machine.boot_order.directory / "entries").write_text("")
-    assert await results() == ["blocked"]
-    assert await results(accept_untested=["network-boot"]) == ["warning"]
+    assert await results() == await results(accept_untested=["network-boot"]) == ["warning"]
 
     await world.power_off(machine)
     machine.boot_order.choose_network_once()
@@ -34,12 +40,13 @@ async def test_a_boot_entry_the_word_or_one_network_boot_lets_it_leave(unconnect
     assert (await results(), machine.wipes()) == ([], 0)
 
 
+@pytest.mark.simulated
 async def test_the_answer_counts_until_a_rebuild_fails(unconnected, tmp_path, monkeypatch):  # noqa: F811
     world, machine = unconnected, unconnected.member_machine(2)
     machine.boot_order.put_first(DISK)
     await world.power_on_member(machine)
     await connect(world)
-    (machine.boot_order.directory / "entries").write_text("")
+    monkeypatch.setattr(installation, "switch_needs", lambda facts: "Its port needs LACP fallback.")
     host = (await hosts_of(world))["pve2"]
 
     async def results(**request):
@@ -58,3 +65,35 @@ async def test_the_answer_counts_until_a_rebuild_fails(unconnected, tmp_path, mo
     assert await results() == ["warning"]
     assert (await world.until_over(await world.rebuild(host)))["outcome"] == "failed"
     assert await results() == ["blocked"]
+
+
+async def test_a_node_that_needs_nomodeset_and_boots_from_another_card_comes_back(unconnected):  # noqa: F811
+    adapter = Nic(name="enx02000000aa02", mac="02:00:00:00:aa:02", driver="r8152")
+    built_in = Nic(name="enp2s0", mac="02:00:00:00:01:02")
+    world, machine = unconnected, unconnected.member_machine(2, nics=(adapter, built_in))
+    machine.faults.needs_argument = "nomodeset"
+    (machine.root / "etc/default/grub.d").mkdir(exist_ok=True)
+    (machine.root / "etc/default/grub.d/installer.cfg").write_text(
+        'GRUB_CMDLINE_LINUX="$GRUB_CMDLINE_LINUX nomodeset vfio-pci.ids=10de:2684"\n'
+    )
+    await trio.run_process([machine.root / "usr/local/bin/update-grub"])
+    await world.power_on_member(machine)
+    discovered = partial(world.call, "GET", "/api/sightings")
+    await world.when(discovered, lambda found: found["sightings"])
+    await connect(world)
+    host = (await hosts_of(world))["pve2"]
+    assert (host["mac"], (await discovered())["sightings"]) == (adapter.mac, [])
+
+    async def checks():
+        plan = await world.call("POST", f"/api/hosts/{host['id']}/rebuild?dry_run=true", {})
+        return {check["name"]: check for check in plan["checks"]}
+
+    [edit] = re.findall("`provd (host edit .*?)`", (await checks())["boot entry"]["advice"])
+    assert (await provd(*edit.split(), config=world.lab.configuration)).status == 0
+    plan = await checks()
+    assert "boot entry" not in plan
+    assert "boots with nomodeset," in plan["kernel arguments"]["message"]
+
+    assert (await world.until_over(await world.rebuild(host, restore="clean")))["outcome"] == "done"
+    assert f"bridge-ports {adapter.name}" in (machine.root / "etc/network/interfaces").read_text()
+    assert "vfio" not in (machine.root / "proc/cmdline").read_text()

@@ -21,7 +21,7 @@ from provd.host_os.config_backup.tar import Entry
 from provd.host_os.restore.address import choose_address
 from provd.host_os.restore.plan import Plan
 from provd.provisioning.preflight.checks import reachability
-from provd.provisioning.preflight.checks.installation import boot_evidence
+from provd.provisioning.preflight.checks.installation import boot_entry, boot_evidence
 from provd.provisioning.preflight.checks.network import kept_address
 from provd.provisioning.preflight.facts import Peer, Restoration
 from provd.provisioning.preflight.install_facts import InstallFacts
@@ -167,7 +167,7 @@ def test_saved_settings_do_not_prove_the_tag_of_a_running_node(short):
 
 
 def test_a_failed_read_is_no_evidence_of_network_boot():
-    assert boot_evidence(evolve(GOOD, install_facts=InstallFacts(unread="timeout"))).blocks
+    assert boot_entry(evolve(GOOD, install_facts=InstallFacts(unread="timeout"))).advice
     unread = evolve(GOOD, restoration=Restoration(restore=Restore.CLEAN, unread="timeout"))
     one, two = (
         evolve(unread, install_facts=InstallFacts(management_ports=frozenset(it))) for it in ("a", "ab")
@@ -216,11 +216,7 @@ def test_a_running_node_needs_the_word_about_its_port_and_a_dead_one_a_warning(s
     assert not boot_evidence(evolve(facts, accept_untested=(Untested.NETWORK_BOOT,))).blocks
     answered = evolve(facts, accepted_boot_doubts=frozenset({boot_evidence(facts).message}))
     assert not boot_evidence(answered).blocks
-    assert boot_evidence(
-        evolve(
-            answered, has_network_booted=False, install_facts=evolve(facts.install_facts, unread="timeout")
-        )
-    ).blocks
+    assert boot_evidence(evolve(facts, accepted_boot_doubts=frozenset({"Another doubt."}))).blocks
     dead = evolve(facts, survey=None)
     advice = (reachability.vlan(dead) or reachability.bond(dead)).advice
     assert (boot_evidence(dead), need in advice, "--onto" in advice) == (None, True, True)
@@ -289,9 +285,10 @@ def test_a_tag_in_the_profile_of_a_new_machine_counts():
     assert reachability.vlan(options(with_network("enp2s0"), address=STATIC)) is None
 
 
-def test_an_address_on_another_card_blocks_until_that_card_is_named():
+def test_an_address_on_another_card_blocks_only_if_the_wrong_card_is_named():
     facts = facts_of(system("vmbr0: @, bridge-ports san"))
-    assert reachability.uplink(facts).blocks
+    assert reachability.uplink(facts) is None
+    assert reachability.uplink(evolve(facts, plan=evolve(facts.plan, management_nic="lan"))).blocks
     assert reachability.uplink(evolve(facts, plan=evolve(facts.plan, management_nic="san"))) is None
 
 

@@ -10,13 +10,17 @@ from provd.config.first_start import no_root_password, unconfirmed_network
 from provd.domain.baremetal.power import WakeOnLan
 from provd.domain.checks import Check, blocked, impossible, ok, warning
 from provd.domain.cluster.untested import Untested
+from provd.domain.provisioning import kernel_workarounds
 from provd.domain.provisioning.products import installer_release
 from provd.domain.text import wording
+from provd.host_os.restore import software
+from provd.provisioning.manual_install.sheet.offer import usb_stick_advice
 from provd.provisioning.preflight.checks.only_node import routers_shut_down
 from provd.provisioning.preflight.checks.reachability import switch_needs
 from provd.provisioning.preflight.facts import Facts, listed
 
 NEVER_SEEN = "has not reported its hardware yet"
+COSTS_A_REBOOT = "A failed PXE boot costs a reboot."
 
 
 def not_busy(facts: Facts) -> Check | None:
@@ -83,26 +87,68 @@ def network_boot(facts: Facts) -> Check | None:
     return None if facts.network_confirmed else unconfirmed_network("network boot")
 
 
+def kernel_arguments(facts: Facts) -> Check | None:
+    """Report the kernel arguments that the installer gets, and the node's workarounds that it cannot get."""
+    old, found = facts.machine_system, facts.needs.kernel_arguments
+    configured = facts.server_type.installer_arguments if facts.server_type is not None else ()
+    passed = kernel_workarounds.merged(found, configured)
+    own = software.kernel_arguments(old) if old is not None else ()
+    left_out = [word for word in own if word not in passed]
+    unsafe = [word for word in left_out if kernel_workarounds.is_workaround(word) and word not in found]
+    sentences = []
+    if passed:
+        sentences.append(f"The installer boots with {' '.join(passed)}, which the new system keeps.")
+    if unsafe:
+        sentences.append(
+            f"provd cannot pass {listed(unsafe)} to the installer, because of special characters."
+        )
+    if not sentences:
+        return None
+    message, evidence = " ".join(sentences), f"not passed: {listed(left_out)}" if left_out else ""
+    if not found and not unsafe:
+        return ok("kernel arguments", message, evidence)
+    return warning("kernel arguments", message, evidence, _rehearse(facts) if unsafe else "")
+
+
+def boot_entry(facts: Facts) -> Check | None:
+    """Warn if nothing shows that the host's NIC can PXE boot, and name the node's other NICs that can."""
+    node, never = facts.install_facts, f"{facts.name} has never booted from provd with {facts.host.mac}"
+    if facts.has_network_booted or not (node.unread or node.lacks_boot_entry):
+        return None
+    if node.unread:
+        message = f"{never}, and provd could not read its UEFI entries. {COSTS_A_REBOOT}"
+        return warning("boot entry", message, node.unread, f"Check again. {_rehearse(facts)}")
+    message = f"{never}, and shows no UEFI entry for a PXE boot with that network card. {COSTS_A_REBOOT}"
+    booted = [card for card in node.cards if card.mac in facts.booted_nics - {facts.host.mac}]
+    able = booted or [card for card in node.cards if card.mac in node.other_boot_entries]
+    if not able:
+        advice = f"Turn PXE boot on in its firmware. {_rehearse(facts)} {usb_stick_advice(facts)}"
+        return warning("boot entry", message, advice=advice.strip())
+    # provd does not switch by itself: it cannot see where a cable leads, and files of hosts go by the MAC.
+    proof = "has booted from provd" if booted else "has such an entry"
+    ways = (
+        f"{card.name} {proof}. If it is connected to provd's network, run "
+        f"`provd host edit {facts.name} --mac {card.mac}`."
+        for card in able
+    )
+    stays = "A static address stays on the network card that has it."
+    return warning("boot entry", message, advice=" ".join([*ways, stays, _rehearse(facts)]))
+
+
+def _rehearse(facts: Facts) -> str:
+    """Return the advice to rehearse the PXE boot."""
+    return f"`provd host rebuild {facts.name} --rehearse` tries the boot, and erases nothing."
+
+
 def _boot_doubts(facts: Facts) -> dict[str, str]:
-    """Return each reason why the PXE boot could fail, with its advice."""
+    """Return each doubt about the switch or the router that needs the owner's consent, with its advice.
+
+    A consent is stored as the text of its doubt.
+    """
     doubts = {}
-    if not facts.has_network_booted and facts.install_facts.lacks_boot_entry:
-        message = (
-            f"{facts.name} has never booted from provd, and shows no UEFI entry for a PXE boot with "
-            f"{facts.host.mac}. It could leave the cluster and then start its old system."
-        )
-        doubts[message] = (
-            "Turn PXE boot on in its firmware, and choose it once in the boot menu: provd then starts "
-            "the system on the disk."
-        )
-    if not facts.has_network_booted and facts.install_facts.unread:
-        message = f"{facts.name} has never booted from provd, and provd could not read its UEFI entries."
-        doubts[message] = "Check again."
     # An earlier PXE boot proves nothing here: the port often gets its tag or bond after the installation.
     if facts.is_online and (needs := switch_needs(facts)):
-        doubts[f"{needs} Otherwise it could leave the cluster, and not be installed."] = (
-            "Look at the settings of that port."
-        )
+        doubts[needs] = f"Look at the settings of that port. {COSTS_A_REBOOT}"
     if routers := routers_shut_down(facts):
         doubts[f"{facts.name} has to boot from the network without {routers[0]}."] = "See the check `dhcp`."
     return doubts
@@ -115,10 +161,7 @@ def accepted_boot_doubts(facts: Facts) -> frozenset[str]:
 
 
 def boot_evidence(facts: Facts) -> Check | None:
-    """Require the owner's confirmation if there is a reason to doubt that the host can PXE boot.
-
-    A running node leaves the cluster before it reboots. Without SSH, it only leaves after its boot.
-    """
+    """Require the owner's confirmation if the switch or the router may keep the host from a PXE boot."""
     if not (doubts := _boot_doubts(facts)):
         return None
     part = Untested.NETWORK_BOOT

@@ -39,19 +39,18 @@ def nic(facts: Facts) -> Check | None:
         return None
     if facts.install_facts.unread:
         return _unread("nic", facts)
-    wanted = facts.plan.management_nic or f"the network card {facts.host.mac}"
+    wanted = facts.plan.management_nic or f"the network card {facts.management_mac}"
     cards, card = _known_nics(facts), _management_nic(facts)
     if cards is None:
         message = f"The management interface is {wanted}. Only the installer can confirm that."
-        return warning("nic", message, _reported(facts))
+        advice = _nic_advice(facts) if facts.plan.management_nic else ""
+        return warning("nic", message, _reported(facts), advice)
     if card is None:
         return blocked(
             "nic",
             f"The management interface is {wanted}, which {_lacks(facts)}.",
             _reported(facts),
-            "Correct or remove management_nic in its server type."
-            if facts.plan.management_nic
-            else "Register the host with its current MAC address.",
+            _nic_advice(facts),
         )
     name = card.new_name or card.name
     if facts.plan.address is None and kept_address(facts) is None and card.mac != facts.host.mac:
@@ -64,6 +63,18 @@ def nic(facts: Facts) -> Check | None:
             f"Set a static address, or connect only {name} to a network with a gateway.",
         )
     return ok("nic", f"The management interface is {name} ({card.mac}).", _reported(facts))
+
+
+def _nic_advice(facts: Facts) -> str:
+    """Return what to do if the machine may not have its management NIC."""
+    if isinstance(facts.plan, InstallPlan) and facts.plan.management_nic:
+        return (
+            "Check management_nic in its server type, or remove it. The key is optional: without it, provd "
+            f"uses the network card {facts.management_mac}."
+        )
+    if facts.management_mac != facts.host.mac:
+        return "Connect that network card, or name another one as management_nic in its server type."
+    return "Register the host with its current MAC address."
 
 
 def profile(facts: Facts) -> Check:
@@ -115,12 +126,12 @@ def _known_nics(facts: Facts) -> Sequence[PhysicalNic] | None:
 
 
 def _management_nic(facts: Facts) -> PhysicalNic | None:
-    """Return the known NIC that `management_nic` names or, if that is unset, the one with the host's MAC."""
+    """Return the known NIC that `management_nic` names or, if that is unset, the default one."""
     name = None if isinstance(facts.plan, str) else facts.plan.management_nic
     cards = _known_nics(facts) or ()
     if name:
         return next((nic for nic in cards if nic.new_name == name), None)
-    return next((nic for nic in cards if nic.mac == facts.host.mac), None)
+    return next((nic for nic in cards if nic.mac == facts.management_mac), None)
 
 
 def _lacks(facts: Facts) -> str:
@@ -160,11 +171,12 @@ def kept_address(facts: Facts) -> StaticAddress | None:
         return facts.address_choice.address
     address, first = facts.install_facts.address, facts.first_network
     has_tag = first is not None and first.tag is not None  # The installer's lease is from another VLAN.
+    has_same_lease = not has_tag and facts.management_mac == facts.host.mac
     if (
         address is None
         or isinstance(facts.plan, str)
         or facts.plan.address
-        or (address.cidr.ip == _installed_ip(facts) and not has_tag)
+        or (address.cidr.ip == _installed_ip(facts) and has_same_lease)
     ):
         return None
     if first is None and not _has_management_port(facts):
@@ -196,7 +208,8 @@ def installer_nic(facts: Facts, system: Settings) -> str | None:
     configured = isinstance(facts.plan, InstallPlan) and facts.plan.management_nic
     if configured and configured in names.values():
         return configured
-    return names.get(str((_management_nic(facts) or facts.host).mac))
+    card = _management_nic(facts)
+    return names.get(str(card.mac if card is not None else facts.management_mac))
 
 
 def chosen_address(facts: Facts) -> Check | None:

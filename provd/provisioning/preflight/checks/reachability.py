@@ -186,12 +186,16 @@ def uplink(facts: Facts) -> Check | None:
         if facts.plan.address and own.network == facts.plan.address.cidr.network:
             carriers |= {link.card for link in network.uplinks_to(old, own.ip) if not link.tag}
     if facts.plan.address and card and card not in carriers and carriers & {*network.nic_names(old).values()}:
+        remedy = (
+            "Correct or remove management_nic in its server type."
+            if facts.plan.management_nic
+            else "Name that network card as management_nic in its server type."
+        )
         return blocked(
             UPLINK,
             f"The installer would put {facts.plan.address.cidr.ip} on {card}, but {facts.name} reaches that "
             f"network through {_nic_names(untagged)}.",
-            advice="Name that network card as management_nic in its server type. Override this check only if "
-            f"{card} is connected to the same network.",
+            advice=f"{remedy} Override this check only if {card} is connected to the same network.",
         )
     return None
 
