@@ -35,6 +35,7 @@ from provd.provisioning.hosts import inventory_outbox
 from provd.provisioning.hosts.hardware_history import NodeHardware
 from provd.proxmox.credentials.files import credentials_dir
 from provd.recovery.repair.late_downloads import LateDownloads
+from provd.recovery.repair.way_back import OldSystems
 from provd.status.alerts import findings_of
 from provd.store import activity
 from provd.store.background import keep_running, keep_serving, reporting_errors
@@ -226,6 +227,7 @@ def add_background_jobs(parts: Parts, https_end: datetime | None) -> None:
         ScheduledJob(PRUNE, lambda _: prune(parts), at_start=True),
         NodeHardware(fleet, connection).scheduled_job,
         temporary_options.scheduled_job(fleet, reader.admin),
+        OldSystems(parts.sequencer.services, parts.operations).scheduled_job,
         LateDownloads(fleet, reader.admin, parts.operations).scheduled_job,
         *SavedFilesCleanup(reader.snapshots, reader.archives, connection.clock_doubt).scheduled_jobs,
     ):

@@ -68,7 +68,9 @@ def repair(
         unfinished = client.get(f"{path}/leftovers")
         if unfinished["cannot_repair"]:
             raise Failed(unfinished["cannot_repair"])
-        steps = (f"- {step['message']}" for step in unfinished["leftovers"])
+        steps = [f"- {step['message']}" for step in unfinished["leftovers"]]
+        if found["state"] == "failed":
+            steps.append("- Its rebuild has failed. provd verifies its old system, and marks it as ready.")
         print_dry_run("\n".join(["This resolves:", *steps]), output)
     else:
         finish(client, client.post(f"{path}/repair", {}), waits, output)

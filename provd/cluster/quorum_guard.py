@@ -78,7 +78,7 @@ async def guard_quorum(
     cluster with HA, and only warns in others.
     """
     hostname = context.operation.hostname
-    if (other := _dependent_node(cluster, hostname, votes)) is None:
+    if (other := dependent_node(cluster, hostname, votes)) is None:
         return
     remaining_votes = cluster.without_node(hostname).expected_votes
     if votes > remaining_votes and not is_joining and not cluster.quorate:
@@ -107,10 +107,10 @@ async def guard_quorum(
 
 
 async def release_guard(context: OperationContext, admin: ClusterAdmin, cluster: Cluster) -> None:
-    """End the guard after a join. From then on, only the owner decides whether a missing node is off."""
+    """End the guard once the host votes. From then on, only the owner decides whether it is off."""
     hostname = context.operation.hostname
     entry = cluster.node(hostname)
-    if entry is None or (other := _dependent_node(cluster, hostname, entry.votes)) is None:
+    if entry is None or (other := dependent_node(cluster, hostname, entry.votes)) is None:
         return
     try:
         await admin.run_in_any_shell(release_command(), avoid=hostname, password=context.password)
@@ -122,7 +122,7 @@ async def release_guard(context: OperationContext, admin: ClusterAdmin, cluster:
     await context.report(Event.CLUSTER_EXPECTED_VOTES, message, Level.WARNING)
 
 
-def _dependent_node(cluster: Cluster, hostname: str, votes: int) -> str | None:
+def dependent_node(cluster: Cluster, hostname: str, votes: int) -> str | None:
     """Return the only other node, if it has no quorum without these votes of the host."""
     rest = cluster.without_node(hostname)
     return rest.nodes[0].name if len(rest.nodes) == 1 and not rest.keeps_quorum_during_join(votes) else None

@@ -22,7 +22,7 @@ from provd.operations.runner import explain
 from provd.operations.step import Situation, Step, Undo
 from provd.operations.unfinished import mark_steps_unfinished, unpin_if_restored
 from provd.store import hosts, operations, steps, unfinished_steps
-from provd.store.cluster import baselines, departures
+from provd.store.cluster import baselines, departures, way_back
 from provd.store.database import Db
 from provd.store.host_changes import Change
 from provd.store.host_os import config_backup
@@ -211,6 +211,7 @@ class Sequencer:
             pinned=config_backup.pinned(db, host.id) is not None,
             unfinished=options.steps_to_finish(unfinished),
             done=steps.done_since(db, host.id, *self.registry.installing_steps),
+            has_failed_early=way_back.has_failed_early(db, host),
         )
 
     def _derive(self, db: Db, operation: Operation) -> list[StepRow]:

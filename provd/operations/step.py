@@ -23,6 +23,8 @@ class Situation:
     """The names of the host's unfinished steps that this operation may take up."""
     done: frozenset[str] = frozenset()
     """The steps that have succeeded since the host's last installation was planned."""
+    has_failed_early: bool = False
+    """Whether the host is `failed`, but still has its old system."""
 
     @property
     def is_member(self) -> bool:

@@ -9,6 +9,7 @@ from provd.domain.lifecycle import State
 from provd.domain.steps import StepRow
 from provd.operations.registry import Registry
 from provd.store import hosts, operations, unfinished_steps
+from provd.store.cluster import way_back
 from provd.store.database import Db
 from provd.store.host_changes import Change
 from provd.store.host_os import config_backup
@@ -20,6 +21,9 @@ def unpin_if_restored(registry: Registry, db: Db, host_id: HostId) -> None:
     Its next configuration backup then counts.
     """
     works = any(host.state in (State.READY, State.REGISTERED) for host in hosts.some(db, [host_id]))
+    record, pinned = way_back.of(db, host_id), config_backup.pinned(db, host_id)
+    if record is not None and pinned is not None and pinned.operation_id == record.operation_id:
+        works |= record.is_back
     if works and not registry.restoring_steps & unfinished_steps.steps(db, host_id):
         config_backup.unpin(db, host_id)
 
@@ -47,6 +51,8 @@ def dismiss(registry: Registry, change: Change, host_id: HostId, step: str, by: 
             f"{host.hostname} has no unfinished step {step!r}. It has: {', '.join(messages) or 'none'}"
         )
     unfinished_steps.dismiss(change.db, host_id, step)
+    if step == unfinished_steps.RETURN_OLD_SYSTEM:
+        way_back.forget(change.db, host_id)
     if busy is None:  # A running operation still needs the configuration backup that it has pinned.
         unpin_if_restored(registry, change.db, host_id)
     message = f"{by} dismissed an unfinished step: {messages[step]}"

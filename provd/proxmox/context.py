@@ -8,9 +8,10 @@ from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.cluster.config_backup import ConfigBackup, Membership
 from provd.domain.errors import Incomplete
 from provd.domain.hosts import Host, HostId
+from provd.domain.lifecycle import ANSWERED
 from provd.domain.operations import Departure, Kind, Operation, Safeguards, Stage
 from provd.domain.text.secrets import Secret
-from provd.store import activity
+from provd.store import activity, unfinished_steps
 from provd.store.cluster import departures, safeguards
 from provd.store.database import Store
 from provd.store.host_changes import Fleet
@@ -84,6 +85,22 @@ class OperationContext:
     def has_left(self) -> bool:
         """Whether the host was a node of the cluster when the operation began, and has left it since."""
         return self.departure is not None and not self.must_leave
+
+    @property
+    def is_answered(self) -> bool:
+        """Whether the host is past the answer file of its installation."""
+        return self.host.state in ANSWERED
+
+    @property
+    def has_lost_old_system(self) -> bool:
+        """Whether the node's old system cannot come back, because it is removed or being erased."""
+        return self.is_answered or (self.has_left and not self.awaits_old_system)
+
+    @property
+    def awaits_old_system(self) -> bool:
+        """Whether a rebuild has released the node, and its old system can still come back."""
+        unfinished = self.store.read(lambda db: unfinished_steps.steps(db, self.host_id))
+        return unfinished_steps.RETURN_OLD_SYSTEM in unfinished
 
     @property
     def was_paused(self) -> bool:

@@ -24,6 +24,7 @@ from provd.recovery.rescue.alerts import of_missing_replicas
 from provd.status import own_checks
 from provd.status.hosts import attention_of, displayed_host
 from provd.store import hosts, operations, unfinished_steps
+from provd.store.cluster import way_back
 from provd.store.database import Db, now
 from provd.store.guests import guest_orders
 from provd.store.host_os import config_backup
@@ -185,7 +186,10 @@ def _failed(db: Db, host: Host) -> Alert:
         f"The last operation of {host.hostname} {'was cancelled' if is_cancelled else 'did not finish'}."
     )
     action = host_action(host, "See why", "show")
-    if kind is Kind.REPLACE and host.retry_until is None:
+    if is_back := way_back.is_back(db, host.id):
+        message = f"The rebuild of {host.hostname} did not finish, and its old system is back."
+        action = host_action(host, "Continue…", "repair", "#leftovers")
+    elif kind is Kind.REPLACE and host.retry_until is None:
         message = f"{host.hostname} is not back: its replacement did not finish."
         action = host_action(host, "Replace…", "recover", "#replace", "Its page says why.")
     elif kind is Kind.ADD and host.retry_until is None:
@@ -198,7 +202,7 @@ def _failed(db: Db, host: Host) -> Alert:
         message=message,
         action=action,
         host=host,
-        is_urgent=is_missed or not is_cancelled,
+        is_urgent=is_missed or not (is_cancelled or is_back),
         can_accept=not is_missed,
         facts=frozenset({f"operation {last.id}"} if last else ()),
         event=None,

@@ -23,6 +23,7 @@ from provd.store import activity, hosts, operations
 from provd.store.admin.authority import Authority
 from provd.store.background_jobs.registry import JobRegistry
 from provd.store.change_signal import ChangeSignal
+from provd.store.cluster import way_back
 from provd.store.database import Db, Store, now
 from provd.store.deprecated.events import deprecated_row
 from provd.store.retry import PAUSE_SECONDS
@@ -58,6 +59,8 @@ class Change:
         after = advance(before, fact)
         if after is not before:
             hosts.set_state(self.db, host_id, after, self.at)
+        if (before, fact) in TRANSITIONS:
+            way_back.follow(self.db, host_id, fact)
         self.note(
             NewActivity(
                 event=Event(f"host.{fact}"),

@@ -19,6 +19,7 @@ SETTLE_RESCUE = "settle_rescue"
 ARM_HA = "arm_ha"
 START_GUESTS = "start_guests"
 MATCH_VERSIONS = "match_versions"
+RETURN_OLD_SYSTEM = "return_old_system"
 _REPLICATION_PREFIX = "replication_"
 
 _GUEST_MESSAGES = {

@@ -17,7 +17,8 @@ _UNFINISHED = f"""
           WHERE json_extract(value, '$.is_protected') IS NOT 1
     UNION SELECT CAST(job AS INTEGER) FROM suspended_jobs
     UNION SELECT json_extract(test, '$.vm.vmid') FROM selftests WHERE NOT is_gone
-    UNION SELECT {CLUSTER} FROM leftovers WHERE step IN ('arm_ha', 'end_maintenance', 'restore_votes')
+    UNION SELECT {CLUSTER} FROM leftovers
+          WHERE step IN ('arm_ha', 'end_maintenance', 'restore_votes', 'return_old_system')
 """
 _OLD_VOLUMES = "SELECT name, record FROM spare_volumes"
 _IS_PROTECTED = re.compile(r'"is_protected": ?true')

@@ -16,6 +16,7 @@ from invariants.disks import DiskRule
 from invariants.pools import PoolRule
 from invariants.quorum import QuorumRule
 from invariants.temporary_changes import UndoRule
+from invariants.way_back import WayBackRule
 
 _SCRIPT_OR_HA = "a script or HA"
 _API_REQUEST = re.compile(r"(POST|PUT|DELETE) /")
@@ -27,6 +28,7 @@ class Judge:
         self.data, self.quorum = DataRule(), QuorumRule()
         self.disks, self._undo = DiskRule(rows), UndoRule(rows)
         self.consent, self._pools = ConsentRule(rows, cluster.pve), PoolRule()
+        self._way_back = WayBackRule(rows)
         self.violations = {}
         """The cause of each. A violation begins with the name of its invariant, such as `I1`."""
         self.is_replaying = False
@@ -64,7 +66,7 @@ class Judge:
             self.before_edit(self.cluster.read())
             self._note(self._doubled_configurations(), "a script")
             if self._is_provd_running():
-                self._note(self._undo.unlisted(), "no operation runs")
+                self._note([*self._undo.unlisted(), *self._way_back.unlisted()], "no operation runs")
 
     def before_edit(self, state):
         """Scripts edit and move the files of guests, and HA migrates them, without a program of the lab."""
@@ -92,6 +94,7 @@ class Judge:
         self._pending_ha_moves = set(state.ha_moves_at)
         unasked = self.consent.unasked_changes(state, is_by_provd=is_by_provd, is_provd_running=is_running)
         self._note([*unasked, *self._pools.overfilled(state, is_by_provd=is_by_provd)], cause)
+        self._note(self._way_back.removals(state, is_by_provd=is_by_provd and is_running), cause)
 
     def _is_by_provd(self, state, cause):
         if _API_REQUEST.match(cause):

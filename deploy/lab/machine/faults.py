@@ -8,6 +8,12 @@ class Faults:
     """Each fault is checked when it matters, so tests can change it while the machine is off."""
 
     never_powers_on: bool = False
+    ignores_boot_entry: bool = False
+    """The firmware starts the disk, whatever was selected for this boot."""
+    no_boot_offer: bool = False
+    """The PXE boot gets nothing from provd, so the firmware goes on to the disk."""
+    hangs_in: str = ""
+    """`loader`, `live_system` or `installer`: it stops there without a network, until it is reset."""
     no_live_driver: bool = False
     """Only the installer has a driver for the network card, the live system has none."""
     needs_argument: str = ""

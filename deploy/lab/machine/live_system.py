@@ -78,9 +78,9 @@ class LiveSystem:
         """Report the machine until provd lets it boot again. Raises `Refused`."""
         await self._ask_disks("hardware", "boot")
 
-    async def inspect(self) -> Sequence[str]:
+    async def inspect(self, kind: str = "inspection") -> Sequence[str]:
         """Returns the devices that the installer will erase, once provd knows them. Raises `Refused`."""
-        return await self._ask_disks("inspection", "install")
+        return await self._ask_disks(kind, "install")
 
     async def run_test(self, disks: Sequence[str]) -> bool:
         """Test disks and memory. Returns whether the machine can be installed. Raises `Refused`."""

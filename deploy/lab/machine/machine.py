@@ -52,6 +52,7 @@ class Phase(StrEnum):
     INSTALLER = "installer"
     INSTALLER_SHELL = "installer_shell"
     """Stopped with a message and a root shell. Only a person or the power switch can continue."""
+    HANGING = "hanging"
     LIVE_SYSTEM = "live_system"
     BOOTING_DISK = "booting_disk"
     INSTALLED_SYSTEM = "installed_system"
@@ -196,10 +197,12 @@ class Machine:
         self.boots += 1
         self._enter(Phase.FIRMWARE, "starts")
         await self._moment(1)
-        if self.boot_order.take_next() == DISK and self.has_system:
+        if (self.boot_order.take_next() == DISK or self.faults.ignores_boot_entry) and self.has_system:
             return await self._run_installed()
         self._say("starts a network boot")
-        if (port := switch.port_of(self.directory)) is not None and not port.boots:
+        await self._hang_in("loader")
+        port = switch.port_of(self.directory)
+        if self.faults.no_boot_offer or (port is not None and not port.boots):
             self._say("gets no answer from DHCP")
             return self.has_system and await self._run_installed()
         boots = await network_boot(self.public_url, self.mac, self._hardware(), self.ip, self._say)
@@ -216,7 +219,8 @@ class Machine:
                 await relay.log_failure(refusal)
                 self.shell_reason = str(refusal)
                 self._enter(Phase.INSTALLER_SHELL, f"Installation aborted - {refusal}")
-                await trio.sleep_forever()
+                await relay.wait_for_reboot(refusal)
+                return True
         if not self.has_system:
             self._say("no bootable device")
             return False
@@ -225,6 +229,7 @@ class Machine:
     async def _run_live_system(self, settings: Mapping[str, str]) -> Image | None:
         """Returns the ISO of the installer that follows."""
         self._enter(Phase.LIVE_SYSTEM, "boots the live system")
+        await self._hang_in("live_system")
         if self.faults.no_live_driver:
             self._say(f"got no address from DHCP on the card {self.mac}")
             return None
@@ -249,8 +254,8 @@ class Machine:
                 await system.run_inspection()
                 self.boot_order.choose_network_once()
                 return None
-            disks = await system.inspect()
-            if settings["task"] == "install" or await system.run_test(disks):
+            if settings["task"] != "test" or await system.run_test(await system.inspect("inspection-only")):
+                await system.inspect()
                 return await system.download_iso()
         except Refused:
             self._say("provd refused this machine")
@@ -310,6 +315,7 @@ class Machine:
         await self._moment(2)
         if faults.needs_argument and faults.needs_argument not in boots.kernel.arguments.split():
             await trio.sleep_forever()
+        await self._hang_in("installer")
         find_iso(boots)
         if not {"proxmox-start-auto-installer", "proxauto"} & set(boots.kernel.arguments.split()):
             raise InstallerRefused("the graphical installer waits for input")
@@ -538,6 +544,11 @@ class Machine:
         self.console.append(clean)
         if self.on_event is not None:
             self.on_event(f"{self.mac}  {clean}")
+
+    async def _hang_in(self, stage: str) -> None:
+        if self.faults.hangs_in == stage:
+            self._enter(Phase.HANGING, f"hangs in the {stage}")
+            await trio.sleep_forever()
 
     async def _moment(self, weight: float) -> None:
         """Wait, so that people can see the step. No test depends on it."""

@@ -4,11 +4,15 @@ import json
 from collections.abc import Mapping
 from contextlib import suppress
 
+import trio
 from attrs import field, frozen
 
 from deploy.lab.machine.errors import AnswerNotFetched, InstallerRefused
 from deploy.lab.machine.hardware import Hardware
 from deploy.lab.machine.requests import request
+
+ASK_SECONDS = 5
+SILENCE_SECONDS = 300
 
 
 def udev_file(hardware: Hardware) -> str:
@@ -47,12 +51,24 @@ class Relay:
         else:
             await self.log(f"ERROR: Installation failed: {error}")
 
-    async def _send(self, kind: str, body: str) -> None:
-        """The installer goes on whatever provd responds."""
+    async def wait_for_reboot(self, error: InstallerRefused) -> None:
+        """Return when the relay reboots a machine whose installer has stopped with `error`."""
+        if not (isinstance(error, AnswerNotFetched) and (self.settings or {}).get("comes_back")):
+            await trio.sleep_forever()
+        silent_since = trio.current_time()
+        while trio.current_time() - silent_since < SILENCE_SECONDS:
+            await trio.sleep(ASK_SECONDS)
+            if (order := await self._send("no-answer", "-")) == "reboot":
+                return
+            if order == "wait":
+                silent_since = trio.current_time()
+
+    async def _send(self, kind: str, body: str) -> str:
+        """Return provd's response, or an empty text."""
         if self.settings is None:
-            return
+            return ""
         with suppress(InstallerRefused):
-            await request(
+            reply = await request(
                 "POST",
                 f"{self.settings['url']}/{kind}",
                 source_ip=self.source_ip,
@@ -60,3 +76,5 @@ class Relay:
                 headers={"authorization": f"Bearer {self.settings['token']}"},
                 at_most=4096,
             )
+            return reply.text.strip()
+        return ""

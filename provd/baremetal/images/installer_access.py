@@ -23,7 +23,7 @@ from provd.domain.baremetal.processors import KERNEL_START, Processor, processor
 from provd.domain.errors import BadImage, Invalid, NotFound
 from provd.domain.hosts import Host, HostId, OperationId
 from provd.domain.lifecycle import Boots
-from provd.domain.operations import Operation
+from provd.domain.operations import Kind, Operation
 from provd.domain.provisioning.boot_mode import BootMode
 from provd.domain.text.secrets import Secret
 from provd.store import hosts, images, operations
@@ -263,6 +263,8 @@ class InstallerAccess:
             "mac": offer.host.mac,
             "url": f"{self._public_url}/api/hosts/{offer.host.id}/live-system",
             "token": self.live_token(offer.operation.id).reveal(),
+            # The old system of a replaced node must stay off.
+            "comes_back": "yes" if offer.operation.kind is Kind.REBUILD else "",
         }
 
     def _token(self, operation_id: OperationId) -> str:

@@ -53,6 +53,11 @@ class NetworkStart:
         finally:
             starting.discard(host_id)
 
+    async def select_network_boot(self, host: Host) -> None:
+        """Let the host's power drivers select PXE boot for a reboot that its own system makes."""
+        for driver in self.power.drivers(host):
+            await self._prepare_network_boot(host, driver)
+
     async def _start(self, host_id: HostId) -> None:
         """Try each power driver to start the host for a PXE boot, until the machine contacts provd.
 
@@ -64,6 +69,8 @@ class NetworkStart:
             with trio.move_on_after(CONTACT_SECONDS):
                 await self.trail.wait_for_contact(host.mac, began)
                 return
+        if self._was_logged(host, Event.HOST_OLD_SYSTEM_BOOTED):
+            return
         drivers = self.power.drivers(host)
         if not drivers:
             await self.power.note(host, f"Action needed: {BY_HAND}")
@@ -74,6 +81,8 @@ class NetworkStart:
                 is_locked = await self._prepare_network_boot(host, driver)
                 if self.trail.has_contacted(host.mac, began):
                     return  # somebody was faster: a reset now could hit the installer
+                if self._was_logged(host, Event.HOST_OLD_SYSTEM_BOOTED):
+                    return
                 action = PowerAction.RESET if state is PowerState.ON else PowerAction.ON
                 await self._send(host, driver, action, is_locked=is_locked)
             except PowerFailed as exc:
@@ -156,9 +165,11 @@ class NetworkStart:
     async def _reset_once(self, host: Host) -> None:
         """Reset a machine that hangs in its PXE boot, if it has a power driver.
 
-        That happens at most once in an operation, and never after the installer has its answer file.
+        That happens at most once in an operation, and never after the installer has its answer file, or the
+        old system has come up.
         """
-        if not self.power.drivers(host) or self._was_logged(host, Event.HOST_RESET_AFTER_HANG):
+        must_stay_on = self._was_logged(host, Event.HOST_RESET_AFTER_HANG, Event.HOST_OLD_SYSTEM_BOOTED)
+        if not self.power.drivers(host) or must_stay_on:
             return
         # The installer gets no answer file meanwhile, so a reset cannot hit a disk that is being written.
         self.fleet.resetting.add(host.id)

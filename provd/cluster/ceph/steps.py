@@ -9,7 +9,6 @@ from provd.cluster.ok_to_stop.unavailable import earlier_ceph_operation
 from provd.domain.activity import Event
 from provd.domain.cluster.config_backup import CephServices
 from provd.domain.errors import ClusterFailed, Incomplete, ProfileFailed
-from provd.domain.lifecycle import ANSWERED
 from provd.host_os.ceph import osds as ceph
 from provd.host_os.ceph.health import until_healthy
 from provd.host_os.config_backup.read_node import SystemReader
@@ -81,7 +80,7 @@ async def _undo_stop(context: Context) -> str | None:
         await context.resolve(END_NOOUT.name)
     except Incomplete as exc:
         error = str(exc)
-    if not _can_restart(context):
+    if not _can_restart(context) or context.awaits_old_system:
         return error
     if daemons := (await _services(context)).daemons:
         async with context.services.admin.open_node(context.node) as session:
@@ -98,11 +97,7 @@ async def _undo_stop(context: Context) -> str | None:
 
 def _can_restart(context: Context) -> bool:
     """Whether provd has stopped the node's Ceph services, and the node has neither left nor been erased."""
-    return (
-        context.has_unfinished(START_CEPH.name)
-        and not context.has_left
-        and context.host.state not in ANSWERED
-    )
+    return context.has_unfinished(START_CEPH.name) and not context.has_lost_old_system
 
 
 def _on_cancel(context: Context) -> Iterator[str]:

@@ -141,7 +141,7 @@ async def _undo_maintenance(context: Context) -> None:
 
 def _maintenance_on_cancel(context: Context) -> Iterator[str]:
     """Yield the sentence that tells the owner whether a cancellation ends the HA maintenance."""
-    if context.has_left:
+    if context.has_lost_old_system:
         yield f"{context.node} stays in HA maintenance, and its services stay on other nodes."
     else:
         yield f"provd ends the HA maintenance of {context.node}: HA may migrate services back to it."
@@ -157,6 +157,8 @@ async def _move(context: Context) -> None:
 
 def _guests_on_cancel(context: Context) -> Iterator[str]:
     """Yield the sentence that tells the owner which guests stay on other nodes after a cancellation."""
+    if context.awaits_old_system:
+        return
     for unfinished in context.store.read(lambda db: unfinished_steps.of(db, context.host_id)):
         if unfinished.step == RETURN_GUESTS.name:
             yield f"{unfinished.message} They stay there until you repair or rebuild {context.node}."

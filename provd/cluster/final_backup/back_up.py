@@ -245,7 +245,7 @@ async def _start_again(context: Context) -> str | None:
 def _on_cancel(context: Context) -> Iterator[str]:
     """Yield the sentence that tells the owner whether a cancellation starts the guests again."""
     if names := ", ".join(guest.label for guest in recorded(context).values()):
-        if context.has_left:
+        if context.has_lost_old_system:
             yield f"These guests stay off until a retry, rebuild or replacement brings them back: {names}."
         else:
             yield f"provd ends a running backup, and starts these guests again if they ran: {names}."

@@ -4,19 +4,21 @@
     released   the other nodes have quorum without its vote: it may go offline at any time
     left       it was removed from the cluster, and its files there were saved and removed
 
-With provd's own SSH key, the old system's cluster services are disabled, the node is removed, and the machine
-reboots or powers off. Without the key, the operator does that, and the node is removed when the cluster sees
-it offline. All commands for the cluster run on another node. Each step does nothing if it was done already,
-or if the host is not in the cluster.
+With provd's own SSH key, the old system's cluster services are disabled first. A removal then removes the
+node and powers it off. A rebuild reboots it, and removes it during the installation: see `cluster/way_back`.
+Without the key, the operator switches the machine, and the node is removed when the cluster sees it offline.
+All commands for the cluster run on another node. Each step does nothing if it was done already, or if the
+host is not in the cluster.
 """
 
 from collections.abc import AsyncIterator
 from contextlib import AsyncExitStack, asynccontextmanager, suppress
+from functools import partial
 
 import trio
 from attrs import frozen
 
-from provd.cluster.leave.remove_node import remove_node
+from provd.cluster.leave.remove_node import remove_node, stop_voting
 from provd.cluster.membership_lock import MembershipLock
 from provd.domain.activity import Event, Level
 from provd.domain.errors import ClusterFailed, DeadlinePassed, SshFailed
@@ -25,7 +27,7 @@ from provd.domain.text.untrusted_json import one_line
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.commands import leave as leave_commands
 from provd.proxmox.context import OperationContext
-from provd.store.cluster import departures
+from provd.store.cluster import departures, way_back
 from provd.store.host_changes import Change
 from provd.system.polling import Pauses
 from provd.system.ssh import Session
@@ -94,14 +96,15 @@ class ClusterLeave:
 
     # --- out of the cluster ---
 
-    async def leave_and_restart(self, context: OperationContext) -> bool:
-        """Remove a running node from the cluster, and reboot it into PXE. Return whether it was rebooted."""
-        restarted = await self._leave_running(context, leave_commands.pxe_reboot_command(context.host.mac))
-        if restarted:
-            await context.report(
-                Event.HOST_RESTARTED, f"{context.node} was rebooted, to boot from the network"
-            )
-        return restarted
+    async def take_offline(self, context: OperationContext) -> None:
+        """Disable and stop the cluster services of a running node, which keeps its entry.
+
+        The caller holds the membership lock. Raises `SshFailed` and `ClusterFailed`.
+        """
+        await self._ignore_discarded(context)
+        async with self._old_system(context.node) as session:
+            await _disable_services(context, session)
+            await stop_voting(context, self._admin, session)
 
     async def leave_when_offline(self, context: OperationContext) -> None:
         """Remove a node whose old system has stopped, once the cluster sees it offline.
@@ -126,7 +129,7 @@ class ClusterLeave:
 
         Without an SSH key, wait until the operator has.
         """
-        if await self._leave_running(context, leave_commands.power_off_command()):
+        if await self._leave_running(context):
             await context.report(Event.HOST_POWERED_OFF, f"{context.node} was powered off")
         if context.must_leave:
             await self._until_offline(context)
@@ -142,8 +145,8 @@ class ClusterLeave:
                 Event.CLUSTER_HA_RULES, f"HA rules may still name {context.node}: {exc}", Level.WARNING
             )
 
-    async def _leave_running(self, context: OperationContext, last_command: str) -> bool:
-        """Remove a node from the cluster while its old system runs, then run `last_command` there.
+    async def _leave_running(self, context: OperationContext) -> bool:
+        """Remove a node from the cluster while its old system runs, then power it off.
 
         Returns whether that has run. The node is not removed if provd has no SSH key, or if it keeps its
         entry.
@@ -160,20 +163,17 @@ class ClusterLeave:
         removed = finished = False
         try:
             async with self._old_system(context.node) as session:
-                await _disable_services(session)
-                await context.report(
-                    Event.CLUSTER_SERVICES_DISABLED, f"the cluster services of {context.node} were disabled"
-                )
+                await _disable_services(context, session)
                 await remove_node(context, self._admin, session)
                 removed = True
                 # Before the database says that it has left: a killed provd would not repeat this.
-                await session.run(last_command)
+                await session.run(leave_commands.power_off_command())
                 finished = True
         except SshFailed as exc:
             if removed:
                 await context.report(
                     Event.HOST_POWER_OFF_NEEDED,
-                    f"{context.node} has left the cluster, but provd could not reboot it or switch it off "
+                    f"{context.node} has left the cluster, but provd could not switch it off "
                     f"({exc}). Do that by hand",
                 )
             else:
@@ -195,6 +195,7 @@ class ClusterLeave:
         with suppress(ClusterFailed):  # The operator may have overridden that HA cannot be read.
             for service in await self._admin.services_on(context.node, context.password):
                 if service.vmid in given_up and not service.stays:
+                    await context.fleet.change(partial(_note_ignored, context, service.sid))
                     await self._admin.run(leave_commands.ignore_command(service.sid), avoid=context.node)
                     undo = f"ha-manager set {service.sid} --state started"
                     message = f"HA now ignores {service.sid}, which is discarded. To undo that, run `{undo}`"
@@ -231,6 +232,7 @@ class ClusterLeave:
             departure = departures.of(change.db, context.operation.id)
             departures.set_stage(change.db, context.operation.id, Stage.LEFT)
             departures.release_lock(change.db, context.operation.id)
+            way_back.forget(change.db, context.host_id)
             if departure is not None and not departure.keep_entry:
                 change.note(context.activity(Event.CLUSTER_LEFT, f"{context.node} has left the cluster"))
 
@@ -239,8 +241,10 @@ class ClusterLeave:
     # --- after a failure ---
 
     async def is_listed(self, context: OperationContext) -> bool:
-        """Whether the cluster still lists the host as a node with its old system. Raises `ClusterFailed`."""
+        """Whether the cluster still lists the host, and its old system is enabled. Raises `ClusterFailed`."""
         departure, node = context.departure, context.node
+        if context.awaits_old_system or (context.is_answered and departure is not None):
+            return False
         if departure is None or departure.stage is not Stage.RELEASED:
             return not context.has_left
         return (await self._admin.cluster(context.password, avoid=node)).node(node) is not None
@@ -252,6 +256,8 @@ class ClusterLeave:
         """
         departure, node = context.departure, context.node
         if departure is None or departure.stage is not Stage.RELEASED or self._admin.key is None:
+            return
+        if context.awaits_old_system:  # An earlier rebuild has disabled them.
             return
         if not await self.is_listed(context):
             await context.report(
@@ -286,7 +292,7 @@ class ClusterLeave:
             yield session
 
 
-async def _disable_services(session: Session) -> None:
+async def _disable_services(context: OperationContext, session: Session) -> None:
     """Disable the node's cluster services, because a removed node would come back at its next boot.
 
     Raises `SshFailed` if that is impossible.
@@ -294,3 +300,11 @@ async def _disable_services(session: Session) -> None:
     done = await session.run(leave_commands.disarm_command())
     if done.exit_status != 0:
         raise SshFailed(f"its cluster services could not be disabled: {one_line(done.stderr)}")
+    await context.report(
+        Event.CLUSTER_SERVICES_DISABLED, f"the cluster services of {context.node} were disabled"
+    )
+
+
+def _note_ignored(context: OperationContext, sid: str, change: Change) -> None:
+    if (record := way_back.of(change.db, context.host_id)) is not None and sid not in record.ignored:
+        way_back.update(change.db, context.host_id, ignored=(*record.ignored, sid))

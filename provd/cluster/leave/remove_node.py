@@ -5,6 +5,9 @@ seconds after it has stopped. So each round reads the cluster and takes one step
 listed.
 """
 
+from collections.abc import Awaitable, Callable
+from functools import partial
+
 import trio
 
 from provd.cluster.quorum_guard import guard_quorum
@@ -26,6 +29,8 @@ OFFLINE_SECONDS = 180.0
 """How long the cluster may take to see a node offline and to remove it: a token timeout takes seconds,
 another change of the configuration up to two minutes (pve-cluster 9.1, cfs_lock)."""
 
+Progress = tuple[Event, str]
+
 
 class ManualStepNeeded(ClusterFailed):
     """Only the operator can continue: trying again does not help."""
@@ -39,13 +44,30 @@ async def remove_node(
     The caller holds the membership lock. `old_system` is a session on the node itself, to stop its corosync.
     Without one, the node must be switched off. Raises `ClusterFailed`.
     """
-    reported: set[tuple[Event, str]] = set()
+    await _repeat(context, partial(_next_step, context, admin, old_system), "removed from the cluster")
+
+
+async def stop_voting(context: OperationContext, admin: ClusterAdmin, old_system: Session) -> None:
+    """Stop the node's corosync, and wait until the others have quorum without it. Raises `ClusterFailed`."""
+
+    async def next_step() -> Progress | None:
+        cluster = await admin.cluster(context.password, avoid=context.node)
+        return await _next_offline_step(context, admin, cluster, old_system)
+
+    await _repeat(context, next_step, "taken offline")
+
+
+async def _repeat(
+    context: OperationContext, next_step: Callable[[], Awaitable[Progress | None]], goal: str
+) -> None:
+    """Take and log steps until none is left. Raises `ClusterFailed` after `OFFLINE_SECONDS`."""
+    reported: set[Progress] = set()
     failure = ""
     with trio.move_on_after(OFFLINE_SECONDS):
         pauses = Pauses(POLL_SECONDS)
         while True:
             try:
-                step = await _next_step(context, admin, old_system)
+                step = await next_step()
                 if step is None:
                     return
             except (LoginRefused, ManualStepNeeded):
@@ -58,14 +80,14 @@ async def remove_node(
                 await context.report(*step)
             await pauses.wait()
     raise ClusterFailed(
-        f"{context.node} could not be removed from the cluster within {OFFLINE_SECONDS:.0f} s: "
+        f"{context.node} could not be {goal} within {OFFLINE_SECONDS:.0f} s: "
         + (failure or "the cluster still sees it online; power it off, or stop its corosync")
     )
 
 
 async def _next_step(
     context: OperationContext, admin: ClusterAdmin, old_system: Session | None
-) -> tuple[Event, str] | None:
+) -> Progress | None:
     """Take the next step of the removal and return its log entry, or None when the node is gone and cleaned
     up.
 
@@ -74,11 +96,21 @@ async def _next_step(
     """
     node = context.node
     cluster = await admin.cluster(context.password, avoid=node)
-    entry = cluster.node(node)
-    if entry is None:
+    if cluster.node(node) is None:
         await _clean_up(context, admin)
         return None
-    if entry.online:
+    if progress := await _next_offline_step(context, admin, cluster, old_system):
+        return progress
+    await admin.remove_node(node, context.password)
+    return Event.CLUSTER_NODE_REMOVED, f"{node} was removed from the cluster (pvecm delnode)"
+
+
+async def _next_offline_step(
+    context: OperationContext, admin: ClusterAdmin, cluster: Cluster, old_system: Session | None
+) -> Progress | None:
+    """Take the next step towards a cluster that has quorum while the node is offline. None: it has."""
+    node = context.node
+    if (entry := cluster.node(node)) is not None and entry.online:
         if old_system is not None:
             # A node can fail in the seconds since the last check.
             if not quorum_without(cluster, node, can_lower_expected=True).allows_change:
@@ -93,8 +125,7 @@ async def _next_step(
             Event.CLUSTER_EXPECTED_VOTES,
             f"the other nodes have quorum again without {node} (pvecm expected {votes})",
         )
-    await admin.remove_node(node, context.password)
-    return Event.CLUSTER_NODE_REMOVED, f"{node} was removed from the cluster (pvecm delnode)"
+    return None
 
 
 async def _lower_expected_votes(context: OperationContext, admin: ClusterAdmin, cluster: Cluster) -> int:

@@ -1,21 +1,29 @@
 """The steps that take a node out of its cluster: for a rebuild, or for good."""
 
 from collections.abc import Awaitable, Callable, Iterator
+from contextlib import suppress
 from functools import partial
 
-from provd.cluster.final_backup.back_up import verify_final_backups
+import trio
+
+from provd.baremetal.boot_steps import START_INSTALLER
 from provd.cluster.guests.restore_steps import list_discarded_guests
 from provd.cluster.leave.leave import ENABLE_SERVICES, ClusterLeave
+from provd.cluster.leave.remove_node import ManualStepNeeded
+from provd.cluster.membership_lock import RETRY_SECONDS, MembershipLock
 from provd.cluster.ok_to_stop.gate import Gate, stop_request_of
 from provd.cluster.ok_to_stop.late_guests import require_no_new_guests
 from provd.domain.activity import Event, Level
-from provd.domain.errors import CannotInstall, ClusterFailed
+from provd.domain.errors import ClusterFailed
 from provd.domain.lifecycle import State
-from provd.domain.operations import Stage
+from provd.domain.operations import Kind, Stage
 from provd.operations.context import Context
 from provd.operations.step import Step, Undo
+from provd.proxmox.api.client import LoginRefused
 from provd.store.cluster import departures
 from provd.store.host_changes import Change
+
+REMOVAL_SECONDS = 30.0
 
 
 async def release(
@@ -51,7 +59,10 @@ def _on_cancel(context: Context) -> Iterator[str]:
         kept = f"The cluster keeps the entry of {node} as an offline node."
         yield kept if departure.keep_entry else f"{node} has left the cluster and stays removed."
         return
-    if not departure.keep_entry:
+    if context.is_answered:
+        yield f"The old system of {node} is being erased, and does not come back."
+        return
+    if not departure.keep_entry and context.operation.kind is not Kind.REBUILD:
         yield f"{node} may have left the cluster already: see the log."
     if departure.keep_entry or context.services.admin.key is None:
         yield f"If the cluster still lists {node}, its old system is in the cluster again when it boots."
@@ -59,40 +70,38 @@ def _on_cancel(context: Context) -> Iterator[str]:
         yield f"If the cluster still lists {node}, provd restarts its cluster services."
 
 
-async def _can_outdate_backups(context: Context) -> bool:
-    """Whether the old system could still start a guest that has a final backup.
-
-    It has quorum for that as long as the cluster lists it.
-    """
-    plan = context.safeguards.sit_out
-    if plan is None or not any(guest.erased for guest in plan.guests or ()):
-        return False
-    return await context.services[ClusterLeave].is_listed(context)
-
-
-async def _leave(context: Context) -> str:
-    """Remove the running node from the cluster and reboot it into PXE, or postpone that until it is offline.
-
-    Raises `CannotInstall` if a guest has run since its final backup, or could still be started.
-    """
-    if await _can_outdate_backups(context):
-        await verify_final_backups(context, opens_backups=False)
-    if context.must_leave and context.host.state is State.PXE_READY:
-        await context.services[ClusterLeave].leave_and_restart(await context.with_password())
-    if await _can_outdate_backups(context):
-        raise CannotInstall(
-            f"Nothing was erased. provd could not take {context.node} out of the cluster, so it could start "
-            "its guests after their backups.",
-            advice=["Start its old system, and run `provd cluster check`. Then start again."],
-        )
-    return "postponed until it is offline" if context.must_leave else ""
-
-
 async def _leave_offline(context: Context) -> None:
-    """Remove the offline node from the cluster unless it has left, and add a step for discarded guests."""
+    """Remove the node from the cluster while it is installed, and add a step for discarded guests.
+
+    Its old system is gone by now, so this tries again for as long as the cluster refuses.
+    """
     if context.must_leave:
-        await context.services[ClusterLeave].leave_when_offline(await context.with_password())
+        await START_INSTALLER.do(context)  # Up to 0.8.0, a plan had this step before the answer file.
     await list_discarded_guests(context)
+    while context.must_leave:
+        try:
+            await context.services[ClusterLeave].leave_when_offline(await context.with_password())
+        except (LoginRefused, ManualStepNeeded):
+            raise
+        except ClusterFailed as exc:
+            await context.services[MembershipLock].release(context.operation)
+            await context.report(Event.CLUSTER_REMOVAL_WAITS, f"provd keeps trying: {exc}", Level.WARNING)
+            await trio.sleep(RETRY_SECONDS)
+
+
+async def remove_after_failure(context: Context) -> str | None:
+    """Remove a node whose rebuild has ended after its answer file. Return advice if it is still listed."""
+    departure, node = context.departure, context.node
+    if departure is None or context.has_left or departure.keep_entry:
+        return None
+    if not context.was_paused:  # Otherwise the entry may belong to its new system by now.
+        with trio.move_on_after(REMOVAL_SECONDS), suppress(ClusterFailed):
+            await context.services[ClusterLeave].leave_when_offline(context)
+            return None
+    return (
+        f"The cluster may still list the erased system of {node}, and expect its vote. Its next join "
+        "replaces that entry."
+    )
 
 
 async def _leave_for_good(context: Context) -> None:
@@ -136,23 +145,23 @@ async def _leave_ha_rules(context: Context) -> None:
 
 def _if_skipped(context: Context) -> str:
     """Return what the owner has to check if the undo of the release is skipped, or "" if there is nothing."""
-    if context.departure is None or context.departure.stage is not Stage.RELEASED:
+    if context.departure is None or context.departure.stage is not Stage.RELEASED or context.is_answered:
         return ""
     return f"If the cluster still lists the old system of {context.node}, check whether {ENABLE_SERVICES}."
 
 
+UNDO_RELEASE = Undo(lambda context: context.services[ClusterLeave].undo(context), 30, if_skipped=_if_skipped)
 RELEASE = Step(
     name="release",
     title="Wait until the cluster can do without it",
     do=release,
     is_irreversible=True,
     when=lambda situation: situation.is_member,
-    undo=Undo(lambda context: context.services[ClusterLeave].undo(context), 30, if_skipped=_if_skipped),
+    undo=UNDO_RELEASE,
     on_cancel=_on_cancel,
 )
-LEAVE = Step(name="leave", title="Leave the cluster and reboot", do=_leave, when=RELEASE.when)
 LEAVE_OFFLINE = Step(
-    name="leave_offline", title="Make sure that it has left", do=_leave_offline, when=RELEASE.when
+    name="leave_offline", title="Remove its old entry from the cluster", do=_leave_offline, when=RELEASE.when
 )
 LEAVE_FOR_GOOD = Step(name="leave_for_good", title="Leave the cluster", do=_leave_for_good, when=RELEASE.when)
 LEAVE_HA_RULES = Step(

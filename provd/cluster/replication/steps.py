@@ -13,7 +13,6 @@ from provd.cluster.replication import commands
 from provd.domain.activity import Event
 from provd.domain.cluster.cluster import ReplicationJob
 from provd.domain.errors import ClusterFailed, SshFailed
-from provd.domain.lifecycle import ANSWERED
 from provd.operations.context import Context
 from provd.operations.step import Step, Undo
 from provd.store import unfinished_steps
@@ -78,11 +77,7 @@ async def _enable(context: Context) -> None:
 
 def _can_undo(context: Context) -> bool:
     """Whether replication to the node is suspended, and the node has neither left nor been erased."""
-    return (
-        context.has_unfinished(RESUME_REPLICATION.name)
-        and not context.has_left
-        and context.host.state not in ANSWERED
-    )
+    return context.has_unfinished(RESUME_REPLICATION.name) and not context.has_lost_old_system
 
 
 async def _undo(context: Context) -> None:

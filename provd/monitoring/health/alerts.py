@@ -208,7 +208,7 @@ def of_nodes(reports: Collection[NodeReport]) -> Iterator[Finding]:
             yield _of_all(alike)
             troubled = [node for node in troubled if node not in alike]
     for report in troubled:
-        if report.host is None or report.host.state is not State.FAILED:
+        if report.host is None or report.host.state is not State.FAILED or report.has_old_system_back:
             yield _of_node(report)
     yield from _of_outdated_moves(reports)
     away = {node.health.status for node in reports if node.reading.contact is not Contact.ONLINE}

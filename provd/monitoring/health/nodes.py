@@ -14,7 +14,7 @@ from provd.domain.operations import Kind
 from provd.domain.updates.packages import UpdateReport, Updates
 from provd.domain.updates.support import Support, ended_support
 from provd.store import hosts, operations, unfinished_steps
-from provd.store.cluster import maintenance
+from provd.store.cluster import maintenance, way_back
 from provd.store.database import Db, now
 from provd.store.guests import guest_progress
 from provd.store.host_os import config_backup
@@ -48,6 +48,8 @@ class NodeReport:
     saved_at: datetime | None = None
     """When its configuration backup was last known to be current."""
     has_outdated_move: bool = False
+    has_old_system_back: bool = False
+    """Whether it has come back from a rebuild that ended before the answer file."""
     was_rescued: bool = False
     """Whether, since it went offline, a rescue has brought up each guest for which it had a target."""
     warning: str = ""
@@ -137,6 +139,7 @@ def _report(db: Db, state: NodeState, host: Host | None) -> NodeReport:
         needs_restart=pending is not None and bool(pending.restart_expected),
         pinned_kernel=pending.next_kernel if pending is not None and pending.pin else None,
         saved_at=max(readable, default=None),
+        has_old_system_back=host is not None and host.state is State.FAILED and way_back.is_back(db, host.id),
         has_outdated_move=_has_outdated_move(db, host),
         was_rescued=_was_rescued(db, host, state.reading.away_since),
     )

@@ -1,4 +1,4 @@
-"""Withholds the answer file from a node that has got a guest, or has rejoined, since its ok-to-stop check."""
+"""Withholds the answer file and each order to erase from a node that the cluster cannot do without."""
 
 from contextlib import suppress
 
@@ -6,8 +6,9 @@ import trio
 from attrs import frozen
 
 from provd.cluster.ok_to_stop.late_guests import ASK_SECONDS, require_no_new_guests
-from provd.domain.errors import CannotInstall, ClusterFailed
-from provd.domain.operations import Operation
+from provd.cluster.way_back.last_check import require_safe_to_erase
+from provd.domain.errors import CannotInstall, ClusterFailed, HostKeyMismatch
+from provd.domain.operations import Kind, Operation
 from provd.operations.runner import Operations
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.context import OperationContext
@@ -27,8 +28,8 @@ class GuestCheck:
     async def objection(self, operation: Operation) -> str:
         """Return why the node must not get its answer file, or an empty text if it may.
 
-        If the node has a new guest, this also fails the operation. If the cluster lists the removed node
-        again, it pauses all operations.
+        A new guest, or a lost node or backup, also fails the operation. If the cluster lists the removed
+        node again, it pauses all operations.
         """
         password = self.passwords.of(operation.id)
         context = OperationContext(fleet=self.fleet, operation=operation, password=password)
@@ -37,10 +38,12 @@ class GuestCheck:
             await self.runner.pause(reason)
             return reason
         try:
+            if operation.kind is Kind.REBUILD:
+                await require_safe_to_erase(self.admin, context)
             await require_no_new_guests(self.admin, context)
         except CannotInstall as exc:
             error = exc
-        except ClusterFailed as exc:
+        except (ClusterFailed, HostKeyMismatch) as exc:
             return f"{exc}. Reboot the machine when the cluster responds"
         else:
             return ""

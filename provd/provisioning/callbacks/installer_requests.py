@@ -59,6 +59,9 @@ from provd.store.operations import ServedAnswer
 from provd.system.keys import Seal
 from provd.system.rate_limit import RateLimit
 
+INSTALLER_WAITS_SECONDS = 57.0
+"""The installer gives up after 60 s. A later answer would remove the node, and install nothing."""
+
 RESEND_FOR = timedelta(minutes=2)
 RESEND_TIMES = 3
 """How often the answer file is sent at most, because the response can get lost.
@@ -115,6 +118,7 @@ class InstallerRequests:
         the operation in `authorization`. Raises `BadDocument`, and `MachineRefused` if the machine is not
         waiting for an installation.
         """
+        asked_at = trio.current_time()
         machine = await trio.to_thread.run_sync(parse_system_info, body, limiter=self._parsers)
         host = registered_host(self._fleet, [link.mac for link in machine.links])
         if host is None:
@@ -141,10 +145,7 @@ class InstallerRequests:
         if self._may_be_answered(host, State.PXE_BOOTED):
             await self.check_state()
             await self.identity.check_known(host, machine.identity, address)
-            if reason := await self._guests.objection(active.operation):
-                self._log_refusal(host, f"{address} requested an answer file", reason)
-                raise MachineRefused(reason)
-            return await self._answer_once(active, machine, address)
+            return await self._answer_once(active, machine, address, asked_at)
         self._log_refusal(host, f"{address} requested an answer file")
         raise MachineRefused(f"{host.hostname} is {host.state}")
 
@@ -169,7 +170,9 @@ class InstallerRequests:
         apart = wording.duration(abs(difference).total_seconds())
         return f"the clock of provd's machine differs from the cluster's by {apart}"
 
-    async def _answer_once(self, active: ActiveHost, machine: SystemInfo, address: str) -> bytes:
+    async def _answer_once(
+        self, active: ActiveHost, machine: SystemInfo, address: str, asked_at: float
+    ) -> bytes:
         """Build the answer file for the first request, change the host to `installing`, and return the file.
 
         Raises `MachineRefused` if no valid file can be built, or if the host has stopped waiting for it.
@@ -202,6 +205,13 @@ class InstallerRequests:
             self._log_refusal(host, f"{address} requested an answer file", str(exc))
             raise MachineRefused(str(exc)) from exc
 
+        if reason := await self._guests.objection(active.operation):
+            self._log_refusal(host, f"{address} requested an answer file", reason)
+            raise MachineRefused(reason)
+        if trio.current_time() - asked_at > INSTALLER_WAITS_SECONDS:
+            reason = "the checks took longer than the installer waits. Reboot the machine"
+            self._log_refusal(host, f"{address} requested an answer file", reason)
+            raise MachineRefused(reason)
         doubt = route_warning(machine, nic, self._mac_of(address)) if plan.address is None else None
 
         def disarm(change: Change) -> None:

@@ -1,28 +1,36 @@
 """Handles the reports of the live system (see provd/baremetal/live_system/__init__.py)."""
 
-from collections.abc import Callable
+import hmac
+from collections.abc import Awaitable, Callable
 from enum import StrEnum
 
 from attrs import frozen
 
 from provd.baremetal.images.installer_access import InstallerAccess
 from provd.baremetal.installer.reports import parse_udev_info
+from provd.domain.activity import Event, NewActivity
 from provd.domain.baremetal.machine_contacts import Contact, Hop
 from provd.domain.errors import LiveTaskFailed, MachineRefused
 from provd.domain.hosts import HostId
-from provd.domain.lifecycle import Boots
+from provd.domain.lifecycle import Boots, State
 from provd.domain.text.secrets import Secret
 from provd.domain.text.untrusted_json import one_line
 from provd.operations.runner import Operations
-from provd.provisioning.callbacks.active_host import authenticated_host
-from provd.provisioning.callbacks.disk_reports import DiskReports
+from provd.provisioning.callbacks.active_host import ActiveHost, authenticated_host
+from provd.provisioning.callbacks.disk_reports import ERASE, INSTALL, WAIT, DiskReports
+from provd.provisioning.callbacks.guest_check import GuestCheck
 from provd.provisioning.callbacks.inspection_reports import HARDWARE, InspectionReports
 from provd.provisioning.callbacks.installer_log_reports import INSTALLER_LOG, InstallerLogReports
 from provd.provisioning.callbacks.wipe_reports import WipeReports
+from provd.provisioning.progress.last_attempt import RECENT
+from provd.store import activity, hosts, operations
 from provd.store.baremetal import wipes
-from provd.store.host_changes import Fleet
+from provd.store.cluster import way_back
+from provd.store.host_changes import Change, Fleet
 
 LONGEST_REPORT = 400
+NO_ANSWER = "no-answer"
+"""The kind of the report with which the relay asks what to do, when the installer has got no answer file."""
 
 
 class Report(StrEnum):
@@ -30,6 +38,8 @@ class Report(StrEnum):
 
     PROGRESS = "progress"
     INSPECTION = "inspection"
+    INSPECTION_ONLY = "inspection-only"
+    """An inspection before a hardware test, which gets no order to erase."""
     INSTALLER_DISKS = "installer-disks"
     PASSED = "passed"
     GAVE_UP = "gave-up"
@@ -47,6 +57,8 @@ class LiveReports:
     wipe_reports: WipeReports
     disks: DiskReports
     log_reports: InstallerLogReports
+    guests: GuestCheck
+    check_state: Callable[[], Awaitable[None]]
 
     async def report(self, host_id: HostId, token: Secret, kind: str, body: bytes, address: str = "") -> str:
         """Authenticate a report of the live system, handle it according to `kind`, and return the response.
@@ -56,6 +68,8 @@ class LiveReports:
         if kind == HARDWARE:
             inspections = InspectionReports(self.fleet, self.installer_access, self.wipe_reports)
             return await inspections.report(host_id, token, body, address)
+        if kind == NO_ANSWER:
+            return "reboot\n" if self._is_withdrawn(host_id, token) else "wait\n"
         token_of = self.installer_access.live_token
         active = authenticated_host(self.fleet, host_id, token, lambda operation: token_of(operation.id))
         if self.fleet.store.read(lambda db: wipes.find(db, active.operation.id)) is not None:
@@ -75,8 +89,14 @@ class LiveReports:
             self.installer_access.stuck_live_systems.add(active.operation.id)
         else:
             self.installer_access.stuck_live_systems.discard(active.operation.id)
+        if kind == Report.INSPECTION_ONLY:
+            order = await self.disks.inspected(active, body)
+            return f"{INSTALL if order.startswith(ERASE) else order}\n"
         if kind == Report.INSPECTION:
-            return f"{await self.disks.inspected(active, body)}\n"
+            order = await self.disks.inspected(active, body)
+            if order.startswith(ERASE) and not await self._may_erase(active, order):
+                order = WAIT
+            return f"{order}\n"
         if udev is not None:
             await self.disks.listed(active, udev)
             return "noted\n"
@@ -85,3 +105,34 @@ class LiveReports:
         if kind == Report.FAILED:
             await self.runner.fail(active.operation.id, LiveTaskFailed(text))
         return "noted\n"
+
+    async def _may_erase(self, active: ActiveHost, order: str) -> bool:
+        """Run the last checks before an order to erase, and record the order if they pass."""
+        host, operation = active.host, active.operation
+        await self.check_state()
+        if reason := await self.guests.objection(operation):
+            self.heard(Contact(mac=host.mac, hop=Hop.LIVE_SYSTEM, message=f"nothing is erased yet: {reason}"))
+            return False
+
+        def record(change: Change) -> None:
+            current = hosts.get(change.db, host.id)
+            is_armed = current.state is State.PXE_BOOTED and self.fleet.boots(current) is Boots.INSTALLER
+            if not is_armed or not operations.get(change.db, operation.id).active:
+                raise MachineRefused(f"{host.hostname} is no longer waiting for an installation")
+            way_back.update(change.db, host.id, obstacle="the live system was told to erase one of its disks")
+            if not activity.has_in(change.db, operation.id, [Event.DISKS_ERASING]):
+                message = f"the live system gets the order: {order}"
+                change.note(NewActivity(event=Event.DISKS_ERASING, message=message, host_id=host.id))
+
+        await self.fleet.change(record)
+        return True
+
+    def _is_withdrawn(self, host_id: HostId, token: Secret) -> bool:
+        """Whether the installer with this token will get no answer file. Raises `MachineRefused`.
+
+        Its operation can have ended, and others can have begun.
+        """
+        for operation in self.fleet.store.read(lambda db: operations.latest(db, RECENT, host_id=host_id)):
+            if hmac.compare_digest(self.installer_access.live_token(operation.id).digest(), token.digest()):
+                return not operation.active
+        raise MachineRefused(f"not a token of host {host_id}")

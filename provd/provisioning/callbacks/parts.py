@@ -33,6 +33,7 @@ class Callbacks:
         disks = DiskReports(
             fleet, baremetal.deadlines, lambda host: plan_or_reason(config, server_types.of(host), host)
         )
+        guests = GuestCheck(fleet, proxmox.admin, proxmox.passwords, operations)
         requests = InstallerRequests(
             config=config,
             server_types=server_types,
@@ -46,7 +47,7 @@ class Callbacks:
             clock_difference=proxmox.connection.clock_difference,
             members=proxmox.node_machines,
             disks=disks,
-            guests=GuestCheck(fleet, proxmox.admin, proxmox.passwords, operations),
+            guests=guests,
         )
         wipes = WipeReports(fleet, requests.identity, requests.check_state)
         logs = InstallerLogReports(fleet, operations, requests.identity)
@@ -55,5 +56,7 @@ class Callbacks:
                 config, server_types, fleet, baremetal.tool_starter, installer_access, heard, disks
             ),
             installer_requests=requests,
-            live_reports=LiveReports(fleet, operations, installer_access, heard, wipes, disks, logs),
+            live_reports=LiveReports(
+                fleet, operations, installer_access, heard, wipes, disks, logs, guests, requests.check_state
+            ),
         )

@@ -10,9 +10,9 @@ from enum import StrEnum
 from attrs import evolve, frozen
 
 from provd.baremetal.pxe.boot_progress import BootStep
-from provd.domain.activity import Activity
+from provd.domain.activity import Activity, Event
 from provd.domain.baremetal.machine_contacts import Hop
-from provd.domain.hosts import HostId
+from provd.domain.hosts import HostId, OperationId
 from provd.domain.lifecycle import Fact
 from provd.domain.operations import BUILDS, Kind, Operation
 from provd.store import activity, operations
@@ -98,3 +98,16 @@ def last_attempt(db: Db, host_id: HostId) -> Attempt | None:
     own = [build for build in reversed(builds) if build.id >= first.id]
     lines = [line for build in own for line in activity.milestones(db, build.id, EVENTS)]
     return Attempt(operation=own[-1], passed=passed(lines))
+
+
+def describe_boot(db: Db, operation_id: OperationId) -> str:
+    """Return a sentence about the furthest step of the operation's PXE boots."""
+    lines = [line for line in activity.milestones(db, operation_id, EVENTS) if line.event in EVENTS]
+    if not lines:
+        sentence = "No PXE boot of the machine has reached provd."
+    else:
+        furthest = max(reversed(lines), key=lambda line: STEP_INDEX[EVENTS[line.event]])
+        sentence = f"The boot got this far: {furthest.message.rstrip('.')}."
+    if activity.has_in(db, operation_id, [Event.HOST_OLD_SYSTEM_BOOTED]):
+        sentence += " It has started its old system instead of the installer."
+    return sentence

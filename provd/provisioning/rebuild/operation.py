@@ -12,7 +12,7 @@ from provd.cluster.leave import save_config
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.baremetal.identity import HostIdentity
 from provd.domain.checks import Check
-from provd.domain.errors import Conflict, Reason
+from provd.domain.errors import Conflict
 from provd.domain.hosts import Host, StaticAddress
 from provd.domain.lifecycle import BOOTS, Boots, Fact, State, advance
 from provd.domain.operations import (
@@ -26,8 +26,9 @@ from provd.operations.definition import Definition
 from provd.provisioning.hosts import inventory_outbox
 from provd.provisioning.preflight.last_check import LastCheck
 from provd.provisioning.rebuild import sequence
+from provd.provisioning.rebuild.failure import explain_failure
 from provd.provisioning.rebuild.options import RebuildOptions
-from provd.provisioning.rebuild.steps import join, only_node, temporary_key
+from provd.provisioning.rebuild.steps import join, temporary_key
 from provd.store import hosts, images, operations
 from provd.store.baremetal import boot_consents, disk_selections, first_networks, identities, manual_installs
 from provd.store.cluster import created_cluster, departures, node_machines, rejoins, safeguards
@@ -102,7 +103,7 @@ def _require_key_and_image(context: Context) -> None:
     """Require a decryptable temporary SSH key, and an intact image if the node has yet to leave."""
     if context.ending is None:
         context.services.keys.check(context)
-    if context.must_leave:
+    if context.must_leave and not context.is_answered:
         context.services[LastCheck].require_image(context)
 
 
@@ -194,12 +195,6 @@ def _choose_image(change: Change, host: Host, operation: Operation, product: Pro
         )
 
 
-def _explain(context: Context, reason: Reason) -> Reason:
-    """Add the advice on how to continue with the only node."""
-    advice = only_node.advice_after_failure(context) if context.plans(only_node.RELEASE.name) else ()
-    return evolve(reason, advice=[*reason.advice, *advice])
-
-
 REBUILD = Definition(
     phases=sequence.REBUILD,
     options=RebuildOptions,
@@ -208,5 +203,5 @@ REBUILD = Definition(
     on_resume=_resume,
     on_success=_complete,
     on_failure=temporary_key.keep_for_retry,
-    explain=_explain,
+    explain=explain_failure,
 )

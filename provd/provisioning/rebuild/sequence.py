@@ -10,11 +10,12 @@ from provd.cluster.final_backup import back_up
 from provd.cluster.final_backup import restore as bring_back
 from provd.cluster.guests import autostart, restore_steps
 from provd.cluster.join import match_versions, weighted_votes
-from provd.cluster.last_node.steps import while_old_system_is_off
 from provd.cluster.leave import archive_files, save_config
 from provd.cluster.leave import steps as leave
 from provd.cluster.qdevice import steps as qdevice
 from provd.cluster.replication import steps as replication
+from provd.cluster.way_back.disable import DISABLE_AND_REBOOT
+from provd.cluster.way_back.watch import watching_old_system
 from provd.domain.lifecycle import State
 from provd.operations.definition import Phase
 from provd.operations.step import Step
@@ -99,12 +100,13 @@ REBUILD = (
     ),
     in_state(
         State.PXE_READY,
-        leave.LEAVE.unless(is_only_node),
+        DISABLE_AND_REBOOT.unless(is_only_node),
         only_node.RESTART,
-        while_old_system_is_off(boot_steps.BOOT),
+        watching_old_system(boot_steps.BOOT),
     ),
-    in_state(State.PXE_BOOTED, leave.LEAVE_OFFLINE, while_old_system_is_off(boot_steps.START_INSTALLER)),
-    in_state(State.INSTALLING, boot_steps.INSTALL),
+    in_state(State.PXE_BOOTED, watching_old_system(boot_steps.START_INSTALLER)),
+    # The point of no return: the answer file.
+    in_state(State.INSTALLING, leave.LEAVE_OFFLINE, boot_steps.INSTALL),
     in_state(State.INSTALLED, boot_steps.START_SYSTEM),
     in_state(State.FIRST_BOOT, set_up.LOG_IN, join.CONFIRM, start_servers.POSTPONE, *BEFORE_JOIN),
     in_state(

@@ -5,7 +5,6 @@ from datetime import timedelta
 
 import trio
 
-from provd.baremetal.boot_steps import manual_install_of
 from provd.cluster.dead_node.power_check import OldMachines
 from provd.cluster.ok_to_stop.late_guests import require_no_new_guests
 from provd.domain.cluster.baseline import Drift, drift
@@ -58,7 +57,7 @@ async def require_current(context: Context) -> None:
     operation, read = context.operation, context.store.read
     if operation.kind not in _TAKE_THE_MACHINE or not context.services.access.exists:
         return
-    if context.host.state in ANSWERED and not (manual_install_of(context) is not None and context.must_leave):
+    if context.host.state in ANSWERED and not context.must_leave:
         await _require_not_joined(context)
         return
     if (wipe := read(lambda db: wipes.find(db, operation.id))) is not None and wipe.ordered_at is not None:

@@ -19,21 +19,28 @@ _NAME = re.compile(r"[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?", re.ASCII)
 
 # Only the missing key prevents the old system from rejoining at its next boot: pmxcfs restores corosync.conf,
 # and pve-cluster starts corosync even if that is disabled. pve-cluster must stay enabled, because /etc/pve
-# has the SSH keys for this host.
+# has the SSH keys for this host. Some owners have disabled HA's services, so the enabled ones are noted.
 _DISARM = """\
 key="${PROVD_ROOT:-}/etc/corosync/authkey"
+[ -e "$key.disarmed-by-provd" ] || for unit in pve-ha-crm pve-ha-lrm; do
+    ! systemctl -q is-enabled "$unit" || echo "$unit"
+done >"$key.units-of-provd"
+[ ! -e "$key" ] || mv -fT "$key" "$key.disarmed-by-provd" || exit
 systemctl disable --now pve-ha-lrm pve-ha-crm
-[ ! -e "$key" ] || mv -fT "$key" "$key.disarmed-by-provd"
+sync "${key%/*}"
 """
 
 # systemd stops corosync-qdevice with corosync, but does not start it again.
 _ARM = """\
 key="${PROVD_ROOT:-}/etc/corosync/authkey"
-[ -e "$key.disarmed-by-provd" ] || exit 0
 [ -e "$key" ] || cp -p "$key.disarmed-by-provd" "$key" || exit 1
-systemctl start corosync && systemctl enable --now pve-ha-crm pve-ha-lrm || exit
+systemctl start corosync || exit
+if [ -e "$key.disarmed-by-provd" ]; then
+    units="$(cat "$key.units-of-provd" 2>/dev/null || echo pve-ha-crm pve-ha-lrm)"
+    [ -z "$units" ] || systemctl enable --now $units || exit
+fi
 ! has_qdevice || systemctl start corosync-qdevice || exit
-rm "$key.disarmed-by-provd"
+rm -f "$key.disarmed-by-provd" "$key.units-of-provd"
 """
 
 # The exit status must arrive before the network goes down.

@@ -27,14 +27,18 @@ from provd.provisioning.rebuild.steps import offline_install, restore, set_up, s
 from provd.provisioning.rebuild.steps.start_servers import needing_uplink
 from provd.proxmox.access import ClusterAccess
 from provd.recovery.repair.options import ProfileOptions, RepairOptions
+from provd.recovery.repair.way_back import CATCH_UP, MARK_READY, RETURN_OLD_SYSTEM
 from provd.recovery.replace import steps as replace_steps
 from provd.store import unfinished_steps
+from provd.store.cluster import way_back
+from provd.store.database import Db
 from provd.store.host_changes import Change
 from provd.updates.steps import fencing, reboot, restart, verify
 
 SET_UP = (set_up.NETWORK, set_up.DATA_DISKS, set_up.PROFILE)
 
 REPAIRS = (
+    RETURN_OLD_SYSTEM,
     replace_steps.RENEW_KEY,
     replace_steps.REVOKE_KEYS,
     replace_steps.SHARE_KEY,
@@ -88,11 +92,13 @@ NEEDS_KEY = (
 )
 
 
-def why_no_repair(access: ClusterAccess, host: Host, unfinished: frozenset[str]) -> str:
-    """Return why no repair of these unfinished steps can start on the host, or an empty string if one can."""
-    if not any(step.name in unfinished for step in REPAIRS):
+def why_no_repair(db: Db, access: ClusterAccess, host: Host) -> str:
+    """Return why no repair can start on the host, or an empty string if one can."""
+    unfinished = unfinished_steps.steps(db, host.id)
+    has_way_back = way_back.has_failed_early(db, host)
+    if not has_way_back and not any(step.name in unfinished for step in REPAIRS):
         return f"{host.hostname} has no unfinished step that provd can repair{_other_way(host, unfinished)}"
-    if host.state is State.FAILED:
+    if host.state is State.FAILED and not has_way_back:
         first = "retry from join" if host.retry_until is not None else "rebuild or replace it"
         return f"{host.hostname} has failed: {first}, which also resolves this. If it works, mark it as ready"
     return "" if access.joins(host) and access.credentials.key is not None else NEEDS_KEY
@@ -133,15 +139,15 @@ def _start_repair(
     services: Services, change: Change, host: Host, operation: Operation, options: RepairOptions
 ) -> None:
     """Log the start of a repair, or raise `Conflict` if the host cannot be repaired."""
-    if reason := why_no_repair(services.access, host, unfinished_steps.steps(change.db, host.id)):
+    if reason := why_no_repair(change.db, services.access, host):
         raise Conflict(reason)
     message = f"repair started by {operation.started_by}"
     change.note(NewActivity(event=Event.REPAIR_STARTED, message=message, host_id=host.id))
 
 
-def _is_partial_repair(situation: Situation) -> bool:
-    """Whether the operation is a repair that is limited to certain steps."""
-    return isinstance(situation.options, RepairOptions) and situation.options.only is not None
+def _is_late_download(situation: Situation) -> bool:
+    options = situation.options
+    return isinstance(options, RepairOptions) and options.only == offline_install.NEED_PACKAGES
 
 
 def _is_only_repository(situation: Situation) -> bool:
@@ -155,8 +161,9 @@ def _if_unfinished(step: Step) -> Step:
 
     def when(situation: Situation) -> bool:
         # The internet can fail again during the repair that has waited for it.
-        waits_again = step.name == offline_install.AWAIT.name and _is_partial_repair(situation)
-        return waits_again or not causes.isdisjoint(situation.unfinished)
+        waits_again = step.name == offline_install.AWAIT.name and _is_late_download(situation)
+        verifies_return = step.name == verify.VERIFY_NODE.name and situation.has_failed_early
+        return waits_again or verifies_return or not causes.isdisjoint(situation.unfinished)
 
     return evolve(step, when=when)
 
@@ -177,7 +184,9 @@ PROFILE = Definition(
 )
 
 REPAIR = Definition(
-    phases=[Phase(State.READY, "Repair", [set_up.LOG_IN, *map(_if_unfinished, REPAIRS)])],
+    phases=[
+        Phase(State.READY, "Repair", [set_up.LOG_IN, CATCH_UP, *map(_if_unfinished, REPAIRS), MARK_READY])
+    ],
     options=RepairOptions,
     on_start=_start_repair,
     strict=True,

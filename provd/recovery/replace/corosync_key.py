@@ -51,11 +51,13 @@ _READ = f"""{_KEY}\
 base64 -w 0 "$key" && echo && base64 -w 0 "${{PROVD_ROOT:-}}/etc/pve/corosync.conf"
 """
 
-# Corosync also ends if it has missed a change of corosync.conf.
+# Corosync also ends if it has missed a change of corosync.conf. A disabled old system stays disabled.
 _CATCH_UP = f"""{_RECEIVE}\
 conf="${{key%/*}}/corosync.conf"
 IFS= read -r text && (umask 022 && echo "$text" | base64 -d >"$conf.provd-new") || exit
-mv -f "$conf.provd-new" "$conf" && mv -f "$key.provd-new" "$key" && systemctl restart corosync
+mv -f "$conf.provd-new" "$conf" || exit
+[ -e "$key" ] || [ ! -e "$key.disarmed-by-provd" ] || exec mv -f "$key.provd-new" "$key.disarmed-by-provd"
+mv -f "$key.provd-new" "$key" && systemctl restart corosync
 """
 
 

@@ -21,7 +21,7 @@ from provd.provisioning.rebuild.steps.join import has_joined
 from provd.status.hosts import delay_of, displayed_host, lacks_password, needs_password
 from provd.store import activity, inventory_outbox, operations
 from provd.store.baremetal import hardware, identities
-from provd.store.cluster import node_machines
+from provd.store.cluster import node_machines, way_back
 from provd.store.database import Db
 from provd.store.host_os import config_backup
 from provd.web.baremetal.boot_once import boot_once_view
@@ -160,6 +160,7 @@ def facts_of(parts: Parts, host: Host, plan: InstallPlan | str) -> Facts:
         lacks_password=lacks_password(parts, host, past[0] if past and past[0].active else None),
         is_foreign_member=is_foreign_node(parts, host),
         has_joined=host.state is State.FAILED and parts.store.read(lambda db: has_joined(db, host.id)),
+        way_back=parts.store.read(lambda db: way_back.of(db, host.id)),
     )
 
 
@@ -200,8 +201,7 @@ def note_of(db: Db, host: Host) -> str:
     empty.
     """
     if host.state is State.FAILED:
-        ended = operations.latest(db, 1, host_id=host.id)
-        return _describe_ending(ended[0]) if ended else ""
+        return notes_of(db, [host]).get(host.id, "")
     return "" if host.state in SETTLED else activity.warnings(db, RECENT, [host.id]).get(host.id, "")
 
 
@@ -210,6 +210,9 @@ def notes_of(db: Db, everyone: Sequence[Host]) -> dict[HostId, str]:
     ended = operations.latest_of_each(db, 1, [host.id for host in everyone if host.state is State.FAILED])
     under_way = [host.id for host in everyone if host.state not in SETTLED]
     failures = {host_id: _describe_ending(last) for host_id, [last] in ended.items()}
+    for host_id, record in way_back.everyone(db).items() if failures else ():
+        if host_id in failures and record.is_back:
+            failures[host_id] = "Its rebuild did not finish, and its old system is back."
     return failures | activity.warnings(db, RECENT, under_way)
 
 

@@ -5,6 +5,7 @@ from datetime import datetime
 
 from attrs import frozen
 
+from provd.domain.cluster.way_back import WayBack
 from provd.domain.hosts import Host
 from provd.domain.lifecycle import SETTLED, State
 from provd.domain.operations import BUILDS, TRAITS, Kind, Operation, Outcome
@@ -30,6 +31,7 @@ class Facts:
     """Whether it is a running cluster node that provd has not installed."""
     has_joined: bool = False
     """Whether it has failed after its latest system had joined the cluster."""
+    way_back: WayBack | None = None
 
     @property
     def running(self) -> Operation | None:
@@ -79,7 +81,7 @@ def status_line(facts: Facts) -> StatusLine:
     if ended is not None and ended.kind is Kind.WIPE and ended.outcome is Outcome.DONE:
         return StatusLine(text="erased its disks", operation=ended, at=ended.finished_at, next=ahead)
     if facts.is_foreign_member:
-        again = ahead and "A rebuild removes it from the cluster, installs it and joins it again."
+        again = ahead and "A rebuild installs it anew, and joins it again."
         return StatusLine(
             text="A node of the cluster. provd has not installed it.", why=_last_failure(ended), next=again
         )
@@ -99,7 +101,12 @@ def _hint_while_running(facts: Facts, running: Operation) -> str:
 def _failed_outlook(facts: Facts) -> StatusLine:
     """Return the status line of a failed host: the operation that failed, why, and what to press next."""
     ended = facts.ended
-    if facts.host.retry_until is not None:
+    if facts.way_back is not None:
+        ended = next((past for past in facts.past if past.id == facts.way_back.operation_id), ended)
+        ahead = "Its old system is not back yet: see the unfinished steps."
+        if facts.way_back.is_back:
+            ahead = "Its old system is back. Press “Continue” to keep it, or Rebuild to try again."
+    elif facts.host.retry_until is not None:
         ahead = "“Continue” joins the installed system without reinstalling it."
     elif ended is not None and ended.kind is Kind.ADD and facts.has_joined:
         ahead = f"It has joined the cluster. {MARK_AS_READY}"
@@ -118,7 +125,7 @@ def _failed_outlook(facts: Facts) -> StatusLine:
         text="was cancelled" if ended.outcome is Outcome.CANCELLED else "failed",
         operation=ended,
         at=ended.finished_at,
-        why=ended.detail,
+        why=ended.detail if facts.way_back is None else ended.reason.cause,
         next=ahead,
     )
 

@@ -38,8 +38,7 @@ def unfinished_steps_view(parts: Parts, host: Host) -> LeftoverList:
     steps = parts.store.read(lambda db: unfinished_steps.of(db, host.id))
     return {
         "leftovers": [{"step": step.step, "message": step.message} for step in steps],
-        "cannot_repair": why_no_repair(parts.proxmox.access, host, frozenset(step.step for step in steps))
-        or None,
+        "cannot_repair": parts.store.read(lambda db: why_no_repair(db, parts.proxmox.access, host)) or None,
         "in_maintenance": in_maintenance,
     }
 

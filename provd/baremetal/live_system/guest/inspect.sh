@@ -165,7 +165,7 @@ inspect() {
     wait_for_disks
     failures=0 orders=
     while :; do
-        last=$orders orders=$(ask inspection "$(describe_machine)")
+        last=$orders orders=$(ask "inspection${1:+-only}" "$(describe_machine)")
         case $? in
             0) failures=0 ;;
             2) restart "provd refused this machine: see the log of the operation" ;;

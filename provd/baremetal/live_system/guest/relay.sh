@@ -1,4 +1,4 @@
-# Runs beside the Proxmox installer, and sends its disk list and its log to provd. It only reads.
+# Runs beside the Proxmox installer, and sends its disk list and its log to provd. It writes to no disk.
 # Each report has the whole log, shortened, so a lost or repeated report does no harm.
 . /settings
 . /boot-order.sh
@@ -49,8 +49,23 @@ wait_for_news() {
     done
 }
 
+# An installer without an answer file has touched no disk, and waits in a shell for ever.
+has_given_up() {
+    [ ! -s $installer/tmp/auto_installer.log ] && grep -qs 'Aborting' $installer/tmp/fetch_answer.log
+}
+
+# Reboot when provd has withdrawn the installer, or has not responded for five minutes.
+reboot_if_withdrawn() {
+    now=$(cut -d . -f 1 /proc/uptime)
+    order=$(timeout -s KILL 10 wget -q -O - --header "Authorization: Bearer $token" --post-data - "$url/no-answer")
+    [ "$order" != wait ] && [ -n "$silent_since" ] || silent_since=$now
+    if [ "$order" = reboot ] || [ $((now - silent_since)) -ge 300 ]; then
+        ! has_given_up || reboot -f
+    fi
+}
+
 send_disks &
-stage=waiting pid=
+stage=waiting pid= silent_since=
 while :; do
     wait_for_news
     {
@@ -59,4 +74,5 @@ while :; do
         installer_log $installer/tmp
     } >/tmp/log
     [ ! -s /tmp/log ] || cmp -s /tmp/log /tmp/sent || { send installer-log /tmp/log && mv /tmp/log /tmp/sent; }
+    if [ -n "$comes_back" ] && has_given_up; then reboot_if_withdrawn; fi
 done

@@ -11,7 +11,8 @@ from attrs import evolve
 from provd.baremetal.boot_steps import offer_installer
 from provd.cluster.last_node.steps import WATCH_SECONDS, old_system_runs
 from provd.cluster.ok_to_stop.gate import SAVE_CLUSTER, Gate
-from provd.domain.activity import Event
+from provd.cluster.way_back import disable, enable
+from provd.cluster.way_back.record import own_record
 from provd.domain.errors import CannotInstall, DeadlinePassed
 from provd.domain.lifecycle import ANSWERED, State
 from provd.domain.operations import Stage
@@ -22,8 +23,7 @@ from provd.operations.step import Step, Undo
 from provd.provisioning.preflight.last_check import LastCheck
 from provd.provisioning.rebuild.options import is_only_node
 from provd.provisioning.rebuild.steps.last_state import OFF_SECONDS, require_guests_off, save_last_state
-from provd.proxmox.commands.leave import pxe_reboot_command
-from provd.store.cluster import departures
+from provd.store.cluster import departures, way_back
 from provd.store.database import Db
 from provd.store.host_changes import Change
 from provd.store.host_os import config_backup
@@ -46,9 +46,11 @@ async def _release(context: Context) -> None:
     def begin(change: Change) -> None:
         """Record that the node has left, and offer the installer."""
         _record(context, change.db, Stage.LEFT, revival)
+        way_back.update(change.db, host.id, watched_at=change.at)
         offer_installer(services, change, host, context.operation)
 
     if context.must_leave:
+        await disable.hold_guests(context)
         await services[Gate].wait(context, begin, also=save)
 
 
@@ -61,21 +63,19 @@ def _record(context: Context, db: Db, stage: Stage, revival: Revival | None) -> 
 
 
 async def _reboot(context: Context) -> None:
-    """Reboot the only node into PXE boot if its old system still runs, and wait until that is down.
-
-    The next steps would take an answer of the old system for a failed boot. The guests must be off. Raises
-    `DeadlinePassed` after `OFF_SECONDS`.
-    """
+    """Reboot the only node into PXE boot if its old system still runs. The guests must be off."""
 
     async def still_runs() -> bool:
         """Whether the host has not PXE booted yet, and its old system still answers."""
         return context.host.state is State.PXE_READY and await old_system_runs(context)
 
-    if not await still_runs():
+    if not await still_runs() or not await disable.must_reboot(context):
         return
     await require_guests_off(context)
-    await context.ask(pxe_reboot_command(context.host.mac))
-    await context.report(Event.HOST_RESTARTED, f"{context.node} was rebooted, to boot from the network")
+    await disable.reboot(context)
+    if own_record(context) is not None:
+        return
+    # A rebuild that 0.8.0 has released would take an answer of the old system for a failed boot.
     with trio.move_on_after(OFF_SECONDS):
         pauses = Pauses(WATCH_SECONDS)
         while await still_runs():
@@ -89,7 +89,9 @@ async def _undo(context: Context) -> None:
 
     That system is still the whole cluster, so the earlier steps can be undone on it.
     """
-    if context.has_left and context.host.state not in ANSWERED and await old_system_runs(context):
+    if (record := own_record(context)) is not None:
+        await enable.undo(context, record)
+    elif context.has_left and context.host.state not in ANSWERED and await old_system_runs(context):
         await context.fleet.change(lambda change: _record(context, change.db, Stage.ASKED, None))
 
 
@@ -101,6 +103,8 @@ def advice_after_failure(context: Context) -> Iterator[str]:
             "provd still has the cluster's configuration, and knows the backups. To install it anew, switch "
             f"it off and run `provd host replace {name} --all-nodes-are-off`."
         )
+    elif context.host.state in (State.PXE_READY, State.PXE_BOOTED) and own_record(context) is not None:
+        yield f"`provd host move {name}` works without PXE boot."
     elif context.host.state in (State.PXE_READY, State.PXE_BOOTED):
         yield (
             "Its old system is intact. When that runs, press “Mark as ready” on its page, and repair the "
@@ -113,7 +117,7 @@ RELEASE = Step(
     title="Save and verify the cluster's configuration",
     do=_release,
     when=is_only_node,
-    undo=Undo(_undo, 30, is_harmless=True),
-    on_cancel=advice_after_failure,
+    undo=Undo(_undo, enable.UNDO_SECONDS + 5),
+    on_cancel=lambda context: list(enable.on_cancel(context)) or advice_after_failure(context),
 )
 RESTART = Step(name="restart_only_node", title="Reboot", do=_reboot, is_irreversible=True, when=RELEASE.when)

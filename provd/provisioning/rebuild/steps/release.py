@@ -1,28 +1,55 @@
 """Waits until the cluster can do without a node, and then offers the installer to its machine."""
 
+from collections.abc import Iterable
+
 from attrs import evolve
 
 from provd.baremetal.boot_steps import offer_installer
 from provd.cluster.final_backup.back_up import verify_final_backups
-from provd.cluster.leave.steps import RELEASE, release
+from provd.cluster.leave.leave import ClusterLeave
+from provd.cluster.leave.steps import RELEASE, UNDO_RELEASE, release, remove_after_failure
+from provd.cluster.way_back import enable
+from provd.cluster.way_back.record import observe, own_record, save
 from provd.operations.context import Context
 from provd.provisioning.preflight.last_check import LastCheck
+from provd.store.host_changes import Change
 
 
 async def _release_for_rebuild(context: Context) -> None:
     """Wait until the node is ok to stop and passes the last checks, and then offer it the installer."""
-    services, host = context.services, context.host
+    services, host, record = context.services, context.host, None
 
     async def also(context: Context) -> None:
         """Check again that the node can be installed, and that its guests' final backups are still valid."""
+        nonlocal record
         await services[LastCheck].run(context)
         await verify_final_backups(context)
+        record = await observe(context)
 
-    await release(
-        context,
-        lambda change: offer_installer(services, change, host, context.operation),
-        also,
-    )
+    def begin(change: Change) -> None:
+        offer_installer(services, change, host, context.operation)
+        save(context, record, change)
+
+    await release(context, begin, also)
 
 
-RELEASE_FOR_REBUILD = evolve(RELEASE, do=_release_for_rebuild)
+async def _undo(context: Context) -> str | None:
+    if context.is_answered:
+        return await remove_after_failure(context)
+    if (record := own_record(context)) is not None:
+        await enable.undo(context, record)
+    else:
+        await context.services[ClusterLeave].undo(context)
+    return None
+
+
+def _on_cancel(context: Context) -> Iterable[str]:
+    return list(enable.on_cancel(context)) or RELEASE.on_cancel(context)
+
+
+RELEASE_FOR_REBUILD = evolve(
+    RELEASE,
+    do=_release_for_rebuild,
+    undo=evolve(UNDO_RELEASE, do=_undo, seconds=enable.UNDO_SECONDS + 5),
+    on_cancel=_on_cancel,
+)

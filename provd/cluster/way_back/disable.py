@@ -1,0 +1,126 @@
+"""Disables the old system of a node, and reboots it into PXE. The cluster still lists it."""
+
+from functools import partial
+
+from provd.baremetal.pxe.start_machine import NetworkStart
+from provd.cluster.final_backup.back_up import verify_final_backups
+from provd.cluster.leave.leave import ClusterLeave
+from provd.cluster.leave.steps import RELEASE
+from provd.cluster.membership_lock import MembershipLock
+from provd.cluster.quorum_guard import dependent_node
+from provd.cluster.way_back import old_system
+from provd.cluster.way_back.old_system import System
+from provd.cluster.way_back.record import erased_guests, observe, own_record, save, update
+from provd.domain.activity import Event
+from provd.domain.cluster.cluster import Cluster
+from provd.domain.cluster.way_back import console_advice
+from provd.domain.errors import CannotInstall, ClusterFailed, SshFailed
+from provd.domain.lifecycle import State
+from provd.operations.context import Context
+from provd.operations.step import Step
+from provd.proxmox.commands.leave import pxe_reboot_command
+from provd.store.database import now
+
+
+def console_advice_in(cluster: Cluster, node: str) -> str:
+    """Return the commands that bring the old system of this node back without provd."""
+    rest, entry = cluster.without_node(node), cluster.node(node)
+    dependent = dependent_node(cluster, node, entry.votes) if entry is not None else None
+    return console_advice(
+        node, is_only_node=not rest.nodes, dependent_node=dependent or "", votes=rest.expected_votes
+    )
+
+
+async def hold_guests(context: Context) -> None:
+    """Record the way back of the only node, and keep its next boots from starting guests."""
+    if own_record(context) is None:
+        await context.fleet.change(partial(save, context, await observe(context, is_only_node=True)))
+    await context.report(Event.REBUILD_WAY_BACK, console_advice(context.node, is_only_node=True))
+    system = System.parse(await context.ask(old_system.command("hold")))
+    await update(context, is_disabled=system.is_disabled, boot_id=system.boot_id)
+
+
+async def must_reboot(context: Context) -> bool:
+    """Whether the machine has yet to follow a reboot of this operation. provd can stop right before it."""
+    record = own_record(context)
+    if context.host.state is not State.PXE_READY:
+        return False
+    if record is None or record.rebooted_at is None or record.rebooted_at < context.operation.started_at:
+        return True
+    system = await old_system.probe(context.services.admin, context.node)
+    return system is not None and system.boot_id == record.boot_id
+
+
+async def reboot(context: Context) -> None:
+    """Select PXE boot for the next start, and reboot the old system. If that fails, ask the owner to."""
+    await context.services[NetworkStart].select_network_boot(context.host)
+    try:
+        system = System.parse(await context.ask(old_system.command()))
+        await update(context, boot_id=system.boot_id, rebooted_at=now(), watched_at=now())
+        await context.ask(pxe_reboot_command(context.host.mac))
+    except ClusterFailed as exc:
+        message = f"provd could not reboot {context.node} ({exc}). Do that by hand, and choose PXE boot"
+        await context.report(Event.HOST_POWER_OFF_NEEDED, message)
+    else:
+        await context.report(Event.HOST_RESTARTED, f"{context.node} was rebooted, to boot from the network")
+
+
+async def _disable_and_reboot(context: Context) -> str:
+    """Disable the node's cluster services, and reboot it. The owner reboots a node that provd cannot.
+
+    Raises `CannotInstall` if a guest has run since its final backup, or could still be started.
+    """
+    departure, lock = context.departure, context.services[MembershipLock]
+    if departure is None or context.has_left or context.is_answered:
+        return ""
+    if context.services.admin.key is not None and not departure.keep_entry and await must_reboot(context):
+        await lock.acquire(context.operation)
+        if await _disable(await context.with_password()):
+            await reboot(context)
+    await lock.release(context.operation)  # Others can change the cluster while this machine boots.
+    record = own_record(context)
+    if context.has_left or (record is not None and record.is_disabled):
+        return ""
+    if erased_guests(context):
+        raise CannotInstall(
+            f"Nothing was erased. provd could not take {context.node} out of the cluster, so it could start "
+            "its guests after their backups.",
+            advice=["Start its old system, and run `provd cluster check`. Then start again."],
+        )
+    return "postponed until it is offline"
+
+
+async def _disable(context: Context) -> bool:
+    """Take the running node offline in a way that outlasts its reboot, and return whether it can reboot."""
+    leave, node = context.services[ClusterLeave], context.node
+    cluster = await context.services.admin.cluster(context.password, avoid=node)
+    if cluster.node(node) is None:  # Up to 0.8.0, this step removed the node before the reboot.
+        await leave.leave_when_offline(context)
+        return True
+    if own_record(context) is None:
+        await context.fleet.change(partial(save, context, await observe(context)))
+    if erased_guests(context):
+        await verify_final_backups(context, opens_backups=False)
+    await context.report(Event.REBUILD_WAY_BACK, console_advice_in(cluster, node))
+    try:
+        await leave.take_offline(context)
+    except SshFailed as exc:
+        message = f"provd cannot disable the cluster services of {node}: {exc}"
+        await context.report(Event.CLUSTER_REMOVAL_WAITS, message)
+        return False
+    if erased_guests(context):  # Only now can no guest start any more.
+        await verify_final_backups(context, opens_backups=False)
+    system = System.parse(await context.ask(old_system.command()))
+    await update(
+        context,
+        is_disabled=system.is_disabled,
+        config_version=system.config_version,
+        key_digest=system.key_digest,
+        watched_at=now(),
+    )
+    return True
+
+
+DISABLE_AND_REBOOT = Step(
+    name="leave", title="Disable its cluster services and reboot", do=_disable_and_reboot, when=RELEASE.when
+)

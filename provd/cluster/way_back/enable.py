@@ -1,0 +1,105 @@
+"""Enables the old system of a node again, after its rebuild has ended before the answer file."""
+
+from collections.abc import Iterator
+from contextlib import suppress
+from datetime import timedelta
+from functools import partial
+
+import trio
+from attrs import evolve
+
+from provd.cluster.quorum_guard import release_guard
+from provd.cluster.way_back import old_system
+from provd.cluster.way_back.old_system import System
+from provd.cluster.way_back.record import own_record, update, what_changed
+from provd.domain.activity import Event
+from provd.domain.cluster.cluster import Cluster
+from provd.domain.cluster.way_back import WayBack
+from provd.domain.errors import ClusterFailed, HostKeyMismatch
+from provd.domain.operations import Stage
+from provd.operations.context import Context
+from provd.proxmox.commands.leave import arm_command
+from provd.store import unfinished_steps
+from provd.store.cluster import departures, way_back
+from provd.store.database import now
+from provd.store.guests import final_backup
+from provd.store.host_changes import Change
+from provd.store.host_os import config_backup
+from provd.system.polling import Pauses
+
+ONLINE_SECONDS = 120.0
+UNDO_SECONDS = 40.0
+POLL_SECONDS = 2.0
+REBOOTS_WITHIN = timedelta(minutes=2)
+"""A system that has not begun to shut down by then has not got the command."""
+
+
+def is_about_to_reboot(record: WayBack, system: System) -> bool:
+    if record.rebooted_at is None or system.boot_id != record.boot_id:
+        return False
+    return abs(now() - record.rebooted_at) < REBOOTS_WITHIN
+
+
+async def enable(context: Context, record: WayBack) -> None:
+    """Enable the old system, and record its return once the cluster has it online. Raises `ClusterFailed`."""
+    assert not context.fleet.offers_installer(context.host), "its guests could run, and then be erased"
+    await update(context, is_disabled=False)
+    done = await context.ask(old_system.command("release") if record.is_only_node else arm_command())
+    if done.exit_status != 0:
+        raise ClusterFailed(f"the old system of {context.node} could not be enabled: {done.last_lines}")
+    await release_guard(context, context.services.admin, await _until_online(context))
+    await context.fleet.change(partial(_record_return, context, record))
+
+
+async def _until_online(context: Context) -> Cluster:
+    pauses = Pauses(POLL_SECONDS)
+    with trio.move_on_after(ONLINE_SECONDS):
+        while True:
+            with suppress(ClusterFailed):
+                cluster = await context.services.admin.cluster(context.password, avoid=context.avoided_node)
+                if (entry := cluster.node(context.node)) is not None and entry.online:
+                    return cluster
+            await pauses.wait()
+    raise ClusterFailed(
+        f"The cluster does not see {context.node} online.",
+        advice=[
+            f"Read `journalctl -b -u corosync` there. Then run `provd host repair {context.host.hostname}`."
+        ],
+    )
+
+
+def _record_return(context: Context, record: WayBack, change: Change) -> None:
+    """Record that the node has not left after all, and list the guests that its reboot has stopped."""
+    db, host_id = change.db, context.host_id
+    way_back.update(db, host_id, is_back=True)
+    departures.set_stage(db, record.operation_id, Stage.ASKED)
+    if (pinned := config_backup.pinned(db, host_id)) is not None and record.is_only_node:
+        config_backup.set_facts(db, pinned.id, evolve(pinned.facts, revival=None))
+    if record.rebooted_at is not None:
+        stopped = set(record.running) - final_backup.of(db, host_id).keys()
+        unfinished_steps.mark_guests_unfinished(db, host_id, unfinished_steps.START_AGAIN, map(str, stopped))
+    unfinished_steps.mark_guests_unfinished(db, host_id, unfinished_steps.RETURN_TO_HA, record.ignored)
+    message = f"the cluster services of {context.node} are running again"
+    if record.is_only_node:
+        message = f"{context.node} starts its guests at boot again"
+    change.note(context.activity(Event.CLUSTER_SERVICES_ENABLED, message))
+
+
+async def undo(context: Context, record: WayBack) -> None:
+    """Enable an old system that provd has not rebooted yet. Otherwise the unfinished step stays."""
+    if record.is_back or record.rebooted_at is not None:
+        return
+    with trio.move_on_after(UNDO_SECONDS), suppress(ClusterFailed, HostKeyMismatch):
+        system = await old_system.probe(context.services.admin, context.node)
+        if system is not None and not await what_changed(context, record, system):
+            await enable(context, record)
+
+
+def on_cancel(context: Context) -> Iterator[str]:
+    """Yield the sentence for the cancel dialog about the old system, if it can come back."""
+    if (record := own_record(context)) is None:
+        return
+    if record.obstacle:
+        yield record.message
+    else:
+        yield f"{context.node} keeps its old system. When that answers, provd brings it back with its guests."

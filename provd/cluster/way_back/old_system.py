@@ -1,0 +1,49 @@
+"""Reads the old system of a node over SSH, and holds its guests back."""
+
+from importlib.resources import files
+from typing import Literal
+
+from attrs import frozen
+
+from provd.domain.errors import ClusterFailed
+from provd.host_os.apt.replies import named_facts
+from provd.proxmox.admin import ClusterAdmin
+from provd.proxmox.ssh.shell import shell
+from provd.system.ssh import Completed
+
+PROBE_SECONDS = 8.0
+"""A machine that is off does not answer, and a clean-up must have time left to report that."""
+
+_SCRIPT = files(__package__).joinpath("old_system.sh").read_text()
+
+
+@frozen(kw_only=True)
+class System:
+    boot_id: str
+    is_disabled: bool
+    """Whether its corosync is off and has no key, or it starts no guest by itself."""
+    config_version: str
+    key_digest: str
+
+    @classmethod
+    def parse(cls, done: Completed) -> "System":
+        """Read the output of `command`. Raises `ClusterFailed`."""
+        facts = named_facts(done)
+        return cls(
+            boot_id="".join(facts["boot"]),
+            is_disabled=bool(facts["disabled"]),
+            config_version="".join(facts["version"]),
+            key_digest="".join(facts["key"]),
+        )
+
+
+def command(verb: Literal["describe", "hold", "release"] = "describe") -> str:
+    return shell(_SCRIPT, verb)
+
+
+async def probe(admin: ClusterAdmin, node: str) -> System | None:
+    """Return the node's system, or None if it does not answer or shuts down. Raises `HostKeyMismatch`."""
+    try:
+        return System.parse(await admin.ask(node, command(), seconds=PROBE_SECONDS))
+    except ClusterFailed:
+        return None

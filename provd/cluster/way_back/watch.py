@@ -1,0 +1,108 @@
+"""Watches for the old system of a node while its rebuild waits for the installer."""
+
+from contextlib import suppress
+from datetime import timedelta
+from typing import NoReturn
+
+import trio
+from attrs import evolve
+
+from provd.cluster.final_backup.back_up import verify_final_backups
+from provd.cluster.last_node.steps import old_system_runs, while_old_system_is_off
+from provd.cluster.way_back import old_system
+from provd.cluster.way_back.last_check import require_watched
+from provd.cluster.way_back.old_system import System
+from provd.cluster.way_back.record import erased_guests, own_record, update
+from provd.domain.activity import Event, Level
+from provd.domain.cluster.way_back import WayBack
+from provd.domain.errors import CannotInstall, HostKeyMismatch, flatten_errors
+from provd.operations.context import Context
+from provd.operations.step import Step
+from provd.store.database import now
+
+POLL_SECONDS = 5.0
+SAVE_EVERY = timedelta(seconds=30)
+
+
+def watching_old_system(step: Step) -> Step:
+    """Wrap a step of the boot, so that the owner is told at once if the old system comes up instead.
+
+    The step fails if that system is in use again.
+    """
+
+    async def do(context: Context) -> str | None:
+        record = own_record(context)
+        if record is None and not context.must_leave:
+            # Up to 0.8.0, nothing held the guests of the only node back.
+            return await while_old_system_is_off(step).do(context)
+        watch = _watch_disabled if record is not None and record.is_disabled else _watch_api
+        try:
+            async with trio.open_nursery() as nursery:
+                nursery.start_soon(watch, context)
+                detail = await step.do(context)
+                nursery.cancel_scope.cancel(reason="the step is over")
+        except ExceptionGroup as group:
+            raise flatten_errors(group)[0] from None
+        return detail
+
+    return evolve(step, do=do)
+
+
+async def _watch_disabled(context: Context) -> None:
+    """Report each boot of a disabled old system. Raises `CannotInstall` if it is or may have been in use."""
+    reported = ""
+    while True:
+        system = await _probe(context)
+        if (record := own_record(context)) is None:  # The answer file is sent.
+            return
+        if system is None:
+            require_watched(context, record)
+        else:
+            await _require_unused(context, record, system)
+            if system.boot_id not in (record.boot_id, reported):
+                reported = system.boot_id
+                await _report(context)
+        if erased_guests(context) and (record.watched_at is None or now() - record.watched_at > SAVE_EVERY):
+            await update(context, watched_at=now())
+        await trio.sleep(POLL_SECONDS)
+
+
+async def _probe(context: Context) -> System | None:
+    with suppress(HostKeyMismatch):  # Another SSH server can ask for the passphrase of a disk.
+        return await old_system.probe(context.services.admin, context.node)
+    return None
+
+
+async def _require_unused(context: Context, record: WayBack, system: System) -> None:
+    if not system.is_disabled:
+        raise CannotInstall(f"Somebody has enabled the old system of {context.node} again.")
+    if record.is_only_node:  # It has quorum, so its owner can start guests.
+        try:
+            await verify_final_backups(context, opens_backups=False)
+        except CannotInstall as exc:
+            failure = exc
+        else:
+            return
+        if (
+            not record.is_watched(now()) or await _probe(context) is not None
+        ):  # Otherwise it has just rebooted.
+            raise failure
+
+
+async def _watch_api(context: Context) -> NoReturn:
+    """Report each time that the API of a system comes back which provd could not disable."""
+    ran = True
+    while True:
+        runs = await old_system_runs(context)
+        if runs and not ran:
+            await _report(context)
+        ran = runs
+        await trio.sleep(POLL_SECONDS)
+
+
+async def _report(context: Context) -> None:
+    message = (
+        f"{context.node} has started its old system instead of the installer. Reboot it, and choose PXE boot "
+        f"in its boot menu. Or run `provd operation cancel {context.operation.id}`, and it keeps that system"
+    )
+    await context.report(Event.HOST_OLD_SYSTEM_BOOTED, message, Level.WARNING)

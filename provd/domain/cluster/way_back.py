@@ -1,0 +1,98 @@
+"""What provd keeps to give a node back its old system, until the answer file of its rebuild is sent.
+
+The record is stored as JSON, so a new field needs a default.
+"""
+
+from datetime import datetime, timedelta
+
+from attrs import frozen
+
+from provd.domain.hosts import OperationId
+
+UNWATCHED_FOR = timedelta(minutes=3)
+"""In less time, nobody boots the old system, starts a guest on it, and reboots it."""
+
+_ENABLE_SERVICES = (
+    "mv /etc/corosync/authkey.disarmed-by-provd /etc/corosync/authkey && "
+    "systemctl enable --now corosync pve-ha-crm pve-ha-lrm"
+)
+_RELEASE_GUESTS = "rm /etc/systemd/system/pve-guests.service.d/provd-rebuild.conf"
+
+
+@frozen(kw_only=True)
+class Workload:
+    """The guests and replication jobs of a node, each as a text that changes with its place or state."""
+
+    guests: tuple[str, ...] = ()
+    jobs: tuple[str, ...] = ()
+
+
+@frozen(kw_only=True)
+class WayBack:
+    operation_id: OperationId
+    """The rebuild."""
+    node: str
+    is_only_node: bool = False
+    online: tuple[str, ...] = ()
+    """The other nodes that were online when the node passed its gate."""
+    workload: Workload | None = None
+    """None: it could not be read."""
+    running: tuple[int, ...] = ()
+    """The guests that still ran on the node, and so stop with its reboot."""
+    ignored: tuple[str, ...] = ()
+    """The HA services of discarded guests, which provd has made HA ignore."""
+
+    boot_id: str = ""
+    config_version: str = ""
+    key_digest: str = ""
+    is_disabled: bool = False
+    """Whether provd has seen the old system disabled, and never otherwise since."""
+    rebooted_at: datetime | None = None
+    watched_at: datetime | None = None
+    """Until when provd knows that no guest has run since its final backup."""
+
+    obstacle: str = ""
+    """Why only the owner may bring the old system back, as a clause."""
+    is_back: bool = False
+
+    def is_watched(self, at: datetime) -> bool:
+        return self.watched_at is not None and abs(at - self.watched_at) <= UNWATCHED_FOR
+
+    @property
+    def message(self) -> str:
+        """The text of the unfinished step while the old system is not back."""
+        node = self.node
+        place = (
+            f"The old system of {node} starts no guest by itself."
+            if self.is_only_node
+            else f"The cluster still lists {node}, but its old system is not back in it."
+        )
+        if self.ignored:
+            place += f" HA ignores {', '.join(self.ignored)}."
+        if self.obstacle:
+            return (
+                f"{place} provd does not bring it back by itself, because {self.obstacle}. To keep that "
+                f"system, start it and run `provd host repair {node.lower()}`. "
+                "Otherwise rebuild or replace it."
+            )
+        return (
+            f"{place} provd brings it back with its guests as soon as that system answers. If the machine's "
+            "screen shows that it hangs in its PXE boot or the installer, press its reset button."
+        )
+
+
+def console_advice(node: str, *, is_only_node: bool, dependent_node: str = "", votes: int = 1) -> str:
+    """Return the commands that bring the old system back without provd.
+
+    `dependent_node` is the other node of two, which has `votes`.
+    """
+    first = f"If the boot fails while provd is down, start {node} from its disk, and run at its console:"
+    if is_only_node:
+        return f"{first} `{_RELEASE_GUESTS}`. Then start its guests with `qm start ID` or `pct start ID`."
+    advice = f"{first} `{_ENABLE_SERVICES}`."
+    if dependent_node:
+        advice += (
+            f" If {dependent_node} reboots before that, it has no quorum and starts no guest until provd "
+            f"or you run `pvecm expected {votes}` there."
+        )
+    return advice

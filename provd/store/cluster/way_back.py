@@ -1,0 +1,60 @@
+"""The way back of each host whose rebuild has not sent its answer file. It outlives a failed rebuild."""
+
+from typing import Any
+
+from attrs import evolve
+
+from provd.domain.cluster.way_back import WayBack
+from provd.domain.hosts import Host, HostId
+from provd.domain.lifecycle import Fact, State
+from provd.store import unfinished_steps
+from provd.store.database import Db
+from provd.store.json_columns import from_plain_json, to_plain_json
+
+
+def everyone(db: Db) -> dict[HostId, WayBack]:
+    rows = db.execute("SELECT * FROM ways_back")
+    return {HostId(row["host_id"]): from_plain_json(row["record"], WayBack) for row in rows}
+
+
+def of(db: Db, host_id: HostId) -> WayBack | None:
+    row = db.execute("SELECT record FROM ways_back WHERE host_id = ?", (host_id,)).fetchone()
+    return from_plain_json(row["record"], WayBack) if row is not None else None
+
+
+def is_back(db: Db, host_id: HostId) -> bool:
+    """Whether the host's last rebuild has ended early, and its old system has come back since."""
+    record = of(db, host_id)
+    return record is not None and record.is_back
+
+
+def has_failed_early(db: Db, host: Host) -> bool:
+    """Whether the host is `failed`, but its rebuild has sent no answer file and left a way back."""
+    return host.state is State.FAILED and of(db, host.id) is not None
+
+
+def put(db: Db, host_id: HostId, record: WayBack) -> None:
+    """Store the record, and list an unfinished step unless the old system is back."""
+    db.execute("INSERT OR REPLACE INTO ways_back VALUES (?, ?)", (host_id, to_plain_json(record)))
+    if record.is_back:
+        unfinished_steps.resolve(db, host_id, unfinished_steps.RETURN_OLD_SYSTEM)
+    else:
+        unfinished_steps.put(db, host_id, unfinished_steps.RETURN_OLD_SYSTEM, record.message)
+
+
+def update(db: Db, host_id: HostId, **fields: Any) -> None:
+    """Change fields of the host's record, if it still has one."""
+    if (record := of(db, host_id)) is not None:
+        put(db, host_id, evolve(record, **fields))
+
+
+def forget(db: Db, host_id: HostId) -> None:
+    db.execute("DELETE FROM ways_back WHERE host_id = ?", (host_id,))
+    unfinished_steps.resolve(db, host_id, unfinished_steps.RETURN_OLD_SYSTEM)
+
+
+def follow(db: Db, host_id: HostId, fact: Fact) -> None:
+    """Forget the record if this fact ends the old system, or begins a new attempt after its return."""
+    is_gone = fact in (Fact.ANSWER_SENT, Fact.TAKEN_OVER, Fact.ERASED)
+    if is_gone or (fact is Fact.REBUILD_STARTED and is_back(db, host_id)):
+        forget(db, host_id)
