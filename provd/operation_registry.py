@@ -24,6 +24,7 @@ from provd.recovery.move import operation as move
 from provd.recovery.repair import operation as repair
 from provd.recovery.replace import operation as replace
 from provd.recovery.rescue import operation
+from provd.rehearsal import operation as rehearsal
 from provd.updates import operation as update
 
 KINDS: Mapping[Kind, Definition] = {
@@ -40,6 +41,7 @@ KINDS: Mapping[Kind, Definition] = {
     Kind.GUESTS: operation.GUESTS,
     Kind.HOMECOMING: failback.FAILBACK,
     Kind.SELFTEST: selftest.SELFTEST,
+    Kind.REHEARSAL: rehearsal.REHEARSAL,
     Kind.UPDATE: update.UPDATE,
     Kind.RESTART: update.RESTART,
     Kind.MAINTENANCE: update.MAINTENANCE,

@@ -14,6 +14,7 @@ from provd.operations.sequence import Sequencer
 from provd.provisioning.parts import ProvisioningParts
 from provd.proxmox.parts import ProxmoxParts
 from provd.recovery.parts import RecoveryParts
+from provd.rehearsal.start import RehearsalStarter
 from provd.store.parts import CoreParts
 from provd.system.loop_delay import LoopDelay
 from provd.updates.parts import UpdateParts
@@ -34,6 +35,7 @@ class Parts(CoreParts):
     provisioning: ProvisioningParts
     updates: UpdateParts
     recovery: RecoveryParts
+    rehearsal_starter: RehearsalStarter
     loop_delay: LoopDelay = field(factory=LoopDelay)
     started: float = field(factory=time.monotonic)
     """When the daemon was started, on the monotonic clock."""

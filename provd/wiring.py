@@ -26,6 +26,7 @@ from provd.provisioning.parts import ProvisioningParts
 from provd.proxmox.credentials.files import credentials_dir, read_cluster_credentials
 from provd.proxmox.parts import open_proxmox
 from provd.recovery.parts import RecoveryParts
+from provd.rehearsal.start import RehearsalStarter
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import open_store
 from provd.store.host_changes import Fleet
@@ -68,6 +69,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
             )
             monitoring = MonitoringParts.build(core, proxmox, notifier, provisioning.node_importer.follow)
             admin = AdminParts.build(core, proxmox, baremetal, cluster, monitoring, settings)
+            updates = UpdateParts.build(core, proxmox, engine, baremetal, provisioning)
             parts = Parts(
                 **asdict(core, recurse=False),
                 operations=engine.operations,
@@ -79,7 +81,8 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 monitoring=monitoring,
                 admin=admin,
                 provisioning=provisioning,
-                updates=UpdateParts.build(core, proxmox, engine, baremetal, provisioning),
+                updates=updates,
+                rehearsal_starter=RehearsalStarter(updates.restart_starter.checks, engine.operations),
                 recovery=RecoveryParts.build(
                     core, proxmox, engine, host_os, cluster, provisioning, monitoring, admin
                 ),

@@ -129,6 +129,7 @@ _WORK: Mapping[Kind, tuple[Status, str]] = {
     Kind.ADD: (Status.REBUILDING, "is being added"),
     Kind.UPDATE: (Status.UPDATING, "is being updated"),
     Kind.RESTART: (Status.RESTARTING, "is being rebooted"),
+    Kind.REHEARSAL: (Status.RESTARTING, "is being rebooted for a rehearsal"),
     Kind.DECOMMISSION: (Status.REMOVING, "is being removed"),
     Kind.WIPE: (Status.REMOVING, "is being erased"),
     Kind.MAINTENANCE: (Status.MAINTENANCE, "enters maintenance"),

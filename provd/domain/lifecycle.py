@@ -4,7 +4,8 @@ This module decides all state changes. `TRANSITIONS` has the facts that change a
 logged, such as a repeated webhook, or a report from a cancelled installation.
 
 `BOOTS` decides which hosts get the Proxmox installer, which erases disks: only those in two states. After the
-answer file was sent, a host boots from its local disk, whatever fails later.
+answer file was sent, a host boots from its local disk, whatever fails later. A rehearsal boots the installer
+without these states, so it never gets an answer file.
 """
 
 from collections.abc import Mapping

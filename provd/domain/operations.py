@@ -48,6 +48,8 @@ class Kind(StrEnum):
     """Failback: returns the guests that were rescued from the node."""
     SELFTEST = "selftest"
     """Installs a throwaway virtual machine like one of the hosts."""
+    REHEARSAL = "rehearsal"
+    """Boots the installer, gives it no answer file, and brings the host back."""
 
 
 _WORDS: Mapping[str, str] = {
@@ -90,7 +92,7 @@ class Traits:
 
 _REBUILD = Traits(
     done="{host} is ready",
-    running="Nothing was erased yet. The host is preparing to leave the cluster.",
+    running="Nothing was erased yet. The host is preparing for its reboot.",
     stopped="{host} keeps its system and stays in the cluster.",
     again="rebuild",
     again_label="Rebuild again",
@@ -202,6 +204,14 @@ TRAITS: Mapping[Kind, Traits] = {
         stopped="The page of {host} offers the return of the remaining guests.",
         again="return",
         again_label="Return again",
+    ),
+    Kind.REHEARSAL: Traits(
+        done="{host} has reached the installer",
+        running="The installer gets no answer file. Nothing is erased.",
+        stopped="No disk of {host} was erased.",
+        again="rehearse",
+        again_label="Rehearse again",
+        locks="rehearsing its rebuild",
     ),
     Kind.SELFTEST: Traits(
         done="The test installation has passed",

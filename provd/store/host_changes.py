@@ -18,6 +18,7 @@ from provd.domain.activity import Activity, Event, Level, NewActivity
 from provd.domain.errors import NotFound, StoreUnavailable
 from provd.domain.hosts import Host, HostId, OperationId
 from provd.domain.lifecycle import BOOTS, TRANSITIONS, Boots, Fact, State, advance, has_reached
+from provd.domain.operations import Kind
 from provd.domain.text.untrusted_json import one_line
 from provd.store import activity, hosts, operations
 from provd.store.admin.authority import Authority
@@ -249,9 +250,14 @@ class Fleet:
         return Boots.INSTALLER if offered else Boots.LOCAL_DISK
 
     def offers_installer(self, host: Host) -> bool:
-        """Whether the host is armed, and its operation waits until the installer has its answer file."""
-        waits = BOOTS[host.state] is Boots.INSTALLER and not self.withholds(host.id)
-        return waits and host.is_armed(now())
+        """Whether the host is armed, and its operation waits until the installer asks for its answer file."""
+        if self.withholds(host.id) or not host.is_armed(now()):
+            return False
+        return BOOTS[host.state] is Boots.INSTALLER or self.rehearses(host.id)
+
+    def rehearses(self, host_id: HostId) -> bool:
+        operation = self.store.read(lambda db: operations.active_on(db, host_id))
+        return operation is not None and operation.kind is Kind.REHEARSAL
 
     def withholds(self, host_id: HostId | None) -> bool:
         """Whether the host gets nothing to boot and no order to erase, whatever the database says."""

@@ -31,7 +31,13 @@ STARTED = {
 def _start(
     services: Services, change: Change, host: Host, operation: Operation, options: UpdateOptions
 ) -> None:
-    """Store the node's cluster entry, safeguards and options for a new operation, and log its start.
+    record_node(change, operation, options)
+    message = f"{operation.noun} started by {operation.started_by}"
+    change.note(NewActivity(event=STARTED[operation.kind], message=message, host_id=host.id))
+
+
+def record_node(change: Change, operation: Operation, options: UpdateOptions) -> None:
+    """Store the node's cluster entry, safeguards and options for a new operation.
 
     The departure stays at its first stage, because the node never leaves the cluster.
     """
@@ -46,11 +52,9 @@ def _start(
         is_scheduled=options.is_scheduled,
         unpin_kernel=options.unpin_kernel,
     )
-    message = f"{operation.noun} started by {operation.started_by}"
-    change.note(NewActivity(event=STARTED[operation.kind], message=message, host_id=host.id))
 
 
-def _if_restarted(*steps: Step) -> list[Step]:
+def if_restarted(*steps: Step) -> list[Step]:
     """Return copies of the steps that are not planned at the start, because only a reboot needs them.
 
     `EXPECT_RESTART` and `DECIDE_RESTART` add them to the plan.
@@ -81,33 +85,39 @@ def _was_drained(situation: Situation) -> bool:
     return guests.END_MAINTENANCE.name in situation.unfinished or not end_move.KEEP_OLD_DISK.when(situation)
 
 
-_DRAINING = _if_restarted(shutdown.LEAVE_HA, restart.START_MAINTENANCE, prepare.MOVE_RUNNING_GUESTS)
+DRAINING = if_restarted(shutdown.LEAVE_HA, restart.START_MAINTENANCE, prepare.MOVE_RUNNING_GUESTS)
 """The steps that take the guests off the node.
 
 They precede apt if a reboot is expected, and follow it if one turns out to be due.
 """
 
+PREPARE_REBOOT = Phase(
+    "turn",
+    "Prepare to reboot",
+    if_restarted(replication.SUSPEND_REPLICATION, prepare.SET_NOOUT, fencing.DISARM_HA),
+)
+
+RETURN_TO_SERVICE = (
+    *if_restarted(reboot.CHECK_KERNEL),
+    verify.VERIFY_NODE,
+    _always_if_unfinished(shutdown.START_AGAIN),
+    _always_if_unfinished(fencing.ARM_HA),
+    _if_unfinished(ceph.END_NOOUT),
+    _if_unfinished(replication.RESUME_REPLICATION),
+    _if_unfinished(guests.END_MAINTENANCE_AND_WAIT),
+    _always_if_unfinished(shutdown.RETURN_TO_HA),
+    _if_unfinished(guests.RETURN_GUESTS),
+    _if_unfinished(ceph.WAIT_FOR_CEPH),
+)
+
 _RESTARTING = (
-    Phase(
-        "turn",
-        "Prepare to reboot",
-        _if_restarted(replication.SUSPEND_REPLICATION, prepare.SET_NOOUT, fencing.DISARM_HA),
-    ),
-    Phase("restart", "Reboot", _if_restarted(reboot.RESTART_NODE, reboot.WAIT_FOR_BOOT)),
+    PREPARE_REBOOT,
+    Phase("restart", "Reboot", if_restarted(reboot.RESTART_NODE, reboot.WAIT_FOR_BOOT)),
     Phase(
         "return",
         "Return to service",
         [
-            *_if_restarted(reboot.CHECK_KERNEL),
-            verify.VERIFY_NODE,
-            _always_if_unfinished(shutdown.START_AGAIN),
-            _always_if_unfinished(fencing.ARM_HA),
-            _if_unfinished(ceph.END_NOOUT),
-            _if_unfinished(replication.RESUME_REPLICATION),
-            _if_unfinished(guests.END_MAINTENANCE_AND_WAIT),
-            _always_if_unfinished(shutdown.RETURN_TO_HA),
-            _if_unfinished(guests.RETURN_GUESTS),
-            _if_unfinished(ceph.WAIT_FOR_CEPH),
+            *RETURN_TO_SERVICE,
             old_kernels.REMOVE_KERNELS,
             result.RECORD_RESULT,
         ],
@@ -126,7 +136,7 @@ UPDATE = Definition(
                 packages.DOWNLOAD_UPDATES,
                 result.NOTE_STATE,
                 restart.EXPECT_RESTART,
-                *_DRAINING,
+                *DRAINING,
                 packages.INSTALL_UPDATES,
                 restart.DECIDE_RESTART,
             ],
@@ -143,7 +153,7 @@ RESTART = Definition(
         Phase(
             "check",
             "Take the guests off the node",
-            [prepare.WAIT_FOR_TURN, result.NOTE_STATE, restart.CHECK_RESTART, *_DRAINING],
+            [prepare.WAIT_FOR_TURN, result.NOTE_STATE, restart.CHECK_RESTART, *DRAINING],
         ),
         *_RESTARTING,
     ],

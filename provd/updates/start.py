@@ -24,26 +24,26 @@ class MaintenanceRequest:
 
 
 @frozen(kw_only=True)
-class _GuestRequest(MaintenanceRequest):
+class GuestRequest(MaintenanceRequest):
     shut_down_guests: bool = False
     """Allow provd to shut down guests that cannot move, and to start them again after the reboot. It never
     forces a guest to stop."""
 
 
 @frozen(kw_only=True)
-class RestartRequest(_GuestRequest):
+class RestartRequest(GuestRequest):
     unpin_kernel: bool = False
     """Try the newest installed kernel in spite of a pin. The pin ends if that kernel passes its trial."""
 
 
 @frozen(kw_only=True)
-class UpdateRequest(_GuestRequest):
+class UpdateRequest(GuestRequest):
     restart_hosts: bool = True
     """False: only install the updates, also if a reboot is due."""
 
 
 @frozen(kw_only=True)
-class ClusterRestartRequest(_GuestRequest):
+class ClusterRestartRequest(GuestRequest):
     hosts: tuple[HostId, ...] | None = None
     """Rebooted in this order. Default: all nodes that are registered."""
     window: Annotated[Window, Window.parse] | None = None
@@ -98,7 +98,7 @@ def _unpins(request: RestartRequest | NodeOptions) -> bool:
     return isinstance(request, RestartRequest) and request.unpin_kernel
 
 
-def _choice(request: _GuestRequest | NodeOptions) -> GuestChoice:
+def _choice(request: GuestRequest | NodeOptions) -> GuestChoice:
     """Return what the request allows for guests that cannot migrate live."""
     return GuestChoice(restart_guests=request.restart_guests, shut_down_guests=request.shut_down_guests)
 
@@ -180,7 +180,14 @@ async def _start(
     `drain` says whether its guests move away, and `restart` whether it may reboot.
     """
     checked.report.raise_if_blocked()
-    options = UpdateOptions(
+    options = options_of(checked, drain=drain, restart=restart, is_scheduled=is_scheduled)
+    return await operations.start(checked.report.host_id, kind, by, options)
+
+
+def options_of(
+    checked: CheckedNode, *, drain: bool, restart: bool, is_scheduled: bool = False
+) -> UpdateOptions:
+    return UpdateOptions(
         member=checked.facts.member,
         drain=drain,
         guests=Guests.chosen(move=True, restart=checked.choice.restart_guests),
@@ -191,4 +198,3 @@ async def _start(
         shut_down_guests=checked.choice.shut_down_guests,
         unpin_kernel=checked.unpins,
     )
-    return await operations.start(checked.report.host_id, kind, by, options)

@@ -48,6 +48,7 @@ from provd.web.provisioning import (
     answer_preview,
     boot_progress,
     manual_install,
+    rehearsal,
     remove,
     selftest,
     system_disks,
@@ -158,7 +159,7 @@ def create_app(parts: Parts) -> QuartTrio:
         app.register_blueprint(page.blueprint(parts, pages))
     app.register_blueprint(settings_api.blueprint(parts))
     app.register_blueprint(settings_page.blueprint(parts, pages))
-    for page in (replace, selftest, config_backup):
+    for page in (rehearsal, replace, selftest, config_backup):
         app.register_blueprint(page.blueprint(parts))
     app.register_blueprint(deprecated_routes.blueprint(parts))
     app.register_blueprint(assets.blueprint())

@@ -1,4 +1,4 @@
-// The dialogs for updates, restarts, maintenance and moves.
+// The dialogs for updates, restarts, rehearsals, maintenance and moves.
 
 import { post } from "../common/api.js";
 import { wireChecked } from "../common/checked.js";
@@ -20,6 +20,7 @@ const move = (fields) => ({
 export function wireHostUpdates(id) {
   wireChecked("update", `/api/hosts/${id}/update`, update, watch);
   wireChecked("restart", `/api/hosts/${id}/restart`, restart, watch);
+  wireChecked("rehearse", `/api/hosts/${id}/rehearse`, restart, watch);
   wireChecked("unpin", `/api/hosts/${id}/restart`, (fields) => ({ ...restart(fields), unpin_kernel: true }), watch);
   wireChecked("maintenance", `/api/hosts/${id}/maintenance`, guests, watch);
   wireChecked("move", `/api/hosts/${id}/move`, move, watch, "input");

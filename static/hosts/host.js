@@ -173,7 +173,7 @@ showAnswer();
 follow(({ event, host_id: host }) => host === id && event === "host.configured" && showAnswer());
 
 // Links from elsewhere open the dialog at once.
-const dialogs = { "#update": "open-update", "#restart": "open-restart", "#unpin": "open-unpin", "#maintenance": "open-maintenance", "#move": "open-move", "#rebuild": "open-rebuild", "#remove": "open-remove", "#inspect": "open-inspect", "#edit": "open-edit", "#profile": "open-profile", "#replace": "open-replace", "#rescue": "open-rescue", "#return": "open-return", "#wipe": "open-wipe" };
+const dialogs = { "#update": "open-update", "#restart": "open-restart", "#unpin": "open-unpin", "#maintenance": "open-maintenance", "#move": "open-move", "#rebuild": "open-rebuild", "#rehearse": "open-rehearse", "#remove": "open-remove", "#inspect": "open-inspect", "#edit": "open-edit", "#profile": "open-profile", "#replace": "open-replace", "#rescue": "open-rescue", "#return": "open-return", "#wipe": "open-wipe" };
 function openLinked() {
   const wanted = byId(dialogs[location.hash]);
   if (!wanted || wanted.closest("[hidden]")) return;

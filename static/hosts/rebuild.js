@@ -48,6 +48,11 @@ export function wireRebuild(id) {
     dialog.close();
     next.click();
   });
+  dialog.addEventListener("click", ({ target }) => {
+    if (!target.closest("#rebuild-rehearse")) return;
+    dialog.close();
+    byId("open-rehearse").click();
+  });
   dialog.addEventListener("change", ({ target }) => {
     if (target.name === "guests") Object.assign(choices, { drain: target.value === "move", restart_guests: target.value === "move" });
     if (target.name === "restart_guests") choices.restart_guests = target.checked;

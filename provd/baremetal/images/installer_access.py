@@ -264,7 +264,8 @@ class InstallerAccess:
             "url": f"{self._public_url}/api/hosts/{offer.host.id}/live-system",
             "token": self.live_token(offer.operation.id).reveal(),
             # The old system of a replaced node must stay off.
-            "comes_back": "yes" if offer.operation.kind is Kind.REBUILD else "",
+            "comes_back": "yes" if offer.operation.kind in (Kind.REBUILD, Kind.REHEARSAL) else "",
+            "rehearsal": "yes" if offer.operation.kind is Kind.REHEARSAL else "",
         }
 
     def _token(self, operation_id: OperationId) -> str:

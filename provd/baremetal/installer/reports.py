@@ -12,7 +12,7 @@ from contextlib import suppress
 from ipaddress import ip_address
 from typing import Annotated, TypeVar
 
-from attrs import evolve, frozen
+from attrs import Factory, evolve, frozen
 from cattrs import override
 
 from provd.domain.baremetal.hardware import MAX_NAME, Disk, Hardware, Link, hardware_name
@@ -396,12 +396,21 @@ def _udev_macs(devices: Mapping[str, Mapping[str, object]]) -> tuple[Mac, ...]:
     return tuple(filter(None, (_mac(str(nic.get("ID_NET_NAME_MAC"))[3:]) for nic in devices.values())))
 
 
+def _udev_drivers(devices: Mapping[str, Mapping[str, object]]) -> Mapping[Mac, str]:
+    return {
+        mac: hardware_name(nic.get("ID_NET_DRIVER", ""))
+        for name, nic in devices.items()
+        for mac in _udev_macs({name: nic})
+    }
+
+
 @frozen(kw_only=True)
 class UdevInfo:
     """The installer's run-env-udev.json."""
 
     disks: Annotated[tuple[Disk, ...], _udev_disks]
     nics: Annotated[tuple[Mac, ...], _udev_macs] = ()
+    drivers: Annotated[Mapping[Mac, str], override(rename="nics"), _udev_drivers] = Factory(dict)
     network_entries: Annotated[tuple[int, ...], _boot_entries] = ()
     """The numbers of the UEFI boot entries for PXE boot that lead the boot order. The relay adds them."""
 

@@ -83,6 +83,9 @@ class NetworkStart:
                     return  # somebody was faster: a reset now could hit the installer
                 if self._was_logged(host, Event.HOST_OLD_SYSTEM_BOOTED):
                     return
+                if state is PowerState.ON and self.fleet.rehearses(host_id):  # Its system may be in use.
+                    await self.power.note(host, f"Action needed: {BY_HAND}")
+                    return
                 action = PowerAction.RESET if state is PowerState.ON else PowerAction.ON
                 await self._send(host, driver, action, is_locked=is_locked)
             except PowerFailed as exc:
@@ -169,7 +172,7 @@ class NetworkStart:
         old system has come up.
         """
         must_stay_on = self._was_logged(host, Event.HOST_RESET_AFTER_HANG, Event.HOST_OLD_SYSTEM_BOOTED)
-        if not self.power.drivers(host) or must_stay_on:
+        if not self.power.drivers(host) or must_stay_on or self.fleet.rehearses(host.id):
             return
         # The installer gets no answer file meanwhile, so a reset cannot hit a disk that is being written.
         self.fleet.resetting.add(host.id)

@@ -9,7 +9,7 @@ import click
 from provd.cli.client import Client, Json, chosen_fields
 from provd.cli.confirmation import losses, print_findings, print_summary, verbose_option
 from provd.cli.consents import ask_consents, missing_options, to_go_on
-from provd.cli.errors import Blocked
+from provd.cli.errors import Blocked, WrongUse
 from provd.cli.operations import finish
 from provd.cli.output import (
     Command,
@@ -25,6 +25,7 @@ from provd.cli.output import (
     print_json,
     test_option,
 )
+from provd.cli.provisioning.rehearsal import rehearse
 from provd.cli.provisioning.restore_preview import (
     ask_root_password,
     keep_password_option,
@@ -94,6 +95,12 @@ def _request(drain: bool | None, password: str | None, **others: object) -> Json
 @rebuild_options
 @test_option
 @click.option(
+    "--rehearse", "rehearses", is_flag=True, help="Only boot the installer and come back. Erases nothing."
+)
+@click.option(
+    "--shut-down-guests", is_flag=True, help="With --rehearse: guests that cannot migrate may be shut down."
+)
+@click.option(
     "--trust-first-machine", is_flag=True, help="The first machine that answers joins without a confirmation."
 )
 @click.option("--force", is_flag=True, help="Override the checks that block it, if that is possible.")
@@ -106,6 +113,7 @@ def rebuild(
     /,
     host: str,
     force: bool,
+    rehearses: bool,
     verbose: bool,
     dry_run: bool,
     waits: bool,
@@ -119,6 +127,13 @@ def rebuild(
     options leave open, and offers a new disk or machine instead.
     """
     found = client.host(host)
+    if rehearses:
+        rehearse(
+            client, found, options, verbose=verbose, dry_run=dry_run, waits=waits, yes=yes, output=output
+        )
+        return
+    if options.pop("shut_down_guests"):
+        raise WrongUse("--shut-down-guests is for --rehearse. A rebuild has --back-up-guests")
     name, path, body = found["hostname"], f"/api/hosts/{found['id']}/rebuild", _request(**options)
     report = client.post(path, body, dry_run="true")
     if lacks_password(report) and sys.stdin.isatty():
@@ -143,7 +158,14 @@ def rebuild(
     if not _is_possible(report, body, force=force, yes=yes):
         _refuse(client, path, report, body)
     print_findings([report], verbose)
-    print_summary({"Rebuild": [what_happens(report)], **root_password(report), **losses([report])})
+    way_back = [
+        f"{check['message']} {check['advice']}".strip()
+        for check in report["checks"]
+        if (check["name"], check["result"]) == ("way back", "ok")
+    ]
+    print_summary(
+        {"Rebuild": [what_happens(report)], "Way back": way_back, **root_password(report), **losses([report])}
+    )
     erased = ", ".join(report["disks"]) or "the disk"
     plan = f"This erases {erased} of {name}{discarded_guests_clause(report)}."
     if dry_run:
@@ -255,7 +277,7 @@ def what_happens(report: Json) -> str:
         return f"{report['hostname']} is saved, installed, and gets the configuration of its cluster back."
     if not report["member"]:
         return f"{report['hostname']} boots from the network, and is installed."
-    return f"{report['hostname']} leaves the cluster, is installed, and joins it again."
+    return f"{report['hostname']} boots the installer, leaves the cluster, is installed, and joins it again."
 
 
 @click.command()

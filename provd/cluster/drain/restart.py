@@ -48,15 +48,23 @@ class Restart:
         return _vmids((await self._call("guests"))["guests"])
 
     async def begin(
-        self, boot_id: str, guests: Collection[int], seconds: float, votes: RequiredVotes = NO_VOTES
+        self,
+        boot_id: str,
+        guests: Collection[int],
+        seconds: float,
+        votes: RequiredVotes = NO_VOTES,
+        last_command: str = "",
     ) -> None:
         """Start a detached job on the node that shuts `guests` down and then reboots it.
 
         It does nothing if `boot_id` is not the current boot. Each guest may take `seconds`, and is never
         stopped hard. If any guest still runs then, or the other nodes lack `votes`, the node starts them
-        again and stays on.
+        again and stays on. `last_command` runs right before the reboot.
         """
-        job = (self.node, _listed(guests), str(round(seconds)), restart_command(boot_id))
+        reboot = restart_command(boot_id)
+        if last_command:
+            reboot = f"({last_command}) >/dev/null 2>&1; {reboot}"
+        job = (self.node, _listed(guests), str(round(seconds)), reboot)
         await self._call("begin", boot_id, *job, str(votes.count), _listed(votes.absent), str(votes.qdevice))
 
     async def progress(self) -> Progress:

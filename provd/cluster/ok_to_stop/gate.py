@@ -50,6 +50,7 @@ SAVE_CLUSTER = "save_cluster"
 PURPOSES = {
     Kind.UPDATE: Purpose.RESTART,
     Kind.RESTART: Purpose.RESTART,
+    Kind.REHEARSAL: Purpose.RESTART,
     Kind.MAINTENANCE: Purpose.MAINTENANCE,
     Kind.REBUILD: Purpose.REBUILD,
     Kind.MOVE: Purpose.REBUILD,

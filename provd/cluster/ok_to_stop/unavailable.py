@@ -15,7 +15,7 @@ from provd.store.guests import final_backup, guest_progress
 from provd.store.recovery import failback
 from provd.store.updates import pending
 
-ONE_AT_A_TIME = (Kind.UPDATE, Kind.RESTART, Kind.MAINTENANCE, Kind.RETURN, Kind.MOVE)
+ONE_AT_A_TIME = (Kind.UPDATE, Kind.RESTART, Kind.MAINTENANCE, Kind.RETURN, Kind.MOVE, Kind.REHEARSAL)
 """The operations that run one after the other. Two nodes that are drained at once would swap their guests."""
 
 WAITS_FOR_CEPH = "hold_ceph"

@@ -6,13 +6,14 @@ relay sends the installer's own list. If provd would have to guess, it asks an o
 
 from collections.abc import Callable, Iterator, Sequence
 from datetime import timedelta
+from functools import partial
 from uuid import uuid4
 
 import trio
 from attrs import Factory, evolve, frozen
 
 from provd.baremetal.installer.disk_setup import serial_filter
-from provd.baremetal.installer.reports import UdevInfo, parse_live_info
+from provd.baremetal.installer.reports import LiveInfo, UdevInfo, parse_live_info
 from provd.baremetal.progress.deadlines import HostDeadlines
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.baremetal.hardware import Disk, hardware_name
@@ -82,9 +83,7 @@ class DiskReports:
         installer will erase.
         """
         info = parse_live_info(body)
-        disk_list = DiskList(
-            tuple(disk.disk for disk in info.disks if family(disk.device)), hardware_name(info.boot)
-        )
+        disk_list = disk_list_of(info)
         known = self.fleet.store.read(lambda db: identities.get(db, active.host.id)).known
         stored, plan = self._read(active), self.plan_of(active.host)
         # The request for the answer file decides about another machine, and about disks without a driver.
@@ -95,13 +94,7 @@ class DiskReports:
         ):
             return INSTALL
 
-        def step(before: DiskSelection) -> DiskSelection:
-            """Return the selection updated with the reported disks, boot entries and planned system."""
-            if not isinstance(plan, str):
-                system = NewSystem.of(plan, info.bios, before.chosen, before.chosen_from.disks)
-                before = evolve(before, system=system)
-            return evolve(before.after_list(disk_list), network_entries=info.network_entries)
-
+        step = partial(after_inspection, info=info, plan=plan)
         if step(stored) != stored and not self._lists.allows(active.host.id):
             return WAIT
         selection = await self._update(active, step, info.described)
@@ -238,6 +231,18 @@ class DiskReports:
             selection = await self.fleet.change(write)
             self.deadlines.update()
         return selection
+
+
+def disk_list_of(info: LiveInfo) -> DiskList:
+    return DiskList(tuple(disk.disk for disk in info.disks if family(disk.device)), hardware_name(info.boot))
+
+
+def after_inspection(before: DiskSelection, info: LiveInfo, plan: InstallPlan | str) -> DiskSelection:
+    """Return the selection updated with the reported disks, boot entries and planned system."""
+    if not isinstance(plan, str):
+        system = NewSystem.of(plan, info.bios, before.chosen, before.chosen_from.disks)
+        before = evolve(before, system=system)
+    return evolve(before.after_list(disk_list_of(info)), network_entries=info.network_entries)
 
 
 def wrong_disks(selection: DiskSelection, reported: tuple[Disk, ...]) -> CannotInstall | None:

@@ -7,9 +7,11 @@ from provd.domain.activity import Event, NewActivity
 from provd.domain.errors import CannotInstall, MachineRefused
 from provd.domain.hosts import HostId
 from provd.domain.lifecycle import State
+from provd.domain.operations import Kind
 from provd.operations.runner import Operations
 from provd.provisioning.callbacks.active_host import ActiveHost
 from provd.provisioning.callbacks.identity_check import MachineIdentity
+from provd.provisioning.callbacks.rehearsal_reports import RehearsalReports
 from provd.store import operations
 from provd.store.baremetal import installer_logs
 from provd.store.host_changes import Fleet
@@ -25,6 +27,7 @@ class InstallerLogReports:
     fleet: Fleet
     runner: Operations
     identity: MachineIdentity
+    rehearsals: RehearsalReports
     _rows: RateLimit = field(init=False, factory=lambda: RateLimit(burst=20, seconds=60))
     """Limits the activity rows, because machines can cause any number of them."""
 
@@ -42,7 +45,9 @@ class InstallerLogReports:
         await self.fleet.change(lambda change: installer_logs.put(change.db, operation.id, text))
         if (row := _progress_entry(host.id, before, log)) is not None and self._rows.allows(operation.id):
             await self.fleet.note(row)
-        if log.lacks_answer and host.state in (State.PXE_BOOTED, State.INSTALLING):
+        if log.lacks_answer and operation.kind is Kind.REHEARSAL:
+            await self.rehearsals.failed(active, f"the installer did not reach provd: {log.error}")
+        elif log.lacks_answer and host.state in (State.PXE_BOOTED, State.INSTALLING):
             await self.runner.fail(operation.id, _no_answer(host.hostname, log))
         elif log.error and host.state is State.INSTALLING:
             await self.runner.fail(operation.id, _failure(host.hostname, log))
@@ -53,7 +58,7 @@ class InstallerLogReports:
         Anyone with the host's MAC address can get the relay's token, but only one machine got the answer
         file.
         """
-        if active.host.state is State.PXE_BOOTED:
+        if active.host.state is State.PXE_BOOTED or active.operation.kind is Kind.REHEARSAL:
             return self.identity.foreign_sender(active.host, (), address) is None
         answer = self.fleet.store.read(lambda db: operations.answer(db, active.operation.id))
         is_running = active.host.state in (State.INSTALLING, State.INSTALLED)
@@ -77,12 +82,12 @@ def _no_answer(hostname: str, log: InstallerLog) -> CannotInstall:
     """Build the error for an installer that could not fetch its answer file."""
     return CannotInstall(
         f"The installer got no answer file: {log.error}",
-        evidence=[f"The installer itself has not touched any disk of {hostname}, and waits in a shell."],
+        evidence=[f"The installer itself has not touched any disk of {hostname}."],
         advice=[
             "Usual causes: the switch port forwards late, so make it an edge port (PortFast); the DHCP "
             "server did not answer; another network card got its address first, and cannot reach provd; or "
             "provd was not running.",
-            "Fix the cause, rebuild the host, and reboot the machine.",
+            "Fix the cause, and rebuild the host.",
         ],
     )
 

@@ -33,6 +33,7 @@ from provd.domain.baremetal.machine_contacts import Contact, Hop
 from provd.domain.errors import CannotInstall, Invalid, MachineRefused
 from provd.domain.hosts import CLOCK_TOLERANCE, Host, HostId, Mac
 from provd.domain.lifecycle import Boots, Fact, State
+from provd.domain.operations import Kind
 from provd.domain.text import wording
 from provd.domain.text.secrets import Secret
 from provd.domain.text.untrusted_json import one_line
@@ -48,6 +49,7 @@ from provd.provisioning.callbacks.guest_check import GuestCheck
 from provd.provisioning.callbacks.identity_check import MachineIdentity
 from provd.provisioning.callbacks.machine_tokens import MachineTokens, answer_context
 from provd.provisioning.callbacks.new_system_reports import NewSystemReports
+from provd.provisioning.callbacks.rehearsal_reports import RehearsalReports
 from provd.proxmox.context import OperationContext
 from provd.proxmox.read.node_machines import NodeMachines
 from provd.proxmox.ssh.temporary_key import KEY_LIVES
@@ -106,6 +108,7 @@ class InstallerRequests:
         """Limits the activity rows, because machines can cause any number of them."""
         self.identity = MachineIdentity(fleet, config.server.public_url, other_sender, members)
         self.disks = disks
+        self.rehearsals = RehearsalReports(fleet, disks.plan_of)
         self._parsers = trio.CapacityLimiter(1)
         """One thread parses untrusted JSON, so that any number of large bodies cannot block the daemon."""
         self.tokens = MachineTokens(fleet, seal)
@@ -137,6 +140,10 @@ class InstallerRequests:
             reason = f"the request came from the network card {sender}, which is not in {host.hostname}"
             self._log_refusal(host, f"{address} requested an answer file", reason)
             raise MachineRefused(reason)
+        if active.operation.kind is Kind.REHEARSAL:
+            if self._fleet.offers_installer(host):
+                await self.rehearsals.asked(active, machine)
+            raise MachineRefused("a rehearsal gets no answer file")
         served = self._fleet.store.read(lambda db: operations.answer(db, active.operation.id))
         if served is not None and served.machine != machine.digest:
             await self.identity.refuse_second(host, served, machine.identity, address)

@@ -13,6 +13,7 @@ from provd.domain.baremetal.machine_contacts import Contact, Hop
 from provd.domain.errors import LiveTaskFailed, MachineRefused
 from provd.domain.hosts import HostId
 from provd.domain.lifecycle import Boots, State
+from provd.domain.operations import Kind
 from provd.domain.text.secrets import Secret
 from provd.domain.text.untrusted_json import one_line
 from provd.operations.runner import Operations
@@ -21,6 +22,7 @@ from provd.provisioning.callbacks.disk_reports import ERASE, INSTALL, WAIT, Disk
 from provd.provisioning.callbacks.guest_check import GuestCheck
 from provd.provisioning.callbacks.inspection_reports import HARDWARE, InspectionReports
 from provd.provisioning.callbacks.installer_log_reports import INSTALLER_LOG, InstallerLogReports
+from provd.provisioning.callbacks.rehearsal_reports import RehearsalReports
 from provd.provisioning.callbacks.wipe_reports import WipeReports
 from provd.provisioning.progress.last_attempt import RECENT
 from provd.store import activity, hosts, operations
@@ -39,7 +41,7 @@ class Report(StrEnum):
     PROGRESS = "progress"
     INSPECTION = "inspection"
     INSPECTION_ONLY = "inspection-only"
-    """An inspection before a hardware test, which gets no order to erase."""
+    """An inspection for a hardware test or a rehearsal, which gets no order to erase."""
     INSTALLER_DISKS = "installer-disks"
     PASSED = "passed"
     GAVE_UP = "gave-up"
@@ -57,6 +59,7 @@ class LiveReports:
     wipe_reports: WipeReports
     disks: DiskReports
     log_reports: InstallerLogReports
+    rehearsals: RehearsalReports
     guests: GuestCheck
     check_state: Callable[[], Awaitable[None]]
 
@@ -89,6 +92,10 @@ class LiveReports:
             self.installer_access.stuck_live_systems.add(active.operation.id)
         else:
             self.installer_access.stuck_live_systems.discard(active.operation.id)
+        is_rehearsal = active.operation.kind is Kind.REHEARSAL
+        if is_rehearsal and kind in (Report.INSPECTION, Report.INSPECTION_ONLY):
+            await self.rehearsals.inspected(active, body)
+            return f"{INSTALL}\n"
         if kind == Report.INSPECTION_ONLY:
             order = await self.disks.inspected(active, body)
             return f"{INSTALL if order.startswith(ERASE) else order}\n"
@@ -98,11 +105,13 @@ class LiveReports:
                 order = WAIT
             return f"{order}\n"
         if udev is not None:
-            await self.disks.listed(active, udev)
+            await (self.rehearsals if is_rehearsal else self.disks).listed(active, udev)
             return "noted\n"
         text = one_line(body.decode(errors="replace"), LONGEST_REPORT)
         self.heard(Contact(mac=active.host.mac, hop=Hop.LIVE_SYSTEM, message=text))
-        if kind == Report.FAILED:
+        if kind == Report.FAILED and is_rehearsal:
+            await self.rehearsals.failed(active, text)
+        elif kind == Report.FAILED:
             await self.runner.fail(active.operation.id, LiveTaskFailed(text))
         return "noted\n"
 
@@ -134,5 +143,5 @@ class LiveReports:
         """
         for operation in self.fleet.store.read(lambda db: operations.latest(db, RECENT, host_id=host_id)):
             if hmac.compare_digest(self.installer_access.live_token(operation.id).digest(), token.digest()):
-                return not operation.active
+                return not operation.active or operation.kind is Kind.REHEARSAL
         raise MachineRefused(f"not a token of host {host_id}")

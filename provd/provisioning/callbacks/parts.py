@@ -50,13 +50,22 @@ class Callbacks:
             guests=guests,
         )
         wipes = WipeReports(fleet, requests.identity, requests.check_state)
-        logs = InstallerLogReports(fleet, operations, requests.identity)
+        logs = InstallerLogReports(fleet, operations, requests.identity, requests.rehearsals)
         return cls(
             boot_scripts=BootScripts(
                 config, server_types, fleet, baremetal.tool_starter, installer_access, heard, disks
             ),
             installer_requests=requests,
             live_reports=LiveReports(
-                fleet, operations, installer_access, heard, wipes, disks, logs, guests, requests.check_state
+                fleet,
+                operations,
+                installer_access,
+                heard,
+                wipes,
+                disks,
+                logs,
+                requests.rehearsals,
+                guests,
+                requests.check_state,
             ),
         )

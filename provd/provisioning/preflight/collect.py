@@ -37,7 +37,7 @@ from provd.proxmox.access import ClusterAccess
 from provd.proxmox.api.client import LoginRefused
 from provd.proxmox.read.machine import Machine
 from provd.proxmox.read.node_machines import NodeMachines
-from provd.store import hosts, images, operations
+from provd.store import hosts, images, operations, unfinished_steps
 from provd.store.baremetal import boot_consents, hardware
 from provd.store.cluster import nodes as stored_nodes
 from provd.store.database import Db, Store, now
@@ -246,6 +246,7 @@ class Preflight:
             image_processor=self._image_processor(image),
             public_url=self._config.server.public_url,
             ssh=self._config.ssh,
+            awaits_old_system=unfinished_steps.RETURN_OLD_SYSTEM in unfinished_steps.steps(db, host_id),
             network_confirmed=self._config.network_confirmed,
             accepted_boot_doubts=boot_consents.of(db, host),
             has_network_booted=hosts.has_network_booted(db, host.mac),

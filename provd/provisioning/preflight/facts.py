@@ -189,6 +189,8 @@ class Facts(StopFacts):
     boot_mode: BootMode = BootMode.PLAIN
     public_url: str
     """Where the installer sends its report."""
+    awaits_old_system: bool = False
+    """Whether an earlier rebuild has ended before its answer file, and the old system is not back."""
     network_confirmed: bool = True
     accepted_boot_doubts: frozenset[str] = frozenset()
     """The doubts about the host's PXE boot that the owner has accepted in earlier rebuilds."""

@@ -37,6 +37,7 @@ from provd.provisioning.preflight.checks import (
     replication,
     restore,
     secure_boot,
+    way_back,
     workload,
 )
 from provd.provisioning.preflight.facts import Facts
@@ -95,6 +96,7 @@ CHECKS: tuple[Callable[[Facts], Check | None], ...] = (
     reachability.bond,
     reachability.ssh,
     installation.power,
+    way_back.way_back,
     # Can it join again?
     quorum.joining,
     ha_at_join.ha_at_join,

@@ -100,6 +100,10 @@ def last_attempt(db: Db, host_id: HostId) -> Attempt | None:
     return Attempt(operation=own[-1], passed=passed(lines))
 
 
+def has_fetched_script(db: Db, operation_id: OperationId) -> bool:
+    return activity.has_in(db, operation_id, [Event.HOST_SCRIPT_FETCHED, Event(f"boot.{Hop.SCRIPT}")])
+
+
 def describe_boot(db: Db, operation_id: OperationId) -> str:
     """Return a sentence about the furthest step of the operation's PXE boots."""
     lines = [line for line in activity.milestones(db, operation_id, EVENTS) if line.event in EVENTS]

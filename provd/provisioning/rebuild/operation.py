@@ -33,6 +33,7 @@ from provd.store import hosts, images, operations
 from provd.store.baremetal import boot_consents, disk_selections, first_networks, identities, manual_installs
 from provd.store.cluster import created_cluster, departures, node_machines, rejoins, safeguards
 from provd.store.host_changes import Change
+from provd.store.images import Image
 from provd.store.updates import pending
 
 
@@ -96,7 +97,7 @@ def _prepare_installer(
     if options.first_network is not None:
         first_networks.put(change.db, operation.id, options.first_network)
     if not services.config.proxmox.installer_url:
-        _choose_image(change, host, operation, services[HostProfiles].server_types.product_of(host))
+        choose_image(change, host, operation, services[HostProfiles].server_types.product_of(host))
 
 
 def _require_key_and_image(context: Context) -> None:
@@ -170,7 +171,7 @@ def _record_overridden(change: Change, host: Host, operation: Operation, checks:
     )
 
 
-def _choose_image(change: Change, host: Host, operation: Operation, product: Product) -> None:
+def choose_image(change: Change, host: Host, operation: Operation, product: Product) -> Image:
     """Fix the product's current default image for this operation, even if the default changes later.
 
     It logs a warning if the host has too little memory for it. Raises `Conflict` if there is no image.
@@ -193,6 +194,7 @@ def _choose_image(change: Change, host: Host, operation: Operation, product: Pro
                 host_id=host.id,
             )
         )
+    return image
 
 
 REBUILD = Definition(

@@ -216,6 +216,11 @@ def boot_entry_command(mac: Mac) -> str:
     return shell(_NETWORK_ENTRY + '[ -n "$entry" ]', "", mac.text.replace(":", ""))
 
 
+def pxe_once_command(mac: Mac) -> str:
+    """Return the command that selects a PXE boot from this NIC for the next start, if UEFI has that entry."""
+    return shell(_BOOT_FROM_NETWORK, "", mac.text.replace(":", ""))
+
+
 def pxe_reboot_command(mac: Mac) -> str:
     """Return the command that reboots the machine after a moment.
 

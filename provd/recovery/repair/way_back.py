@@ -124,7 +124,9 @@ CATCH_UP = Step(
     name="catch_up_old_system",
     title="Prepare its old system for today's cluster",
     do=_catch_up,
-    when=lambda situation: _is_by_owner(situation) and RETURN_OLD_SYSTEM.name in situation.unfinished,
+    when=lambda situation: (
+        _is_by_owner(situation) and unfinished_steps.RETURN_OLD_SYSTEM in situation.unfinished
+    ),
 )
 MARK_READY = Step(
     name="mark_ready",

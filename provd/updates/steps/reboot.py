@@ -1,6 +1,6 @@
 """Reboots a node, waits for it, and checks its kernel. The node keeps its entry in the cluster."""
 
-from collections.abc import Iterator
+from collections.abc import Awaitable, Callable, Iterator
 from contextlib import suppress
 from functools import partial
 
@@ -14,6 +14,7 @@ from provd.cluster.ok_to_stop.gate import Gate
 from provd.domain.activity import Event, Level
 from provd.domain.baremetal.power import PowerAction, PowerFailed, PowerState
 from provd.domain.errors import ClusterFailed, DeadlinePassed, HostKeyMismatch
+from provd.domain.operations import Kind
 from provd.domain.text.wording import duration
 from provd.domain.updates.packages import Running
 from provd.host_os.apt import run as apt
@@ -44,11 +45,14 @@ async def has_restarted(context: Context, before: Running) -> bool:
     return (await restart_of(context).progress()).boot_id != before.boot_id
 
 
-async def _restart(context: Context) -> None:
+async def request_reboot(
+    context: Context, prepare_boot: Callable[[Context], Awaitable[str]] | None = None
+) -> None:
     """Wait until the node is ok to stop, set up the trial of its kernel, and request its reboot.
 
     If the operator has allowed it, the remaining guests are shut down first. A repeated call requests no
-    second reboot. The operation holds the membership lock until the node is verified.
+    second reboot. The operation holds the membership lock until the node is verified. `prepare_boot` runs
+    after the gate, and returns a command for the node to run right before its reboot.
     """
     node, restart = context.node, restart_of(context)
     if (before := update_progress(context).before_restart) is not None:  # provd was restarted.
@@ -69,13 +73,14 @@ async def _restart(context: Context) -> None:
         context, begin, also=apt_obstacle, seconds=prepare.READY_SECONDS
     )
     await _arm(context)
+    last_command = await prepare_boot(context) if prepare_boot is not None else ""
     guests = frozenset[int]()
     if update_progress(context).shut_down_guests:
         guests = await shutdown.mark_start_unfinished(context, await restart.running_guests())
     first = f"shutting down {', '.join(map(str, sorted(guests)))}, then " if guests else ""
     await context.report(Event.HOST_RESTARTED, f"{first}rebooting {node}")
     with suppress(ClusterFailed):  # The restart can end the connection. The next step sees whether it did.
-        await restart.begin(running.boot_id, guests, SHUTDOWN_SECONDS, passed.votes)
+        await restart.begin(running.boot_id, guests, SHUTDOWN_SECONDS, passed.votes, last_command)
 
 
 async def _arm(context: Context) -> None:
@@ -235,7 +240,10 @@ def _console_advice(context: Context) -> Iterator[str]:
         yield f"Reset it at its console, and choose kernel {progress.old_kernel} in the boot menu."
     if context.plans("disarm_ha"):
         yield "Until it is back, the other nodes have no quorum, and cannot start guests."
-    yield f"Then {context.operation.noun} it again, or repair it."
+    if context.operation.kind is Kind.REHEARSAL:
+        yield "Start it from its disk, and then repair it."
+    else:
+        yield f"Then {context.operation.noun} it again, or repair it."
 
 
 async def _check_kernel(context: Context) -> str:
@@ -275,7 +283,7 @@ async def _check_kernel(context: Context) -> str:
 RESTART_NODE = Step(
     name="restart_member",
     title="Reboot it when the cluster can do without it",
-    do=_restart,
+    do=request_reboot,
     is_irreversible=True,
     undo=Undo(_undo_restart, OFFLINE_SECONDS + 5, if_skipped=_restart_if_skipped),
     on_cancel=_restart_on_cancel,

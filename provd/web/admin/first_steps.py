@@ -192,7 +192,7 @@ def _is_in_use(db: Db) -> bool:
     """Whether somebody has done more with provd than import nodes, inspect machines and run self-tests."""
     latest = operations.latest(db, RECENT_OPERATIONS)
     if len(latest) == RECENT_OPERATIONS or any(
-        operation.kind not in (Kind.INSPECTION, Kind.SELFTEST) for operation in latest
+        operation.kind not in (Kind.INSPECTION, Kind.SELFTEST, Kind.REHEARSAL) for operation in latest
     ):
         return True
     return any(

@@ -20,7 +20,7 @@ from provd.provisioning.progress.last_attempt import last_attempt
 from provd.provisioning.rebuild.steps.join import has_joined
 from provd.status.hosts import delay_of, displayed_host, lacks_password, needs_password
 from provd.store import activity, inventory_outbox, operations
-from provd.store.baremetal import hardware, identities
+from provd.store.baremetal import hardware, identities, rehearsals
 from provd.store.cluster import node_machines, way_back
 from provd.store.database import Db
 from provd.store.host_os import config_backup
@@ -31,7 +31,7 @@ from provd.web.hosts.host_status import Facts, blocked_actions, status_line
 from provd.web.hosts.host_views import single_host_view
 from provd.web.hosts.machine_questions import undecided_machines
 from provd.web.hosts.running_system import running_system
-from provd.web.json_views import View, activity_view, operation_view
+from provd.web.json_views import View, activity_view, operation_view, rfc3339
 from provd.web.operations.unfinished_steps import unfinished_steps_view
 from provd.web.provisioning.boot_progress import trail_view
 from provd.web.provisioning.remove import ends_replacement, removal_warnings
@@ -101,6 +101,9 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             has_joined=facts.has_joined,
             note=summary.why or ("" if is_reason else note),
             late=late,
+            installer_reached_at=rfc3339(reached)
+            if (reached := read(lambda db: rehearsals.installer_reached_at(db, host)))
+            else None,
             system=system,
             can_inspect=read(parts.baremetal.installer_access.find_live_image) is not None,
             can_drain=parts.proxmox.access.credentials.key is not None,

@@ -5,6 +5,7 @@ from quart import Blueprint, Response, request
 from provd.domain.activity import Level
 from provd.domain.errors import NotFound
 from provd.domain.hosts import OperationId
+from provd.domain.operations import Kind
 from provd.domain.updates.results import RECORDED_KINDS
 from provd.parts import Parts
 from provd.provisioning.progress.delays import ON_TIME
@@ -18,6 +19,7 @@ from provd.web.hosts.machine_questions import undecided_machines
 from provd.web.hosts.running_system import running_system
 from provd.web.json_views import activity_view, operation_view
 from provd.web.operations.operation_status import progress
+from provd.web.provisioning.rehearsal import rehearsal_view
 from provd.web.provisioning.wipe import certificate_of
 from provd.web.rendering import Pages
 
@@ -49,6 +51,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             update_result=read(lambda db: results.of(db, operation.id))
             if operation.kind in RECORDED_KINDS and not operation.active
             else None,
+            rehearsal=rehearsal_view(parts, operation.id) if operation.kind is Kind.REHEARSAL else None,
             machines=undecided_machines(parts, host.id) if host is not None and operation.active else (),
             erases=operation.active and parts.sequencer.will_erase(operation),
             host=single_host_view(parts, host) if host is not None else None,

@@ -599,7 +599,13 @@ class Selftest(Scenario):
         assert (self.world.rows(last), self.machine.wipes()) == ([("done",)], 0)
 
 
+class Rehearsal(Restart):
+    async def start(self):
+        await self.post("rehearse", SHUT_DOWN)
+
+
 SCENARIOS = {
+    Kind.REHEARSAL: Rehearsal,
     Kind.REBUILD: RebuildWithSitter,
     Kind.REJOIN: Rejoin,
     Kind.REPLACE: Replace,

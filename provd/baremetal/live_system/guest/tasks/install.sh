@@ -1,6 +1,7 @@
 # Inspect the machine, download the installer's ISO, check it, and start the installer.
 # Variables: `iso` is its URL, `size` and `sha256` those of the prepared ISO, in which the installer's settings
 # start at sector `mode_sector`. The settings of this installation replace /placeholder there.
+# With `rehearsal`, the kernel lets nothing write to a disk.
 
 . /inspect.sh
 
@@ -12,7 +13,17 @@ checksum() {
     } 2>/dev/null | sha256sum | cut -d ' ' -f 1
 }
 
-inspect
+if [ -z "$rehearsal" ]; then
+    inspect
+else
+    inspect read-only
+    # The installer's udev activates each volume group, and a thin pool then writes to its metadata.
+    for disk in $(list_disks); do
+        blockdev --setro "/dev/$disk" && continue
+        report failed "cannot make /dev/$disk read-only"
+        restart "cannot make /dev/$disk read-only"
+    done
+fi
 
 damaged=0
 for delay in 5 10 15 20 25; do

@@ -1,0 +1,128 @@
+"""Checks the request for a rehearsal, and starts it."""
+
+from collections.abc import Iterator
+from typing import Annotated
+
+from attrs import asdict, evolve, frozen
+
+from provd.domain.baremetal.rehearsal import Rehearsal
+from provd.domain.checks import Check, Result, impossible, ok, warning
+from provd.domain.disks.names import parse_disk
+from provd.domain.guests.infrastructure_guests import NETWORK
+from provd.domain.hosts import HostId
+from provd.domain.operations import Kind, Operation
+from provd.domain.provisioning.boot_mode import BootMode
+from provd.domain.text.wording import listed
+from provd.domain.updates.packages import Outlook
+from provd.operations.runner import Operations
+from provd.provisioning.preflight.checks import (
+    cluster,
+    image,
+    installation,
+    membership,
+    network,
+    processor,
+    secure_boot,
+)
+from provd.provisioning.preflight.facts import Facts
+from provd.provisioning.preflight.run import PreflightReport
+from provd.rehearsal.options import RehearsalOptions
+from provd.updates.checks import GuestChoice, NodeChecks
+from provd.updates.options import UpdateOptions
+from provd.updates.start import GuestRequest, options_of
+
+_REQUIRED = (
+    installation.not_busy,
+    installation.protection,
+    membership.machine,
+    cluster.reached,
+    image.image,
+    processor.processor,
+    installation.network_boot,
+    secure_boot.secure_boot,
+    installation.plan,
+)
+_TRIED = (image.download, installation.memory_size, installation.kernel_arguments, network.nic)
+"""The checks of a rebuild that only warn, because a rehearsal shows whether they are right."""
+
+
+@frozen(kw_only=True)
+class RehearsalRequest(GuestRequest):
+    disks: tuple[Annotated[str, parse_disk], ...] = ()
+    """Look for these disks instead of the configured ones."""
+
+
+@frozen(eq=False)
+class RehearsalStarter:
+    checks: NodeChecks
+    operations: Operations
+
+    async def check(
+        self, host_id: HostId, request: RehearsalRequest
+    ) -> tuple[PreflightReport, RehearsalOptions]:
+        """Check whether the machine can boot the installer, and for a node whether it can reboot."""
+        facts = await self.checks.preflight.collect(host_id, None, disks=request.disks)
+        checks = [
+            *filter(None, (check(facts) for check in _REQUIRED)),
+            *map(_as_warning, filter(None, (check(facts) for check in _TRIED))),
+            _way_back(facts),
+        ]
+        reboot, outlook = UpdateOptions(), Outlook()
+        if facts.member is not None and facts.busy is None:
+            choice = GuestChoice(
+                restart_guests=request.restart_guests, shut_down_guests=request.shut_down_guests
+            )
+            node = await self.checks.restart(host_id, choice)
+            reboot, outlook = options_of(node, drain=node.drains, restart=True), node.report.outlook
+            checks += [*node.report.checks, *self._needed_guests(facts, outlook)]
+        report = PreflightReport(
+            host_id=host_id,
+            hostname=facts.name,
+            at=facts.at,
+            checks=tuple(evolve(check, final=check.blocks) for check in checks),
+            participle="rehearsed",
+            outlook=outlook,
+        )
+        rehearsal = Rehearsal(
+            mac=facts.host.mac,
+            image="that of proxmox.installer_url",
+            can_reboot=facts.boot_mode is not BootMode.PLAIN,
+            disks=facts.disk_selection,
+        )
+        return report, RehearsalOptions(
+            **asdict(reboot, recurse=False), rehearsal=rehearsal, needs=facts.needs
+        )
+
+    async def start(self, host_id: HostId, request: RehearsalRequest, by: str) -> Operation:
+        """Run the checks, and start the rehearsal. Raises `BlockedByChecks`."""
+        report, options = await self.check(host_id, request)
+        report.raise_if_blocked()
+        return await self.operations.start(host_id, Kind.REHEARSAL, by, options)
+
+    def _needed_guests(self, facts: Facts, outlook: Outlook) -> Iterator[Check]:
+        """Yield a check if the PXE boot needs a guest that is off meanwhile."""
+        own = self.checks.pending.connection.own_guest.last
+        if own is not None and any(guest.vmid == own.vmid for guest in outlook.shut_down):
+            message = f"provd runs in {own.label}, so it would be off while {facts.name} boots."
+            yield impossible("boot server", message, advice="Move provd to another node or machine first.")
+        servers = {server.vmid for server in facts.servers().all if server.role in NETWORK}
+        if names := [guest.label for guest in outlook.shut_down if guest.vmid in servers]:
+            message = f"PXE boot needs a DHCP server, but provd shuts down {listed(names)}."
+            yield warning("dhcp", message, advice="Go on only if another machine hands out addresses.")
+
+
+def _as_warning(check: Check) -> Check:
+    return evolve(check, result=Result.WARNING, final=False) if check.blocks else check
+
+
+def _way_back(facts: Facts) -> Check:
+    if facts.boot_mode is not BootMode.PLAIN:
+        return ok(
+            "way back", f"provd reboots {facts.name} from the installer. If its boot hangs, you reset it."
+        )
+    return warning(
+        "way back",
+        f"provd cannot reboot {facts.name} from the installer, because it has no program of its own there.",
+        advice="Be ready to press its reset button. An ISO from `proxmox.installer_url` must get its answer "
+        "file from this provd: with another source, it would install.",
+    )

@@ -1,0 +1,109 @@
+"""The API for the rehearsal of a rebuild."""
+
+from collections.abc import Sequence
+from typing import Annotated, TypedDict
+
+from quart import Blueprint, Response, g
+
+from provd.domain.checks import CheckView, Result, checks_view
+from provd.domain.hosts import HostId, OperationId
+from provd.domain.text.wording import listed
+from provd.parts import Parts
+from provd.provisioning.preflight.run import PreflightReport
+from provd.rehearsal.start import RehearsalRequest
+from provd.store.baremetal import rehearsals
+from provd.web.http.endpoints import Accepted, endpoint
+from provd.web.json_views import OperationView, Time, operation_view, rfc3339
+from provd.web.rendering import fragment, wants_fragment
+
+
+class RehearsalCheckView(TypedDict):
+    host_id: HostId
+    hostname: str
+    verdict: Result
+    """`blocked`, `warning` or `ok`."""
+    message: str
+    checks: Sequence[CheckView]
+    summary: str
+    """For people: what happens, and which guests are interrupted."""
+
+
+class RehearsalFinding(TypedDict):
+    title: str
+    text: str
+
+
+class RehearsalView(TypedDict):
+    reached_installer_at: Time | None
+    """When the installer has asked for its answer file."""
+    problem: str | None
+    """Why a rebuild would fail."""
+    findings: Sequence[RehearsalFinding]
+    """The loader, network card, image and disks, and what is not proven. Empty until the boot is over."""
+
+
+def rehearsal_view(parts: Parts, operation_id: OperationId) -> RehearsalView:
+    """Return the result of a rehearsal. Raises `NotFound` for any other operation."""
+    record = parts.store.read(lambda db: rehearsals.get(db, operation_id))
+    findings = record.findings if record.has_result else {}
+    return {
+        "reached_installer_at": rfc3339(record.asked_at) if record.asked_at else None,
+        "problem": record.problem or None,
+        "findings": [{"title": title, "text": text} for title, text in findings.items()],
+    }
+
+
+def _check_view(report: PreflightReport) -> RehearsalCheckView:
+    outlook = report.outlook
+    sentences = [f"{report.hostname} boots the installer, which gets no answer file. No disk is erased."]
+    if outlook.restarts:
+        sentences.append("For the cluster, that is a reboot.")
+    for effect, guests in (
+        ("restart twice", outlook.moved_with_restart),
+        ("are off meanwhile", outlook.shut_down),
+    ):
+        if guests:
+            sentences.append(
+                f"These guests {effect}: {listed([guest.label for guest in guests], len(guests))}."
+            )
+    return {
+        "host_id": report.host_id,
+        "hostname": report.hostname,
+        "verdict": report.verdict,
+        "message": report.message,
+        "checks": checks_view(report.checks),
+        "summary": " ".join(sentences),
+    }
+
+
+def blueprint(parts: Parts) -> Blueprint:
+    """Return the API routes that start a rehearsal and show its result."""
+    api = Blueprint("rehearsals", __name__, url_prefix="/api")
+
+    @api.post("/hosts/<id:host_id>/rehearse")
+    @endpoint
+    async def rehearse_rebuild(
+        host_id: HostId,
+        body: RehearsalRequest,
+        *,
+        dry_run: Annotated[bool, "Only check whether a rehearsal is possible."] = False,
+    ) -> Accepted[OperationView] | RehearsalCheckView | Response:
+        """Boot the installer on a host, give it no answer file, and bring the host back. Erases nothing."""
+        if not dry_run:
+            operation = await parts.rehearsal_starter.start(host_id, body, g.actor)
+            return Accepted(operation_view(operation), f"/api/operations/{operation.id}")
+        report, _ = await parts.rehearsal_starter.check(host_id, body)
+        view = _check_view(report)
+        return (
+            fragment("cluster/update-checks.html", checked=[view], kind="rehearsal")
+            if wants_fragment()
+            else view
+        )
+
+    @api.get("/operations/<id:operation_id>/rehearsal")
+    @endpoint
+    async def show_rehearsal(operation_id: OperationId) -> RehearsalView:
+        """Show what a rehearsal has found."""
+        return rehearsal_view(parts, operation_id)
+
+    return api

@@ -1,0 +1,204 @@
+"""What else can happen between the reboot of a node and its answer file, or its return."""
+
+import re
+import secrets
+
+import pytest
+import trio
+
+from deploy.lab.cluster.machine import Machine as PveRoot
+from deploy.lab.cluster.machine import environment_of
+from deploy.lab.cluster.state import Guest
+from deploy.lab.machine.faults import Faults
+from deploy.lab.machine.machine import Phase
+from deploy.lab.runtime import SIMULATOR
+from endtoend.long_waits import skipping_waits
+from endtoend.rebuild.failed_boots import HOST, NAME, hanging, node_of
+from endtoend.updates.small_clusters import running
+from provd.domain.activity import Event
+
+pytestmark = pytest.mark.simulated
+
+
+async def in_old_system(node):
+    operation = await node.rebuild("firmware")
+    await node.world.reported(operation, Event.HOST_OLD_SYSTEM_BOOTED)
+    await node.until(Phase.IDLE)
+    return operation
+
+
+async def type_at_console(node, line):
+    root = node.machine.root
+    with node.world.judge.while_owner_types():
+        await trio.run_process(["sh", "-c", line.replace(" /etc", f" {root}/etc")], env=environment_of(root))
+
+
+@pytest.mark.parametrize("size", [1, 2])
+async def test_the_owner_chooses_pxe_by_hand_after_the_old_system_has_come_up(tmp_path, size):
+    async with node_of(tmp_path, size, ha=True) as node:
+        operation = await in_old_system(node)
+        assert NAME in node.world.member_states()
+        await node.press_reset()
+        assert (await node.world.until_over(operation))["outcome"] == "done"
+        assert node.machine.wipes() == 1
+        assert 101 in running(node.world)
+        assert await node.unfinished() == {}
+        assert not list(node.machine.root.glob("etc/systemd/system/*/provd-rebuild.conf"))
+
+
+@pytest.mark.parametrize("size", [1, 2])
+async def test_the_console_commands_of_the_plan_bring_the_node_back_and_end_the_rebuild(tmp_path, size):
+    async with node_of(tmp_path, size) as node:
+        plan = await node.world.call("POST", f"{HOST}/rebuild?dry_run=true", {"back_up_guests": True})
+        [advice] = [check["advice"] for check in plan["checks"] if check["name"] == "way back"]
+        operation = await in_old_system(node)
+        await node.world.kill()
+        await type_at_console(node, re.findall("`(.*?)`", advice)[0])
+        await type_at_console(node, "pct start 101")
+        assert all(node.world.member_states().values())
+        await node.world.start()
+        assert (await node.world.until_over(operation))["outcome"] == "failed"
+        await node.until_repaired()
+        await node.assert_unchanged()
+
+
+async def test_a_guest_that_the_owner_starts_on_the_only_node_ends_the_rebuild(tmp_path):
+    async with node_of(tmp_path, 1) as node:
+        operation = await in_old_system(node)
+        await type_at_console(node, "pct start 101")
+        assert "started after its backup" in (await node.world.until_over(operation))["cause"]
+        await node.until_repaired()
+        await node.assert_unchanged()
+
+
+async def test_guests_that_may_have_run_while_provd_was_down_are_not_erased(tmp_path):
+    async with node_of(tmp_path, 1) as node:
+        operation = await in_old_system(node)
+        await node.world.kill()
+        await type_at_console(node, "pct start 101")
+        await SIMULATOR.get().skip(200)
+        await node.press_reset()
+        await node.world.start()
+        assert (await node.world.until_over(operation))["outcome"] == "failed"
+        await node.until_repaired()
+        await node.assert_unchanged()
+
+
+@pytest.mark.parametrize("has_ended", [False, True])
+async def test_the_other_node_of_two_gets_its_quorum_again_after_its_own_reboot(tmp_path, has_ended):
+    async with node_of(tmp_path, 2, ha=True) as node:
+        world, operation = node.world, await hanging(node)
+        if has_ended:
+            await node.cancel(operation)
+        await world.member_down("pve1")
+        await world.member_up("pve1")
+        await world.reported(operation, Event.CLUSTER_EXPECTED_VOTES, "provd ran")
+        assert world.cluster.read().quorate
+
+
+async def lose_node(world):
+    await world.member_down("pve2")
+
+
+async def lose_backup(world):
+    with world.cluster.edit() as state:
+        state.storages[-1].backups.clear()
+
+
+@pytest.mark.parametrize(("loss", "cause"), [(lose_node, "pve2 went offline"), (lose_backup, "are gone")])
+async def test_a_loss_during_the_boot_withholds_the_answer_file(tmp_path, loss, cause):
+    async with node_of(tmp_path, 3) as node:
+        operation = await hanging(node)
+        await loss(node.world)
+        await node.press_reset()
+        assert cause in (await node.world.until_over(operation))["cause"]
+        await node.world.reported({"id": operation["id"] + 1}, Event.CLUSTER_SERVICES_ENABLED)
+        assert node.world.cluster.read().quorate
+        assert node.machine.wipes() == 0
+
+
+def change_membership(world, state):
+    state.config_version += 1
+
+
+def change_key(world, state):
+    key = secrets.token_bytes(256)
+    for file in (
+        world.cluster.directory / "authkey",
+        *world.cluster.directory.glob("members/*/etc/corosync/authkey"),
+    ):
+        file.unlink()
+        file.write_bytes(key)
+
+
+def change_guests(world, state):
+    state.guests.append(Guest(vmid=103, node=NAME, status="stopped"))
+
+
+def change_jobs(world, state):
+    state.replication.clear()
+
+
+@pytest.mark.parametrize("change", [change_membership, change_key, change_guests, change_jobs])
+async def test_after_a_change_only_a_repair_brings_the_old_system_back(tmp_path, change):
+    async with node_of(tmp_path, 3) as node:
+        world, operation = node.world, await hanging(node)
+        await node.cancel(operation)
+        with world.cluster.edit() as state:
+            change(world, state)
+        await node.press_reset()
+        await world.reported(operation, Event.HOST_OLD_SYSTEM_WAITS, "provd host repair pve3")
+        assert not world.member_states()[NAME]
+        repair = await node.repair()
+        assert repair["outcome"] == "done", repair["detail"]
+        assert world.member_states()[NAME]
+        assert running(world) == {100, 101, 102}
+        assert (await world.call("GET", HOST))["state"] == "ready"
+
+
+async def test_after_a_later_operation_only_a_repair_brings_the_old_system_back(tmp_path):
+    async with node_of(tmp_path, 3) as node:
+        await node.cancel(operation := await hanging(node))
+        refusal = await node.world.call("POST", f"{HOST}/rebuild", {}, expect=409)
+        assert "way back" in [check["name"] for check in refusal["checks"]]
+        await node.cancel(await node.world.call("POST", f"{HOST}/repair", expect=202))
+        await node.press_reset()
+        await node.world.reported(operation, Event.HOST_OLD_SYSTEM_WAITS)
+        await node.until(Phase.IDLE)
+        assert (await node.repair())["outcome"] == "done"
+        await node.assert_unchanged()
+
+
+async def test_another_attempt_takes_new_backups(tmp_path):
+    async with node_of(tmp_path, 2) as node:
+        await node.rebuild("memory")
+        await node.until_repaired()
+        backups = len(node.world.cluster.read().storages[-1].backups)
+        operation = await node.rebuild("memory")
+        node.machine.faults = Faults()
+        assert (await node.world.until_over(operation))["outcome"] == "done"
+        assert len(node.world.cluster.read().storages[-1].backups) == backups + 1
+        assert node.world.rows("SELECT * FROM ways_back") == []
+
+
+async def test_services_of_ha_that_the_owner_had_disabled_stay_so(tmp_path):
+    async with node_of(tmp_path, 3) as node:
+        await type_at_console(node, "systemctl disable --now pve-ha-lrm pve-ha-crm")
+        await node.rebuild("memory")
+        await node.until_repaired()
+        assert sorted(PveRoot(node.machine.root).read().disabled_units) == ["pve-ha-crm", "pve-ha-lrm"]
+
+
+async def test_the_removal_is_tried_again_until_the_cluster_accepts_it(tmp_path):
+    async with node_of(tmp_path, 3) as node:
+        world, operation = node.world, await hanging(node)
+        with world.cluster.edit() as state:
+            state.lock_held_until = float("inf")
+        await node.press_reset()
+        await world.until({"id": 1}, "first_boot")
+        world.patience = 1000
+        async with skipping_waits(world):
+            await world.reported(operation, Event.CLUSTER_REMOVAL_WAITS, "keeps trying")
+        with world.cluster.edit() as state:
+            state.lock_held_until = 0
+        assert (await world.until_over(operation))["outcome"] == "done"
