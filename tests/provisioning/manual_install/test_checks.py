@@ -74,7 +74,7 @@ def test_only_the_unfinished_return_of_a_last_node_may_have_a_cluster():
 
 
 @pytest.mark.parametrize(
-    ("release", "result"), [((8, 4), "final"), ((9, 0), "warning"), ((9, 1), "ok"), ((10, 0), "blocked")]
+    ("release", "result"), [((8, 4), "final"), ((9, 0), "warning"), ((9, 2), "ok"), ((10, 0), "blocked")]
 )
 def test_its_release_is_compared_with_the_cluster(release, result):
     assert verdict(checks.release(GOOD, target(release=release))) == result

@@ -102,7 +102,7 @@ def cluster(count: int, *offline: int, **changes: Any) -> Cluster:
 SURVEY = Survey(
     at=NOW,
     asked="pve1 (10.0.0.1)",
-    release="9.1.4",
+    release="9.2.2",
     cluster=cluster(5),
     guests=(Guest(vmid=100, kind="qemu", node="pve1", name="web", status="running"),),
     ha_services=(HaService(sid="vm:100", node="pve1", state="started"),),
@@ -112,7 +112,7 @@ SURVEY = Survey(
     storages=(Storage(id="local", kind="dir"),),
     ceph_nodes=frozenset(),
     certificates=(Certificate(node="pve1", fingerprint="AA:BB", not_after=NOW + timedelta(days=700)),),
-    releases={f"pve{number}": "9.1.4" for number in range(1, 6)},
+    releases={f"pve{number}": "9.2.2" for number in range(1, 6)},
 )
 JOB = ReplicationJob(id="100-0", guest=100, source="pve1", target="pve3")
 GOOD = Facts(
@@ -419,7 +419,15 @@ CASES: list[tuple[str, Facts, Result | str, str]] = [
     ("release", seen(releases={"pve1": "8.4.1", "pve3": "9.1"}), WARNING, "pve1 8.4.1"),
     ("release", seen(releases={"pve1": "8.4.1"}), WARNING, "To upgrade the cluster to Proxmox VE 9"),
     ("release", evolve(GOOD, image="8.4-1"), WARNING, "Import an image of Proxmox VE 9"),
-    ("release", seen(releases={"pve1": "8.4.1", "pve2": "9.1"}), OK, "9.2-1"),
+    ("release", seen(releases={"pve1": "8.4.1", "pve2": "9.2"}), OK, "9.2-1"),
+    (
+        "release",
+        seen(releases={"pve1": "9.0.3", "pve2": "9.1", "pve3": "9.2"}),
+        WARNING,
+        "provd cluster update",
+    ),
+    ("release", seen(releases={"pve1": "9.10.1"}), OK, "9.2-1"),
+    ("release", seen(releases={"pve3": "9.0.3"}), OK, "only node"),
     ("release", evolve(GOOD, image=ExternalInstaller("http://x/")), WARNING, ""),
     ("release", seen(releases={"pve1": "strange"}), WARNING, "9.2-1"),
     ("release", seen(unseen={"releases": "595"}), WARNING, "9.2-1"),

@@ -8,6 +8,7 @@ from provd.cluster.ok_to_stop.facts import AUDITOR
 from provd.cluster.ok_to_stop.quorum import reinstall_only_node
 from provd.domain.checks import Check, blocked, impossible, ok, unknown, warning
 from provd.domain.cluster.cluster import CREATE_CLUSTER_FIRST, FIELDS, NOT_IN_CLUSTER, Survey
+from provd.domain.errors import Invalid
 from provd.provisioning.preflight.facts import Facts, listed
 
 
@@ -155,7 +156,7 @@ def certificate(facts: Facts) -> Check | None:
 
 
 def release(facts: Facts) -> Check | None:
-    """Warn if the image has another major release of Proxmox VE than the other nodes, or that is unknown.
+    """Warn if the image is newer than the other nodes, has an older major release, or that is unknown.
 
     The nodes of one cluster should have one major release (pvecm(1)).
     """
@@ -179,6 +180,11 @@ def release(facts: Facts) -> Check | None:
             f"To upgrade the cluster to Proxmox VE {new}, continue, and rebuild each other node too, as "
             f"`provd cluster rebuild` does. Otherwise import {stay}"
         )
+    elif all(_is_older(version, facts.image) for version in others.values()):
+        if all(map(facts.is_this_host, others)):
+            return ok("release", f"The only node gets the newer Proxmox VE {facts.image}.", evidence)
+        age = "newer"
+        advice = "Update the cluster first with `provd cluster update`, or use an image of its release."
     else:
         return ok(
             "release",
@@ -192,6 +198,14 @@ def release(facts: Facts) -> Check | None:
         evidence,
         advice,
     )
+
+
+def _is_older(version: str, image: str) -> bool:
+    """Whether a node's version is known to be of an earlier release than the image."""
+    try:
+        return version_of(version) < version_of(image)
+    except Invalid:
+        return False
 
 
 def _major(version: str) -> int:
