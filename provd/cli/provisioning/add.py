@@ -1,7 +1,7 @@
 """`provd host inspect` and `provd host install`: add a new machine."""
 
 import shlex
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from typing import Any
 
 import click
@@ -75,18 +75,30 @@ def inspect(
         return
     _print_inspection(found)
     if found["disks"]:
-        click.echo(_proposed_command(found), err=True)
+        click.echo(_needs_ssd(found) or _proposed_command(found), err=True)
+
+
+def _needs_ssd(inspection: Json) -> str:
+    """Return what to do if the machine has only disks that the installer cannot use, or an empty text."""
+    name, disks = inspection["hostname"], inspection["disks"]
+    if not disks or not all(disk.get("unusable") for disk in disks):
+        return ""
+    return (
+        f"The machine needs an SSD: {disks[0]['unusable']}, and it has no other disk. "
+        f"Add one, and run `provd host inspect {name}`."
+    )
 
 
 def _print_inspection(found: Json) -> None:
     """Print an inspected machine, with a table of its disks."""
+    has_proposal = found["disks"] and not _needs_ssd(found)
     print_fields(
         {
             "Host": found["hostname"],
             "Machine": found["machine"],
             "Memory": found["memory_mib"] and size(found["memory_mib"] << 20),
             "Address": found["address"] and found["address"]["cidr"],
-            "Proposed": found["proposal"]["system"]["label"] if found["disks"] else None,
+            "Proposed": found["proposal"]["system"]["label"] if has_proposal else None,
         }
     )
     rows = [
@@ -167,6 +179,8 @@ def install(
         print_dry_run(f"This reads the disks of {host} at its next PXE boot. The checks need those.", output)
         return
     found = inspected(client, host, server_type or (ask_server_type(client, host) if asks else None))
+    if problem := _needs_ssd(found):
+        raise Blocked(problem)
     if asks:
         options |= _ask_choices(found, options)
     disks = _choose_disks(found, options["keys"])
@@ -196,7 +210,21 @@ def install(
             raise click.exceptions.Exit(Blocked.exit_code)
         return
     confirm(f"{plan} Continue?", yes)
-    finish(client, client.post(path, request), waits, output)
+    try:
+        started = client.post(path, request)
+    except Blocked as refusal:  # Its advice is that of a rebuild, and names the fields of the API.
+        of_plan = {check["name"]: check for check in report["checks"] if check["result"] == "blocked"}
+        checks = [of_plan.get(check["name"], check) for check in refusal.checks]
+        raise _blocked(request, checks) from refusal
+    finish(client, started, waits, output)
+
+
+def _blocked(request: Json, checks: Sequence[Mapping[str, Any]], way_on: str = "") -> Blocked:
+    """Return the refusal of an installation. Without another `way_on`, it names `--force` if that helps."""
+    blockers = [check for check in checks if check["result"] == "blocked"]
+    if not way_on and not request["new_cluster"] and all(check.get("overridable") for check in blockers):
+        way_on = " To install it anyway, use --force."
+    return Blocked(f"Blocked: {request['hostname']} cannot be installed like this.{way_on}", checks)
 
 
 def _ask_choices(inspection: Json, options: Json) -> Json:
@@ -262,8 +290,7 @@ def _show_checks(report: Json, request: Json, *, daemon_decides: bool) -> None:
         proposal = f" Proposal: {network['message']}"
     is_blocked = any(check["result"] == "blocked" for check in report["checks"])
     if is_blocked and (not daemon_decides or (options and "force" not in request)):
-        message = f"Blocked: {request['hostname']} cannot be installed like this.{proposal}"
-        raise Blocked(message + to_go_on(options), report["checks"])
+        raise _blocked(request, report["checks"], proposal + to_go_on(options))
     # The daemon's refusal has the blockers.
     will_refuse = is_blocked and "force" not in request and not request["new_cluster"]
     print_checks([] if will_refuse else report["checks"], err=True)

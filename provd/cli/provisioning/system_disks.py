@@ -83,5 +83,6 @@ def disks(
 
 
 def contents(disk: Json) -> str:
-    """Return what a disk holds as text: its contents, `blank` or `unknown`."""
-    return "unknown" if disk["contents"] is None else ", ".join(disk["contents"]) or "blank"
+    """Return what a disk holds as text: its contents, `blank` or `unknown`. It marks an unusable disk."""
+    held = "unknown" if disk["contents"] is None else ", ".join(disk["contents"]) or "blank"
+    return f"{held} ({disk['unusable']})" if disk.get("unusable") else held

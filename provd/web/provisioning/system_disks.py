@@ -6,6 +6,7 @@ from typing import TypedDict
 from quart import Blueprint, g
 
 from provd.domain.baremetal.hardware import Disk
+from provd.domain.disks.names import is_emmc_or_sd
 from provd.domain.errors import NotFound
 from provd.domain.hosts import OperationId
 from provd.parts import Parts
@@ -29,6 +30,8 @@ class InspectedDiskView(TypedDict):
     """What was on it before the installation. Empty: it was blank. null: unknown."""
     selected: bool
     """The installer erases it."""
+    unusable: str
+    """Why the installer cannot install on it. Empty: it can."""
 
 
 class SystemDisksView(TypedDict):
@@ -116,4 +119,5 @@ def inspected_disk_view(disk: Disk, key: str, *, selected: bool) -> InspectedDis
         "usb": disk.usb,
         "contents": None if disk.contents is None else tuple(map(str, disk.contents)),
         "selected": selected,
+        "unusable": "the installer cannot use an eMMC or SD card" if is_emmc_or_sd(disk.device) else "",
     }

@@ -7,7 +7,7 @@ from attrs import evolve
 from provd.baremetal.installer.disk_setup import disk_selector
 from provd.domain.baremetal.hardware import Disk
 from provd.domain.checks import Check, blocked, impossible, ok, warning
-from provd.domain.disks.names import Form, form_of
+from provd.domain.disks.names import Form, form_of, is_emmc_or_sd
 from provd.domain.disks.recognition import stable_name
 from provd.domain.disks.resolution import (
     MissingDisk,
@@ -66,29 +66,31 @@ def _check_selection(facts: Facts, plan: InstallPlan, selection: DiskSelection) 
     try:
         check_usable(plan.disks)
         if known is None or (has_rule and not all(disk.size for disk in known)):
-            advice = "" if selection.expects_list else BY_SERIAL
+            advice = "" if selection.expects_list else _how_to_select(facts)
             return warning("disks", _unverified_message(facts, selection), advice=advice)
         erased = resolve(plan.disks, known)
     except UnusableDisk as exc:
-        return impossible("disks", f"{capitalized(str(exc))}.", advice=f"Select another disk. {BY_SERIAL}")
+        advice = _needs_ssd(facts) or f"Select another disk. {_how_to_select(facts)}"
+        return impossible("disks", f"{capitalized(str(exc))}.", advice=advice)
     except UnclearDisk as exc:
         outdated = isinstance(exc, MissingDisk) and not facts.contents
         return blocked(
             "disks",
             capitalized(str(exc)) + (", according to its last report." if outdated else "."),
-            advice=f"{BY_SERIAL} If you rebuild it anyway: {_unverified_message(facts, selection)}",
+            advice=f"{_needs_ssd(facts) or _how_to_select(facts)} "
+            f"If you go on anyway: {_unverified_message(facts, selection)}",
         )
     system = [disk for disk in known if disk.system]
     if facts.contents and system and not set(system) & set(erased):
         devices = listed([disk.device for disk in system])
         message = f"The running system is on {devices}, but {_listed(erased)} would be erased."
-        return blocked("disks", message, advice=BY_SERIAL)
+        return blocked("disks", message, advice=_how_to_select(facts))
     by_chance = ambiguously_named(plan.disks, erased, known)
     # A report that provd 0.4.7 stored marks no system disk, but has the names that the installer has used.
     as_installed = not system and not facts.contents and all(disk.serial_id for disk in erased)
     if by_chance and not as_installed:
         message = f"{_listed(by_chance)} would be erased. It may hold data, and has this name by chance."
-        return blocked("disks", message, advice=BY_SERIAL)
+        return blocked("disks", message, advice=_how_to_select(facts))
     kept = [disk for disk in known if disk not in erased]
     message = f"{_listed(erased)} will be erased" + (f"; {_listed(kept)} will be kept." if kept else ".")
     if doubts := [*_doubts(selection), *new_system(facts, plan).changes(erased, kept)]:
@@ -96,6 +98,17 @@ def _check_selection(facts: Facts, plan: InstallPlan, selection: DiskSelection) 
             "disks", " ".join([message, *doubts]), advice="Make sure that these are the right disks."
         )
     return ok("disks", message)
+
+
+def _how_to_select(facts: Facts) -> str:
+    """Return the advice on how to name a disk in this kind of request."""
+    return "Name the disk by its key in the inspection." if facts.chooses_system else BY_SERIAL
+
+
+def _needs_ssd(facts: Facts) -> str:
+    """Return the advice for a machine with only disks that the installer cannot use, or an empty text."""
+    has_only_cards = facts.disks and all(is_emmc_or_sd(disk.device) for disk in facts.disks)
+    return "The machine has only an eMMC or SD card, so it needs an SSD." if has_only_cards else ""
 
 
 def _unverified_message(facts: Facts, selection: DiskSelection) -> str:
