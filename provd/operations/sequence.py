@@ -205,6 +205,7 @@ class Sequencer:
     def _situation(self, db: Db, host: Host, options: OperationOptions) -> Situation:
         """Read the facts about the host that decide which steps an operation needs."""
         unfinished = unfinished_steps.steps(db, host.id)
+        installation = steps.last_planned(db, host.id, *self.registry.installing_steps)
         return Situation(
             options=options,
             joins=self.services.access.joins(host, db),
@@ -212,6 +213,7 @@ class Sequencer:
             unfinished=options.steps_to_finish(unfinished),
             done=steps.done_since(db, host.id, *self.registry.installing_steps),
             has_failed_early=way_back.has_failed_early(db, host),
+            planned=frozenset(row.name for row in (steps.of(db, installation) if installation else ())),
         )
 
     def _derive(self, db: Db, operation: Operation) -> list[StepRow]:

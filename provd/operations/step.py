@@ -25,6 +25,8 @@ class Situation:
     """The steps that have succeeded since the host's last installation was planned."""
     has_failed_early: bool = False
     """Whether the host is `failed`, but still has its old system."""
+    planned: frozenset[str] = frozenset()
+    """The steps in the plan of the host's last installation."""
 
     @property
     def is_member(self) -> bool:

@@ -14,7 +14,15 @@ from attrs import define, frozen
 
 from provd.config.provisioning import SshSection
 from provd.domain.cluster.baseline import Baseline
-from provd.domain.cluster.cluster import NOT_IN_CLUSTER, Cluster, Guest, HaService, Node, ReplicationJob
+from provd.domain.cluster.cluster import (
+    NOT_IN_CLUSTER,
+    Cluster,
+    Guest,
+    HaService,
+    Node,
+    ReplicationJob,
+    Storage,
+)
 from provd.domain.errors import ClusterFailed, HostKeyMismatch, SshFailed
 from provd.domain.guests.infrastructure_guests import Servers
 from provd.domain.guests.migration import Affinity, Migrations
@@ -43,6 +51,7 @@ from provd.proxmox.read.survey import (
     read_ha_services,
     read_jobs_without_run,
     read_replication,
+    read_storages,
 )
 from provd.proxmox.read.versions import read_versions
 from provd.proxmox.ssh.host_keys import NodeKeys
@@ -185,6 +194,9 @@ class ClusterAdmin:
     async def guests(self, password: Secret | None, *, avoid: str) -> Sequence[Guest]:
         """Return the guests of the whole cluster, as seen by a node other than `avoid`."""
         return await read_guests(await self._reader(password, avoid))
+
+    async def storages(self, password: Secret | None) -> Sequence[Storage]:
+        return await read_storages(await self._reader(password))
 
     async def versions(self, name: str, password: Secret | None, *, avoid: str) -> Versions:
         """Return the versions of the Proxmox VE packages on the node `name`, read through a node other than

@@ -85,6 +85,13 @@ def rename_script(machine: Machine, words: list[str]) -> int:
     return 0
 
 
+def _configure(storage: Storage, options: dict[str, str]) -> None:
+    if "nodes" in options:
+        storage.nodes = options.pop("nodes").replace(",", " ").split()
+    storage.content = options.pop("content", storage.content)
+    storage.options |= options
+
+
 def pvesm(machine: Machine, words: list[str]) -> int:
     """Other verbs than these do nothing."""
     (arguments, options), node, cluster = split(words), machine.read().hostname, cluster_of(machine)
@@ -103,6 +110,20 @@ def pvesm(machine: Machine, words: list[str]) -> int:
             print(
                 storage.storage, storage.type, "active", total, total - free, free, f"{1 - free / total:.2%}"
             )
+        case ["add", kind, name]:
+            with changing(machine) as state:
+                if any(storage.storage == name for storage in state.storages):
+                    raise Refused(f"create storage failed: storage ID '{name}' already defined")
+                state.storages.append(Storage(storage=name, type=kind))
+                _configure(state.storages[-1], options)
+        case ["set", name]:
+            with changing(machine) as state:
+                if not (named := [storage for storage in state.storages if storage.storage == name]):
+                    raise Refused(f"update storage failed: storage '{name}' does not exist")
+                _configure(named[0], options)
+        case ["remove", name]:
+            with changing(machine) as state:
+                state.storages = [storage for storage in state.storages if storage.storage != name]
         case ["extractconfig", backup]:
             print(backups.extract_config(cluster.read(), node, backup))
         case ["path", volid]:

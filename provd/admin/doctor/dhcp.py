@@ -78,6 +78,13 @@ def check_dhcp_offers(
             f"{name_of(server)} assigns {listed(outside)}, which is not in {subnet} (pxe.subnet).",
             advice="Correct pxe.subnet or pxe.interface: provd may be connected to another network.",
         )
+    yield from check_boot_options(server, gives, own)
+
+
+def check_boot_options(
+    server: Server, gives: Sequence[Offer], own: Collection[IPv4Address]
+) -> Iterator[Check]:
+    """Yield the checks for the options 60, 66 and 67 in those offers of a server that have an address."""
     # UEFI then asks that server on port 4011 and gives up (PXE-E18, PXE-E55).
     if any(offer.vendor_class.startswith("PXEClient") and not offer.vendor_options for offer in gives):
         yield blocked(

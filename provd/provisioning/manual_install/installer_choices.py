@@ -8,6 +8,7 @@ from provd.host_os.config_backup.diff_versions import machine_of
 from provd.host_os.restore import network
 from provd.provisioning.manual_install.target import Target
 from provd.provisioning.preflight.checks.layout import LOCAL_STORAGE
+from provd.provisioning.preflight.checks.storage import adds_storage, how_to_restrict
 from provd.provisioning.preflight.facts import Facts, listed
 
 
@@ -33,11 +34,15 @@ def local_storage(facts: Facts, target: Target) -> Check | None:
         return None
     name = min(needed)
     filesystem = name.removeprefix("local-").replace("lvm", "ext4")
+    otherwise = (
+        how_to_restrict(facts, name)
+        if adds_storage(facts)
+        else "If you go on, add a storage for them yourself."
+    )
     return (warning if old is None else blocked)(
         "layout",
         f"The new system has no place for the storage {name}, so no guest can have its disks there.",
-        advice=f"Install it again with {filesystem}, on a disk with room for guests. If you go on, add a "
-        "storage for them yourself.",
+        advice=f"Install it again with {filesystem}, on a disk with room for guests. {otherwise}".strip(),
     )
 
 

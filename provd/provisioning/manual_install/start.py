@@ -19,6 +19,7 @@ from provd.provisioning.hosts.server_type import choose_server_type
 from provd.provisioning.manual_install.log_in import with_temporary_key
 from provd.provisioning.manual_install.target import ManualInstallReader, ManualLogin, Target
 from provd.provisioning.preflight.checks.qdevice import has_qdevice
+from provd.provisioning.preflight.checks.storage import adds_storage
 from provd.provisioning.preflight.collect import Preflight
 from provd.provisioning.preflight.facts import Facts
 from provd.provisioning.preflight.run import PreflightReport, run_checks
@@ -153,7 +154,10 @@ def options_of(report: PreflightReport, facts: Facts) -> RebuildOptions:
     """Return the operation's options for a manual installation, with the blocked checks as overridden."""
     assert facts.onto is not None
     return RebuildOptions(
-        manual_install=facts.onto.system, overridden=report.blockers, qdevice=has_qdevice(facts)
+        manual_install=facts.onto.system,
+        adds_storage=adds_storage(facts),
+        overridden=report.blockers,
+        qdevice=has_qdevice(facts),
     )
 
 

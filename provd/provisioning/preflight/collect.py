@@ -31,6 +31,7 @@ from provd.provisioning.preflight.address_conflicts import AddressConflicts
 from provd.provisioning.preflight.facts import ExternalInstaller, Facts, OtherHost
 from provd.provisioning.preflight.install_facts import InstallFactsReader
 from provd.provisioning.preflight.node_reader import NodeReader
+from provd.provisioning.preflight.other_boot_servers import OtherBootServers
 from provd.provisioning.preflight.restore_facts import RestorationReader
 from provd.provisioning.preflight.unknown_systems import UnknownSystems
 from provd.proxmox.access import ClusterAccess
@@ -86,6 +87,7 @@ class Preflight:
     _unknown_systems: UnknownSystems | None = None
     _refusal: Callable[[], str] = str
     """Returns why provd changes no machine at all, or an empty text."""
+    _other_boot_servers: OtherBootServers | None = None
     _address_conflicts: AddressConflicts | None = None
 
     async def collect(
@@ -109,6 +111,8 @@ class Preflight:
         None, the configuration decides. `new_cluster` is the name of a cluster that is not planned yet.
         `disks` replace the configured ones, and `future` the stored host. Raises `NotFound`.
         """
+        search = self._other_boot_servers
+        boot_servers = () if search is None or is_move else await search.find()
         self.stop_facts_reader.admin.forget_logins()
         host = future or self._store.read(lambda db: hosts.get(db, host_id))
         before = self._store.read(Away.read)
@@ -144,6 +148,7 @@ class Preflight:
             disks_unread=machine.unread if machine is not None else "",
             backups=machine.backups if machine is not None else 0,
             lookup=lookup,
+            other_boot_servers=boot_servers,
             is_still_node=is_still_node,
             install_facts=await self.install_facts.read(host, facts.cluster, default, password),
             power=await self._find_power(host),

@@ -198,6 +198,8 @@ class Facts(StopFacts):
     """Whether the host's NIC has fetched a boot script before."""
     booted_nics: frozenset[Mac] = frozenset()
     """The NICs of all machines from which provd has seen a PXE boot."""
+    other_boot_servers: Sequence[Check] = ()
+    """The doctor's findings about other servers that answer a PXE boot."""
     is_other_machine: bool = False
     """Whether a replacement gives the host another machine than that of its old system."""
     hardware: Hardware | None

@@ -7,6 +7,7 @@ from provd.provisioning.preflight.address_conflicts import AddressConflicts
 from provd.provisioning.preflight.collect import Preflight
 from provd.provisioning.preflight.install_facts import InstallFactsReader
 from provd.provisioning.preflight.node_reader import NodeReader
+from provd.provisioning.preflight.other_boot_servers import OtherBootServers
 from provd.provisioning.preflight.restore_facts import RestorationReader
 from provd.provisioning.preflight.secure_boot_facts import SecureBootReader
 from provd.provisioning.preflight.unknown_systems import UnknownSystems
@@ -44,5 +45,6 @@ def build_preflight(
         node_machines=proxmox.node_machines,
         reader=NodeReader(admin, connection),
         address_conflicts=AddressConflicts(config, admin, neighbours.by_arp),
+        other_boot_servers=OtherBootServers(config, baremetal.boot),
         unknown_systems=UnknownSystems(config, neighbours.addresses_of),
     )

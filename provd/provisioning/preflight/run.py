@@ -37,6 +37,7 @@ from provd.provisioning.preflight.checks import (
     replication,
     restore,
     secure_boot,
+    storage,
     way_back,
     workload,
 )
@@ -82,6 +83,7 @@ CHECKS: tuple[Callable[[Facts], Check | None], ...] = (
     installation.boot_evidence,
     secure_boot.secure_boot,
     installation.boot_entry,
+    installation.boot_servers,
     installation.kernel_arguments,
     installation.memory_size,
     installation.plan,
@@ -104,6 +106,7 @@ CHECKS: tuple[Callable[[Facts], Check | None], ...] = (
     identity.address_in_use,
     network.links,
     identity.nodeid,
+    storage.guest_storage,
     cluster.release,
     cluster.certificate,
 )
@@ -114,7 +117,7 @@ INSTALLING = frozenset(
         *(image.image, image.first_use, image.download, processor.processor, cluster.release),
         *(installation.network_boot, installation.boot_evidence, installation.memory_size),
         *(installation.answer, installation.power, secure_boot.secure_boot, network.nic),
-        *(installation.boot_entry, installation.kernel_arguments),
+        *(installation.boot_entry, installation.boot_servers, installation.kernel_arguments),
         *(
             reachability.vlan,
             reachability.guest_network,

@@ -25,6 +25,8 @@ class RebuildOptions(OperationOptions):
     kept_address: StaticAddress | None = None
     """The address of the node, which becomes an option of the host."""
     needs: MachineNeeds | None = None
+    adds_storage: bool | None = None
+    """Whether the plan has announced a storage for guests. None: a retry, which follows its installation."""
     first_network: FirstNetwork | None = None
     accepted_boot_doubts: frozenset[str] = frozenset()
     overridden: tuple[Check, ...] = ()

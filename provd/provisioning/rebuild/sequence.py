@@ -31,6 +31,7 @@ from provd.provisioning.rebuild.steps import (
 )
 from provd.provisioning.rebuild.steps.release import RELEASE_FOR_REBUILD
 from provd.provisioning.rebuild.steps.start_servers import needing_uplink
+from provd.provisioning.rebuild.steps.storage import ADD_STORAGE
 
 
 def in_state(state: State, *taken: Step) -> Phase:
@@ -68,6 +69,7 @@ AFTER_JOIN = (
     needing_uplink(ceph.START_CEPH).unless(is_last_node),
     restore.SERVICES,
     set_up.FINISH_PROFILE,
+    ADD_STORAGE,
     restore.COMPARE,
 )
 

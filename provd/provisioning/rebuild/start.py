@@ -31,6 +31,7 @@ from provd.provisioning.preflight.checks.ceph import runs_ceph
 from provd.provisioning.preflight.checks.installation import accepted_boot_doubts
 from provd.provisioning.preflight.checks.network import kept_address
 from provd.provisioning.preflight.checks.qdevice import has_qdevice
+from provd.provisioning.preflight.checks.storage import adds_storage
 from provd.provisioning.preflight.collect import Preflight
 from provd.provisioning.preflight.facts import Facts
 from provd.provisioning.preflight.run import PreflightReport, run_checks
@@ -228,6 +229,7 @@ def options_of(request: RebuildRequest, report: PreflightReport, facts: Facts) -
         layout=facts.host.layout,
         system_disks=facts.disk_selection,
         kept_address=kept_address(facts),
+        adds_storage=adds_storage(facts),
         needs=facts.needs,
         first_network=facts.first_network,
         restore=facts.restoration.restore,

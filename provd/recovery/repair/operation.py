@@ -25,6 +25,7 @@ from provd.operations.definition import Definition, Phase
 from provd.operations.step import Situation, Step
 from provd.provisioning.rebuild.steps import offline_install, restore, set_up, start_servers
 from provd.provisioning.rebuild.steps.start_servers import needing_uplink
+from provd.provisioning.rebuild.steps.storage import ADD_STORAGE
 from provd.proxmox.access import ClusterAccess
 from provd.recovery.repair.options import ProfileOptions, RepairOptions
 from provd.recovery.repair.way_back import CATCH_UP, MARK_READY, RETURN_OLD_SYSTEM
@@ -52,6 +53,7 @@ REPAIRS = (
     *SET_UP,
     needing_uplink(steps.START_CEPH),
     set_up.FINISH_PROFILE,
+    ADD_STORAGE,
     needing_uplink(match_versions.MATCH_VERSIONS),
     start_servers.START_NETWORK,
     start_servers.START_SERVERS,

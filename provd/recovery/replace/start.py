@@ -15,6 +15,7 @@ from provd.domain.recovery.replace import GuestRestore, NewMachine, Replacement,
 from provd.host_os.config_backup.diff_versions import ROOT_KEY, machine_of
 from provd.operations.runner import Operations
 from provd.provisioning.manual_install.log_in import with_temporary_key
+from provd.provisioning.preflight.checks.storage import adds_storage
 from provd.provisioning.preflight.run import PreflightReport
 from provd.proxmox.credentials.passwords import ClusterPasswords
 from provd.recovery.replace.checks import run_replacement_checks
@@ -101,6 +102,7 @@ def options_of(
         layout=host.layout,
         system_disks=facts.disk_selection,
         kept_address=host.options.address,
+        adds_storage=adds_storage(facts.newcomer),
         needs=facts.newcomer.needs,
         first_network=facts.newcomer.first_network,
         restore=facts.newcomer.restoration.restore,

@@ -1,11 +1,19 @@
 """File system, mirror and address of an inspected machine, by command and API."""
 
+import re
 import shlex
+from functools import partial
 
-from deploy.lab.cluster.state import Guest
+import pytest
+import trio
+from attrs import evolve
+
+from deploy.lab.cluster.state import Guest, Storage
+from deploy.lab.machine.hardware import Disk
 from endtoend.command import provd
 from endtoend.new_machine import inspect, inspect_beside_a_mirror, inspect_beside_a_qdevice, wipes
 from endtoend.world import Json, World, member_ip, open_world
+from provd.domain.provisioning.local_storage import LOCAL_STORAGES
 
 MIRROR = {"filesystem": "zfs", "raid": "raid1"}
 
@@ -121,3 +129,76 @@ async def test_the_checks_are_about_the_new_name(tmp_path) -> None:
             state.guests.append(Guest(vmid=102, node="new"))
         asked = await provd("host", "install", "new", "--name", "pve9", config=world.lab.configuration)
         assert ("This installs pve9" in asked.err, "102" in asked.err) == (True, False), asked.err
+
+
+async def test_a_node_with_another_file_system_gets_its_storage(world: World) -> None:
+    with world.cluster.edit() as state:
+        state.storages.append(Storage(storage="local-lvm", type="lvmthin"))
+    await world.start()
+    await inspect(world, machine := world.machine(2))
+    command = ("host", "install", "new", "--filesystem", "zfs", "--yes", "--wait")
+    done = await provd(*command, config=world.lab.configuration)
+    said = " ".join((done.err + done.out).split())
+    assert (done.status, "provd gives new the storage local-zfs" in said) == (0, True), said
+
+    def nodes() -> dict[str, list[str]]:
+        return {storage.storage: storage.nodes for storage in world.cluster.read().storages}
+
+    assert nodes() == {"local": [], "local-lvm": [], "local-zfs": ["new"]}
+    in_plan, *afterwards = re.findall("`pvesm (set .*?)`", said)
+    assert set(afterwards) == {in_plan}
+    await trio.run_process([machine.root / "usr/local/bin/pvesm", *in_plan.split()])
+    assert nodes()["local-lvm"] == ["pve1"]
+
+
+@pytest.mark.simulated
+async def test_a_storage_that_cannot_be_added_is_unfinished_until_a_repair(tmp_path, monkeypatch) -> None:
+    async with open_world(tmp_path, trusted=True) as world:
+        with world.cluster.edit() as state:
+            state.storages.append(Storage(storage="local-lvm", type="lvmthin", nodes=["pve1"]))
+        await world.start()
+        with monkeypatch.context() as patch:
+            patch.setitem(LOCAL_STORAGES, "lvm", evolve(LOCAL_STORAGES["lvm"], probe="false"))
+            host, _ = await world.whole_rebuild(world.machine(2))
+        path, name = f"/api/hosts/{host['id']}", host["hostname"]
+        [step] = (await world.call("GET", f"{path}/leftovers"))["leftovers"]
+        assert f"`pvesm set local-lvm --nodes {name},pve1`" in step["message"]
+
+        repair = await world.until_over(await world.call("POST", f"{path}/repair", expect=202))
+        assert (repair["outcome"], world.cluster.read().storages[-1].nodes) == ("done", [name, "pve1"])
+
+
+async def test_the_advice_leads_a_small_machine_with_an_emmc_to_its_installation(world: World) -> None:
+    await world.start()
+    emmc = Disk(name="mmcblk0", size=64 << 30, serial="0x1234", model="eMMC")
+    machine = world.machine(2, disks=(emmc,))
+    host = await inspect(world, machine)
+
+    async def run(command: str) -> tuple[int, str]:
+        ended = await provd(*command.split(), config=world.lab.configuration)
+        return ended.status, " ".join((ended.out + ended.err).split())
+
+    _, said = await run("host inspect new --show")
+    assert ("blank (the installer" in said, "needs an SSD" in said, "ext4" in said) == (True, True, False)
+    assert "needs an SSD" in (await world.client.get(f"/hosts/{host['id']}/add")).text
+    status, said = await run("host install new --yes")
+    assert (status, "needs an SSD" in said, "--disk" in said) == (3, True, False)
+
+    await world.power_off(machine)
+    ssd = Disk(name="sda", size=1 << 40, serial="SSD1", model="Lab SSD")
+    machine.hardware = evolve(machine.hardware, disks=(emmc, ssd), memory=4 << 30)
+    async with trio.open_nursery() as nursery:
+        nursery.start_soon(run, re.findall("`provd (.*?)`", said)[0])
+        inspection = partial(world.call, "GET", f"/api/hosts/{host['id']}/inspection")
+        await world.when(inspection, lambda found: found["outcome"] is None)
+        world.power_on(machine)
+
+    status, said = await run("host install new --yes --disk 0x1234")
+    assert (status, "another disk" in said, re.findall("boot_disk|host rebuild|force", said)) == (
+        3,
+        True,
+        [],
+    ), said
+    status, said = await run("host install new --yes")
+    assert (status, "To install it anyway, use --force." in said, "set force" in said) == (3, True, False)
+    assert (await run("host install new --yes --force"))[0] == 0

@@ -159,6 +159,7 @@ class Rebuild(Scenario):
 
 
 FOR_SERVERS = frozenset({"postpone_clients", "start_network_servers", "start_servers", "check_restart"})
+FOR_NEW_SYSTEM = frozenset({"add_storage"})
 FOR_SITTERS = frozenset({"bring_back_guests", "return_to_ha"})
 FOR_ONLY_NODE = frozenset({"save_cluster", "restart_only_node"})
 """`test_only_node_advice.py` breaks the rebuild of a single node."""
@@ -178,7 +179,7 @@ FOR_ONTO = frozenset(
 class RebuildWithSitter(Rebuild):
     """A guest cannot migrate."""
 
-    lacks = Rebuild.lacks | FOR_ONLY_NODE | FOR_ONTO | FOR_SERVERS | {"restore_guests"}
+    lacks = Rebuild.lacks | FOR_ONLY_NODE | FOR_ONTO | FOR_SERVERS | FOR_NEW_SYSTEM | {"restore_guests"}
     backs_up = True
 
     async def set_up(self):
@@ -198,7 +199,7 @@ class RolledRebuild(Rebuild):
 
 
 class Rejoin(Rebuild):
-    lacks = FOR_ONTO | FOR_SITTERS | FOR_SERVERS | {"restore_guests"}
+    lacks = FOR_ONTO | FOR_SITTERS | FOR_SERVERS | FOR_NEW_SYSTEM | {"restore_guests"}
 
     async def prepare(self):
         if not (await self.host())["retry_until"]:
@@ -214,7 +215,7 @@ class Replace(Rebuild):
     """The system disk dies before each attempt: in a maintenance, so that guests and replicas must return."""
 
     disks = 0
-    lacks = FOR_ONTO | FOR_SITTERS | FOR_SERVERS
+    lacks = FOR_ONTO | FOR_SITTERS | FOR_SERVERS | FOR_NEW_SYSTEM
 
     async def prepare(self):
         if (await self.host())["state"] == "ready" and not await self.leftovers():

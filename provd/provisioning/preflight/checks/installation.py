@@ -8,7 +8,7 @@ from provd.baremetal.installer.answer import ASSUMED_RELEASE
 from provd.baremetal.installer.answer_preview import preview_answer
 from provd.config.first_start import no_root_password, unconfirmed_network
 from provd.domain.baremetal.power import WakeOnLan
-from provd.domain.checks import Check, blocked, impossible, ok, warning
+from provd.domain.checks import Check, Result, blocked, impossible, ok, warning
 from provd.domain.cluster.untested import Untested
 from provd.domain.provisioning import kernel_workarounds
 from provd.domain.provisioning.products import installer_release
@@ -133,6 +133,23 @@ def boot_entry(facts: Facts) -> Check | None:
     )
     stays = "A static address stays on the network card that has it."
     return warning("boot entry", message, advice=" ".join([*ways, stays, _rehearse(facts)]))
+
+
+def boot_servers(facts: Facts) -> Check | None:
+    """Warn if another server also answers PXE boots, or if provd could not search for one."""
+    if not (findings := facts.other_boot_servers):
+        return None
+    details = " ".join(finding.message for finding in findings)
+    if all(finding.result is Result.UNKNOWN for finding in findings):
+        message = f"provd could not search for other boot servers. {details}"
+        return warning("boot servers", message, advice=_rehearse(facts))
+    remedies = dict.fromkeys(finding.advice for finding in findings)
+    return warning(
+        "boot servers",
+        f"{facts.name} may boot from another server. {details}",
+        "a test DISCOVER within the last minute",
+        " ".join([*remedies, f"Afterwards, {_rehearse(facts)}"]),
+    )
 
 
 def _rehearse(facts: Facts) -> str:

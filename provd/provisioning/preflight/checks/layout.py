@@ -10,9 +10,13 @@ from provd.domain.disks.contents import LUKS
 from provd.domain.provisioning.disk_options import options_key
 from provd.domain.provisioning.install_plan import InstallPlan
 from provd.domain.provisioning.layout import Layout
+from provd.domain.provisioning.local_storage import (
+    LOCAL_STORAGES,
+)
+from provd.provisioning.preflight.checks.storage import how_to_restrict
 from provd.provisioning.preflight.facts import Facts, listed
 
-LOCAL_STORAGE = {"lvm": "local-lvm", "zfs": "local-zfs", "btrfs": "local-btrfs"}
+LOCAL_STORAGE = {kind: storage.id for kind, storage in LOCAL_STORAGES.items()}
 """The storage that the installer creates for guests on the system disk, by the kind of file system."""
 
 
@@ -51,7 +55,7 @@ def layout(facts: Facts) -> Check | None:
             "layout",
             f"With {plan.filesystem}, {facts.name} cannot have the cluster's storage {storage}, so guests "
             "that use it cannot run there.",
-            advice=f"{choose} Or restrict {storage} to the other nodes.",
+            advice=f"{choose} {how_to_restrict(facts, storage)}".strip(),
         )
     if old is None:
         return None
@@ -145,7 +149,7 @@ def _missing_storage(facts: Facts, plan: InstallPlan) -> str:
     here = {
         storage.id
         for storage in storages or ()
-        if not storage.nodes or any(map(facts.is_this_host, storage.nodes))
+        if not storage.disabled and (not storage.nodes or any(map(facts.is_this_host, storage.nodes)))
     }
     old, new = facts.host.layout, LOCAL_STORAGE[options_key(plan.filesystem)]
     if old is not None and old.filesystem:

@@ -1,0 +1,66 @@
+"""Whether provd adds the new system's storage for guests to the cluster after the join."""
+
+from provd.domain.checks import Check, warning
+from provd.domain.cluster.cluster import Survey
+from provd.domain.provisioning.disk_options import LvmOptions, options_key
+from provd.domain.provisioning.local_storage import (
+    LOCAL_STORAGES,
+    LocalStorage,
+    addition,
+    restriction,
+)
+from provd.host_os.config_backup.diff_versions import machine_of
+from provd.provisioning.preflight.facts import Facts
+
+
+def guest_storage(facts: Facts) -> Check | None:
+    """Announce the storage that provd adds for the node. Without this note, it adds none."""
+    if (own := _new_storage(facts)) is None:
+        return None
+    if facts.new_cluster:
+        return warning("guest storage", f"If the new cluster lacks {own.id}, provd adds it for {facts.name}.")
+    storages = facts.survey.storages if isinstance(facts.survey, Survey) else None
+    if (change := addition(own, facts.name, storages or ())) is None:
+        return None
+    message = f"After the join, provd gives {facts.name} the storage {change.id} for its guests."
+    return warning("guest storage", message, change.command)
+
+
+def adds_storage(facts: Facts) -> bool:
+    return guest_storage(facts) is not None
+
+
+def how_to_restrict(facts: Facts, name: str) -> str:
+    """Return a sentence with the command that takes the storage `name` away from the host, or nothing."""
+    if not isinstance(facts.survey, Survey) or facts.cluster is None:
+        return ""
+    nodes = [node.name for node in facts.cluster.nodes]
+    when = "once no guest needs it there" if facts.member is not None else "on a node"
+    return "".join(
+        f"To take {name} away from {facts.name}, "
+        f"run `{restriction(storage, facts.name, nodes).command}` {when}."
+        for storage in facts.survey.storages or ()
+        if storage.id == name
+    )
+
+
+def _new_storage(facts: Facts) -> LocalStorage | None:
+    """Return the installer's storage, if the host is new or is known to get another kind of file system.
+
+    Any other node keeps the storages that its owner has given it.
+    """
+    plan, old, layout = facts.plan, facts.restoration.newest, facts.host.layout
+    if isinstance(plan, str):
+        return None
+    own = LOCAL_STORAGES[options_key(plan.filesystem)]
+    if facts.onto is not None:
+        if own.id not in facts.onto.fresh.storages:
+            return None
+        machine = machine_of(old) if old is not None else None  # The host has the new layout already.
+        layout = machine.layout if machine is not None else None
+    elif isinstance(plan.disk_options, LvmOptions) and plan.disk_options.maxvz == 0:
+        return None
+    if facts.member is None and old is None:
+        return own
+    before = layout.filesystem if layout is not None else None
+    return own if before and options_key(before) != options_key(plan.filesystem) else None

@@ -1,0 +1,61 @@
+"""Gives a node the installer's storage for guests back, which its join has dropped."""
+
+import trio
+
+from provd.domain.activity import Event, Level
+from provd.domain.errors import ClusterFailed, ProfileFailed, SshFailed
+from provd.domain.provisioning.disk_options import options_key
+from provd.domain.provisioning.install_plan import RAIDS
+from provd.domain.provisioning.local_storage import (
+    LOCAL_STORAGES,
+    addition,
+    of_other_systems,
+    restriction,
+)
+from provd.host_os.scripts import run_script
+from provd.operations.context import Context
+from provd.operations.step import Situation, Step
+from provd.provisioning.rebuild.options import RebuildOptions
+
+ADD_SECONDS = 120.0
+
+
+async def _add_storage(context: Context) -> str:
+    """Add the storage of the node's file system, and say how to restrict those that it cannot have.
+
+    Raises `Incomplete`, because the node works without it.
+    """
+    admin, node, change = context.services.admin, context.node, None
+    try:
+        with trio.fail_after(ADD_SECONDS):
+            filesystem = await run_script(context.run, "findmnt -n -o FSTYPE /")
+            if filesystem not in RAIDS:
+                raise ProfileFailed(f"the installer has none for the file system {filesystem!r}")
+            own, storages = LOCAL_STORAGES[options_key(filesystem)], await admin.storages(context.password)
+            nodes = [member.name for member in (await admin.cluster(context.password)).nodes]
+            if change := addition(own, node, storages):
+                await run_script(context.run, f"{own.probe} && {change.command}")
+    except (ClusterFailed, ProfileFailed, SshFailed, trio.TooSlowError) as exc:
+        by_hand = f". Correct that, and repair the host or run `{change.command}` on it" if change else ""
+        message = f"could not add the storage for guests on {node}: {str(exc) or 'it took too long'}{by_hand}"
+        raise context.incomplete(Event.PROFILE_FAILED, message) from exc
+    for storage in of_other_systems(own, node, storages):
+        command = restriction(storage, node, nodes).command
+        message = (
+            f"the system disk of {node} has no {storage.id}. To take it away from that node, run `{command}`"
+        )
+        await context.report(Event.PROFILE_APPLIED, message, Level.WARNING)
+    return f"added {change.id}" if change else "nothing to add"
+
+
+def _is_announced(situation: Situation) -> bool:
+    """Whether this plan has announced the storage, or an earlier one whose step is still open."""
+    announced = situation.options.adds_storage if isinstance(situation.options, RebuildOptions) else None
+    if announced is None:
+        announced = ADD_STORAGE.name in situation.planned - situation.done
+    return situation.joins and (announced or ADD_STORAGE.name in situation.unfinished)
+
+
+ADD_STORAGE: Step = Step(
+    name="add_storage", title="Add its storage for guests", do=_add_storage, when=_is_announced
+)
