@@ -77,7 +77,8 @@ class RehearsalReports:
         if isinstance(plan, str):
             return _sentence(plan)
         try:
-            management_mac(plan, machine, host.mac)
+            # The plan only has that NIC once a rebuild has saved the node's address.
+            management_mac(plan, machine, host.needs.management_mac or host.mac)
         except (CannotInstall, Invalid) as exc:
             return _sentence(f"a rebuild would send no answer file: {exc}")
         return ""

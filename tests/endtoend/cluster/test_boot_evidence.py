@@ -88,8 +88,10 @@ async def test_a_node_that_needs_nomodeset_and_boots_from_another_card_comes_bac
         plan = await world.call("POST", f"/api/hosts/{host['id']}/rebuild?dry_run=true", {})
         return {check["name"]: check for check in plan["checks"]}
 
-    [edit] = re.findall("`provd (host edit .*?)`", (await checks())["boot entry"]["advice"])
+    edit, rehearse = re.findall("`provd (.*?)`", (await checks())["boot entry"]["advice"])
     assert (await provd(*edit.split(), config=world.lab.configuration)).status == 0
+    rehearsed = await provd(*rehearse.split(), "--yes", "--wait", config=world.lab.configuration)
+    assert (rehearsed.status, machine.wipes()) == (0, 0), rehearsed.err + rehearsed.out
     plan = await checks()
     assert "boot entry" not in plan
     assert "boots with nomodeset," in plan["kernel arguments"]["message"]
