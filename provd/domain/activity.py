@@ -109,7 +109,7 @@ class Event(StrEnum):
     OPERATION_WAITS = "operation.waits"
     """Another operation changes the cluster, or the cluster cannot take a change now."""
     REBUILD_PREPARES = "rebuild.prepares"
-    """The rebuild of a node has started. The node leaves the cluster before it boots the installer."""
+    """The rebuild of a node has started. Its guests migrate before it boots the installer."""
     REBUILD_WAY_BACK = "rebuild.way_back"
     """The commands that bring the old system back without provd."""
     REBUILD_OVERRIDDEN = "rebuild.overridden"

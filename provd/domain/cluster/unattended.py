@@ -14,8 +14,9 @@ ACTIONS = (
     "It renews its API token if that has an expiry date.",
     "It stores backups of itself on the nodes and installs scheduled updates, once you turn these on.",
     "It finishes or undoes what you have started: it installs missed packages, resets temporary guest "
-    "options, removes test VMs and the access of a former provd, protects old volumes after a rescue, and "
-    "puts replication jobs and HA states back.",
+    "options, removes test VMs and the access of a former provd, protects old volumes after a rescue, "
+    "puts replication jobs and HA states back, and after a failed boot keeps the quorum and brings the node "
+    "back with its guests.",
 )
 LIMIT = (
     "provd installs, reboots and erases only for an operation that you confirm or schedule. The same holds "

@@ -199,7 +199,7 @@ class BootScripts:
         message = f"{address} fetched its boot script: {boots}"
         if boots is Boots.INSTALLER and advance(host.state, Fact.SCRIPT_FETCHED) is not host.state:
             return await self._fleet.change(lambda change: change.fact(host.id, Fact.SCRIPT_FETCHED, message))
-        if self._scripts.allows((host.id, host.state)):
+        if self._scripts.allows((host.id, host.state, host.armed_until)):
             self._fleet.note_soon(
                 NewActivity(event=Event.HOST_SCRIPT_FETCHED, message=message, host_id=host.id)
             )
