@@ -35,7 +35,7 @@ from provd.provisioning.hosts import inventory_outbox
 from provd.provisioning.hosts.hardware_history import NodeHardware
 from provd.proxmox.credentials.files import credentials_dir
 from provd.recovery.repair.late_downloads import LateDownloads
-from provd.recovery.repair.way_back import OldSystems
+from provd.recovery.repair.old_systems import OldSystems
 from provd.status.alerts import findings_of
 from provd.store import activity
 from provd.store.background import keep_running, keep_serving, reporting_errors

@@ -82,7 +82,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 admin=admin,
                 provisioning=provisioning,
                 updates=updates,
-                rehearsal_starter=RehearsalStarter(updates.restart_starter.checks, engine.operations),
+                rehearsal_starter=RehearsalStarter(config, updates.restart_starter.checks, engine.operations),
                 recovery=RecoveryParts.build(
                     core, proxmox, engine, host_os, cluster, provisioning, monitoring, admin
                 ),

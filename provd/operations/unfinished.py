@@ -50,6 +50,12 @@ def dismiss(registry: Registry, change: Change, host_id: HostId, step: str, by: 
         raise NotFound(
             f"{host.hostname} has no unfinished step {step!r}. It has: {', '.join(messages) or 'none'}"
         )
+    record = way_back.of(change.db, host_id)
+    if step == unfinished_steps.RETURN_OLD_SYSTEM and record is not None and record.is_disabled:
+        raise Conflict(
+            f"The old system of {host.hostname} is still disabled.",
+            advice=[f"Start it, and run `provd host repair {host.hostname}`. Or replace or remove the host."],
+        )
     unfinished_steps.dismiss(change.db, host_id, step)
     if step == unfinished_steps.RETURN_OLD_SYSTEM:
         way_back.forget(change.db, host_id)

@@ -5,8 +5,9 @@ from typing import Annotated
 
 from attrs import asdict, evolve, frozen
 
+from provd.config.provisioning import Config
 from provd.domain.baremetal.rehearsal import Rehearsal
-from provd.domain.checks import Check, Result, impossible, ok, warning
+from provd.domain.checks import Check, Result, impossible, ok, unknown, warning
 from provd.domain.disks.names import parse_disk
 from provd.domain.guests.infrastructure_guests import NETWORK
 from provd.domain.hosts import HostId
@@ -16,7 +17,6 @@ from provd.domain.text.wording import listed
 from provd.domain.updates.packages import Outlook
 from provd.operations.runner import Operations
 from provd.provisioning.preflight.checks import (
-    cluster,
     image,
     installation,
     membership,
@@ -35,7 +35,6 @@ _REQUIRED = (
     installation.not_busy,
     installation.protection,
     membership.machine,
-    cluster.reached,
     image.image,
     processor.processor,
     installation.network_boot,
@@ -50,10 +49,13 @@ _TRIED = (image.download, installation.memory_size, installation.kernel_argument
 class RehearsalRequest(GuestRequest):
     disks: tuple[Annotated[str, parse_disk], ...] = ()
     """Look for these disks instead of the configured ones."""
+    trust_installer: bool = False
+    """You confirm that the ISO at `proxmox.installer_url` only gets its answer file from this provd."""
 
 
 @frozen(eq=False)
 class RehearsalStarter:
+    config: Config
     checks: NodeChecks
     operations: Operations
 
@@ -66,6 +68,8 @@ class RehearsalStarter:
             *filter(None, (check(facts) for check in _REQUIRED)),
             *map(_as_warning, filter(None, (check(facts) for check in _TRIED))),
             _way_back(facts),
+            *_of_machine(facts),
+            *_of_foreign_iso(self.config.proxmox.installer_url, request),
         ]
         reboot, outlook = UpdateOptions(), Outlook()
         if facts.member is not None and facts.busy is None:
@@ -123,6 +127,27 @@ def _way_back(facts: Facts) -> Check:
     return warning(
         "way back",
         f"provd cannot reboot {facts.name} from the installer, because it has no program of its own there.",
-        advice="Be ready to press its reset button. An ISO from `proxmox.installer_url` must get its answer "
-        "file from this provd: with another source, it would install.",
+        advice="Be ready to press its reset button.",
     )
+
+
+def _of_machine(facts: Facts) -> Iterator[Check]:
+    if isinstance(facts.survey, str):
+        advice = "Run `provd cluster check`. A rehearsal needs the access of `provd cluster connect`."
+        yield unknown(
+            "cluster", f"provd could not read whether {facts.name} is a node.", facts.survey, advice
+        )
+    elif facts.member is None and facts.host.ip is not None:
+        message = f"{facts.name} is no node, so provd neither stops its guests nor sees its system come back."
+        yield warning("restart", message, advice="Reboot it yourself, and choose PXE boot.")
+
+
+def _of_foreign_iso(installer_url: str | None, request: RehearsalRequest) -> Iterator[Check]:
+    if installer_url and not request.trust_installer:
+        yield impossible(
+            "installer",
+            f"provd has not prepared the ISO at {installer_url}. If that has its own answer file, or asks "
+            "another server, it erases the machine.",
+            advice="Import the ISO, and remove `proxmox.installer_url`. Or confirm that it only asks this "
+            "provd: with `--force`, or with `trust_installer` in the API.",
+        )

@@ -14,6 +14,7 @@ from provd.baremetal.pxe.start_machine import NetworkStart
 from provd.cluster.drain.restart import restart_of
 from provd.cluster.way_back.old_system import PROBE_SECONDS
 from provd.domain.activity import Event, Level
+from provd.domain.baremetal.machine_contacts import Hop
 from provd.domain.baremetal.rehearsal import Rehearsal
 from provd.domain.errors import CannotInstall, ClusterFailed, HostKeyMismatch
 from provd.domain.lifecycle import State
@@ -23,12 +24,13 @@ from provd.operations.context import Context
 from provd.operations.step import Step
 from provd.provisioning.progress.last_attempt import describe_boot, has_fetched_script
 from provd.proxmox.commands.leave import pxe_once_command
-from provd.store import hosts
+from provd.store import activity, hosts
 from provd.store.baremetal import rehearsals
 from provd.store.host_changes import Change
 from provd.updates.steps import reboot
 
 POLL_SECONDS = 2.0
+_LOADED = [Event(f"boot.{hop}") for hop in (Hop.SHIM, Hop.LOADER, Hop.SCRIPT)]
 OFFERED_FOR = timedelta(hours=6)
 """The step's own deadlines end the offer earlier, unless provd stops."""
 
@@ -58,7 +60,7 @@ async def _reach_installer(context: Context) -> str:
         problem = await _wait_for_result(context)
         nursery.cancel_scope.cancel(reason="the boot is over")
     await context.fleet.write_pending()
-    has_booted = _state_of_boot(context) is State.PXE_BOOTED
+    has_booted = context.store.read(lambda db: activity.has_in(db, context.operation.id, _LOADED))
     loader = context.services[LoaderRecords].of(context.host).description if has_booted else ""
 
     def end(change: Change) -> None:
@@ -112,9 +114,11 @@ async def _why_in_old_system(context: Context) -> str:
     with suppress(ClusterFailed, HostKeyMismatch), trio.move_on_after(PROBE_SECONDS):
         progress = await restart_of(context).progress()
         if progress.boot_id != before.boot_id:
+            if _state_of_boot(context) is State.PXE_BOOTED:
+                return f"{context.node} came back before provd had accepted a request of its installer."
             return f"{context.node} has started its own system instead of the installer."
         if progress.refusal or not progress.has_begun:
-            return f"{context.node} was not rebooted."
+            return f"{context.node} was not rebooted, because {progress.refusal or 'it got no request'}."
     return ""
 
 
@@ -125,7 +129,8 @@ async def _report(context: Context) -> None:
         await context.report(Event.REHEARSAL_FINDING, f"{title}: {finding}")
     if record.problem:
         boot = context.store.read(lambda db: describe_boot(db, context.operation.id))
-        advice = [] if record.asked_at else [MILESTONES[_state_of_boot(context)].check]
+        was_refused = context.departure is not None and update_progress(context).before_restart is None
+        advice = [] if record.asked_at or was_refused else [MILESTONES[_state_of_boot(context)].check]
         raise CannotInstall(record.problem, evidence=[boot, "Nothing was erased."], advice=advice)
 
 

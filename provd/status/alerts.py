@@ -179,7 +179,7 @@ def _failed(db: Db, host: Host) -> Alert:
 
     Unless the cluster misses the host, the owner can accept it, and their own cancellation is not urgent.
     """
-    last = next(iter(operations.latest(db, 1, host_id=host.id)), None)
+    last = operations.last_effective(db, host.id)
     kind, is_cancelled = last and last.kind, last is not None and last.outcome is Outcome.CANCELLED
     is_missed = config_backup.pinned(db, host.id) is not None or has_joined(db, host.id)
     message = (

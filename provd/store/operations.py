@@ -346,6 +346,14 @@ def image_of(db: Db, operation_id: OperationId) -> int | None:
     return row["image_id"] if row is not None else None
 
 
+def last_effective(db: Db, host_id: HostId) -> Operation | None:
+    """Return the host's latest operation that is no rehearsal, which leaves a host as it was."""
+    query = f"{_OPERATION} WHERE host_id = ? AND kind != ? ORDER BY id DESC LIMIT 1"
+    row = db.execute(query, (host_id, Kind.REHEARSAL)).fetchone()
+    return _operation_from_row(row) if row is not None else None
+
+
 def last_kind(db: Db, host_id: HostId) -> Kind | None:
-    """Return the kind of the host's latest operation, or None if it had none."""
-    return next((operation.kind for operation in latest(db, 1, host_id=host_id)), None)
+    """Return the kind of `last_effective`, or None if the host had no such operation."""
+    last = last_effective(db, host_id)
+    return last.kind if last is not None else None

@@ -30,6 +30,9 @@ from deploy.lab.cluster.state import ClusterState, Guest
 from deploy.lab.cluster.tasks import log_guest_task
 from deploy.lab.runtime import true_time
 
+AWAITS_QUORUM = "/run/pve-guests-awaits-quorum"
+"""It exists if the node has booted without corosync, and so has yet to start its guests."""
+
 
 def qm(machine: Machine, words: list[str]) -> int:
     if cluster_of(machine).read().faults.qm_warns:
@@ -77,6 +80,9 @@ def start_all(machine: Machine, vmids: list[str] | None = None, *, force: bool =
     """Start the guests with `onboot`, those of HA only if `vmids` names them. Returns the failures."""
     state, node, failures = cluster_of(machine).read(), machine.read().hostname, []
     if vmids is None and node not in state.nodes:  # It was removed while it was off, and waits for a quorum.
+        return []
+    if vmids is None and not state.nodes[node].online:
+        machine.path(AWAITS_QUORUM).touch()
         return []
     managed = {one.sid.partition(":")[2] for one in state.ha_resources}
     for guest in _in_start_order(state):

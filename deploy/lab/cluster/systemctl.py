@@ -2,7 +2,7 @@
 
 import sys
 
-from deploy.lab.cluster import qdevice, services
+from deploy.lab.cluster import guests, qdevice, services
 from deploy.lab.cluster.machine import Machine
 
 STARTS = ("start", "restart", "reload-or-restart", "try-restart")
@@ -48,7 +48,11 @@ def _start(machine: Machine, verb: str, name: str) -> bool:
     # Other services keep running during a reload.
     if verb in ("restart", "try-restart"):
         services.stop(machine, name)
-    return services.start(machine, name)
+    has_started = services.start(machine, name)
+    if name == "corosync" and (marker := machine.path(guests.AWAITS_QUORUM)).exists():
+        marker.unlink()
+        guests.start_all(machine)
+    return has_started
 
 
 def _set_enabled(machine: Machine, names: list[str], enabled: bool) -> None:

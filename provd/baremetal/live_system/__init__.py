@@ -13,7 +13,7 @@ is next: 0 starts the Proxmox installer from /proxmox.iso, without a reboot of t
 machine off; any other reboots it.
 
 `guest/relay.sh` goes on beside the installer. It sends the reports `installer-disks` and `installer-log`.
-If the installer gets no answer file, it asks with `no-answer` whether to reboot the machine.
+Until the installer has an answer file, it asks with `no-answer` whether to reboot the machine.
 When the boot loader starts the installer directly, its initrd has only 2 and 3, without a task, for the
 relay. In both cases, `guest/dhcp-timeout.sh` raises the installer's DHCP timeout.
 

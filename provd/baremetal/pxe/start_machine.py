@@ -81,9 +81,7 @@ class NetworkStart:
                 is_locked = await self._prepare_network_boot(host, driver)
                 if self.trail.has_contacted(host.mac, began):
                     return  # somebody was faster: a reset now could hit the installer
-                if self._was_logged(host, Event.HOST_OLD_SYSTEM_BOOTED):
-                    return
-                if state is PowerState.ON and self.fleet.rehearses(host_id):  # Its system may be in use.
+                if state is PowerState.ON and self._must_not_reset(host):
                     await self.power.note(host, f"Action needed: {BY_HAND}")
                     return
                 action = PowerAction.RESET if state is PowerState.ON else PowerAction.ON
@@ -168,11 +166,10 @@ class NetworkStart:
     async def _reset_once(self, host: Host) -> None:
         """Reset a machine that hangs in its PXE boot, if it has a power driver.
 
-        That happens at most once in an operation, and never after the installer has its answer file, or the
-        old system has come up.
+        That happens at most once in an operation, and never after the installer has its answer file.
         """
-        must_stay_on = self._was_logged(host, Event.HOST_RESET_AFTER_HANG, Event.HOST_OLD_SYSTEM_BOOTED)
-        if not self.power.drivers(host) or must_stay_on or self.fleet.rehearses(host.id):
+        was_reset = self._was_logged(host, Event.HOST_RESET_AFTER_HANG)
+        if not self.power.drivers(host) or was_reset or self._must_not_reset(host):
             return
         # The installer gets no answer file meanwhile, so a reset cannot hit a disk that is being written.
         self.fleet.resetting.add(host.id)
@@ -182,6 +179,11 @@ class NetworkStart:
                     await self._reset(host)
         finally:
             self.fleet.resetting.discard(host.id)
+
+    def _must_not_reset(self, host: Host) -> bool:
+        """Whether the machine may run a system that is to stay usable, also out of provd's sight."""
+        has_way_back = self._was_logged(host, Event.REBUILD_WAY_BACK, Event.HOST_OLD_SYSTEM_BOOTED)
+        return has_way_back or self.fleet.rehearses(host.id)
 
     def _was_logged(self, host: Host, *events: Event) -> bool:
         """Whether the host's running operation has logged one of these events."""

@@ -128,6 +128,7 @@ def rebuild(
     """
     found = client.host(host)
     if rehearses:
+        options["trust_installer"] = force
         rehearse(
             client, found, options, verbose=verbose, dry_run=dry_run, waits=waits, yes=yes, output=output
         )

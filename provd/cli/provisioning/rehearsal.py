@@ -8,7 +8,7 @@ from provd.cli.errors import Blocked, WrongUse
 from provd.cli.operations import finish
 from provd.cli.output import confirm, print_json
 
-_FIELDS = ("restart_guests", "shut_down_guests", "disks")
+_FIELDS = ("restart_guests", "shut_down_guests", "disks", "trust_installer")
 
 
 def rehearse(

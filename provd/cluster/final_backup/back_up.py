@@ -18,6 +18,7 @@ from provd.domain.activity import Event, Level
 from provd.domain.errors import CannotInstall, ClusterFailed, SshFailed
 from provd.domain.guests.final_backup import BackedUpGuest, FinalBackupPlan, backups_that_stay
 from provd.domain.hosts import OperationId
+from provd.domain.text.wording import listed
 from provd.operations.context import Context
 from provd.operations.step import Situation, Step, Undo
 from provd.proxmox.read import guests as guest_reader
@@ -25,6 +26,14 @@ from provd.proxmox.read import resources
 from provd.proxmox.read.guests import Run, StoredGuest
 from provd.store import operations
 from provd.store.guests import final_backup
+
+
+class GuestChanged(CannotInstall):
+    """provd has seen that a guest has started, arrived or changed since its checks. No read has failed."""
+
+
+class _Changed(ClusterFailed):
+    """The cause of `GuestChanged`."""
 
 
 def is_planned(situation: Situation) -> bool:
@@ -185,9 +194,9 @@ async def _read_unchanged(context: Context, backed_up_guest: BackedUpGuest) -> S
     """
     found = await guest_reader.read_guests(context.ask, "", [backed_up_guest.vmid])
     if [guest.node for guest in found] != [context.node]:
-        raise ClusterFailed(f"it is no longer on {context.node}")
+        raise _Changed(f"it is no longer on {context.node}")
     if changed := sorted({*found[0].config.belongings} ^ {*backed_up_guest.uses}):
-        raise ClusterFailed(f"this has changed since the checks: {', '.join(changed)}")
+        raise _Changed(f"this has changed since the checks: {', '.join(changed)}")
     return found[0]
 
 
@@ -195,7 +204,7 @@ async def verify_final_backups(context: Context, *, opens_backups: bool = True) 
     """Verify that no guest has changed or started since its final backup. Raises `CannotInstall`.
 
     With `opens_backups`, also verify that each backup is complete. This runs at the gate, when all
-    infrastructure guests of the node are off. provd can stop after the gate, so the step that removes the
+    infrastructure guests of the node are off. provd can stop after the gate, so the step that disables the
     node checks the guests once more.
     """
     for planned in _plan(context).guests or ():
@@ -208,14 +217,36 @@ async def verify_final_backups(context: Context, *, opens_backups: bool = True) 
                 await commands.require_complete(_reader(context), guest, record.erased, record.backup)
             has_started = await commands.read_last_start(context.ask, guest) not in ("", record.last_start)
             if has_started or await guest_reader.is_running(context.ask, record.kind, record.vmid):
-                raise ClusterFailed("it was started after its backup")
+                raise _Changed("it was started after its backup")
         except (ClusterFailed, SshFailed) as exc:
             raise _abort_error(context, record, exc) from exc
 
 
+async def require_guests_off(context: Context) -> None:
+    """Raise `CannotInstall` if a guest has started or arrived on the node since the ok-to-stop gate.
+
+    Discarded guests do not count. provd can have stopped since the gate. Also raises `ClusterFailed`.
+    """
+    await verify_final_backups(context, opens_backups=False)
+    safeguards = context.safeguards
+    changed = [
+        guest.label
+        for guest in await context.services.admin.guests(context.password, avoid=context.avoided_node)
+        if guest.node == context.node and guest.vmid not in safeguards.given_up
+        if guest.status == "running"
+        or (safeguards.stayed is not None and guest.vmid not in safeguards.stayed)
+    ]
+    if changed:
+        raise GuestChanged(
+            f"{context.node} keeps running, because these guests have started or arrived since the last "
+            f"check: {listed(changed)}.",
+            advice=[f"Start the {context.operation.noun} again."],
+        )
+
+
 def _abort_error(context: Context, backed_up_guest: BackedUpGuest, exc: Exception) -> CannotInstall:
     """Return the error that ends the operation because of this guest, before anything is erased."""
-    return CannotInstall(
+    return (GuestChanged if isinstance(exc, _Changed) else CannotInstall)(
         f"Nothing was erased, and {context.node} stays in the cluster. {backed_up_guest.label}: {exc}",
         advice=["Remove the cause, or choose another storage for the backups. Then start again."],
     )

@@ -15,6 +15,7 @@ from provd.cluster.guests.run_orders import carry_out
 from provd.cluster.guests.task_list import is_settled, known_guests, record
 from provd.domain.activity import Event, Level
 from provd.domain.errors import ClusterFailed
+from provd.domain.guests.final_backup import BackedUpGuest
 from provd.domain.guests.guest_orders import GuestAction, GuestOrder
 from provd.domain.guests.recovery_options import GuestRecovery
 from provd.operations.context import Context
@@ -39,12 +40,14 @@ Volumes = Mapping[str, frozenset[str]]
 def chosen_orders(context: Context) -> list[GuestOrder]:
     """Return the orders for guests that have a final backup, or that the replacement restores.
 
-    A guest gets its final backup, unless the replacement names another one.
+    A guest gets its final backup, unless a later replacement names another one.
     """
     backed_up = context.store.read(lambda db: final_backup.of(db, context.host_id))
     orders = {vmid: guest.order for vmid, guest in backed_up.items() if guest.order is not None}
     past = context.store.read(lambda db: replace.current(db, context.host_id))
     for restore in past.restores if past else ():
+        if (guest := backed_up.get(restore.vmid)) is not None and _is_newer(context, guest):
+            continue
         own = orders.get(restore.vmid, GuestOrder(vmid=restore.vmid, action=GuestAction.RESTORE))
         orders[restore.vmid] = evolve(
             own,
@@ -53,6 +56,12 @@ def chosen_orders(context: Context) -> list[GuestOrder]:
             start=restore.start or own.starts,
         )
     return list(orders.values())
+
+
+def _is_newer(context: Context, guest: BackedUpGuest) -> bool:
+    """Whether the guest was shut down for its final backup after the host's last replacement."""
+    operation_id = int((guest.backed_up_in or guest.since).partition("-")[0] or 0)
+    return context.store.read(lambda db: replace.current(db, context.host_id, after=operation_id)) is None
 
 
 def given_up(context: Context) -> frozenset[int]:

@@ -9,8 +9,7 @@ import trio
 from provd.baremetal.boot_steps import START_INSTALLER
 from provd.cluster.guests.restore_steps import list_discarded_guests
 from provd.cluster.leave.leave import ENABLE_SERVICES, ClusterLeave
-from provd.cluster.leave.remove_node import ManualStepNeeded
-from provd.cluster.membership_lock import RETRY_SECONDS, MembershipLock
+from provd.cluster.membership_lock import MembershipLock
 from provd.cluster.ok_to_stop.gate import Gate, stop_request_of
 from provd.cluster.ok_to_stop.late_guests import require_no_new_guests
 from provd.domain.activity import Event, Level
@@ -20,10 +19,13 @@ from provd.domain.operations import Kind, Stage
 from provd.operations.context import Context
 from provd.operations.step import Step, Undo
 from provd.proxmox.api.client import LoginRefused
+from provd.store import operations
 from provd.store.cluster import departures
 from provd.store.host_changes import Change
 
 REMOVAL_SECONDS = 30.0
+RETRY_SECONDS = 30.0
+RETRY_FOR_SECONDS = 4 * 3600.0
 
 
 async def release(
@@ -73,35 +75,46 @@ def _on_cancel(context: Context) -> Iterator[str]:
 async def _leave_offline(context: Context) -> None:
     """Remove the node from the cluster while it is installed, and add a step for discarded guests.
 
-    Its old system is gone by now, so this tries again for as long as the cluster refuses.
+    Its old system is gone by now, so this tries again for hours if the cluster refuses.
     """
     if context.must_leave:
         await START_INSTALLER.do(context)  # Up to 0.8.0, a plan had this step before the answer file.
     await list_discarded_guests(context)
+    last_attempt = trio.current_time() + RETRY_FOR_SECONDS
     while context.must_leave:
         try:
             await context.services[ClusterLeave].leave_when_offline(await context.with_password())
-        except (LoginRefused, ManualStepNeeded):
-            raise
         except ClusterFailed as exc:
+            # Once the new system runs, a failure can be continued without another installation.
+            needs_owner = isinstance(exc, LoginRefused) and context.host.state is State.FIRST_BOOT
+            if needs_owner or trio.current_time() > last_attempt:
+                raise
             await context.services[MembershipLock].release(context.operation)
-            await context.report(Event.CLUSTER_REMOVAL_WAITS, f"provd keeps trying: {exc}", Level.WARNING)
+            message = f"{context.operation.noun} {context.operation.id} keeps trying: {exc}"
+            await context.fleet.note_once(
+                context.activity(Event.CLUSTER_REMOVAL_WAITS, message, Level.WARNING)
+            )
             await trio.sleep(RETRY_SECONDS)
 
 
-async def remove_after_failure(context: Context) -> str | None:
-    """Remove a node whose rebuild has ended after its answer file. Return advice if it is still listed."""
+async def remove_after_failure(context: Context) -> None:
+    """Remove a node whose rebuild has ended after its answer file, or else list that as unfinished."""
     departure, node = context.departure, context.node
     if departure is None or context.has_left or departure.keep_entry:
-        return None
-    if not context.was_paused:  # Otherwise the entry may belong to its new system by now.
-        with trio.move_on_after(REMOVAL_SECONDS), suppress(ClusterFailed):
-            await context.services[ClusterLeave].leave_when_offline(context)
-            return None
-    return (
-        f"The cluster may still list the erased system of {node}, and expect its vote. Its next join "
-        "replaces that entry."
+        return
+    await context.mark_unfinished(
+        LEAVE_OFFLINE.name,
+        f"The cluster may still list the erased system of {node}, and expect its vote until its next join. "
+        f"If it does, run `pvecm delnode {node}` on another node. "
+        "The other node of two may need `pvecm expected 1` first.",
     )
+    # If it is still paused, the entry may belong to its new system by now.
+    is_paused = context.store.read(lambda db: operations.get(db, context.operation.id)).paused
+    with trio.move_on_after(REMOVAL_SECONDS), suppress(ClusterFailed):
+        if not is_paused:
+            await context.services[ClusterLeave].leave_when_offline(context)
+        if node not in (await context.services.admin.cluster(context.password, avoid=node)).offline:
+            await context.resolve(LEAVE_OFFLINE.name)
 
 
 async def _leave_for_good(context: Context) -> None:

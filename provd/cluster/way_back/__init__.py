@@ -9,6 +9,6 @@ The point of no return is the answer file, or an earlier order to erase a disk. 
     last_check.py  decides at the point of no return
     enable.py      enables the old system again
 
-The removal after that point is in `cluster/leave`. `recovery/repair/way_back.py` waits for the old system
+The removal after that point is in `cluster/leave`. `recovery/repair/old_systems.py` waits for the old system
 after a failure.
 """

@@ -27,7 +27,11 @@ def console_advice_in(cluster: Cluster, node: str) -> str:
     rest, entry = cluster.without_node(node), cluster.node(node)
     dependent = dependent_node(cluster, node, entry.votes) if entry is not None else None
     return console_advice(
-        node, is_only_node=not rest.nodes, dependent_node=dependent or "", votes=rest.expected_votes
+        node,
+        is_only_node=not rest.nodes,
+        dependent_node=dependent or "",
+        votes=rest.expected_votes,
+        has_qdevice=bool(cluster.qdevice_votes),
     )
 
 
@@ -37,7 +41,9 @@ async def hold_guests(context: Context) -> None:
         await context.fleet.change(partial(save, context, await observe(context, is_only_node=True)))
     await context.report(Event.REBUILD_WAY_BACK, console_advice(context.node, is_only_node=True))
     system = System.parse(await context.ask(old_system.command("hold")))
-    await update(context, is_disabled=system.is_disabled, boot_id=system.boot_id)
+    await update(
+        context, is_disabled=system.is_disabled, boot_id=system.boot_id, host_digest=system.host_digest
+    )
 
 
 async def must_reboot(context: Context) -> bool:
@@ -94,18 +100,21 @@ async def _disable(context: Context) -> bool:
     """Take the running node offline in a way that outlasts its reboot, and return whether it can reboot."""
     leave, node = context.services[ClusterLeave], context.node
     cluster = await context.services.admin.cluster(context.password, avoid=node)
-    if cluster.node(node) is None:  # Up to 0.8.0, this step removed the node before the reboot.
+    if (entry := cluster.node(node)) is None:  # Up to 0.8.0, this step removed the node before the reboot.
         await leave.leave_when_offline(context)
         return True
     if own_record(context) is None:
         await context.fleet.change(partial(save, context, await observe(context)))
     if erased_guests(context):
         await verify_final_backups(context, opens_backups=False)
-    await context.report(Event.REBUILD_WAY_BACK, console_advice_in(cluster, node))
+    if own_record(context) is not None:
+        await context.report(Event.REBUILD_WAY_BACK, console_advice_in(cluster, node))
     try:
         await leave.take_offline(context)
     except SshFailed as exc:
         message = f"provd cannot disable the cluster services of {node}: {exc}"
+        if entry.online and dependent_node(cluster, node, entry.votes):  # Its reboot would take the quorum.
+            raise CannotInstall(message, advice=["Run `provd cluster check`, and start again."]) from exc
         await context.report(Event.CLUSTER_REMOVAL_WAITS, message)
         return False
     if erased_guests(context):  # Only now can no guest start any more.
@@ -116,6 +125,7 @@ async def _disable(context: Context) -> bool:
         is_disabled=system.is_disabled,
         config_version=system.config_version,
         key_digest=system.key_digest,
+        host_digest=system.host_digest,
         watched_at=now(),
     )
     return True

@@ -40,14 +40,18 @@ def is_about_to_reboot(record: WayBack, system: System) -> bool:
     return abs(now() - record.rebooted_at) < REBOOTS_WITHIN
 
 
-async def enable(context: Context, record: WayBack) -> None:
-    """Enable the old system, and record its return once the cluster has it online. Raises `ClusterFailed`."""
+async def enable(context: Context, record: WayBack, *, is_alone: bool = False) -> None:
+    """Enable the old system, and record its return once the cluster has it online. Raises `ClusterFailed`.
+
+    With `is_alone`, no other node could confirm that.
+    """
     assert not context.fleet.offers_installer(context.host), "its guests could run, and then be erased"
     await update(context, is_disabled=False)
     done = await context.ask(old_system.command("release") if record.is_only_node else arm_command())
     if done.exit_status != 0:
         raise ClusterFailed(f"the old system of {context.node} could not be enabled: {done.last_lines}")
-    await release_guard(context, context.services.admin, await _until_online(context))
+    if not is_alone:
+        await release_guard(context, context.services.admin, await _until_online(context))
     await context.fleet.change(partial(_record_return, context, record))
 
 

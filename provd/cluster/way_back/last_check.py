@@ -28,7 +28,7 @@ def require_watched(context: OperationContext, record: WayBack | None) -> None:
         record is not None and record.is_disabled and record.is_watched(now())
     ):
         raise CannotInstall(
-            f"provd has not watched {context.node} all the time, so its guests may have run since their "
+            f"provd has lost sight of {context.node} for too long, so its guests may have run since their "
             "final backups."
         )
 

@@ -5,6 +5,7 @@ from typing import Literal
 
 from attrs import frozen
 
+from provd.domain.cluster.way_back import WayBack
 from provd.domain.errors import ClusterFailed
 from provd.host_os.apt.replies import named_facts
 from provd.proxmox.admin import ClusterAdmin
@@ -24,6 +25,11 @@ class System:
     """Whether its corosync is off and has no key, or it starts no guest by itself."""
     config_version: str
     key_digest: str
+    host_digest: str
+
+    def is_same(self, record: WayBack) -> bool:
+        """Whether it has the recorded SSH host keys. The owner can have made provd accept others."""
+        return record.host_digest in ("", self.host_digest)
 
     @classmethod
     def parse(cls, done: Completed) -> "System":
@@ -34,6 +40,7 @@ class System:
             is_disabled=bool(facts["disabled"]),
             config_version="".join(facts["version"]),
             key_digest="".join(facts["key"]),
+            host_digest="".join(facts["host"]),
         )
 
 

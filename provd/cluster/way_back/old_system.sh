@@ -19,6 +19,7 @@ esac
 [ "$(systemctl is-system-running 2>/dev/null)" != stopping ] || { echo "it shuts down" >&2 && exit 1; }
 boot="$(cat "$r/proc/sys/kernel/random/boot_id")" || exit
 echo "boot $boot"
+echo "host $(cat "$r"/etc/ssh/ssh_host_*.pub 2>/dev/null | sha256sum)"
 [ ! -e "$drop_in" ] || echo disabled
 if [ ! -e "$key" ] && [ -e "$key.disarmed-by-provd" ]; then
     key="$key.disarmed-by-provd"

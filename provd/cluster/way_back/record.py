@@ -10,7 +10,7 @@ from provd.cluster.way_back import old_system
 from provd.cluster.way_back.old_system import System
 from provd.domain.cluster.cluster import Guest
 from provd.domain.cluster.way_back import WayBack, Workload
-from provd.domain.errors import ClusterFailed
+from provd.domain.errors import ClusterFailed, HostKeyMismatch
 from provd.domain.text.wording import listed
 from provd.operations.context import Context
 from provd.proxmox.context import OperationContext
@@ -43,7 +43,7 @@ async def observe(context: Context, *, is_only_node: bool = False) -> WayBack | 
     if earlier is not None and not earlier.is_back:
         obstacle = earlier.obstacle or "it was not back from an earlier rebuild"
         return evolve(earlier, operation_id=context.operation.id, online=online, obstacle=obstacle)
-    if (entry := cluster.node(node)) is None or not entry.online:
+    if (entry := cluster.node(node)) is None or not (entry.online or await _runs_disabled(context)):
         return None
     record = WayBack(operation_id=context.operation.id, node=node, is_only_node=is_only_node, online=online)
     with suppress(ClusterFailed):  # The operator may have overridden that they cannot be read.
@@ -52,6 +52,14 @@ async def observe(context: Context, *, is_only_node: bool = False) -> WayBack | 
         record = evolve(record, running=tuple(sorted(running)))
         record = evolve(record, workload=await _workload(context, guests))
     return record
+
+
+async def _runs_disabled(context: Context) -> bool:
+    """Whether the node answers with disabled services. An upgrade can interrupt the removal of 0.8.0."""
+    with suppress(HostKeyMismatch):
+        system = await old_system.probe(context.services.admin, context.node)
+        return system is not None and system.is_disabled
+    return False
 
 
 def save(context: Context, record: WayBack | None, change: Change) -> None:
@@ -82,6 +90,8 @@ async def what_changed(context: Context, record: WayBack, system: System) -> str
     admin = context.services.admin
     if record.obstacle:
         return record.obstacle
+    if not system.is_same(record):
+        return "its SSH host key has changed"
     if not record.is_only_node:
         other = await other_node(context)
         if {system.config_version, record.config_version or system.config_version} != {other.config_version}:

@@ -22,7 +22,7 @@ async def keep_quorum(
         return
     if (system := await old_system.probe(admin, record.node)) is not None:
         is_safe = system.is_disabled
-    elif context.was_paused:  # The record may be from an old backup of provd.
+    elif context.operation.paused:  # The record may be from an old backup of provd.
         is_safe = False
     else:
         # The owner can have enabled it out of provd's sight. With most of the votes, it has quorum then.

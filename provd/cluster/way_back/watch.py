@@ -2,25 +2,28 @@
 
 from contextlib import suppress
 from datetime import timedelta
-from typing import NoReturn
 
 import trio
 from attrs import evolve
 
-from provd.cluster.final_backup.back_up import verify_final_backups
+from provd.cluster.final_backup.back_up import GuestChanged, require_guests_off
 from provd.cluster.last_node.steps import old_system_runs, while_old_system_is_off
 from provd.cluster.way_back import old_system
+from provd.cluster.way_back.enable import is_about_to_reboot
 from provd.cluster.way_back.last_check import require_watched
 from provd.cluster.way_back.old_system import System
 from provd.cluster.way_back.record import erased_guests, own_record, update
 from provd.domain.activity import Event, Level
 from provd.domain.cluster.way_back import WayBack
-from provd.domain.errors import CannotInstall, HostKeyMismatch, flatten_errors
+from provd.domain.errors import CannotInstall, ClusterFailed, HostKeyMismatch, flatten_errors
+from provd.domain.lifecycle import State
 from provd.operations.context import Context
 from provd.operations.step import Step
 from provd.store.database import now
 
 POLL_SECONDS = 5.0
+SILENT_SECONDS = 600.0
+"""A machine that neither boots by PXE nor answers for so long may run its old system out of sight."""
 SAVE_EVERY = timedelta(seconds=30)
 
 
@@ -31,6 +34,8 @@ def watching_old_system(step: Step) -> Step:
     """
 
     async def do(context: Context) -> str | None:
+        if context.is_answered:
+            return await step.do(context)
         record = own_record(context)
         if record is None and not context.must_leave:
             # Up to 0.8.0, nothing held the guests of the only node back.
@@ -50,19 +55,24 @@ def watching_old_system(step: Step) -> Step:
 
 async def _watch_disabled(context: Context) -> None:
     """Report each boot of a disabled old system. Raises `CannotInstall` if it is or may have been in use."""
-    reported = ""
+    reported, seen_at = "", trio.current_time()
     while True:
         system = await _probe(context)
         if (record := own_record(context)) is None:  # The answer file is sent.
             return
-        if system is None:
-            require_watched(context, record)
+        if system is not None and await _is_unused(context, record, system):
+            seen_at, is_watched = trio.current_time(), True
         else:
-            await _require_unused(context, record, system)
-            if system.boot_id not in (record.boot_id, reported):
-                reported = system.boot_id
-                await _report(context)
-        if erased_guests(context) and (record.watched_at is None or now() - record.watched_at > SAVE_EVERY):
+            require_watched(context, record)
+            is_silent = (
+                context.host.state is State.PXE_READY and trio.current_time() - seen_at > SILENT_SECONDS
+            )
+            is_watched = system is None and not is_silent and not await old_system_runs(context)
+        if system is not None and system.boot_id != reported and not is_about_to_reboot(record, system):
+            reported = system.boot_id
+            await _report(context)
+        is_due = record.watched_at is None or abs(now() - record.watched_at) > SAVE_EVERY
+        if is_watched and is_due and erased_guests(context):
             await update(context, watched_at=now())
         await trio.sleep(POLL_SECONDS)
 
@@ -73,26 +83,24 @@ async def _probe(context: Context) -> System | None:
     return None
 
 
-async def _require_unused(context: Context, record: WayBack, system: System) -> None:
+async def _is_unused(context: Context, record: WayBack, system: System) -> bool:
+    """Whether provd has verified that the system is unused. Raises `CannotInstall` if it is in use."""
     if not system.is_disabled:
         raise CannotInstall(f"Somebody has enabled the old system of {context.node} again.")
-    if record.is_only_node:  # It has quorum, so its owner can start guests.
+    if record.is_only_node:  # It has quorum, so its owner can start and create guests.
         try:
-            await verify_final_backups(context, opens_backups=False)
-        except CannotInstall as exc:
-            failure = exc
-        else:
-            return
-        if (
-            not record.is_watched(now()) or await _probe(context) is not None
-        ):  # Otherwise it has just rebooted.
-            raise failure
+            await require_guests_off(context)
+        except GuestChanged:
+            raise
+        except (CannotInstall, ClusterFailed):
+            return False
+    return True
 
 
-async def _watch_api(context: Context) -> NoReturn:
+async def _watch_api(context: Context) -> None:
     """Report each time that the API of a system comes back which provd could not disable."""
     ran = True
-    while True:
+    while not context.is_answered:
         runs = await old_system_runs(context)
         if runs and not ran:
             await _report(context)
@@ -102,7 +110,8 @@ async def _watch_api(context: Context) -> NoReturn:
 
 async def _report(context: Context) -> None:
     message = (
-        f"{context.node} has started its old system instead of the installer. Reboot it, and choose PXE boot "
-        f"in its boot menu. Or run `provd operation cancel {context.operation.id}`, and it keeps that system"
+        f"{context.node} runs its old system instead of the installer. Reboot it, and choose PXE boot "
+        f"in its boot menu; what you change on that system now is lost then. "
+        f"Or run `provd operation cancel {context.operation.id}`, and it keeps that system"
     )
     await context.report(Event.HOST_OLD_SYSTEM_BOOTED, message, Level.WARNING)

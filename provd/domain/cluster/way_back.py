@@ -45,6 +45,7 @@ class WayBack:
     boot_id: str = ""
     config_version: str = ""
     key_digest: str = ""
+    host_digest: str = ""
     is_disabled: bool = False
     """Whether provd has seen the old system disabled, and never otherwise since."""
     rebooted_at: datetime | None = None
@@ -53,6 +54,10 @@ class WayBack:
 
     obstacle: str = ""
     """Why only the owner may bring the old system back, as a clause."""
+    delay: str = ""
+    """Why provd cannot bring it back for now, as a clause."""
+    repairs: int = 0
+    """How many repairs provd has started by itself."""
     is_back: bool = False
 
     def is_watched(self, at: datetime) -> bool:
@@ -69,9 +74,9 @@ class WayBack:
         )
         if self.ignored:
             place += f" HA ignores {', '.join(self.ignored)}."
-        if self.obstacle:
+        if reason := self.obstacle or self.delay:
             return (
-                f"{place} provd does not bring it back by itself, because {self.obstacle}. To keep that "
+                f"{place} provd does not bring it back by itself, because {reason}. To keep that "
                 f"system, start it and run `provd host repair {node.lower()}`. "
                 "Otherwise rebuild or replace it."
             )
@@ -81,15 +86,19 @@ class WayBack:
         )
 
 
-def console_advice(node: str, *, is_only_node: bool, dependent_node: str = "", votes: int = 1) -> str:
+def console_advice(
+    node: str, *, is_only_node: bool, dependent_node: str = "", votes: int = 1, has_qdevice: bool = False
+) -> str:
     """Return the commands that bring the old system back without provd.
 
     `dependent_node` is the other node of two, which has `votes`.
     """
     first = f"If the boot fails while provd is down, start {node} from its disk, and run at its console:"
+    last = "Cancel the rebuild before you reboot it again."
     if is_only_node:
-        return f"{first} `{_RELEASE_GUESTS}`. Then start its guests with `qm start ID` or `pct start ID`."
-    advice = f"{first} `{_ENABLE_SERVICES}`."
+        return f"{first} `{_RELEASE_GUESTS}`, and for each guest `qm start ID` or `pct start ID`. {last}"
+    qdevice = " && systemctl start corosync-qdevice" if has_qdevice else ""
+    advice = f"{first} `{_ENABLE_SERVICES}{qdevice}`. {last}"
     if dependent_node:
         advice += (
             f" If {dependent_node} reboots before that, it has no quorum and starts no guest until provd "

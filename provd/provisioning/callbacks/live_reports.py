@@ -12,7 +12,7 @@ from provd.domain.activity import Event, NewActivity
 from provd.domain.baremetal.machine_contacts import Contact, Hop
 from provd.domain.errors import LiveTaskFailed, MachineRefused
 from provd.domain.hosts import HostId
-from provd.domain.lifecycle import Boots, State
+from provd.domain.lifecycle import ANSWERED, Boots, State
 from provd.domain.operations import Kind
 from provd.domain.text.secrets import Secret
 from provd.domain.text.untrusted_json import one_line
@@ -32,7 +32,7 @@ from provd.store.host_changes import Change, Fleet
 
 LONGEST_REPORT = 400
 NO_ANSWER = "no-answer"
-"""The kind of the report with which the relay asks what to do, when the installer has got no answer file."""
+"""The kind of the report with which the relay asks what to do, while the installer has no answer file."""
 
 
 class Report(StrEnum):
@@ -143,5 +143,8 @@ class LiveReports:
         """
         for operation in self.fleet.store.read(lambda db: operations.latest(db, RECENT, host_id=host_id)):
             if hmac.compare_digest(self.installer_access.live_token(operation.id).digest(), token.digest()):
-                return not operation.active or operation.kind is Kind.REHEARSAL
+                host = self.fleet.host(host_id)
+                return not (
+                    operation.active and (host.state in ANSWERED or self.fleet.offers_installer(host))
+                )
         raise MachineRefused(f"not a token of host {host_id}")

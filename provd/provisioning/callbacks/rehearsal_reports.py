@@ -10,6 +10,8 @@ from provd.baremetal.installer.answer import management_mac
 from provd.baremetal.installer.reports import SystemInfo, UdevInfo, parse_live_info
 from provd.domain.baremetal.identity import Match, compare
 from provd.domain.baremetal.rehearsal import Rehearsal
+from provd.domain.disks.resolution import MissingDisk, UnclearDisk, UnusableDisk
+from provd.domain.disks.selection import DiskSelection
 from provd.domain.errors import CannotInstall, Invalid
 from provd.domain.hosts import Host
 from provd.domain.provisioning.install_plan import InstallPlan
@@ -62,7 +64,13 @@ class RehearsalReports:
 
         def record(before: Rehearsal) -> Rehearsal:
             disks = before.disks.after_answer_request(str(uuid4()))
-            return evolve(before, asked_at=now(), disks=disks, nic=one_line(nic), problem=problem)
+            return evolve(
+                before,
+                asked_at=now(),
+                disks=disks,
+                nic=one_line(nic),
+                problem=problem or _missing_disk(disks),
+            )
 
         await self._advance(active, record)
 
@@ -85,6 +93,18 @@ class RehearsalReports:
 
     async def _advance(self, active: ActiveHost, step: Callable[[Rehearsal], Rehearsal]) -> None:
         await self.fleet.change(lambda change: rehearsals.advance(change.db, active.operation.id, step))
+
+
+def _missing_disk(disks: DiskSelection) -> str:
+    """Return a sentence if the installer cannot use the disks. A mere question to the owner is no failure."""
+    if disks.seen is None:
+        return ""
+    try:
+        disks.targets(disks.seen)
+    except UnclearDisk as exc:
+        if isinstance(exc, MissingDisk | UnusableDisk) or not disks.seen.disks:
+            return _sentence(f"the installer has no disk to install on: {exc}")
+    return ""
 
 
 def _sentence(text: str) -> str:

@@ -1,5 +1,7 @@
 """Completes the result of a rebuild that has failed or was cancelled."""
 
+import re
+
 from attrs import evolve
 
 from provd.cluster.way_back.record import own_record
@@ -24,6 +26,7 @@ def explain_failure(context: Context, reason: Reason) -> Reason:
         facts = [read(lambda db: describe_boot(db, operation.id))]
         if read(lambda db: activity.has_in(db, operation.id, [Event.DISKS_ERASING, Event.DISKS_ERASED])):
             facts.append("The live system was told to erase a disk, which the log names.")
+            reason = evolve(reason, cause=re.sub(f"^{NOTHING_ERASED}(\\.|, and) ", "", reason.cause))
         elif NOTHING_ERASED not in reason.cause:
             facts.append(f"{NOTHING_ERASED}.")
         if (record := own_record(context)) is not None and record.is_back:

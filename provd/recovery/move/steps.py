@@ -6,6 +6,7 @@ from contextlib import suppress
 import trio
 
 from provd.cluster.dead_node.power_check import OldMachines
+from provd.cluster.final_backup.back_up import require_guests_off
 from provd.cluster.last_node.steps import WATCH_SECONDS, old_system_runs
 from provd.cluster.ok_to_stop.gate import Gate
 from provd.cluster.quorum_guard import guard_quorum
@@ -15,7 +16,7 @@ from provd.domain.recovery.move import next_steps
 from provd.domain.text.wording import duration
 from provd.operations.context import Context
 from provd.operations.step import Step
-from provd.provisioning.rebuild.steps.last_state import OFF_SECONDS, require_guests_off, save_last_state
+from provd.provisioning.rebuild.steps.last_state import OFF_SECONDS, save_last_state
 from provd.proxmox.commands.leave import power_off_command
 from provd.recovery.rescue.lower_votes import lower_votes
 from provd.store import activity

@@ -40,11 +40,11 @@ def latest(db: Db, host_id: HostId) -> OperationId | None:
 def current(db: Db, host_id: HostId) -> tuple[Operation, Inspection] | None:
     """Return the host's last operation and its findings, if that is an inspection.
 
-    Any other operation may have changed the disks.
+    Any other operation but a rehearsal may have changed the disks.
     """
-    for operation in operations.latest(db, 1, host_id=host_id):
-        if (inspection := find(db, operation.id)) is not None:
-            return operation, inspection
+    operation = operations.last_effective(db, host_id)
+    if operation is not None and (inspection := find(db, operation.id)) is not None:
+        return operation, inspection
     return None
 
 
@@ -53,6 +53,6 @@ def open_hosts(db: Db) -> frozenset[HostId]:
     rows = db.execute(
         """SELECT host_id FROM inspections CROSS JOIN operations AS o ON id = operation_id
             WHERE coalesce(outcome, 'done') = 'done'
-              AND id = (SELECT max(id) FROM operations WHERE host_id = o.host_id)"""
+              AND id = (SELECT max(id) FROM operations WHERE host_id = o.host_id AND kind != 'rehearsal')"""
     )
     return frozenset(HostId(row["host_id"]) for row in rows)

@@ -40,13 +40,18 @@ def of_host(db: Db, host_id: HostId) -> list[Replacement]:
     return [from_json(row["replacement"], Replacement) for row in rows]
 
 
-def current(db: Db, host_id: HostId) -> Replacement | None:
-    """Return the host's last replacement, or None if it has left its cluster for a rebuild since."""
+def current(db: Db, host_id: HostId, *, after: int = 0) -> Replacement | None:
+    """Return the host's last replacement, or None if a rebuild has erased or removed its system since.
+
+    Only operations with a higher ID than `after` count.
+    """
     row = db.execute(
         """SELECT replacement FROM operations
              LEFT JOIN replacements ON id = replacements.operation_id
              LEFT JOIN departures ON id = departures.operation_id
-            WHERE host_id = ? AND (replacement IS NOT NULL OR (kind = ? AND stage = ?)) ORDER BY id DESC""",
-        (host_id, Kind.REBUILD, Stage.LEFT),
+            WHERE host_id = ?
+              AND (replacement IS NOT NULL OR (kind = ? AND (stage = ? OR stage = ? AND answered_at NOTNULL)))
+              AND id > ? ORDER BY id DESC""",
+        (host_id, Kind.REBUILD, Stage.LEFT, Stage.RELEASED, after),
     ).fetchone()
     return from_json(row[0], Replacement) if row and row[0] else None

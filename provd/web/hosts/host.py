@@ -212,7 +212,10 @@ def notes_of(db: Db, everyone: Sequence[Host]) -> dict[HostId, str]:
     """Return the `note_of` each host that has one, with two queries for all of them."""
     ended = operations.latest_of_each(db, 1, [host.id for host in everyone if host.state is State.FAILED])
     under_way = [host.id for host in everyone if host.state not in SETTLED]
-    failures = {host_id: _describe_ending(last) for host_id, [last] in ended.items()}
+    failures = {}
+    for host_id, [last] in ended.items():
+        earlier = operations.last_effective(db, host_id) if last.kind is Kind.REHEARSAL else None
+        failures[host_id] = _describe_ending(earlier or last)
     for host_id, record in way_back.everyone(db).items() if failures else ():
         if host_id in failures and record.is_back:
             failures[host_id] = "Its rebuild did not finish, and its old system is back."

@@ -40,8 +40,8 @@ class Facts:
 
     @property
     def ended(self) -> Operation | None:
-        """The host's newest operation that has ended, or None."""
-        return next((operation for operation in self.past if not operation.active), None)
+        """The host's newest operation that has ended, or None. A rehearsal does not explain its state."""
+        return next((past for past in self.past if not past.active and past.kind is not Kind.REHEARSAL), None)
 
     @property
     def built_by(self) -> Operation | None:

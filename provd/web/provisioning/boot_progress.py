@@ -143,8 +143,9 @@ def trail_view(host: Host, trail: BootTrail, recorder: PacketRecorder, attempt: 
     if last is not None and host.state is State.PXE_READY and last.at < host.state_since:
         boot = None  # from before the rebuild
     installs = BOOTS[host.state] is Boots.INSTALLER
-    missing = boot.missing if boot is not None and installs else None
-    if attempt is None or (installs and boot is not None):
+    rehearses = not installs and host.armed_until is not None
+    missing = boot.missing if boot is not None and (installs or rehearses) else None
+    if attempt is None or rehearses or (installs and boot is not None):
         steps = boot_step_views(boot, trail.expected_hops if installs else ())
         steps += [boot_step_view(stop, "ahead") for stop in AFTER_ANSWER] if installs else []
     else:

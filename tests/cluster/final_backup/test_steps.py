@@ -9,9 +9,11 @@ from attrs import evolve
 from fake_root import FakeRoot
 from operations.step_lab import FakeServices
 from provd.cluster.final_backup import back_up, commands, restore
-from provd.cluster.leave import steps
+from provd.cluster.final_backup.back_up import require_guests_off
 from provd.cluster.leave.leave import ClusterLeave
+from provd.cluster.way_back import disable
 from provd.domain.cluster.cluster import Guest
+from provd.domain.cluster.way_back import WayBack
 from provd.domain.errors import CannotInstall, ClusterFailed, ProfileFailed
 from provd.domain.guests.final_backup import BackedUpGuest, FinalBackupPlan
 from provd.domain.hosts import HostOptions, Mac
@@ -21,7 +23,6 @@ from provd.host_os.config_backup.etc_pve.prepare import ClusterFiles
 from provd.host_os.config_backup.read_node import SystemReader
 from provd.host_os.config_backup.tar import Entry
 from provd.provisioning.rebuild.steps import last_state
-from provd.provisioning.rebuild.steps.last_state import require_guests_off
 from provd.proxmox.read import resources
 from provd.proxmox.read.guest_config import GuestConfig
 from provd.proxmox.read.guests import StoredGuest
@@ -53,6 +54,10 @@ async def context(monkeypatch):
     for module in (back_up, restore):
         monkeypatch.setattr(module, "commands", it.answers)
         monkeypatch.setattr(module, "recorded", lambda _: it.saved)
+    it.has_left = it.is_answered = it.departure.keep_entry = False
+    it.with_password.return_value = it
+    it.services.admin.cluster = AsyncMock(return_value=Mock())
+    monkeypatch.setattr(disable, "own_record", lambda _: WayBack(operation_id=1, node="pve3"))
     await back_up.BACK_UP_GUESTS.do(it)
     return it
 
@@ -98,7 +103,9 @@ async def test_a_failed_listing_is_no_erased_volume(context, db, monkeypatch, in
     assert await back_up.BACK_UP_GUESTS.do(context) == "nas:second"
 
 
-@pytest.mark.parametrize("step", [back_up.verify_final_backups, steps.LEAVE.do, require_guests_off])
+@pytest.mark.parametrize(
+    "step", [back_up.verify_final_backups, disable.DISABLE_AND_REBOOT.do, require_guests_off]
+)
 @pytest.mark.parametrize(
     ("question", "answer"),
     [
@@ -113,7 +120,7 @@ async def test_no_node_goes_if_its_guest_may_have_changed(context, step, questio
     getattr(context.answers, question).side_effect = [answer]
     with pytest.raises(CannotInstall, match="CT 100"):
         await step(context)
-    context.services[ClusterLeave].leave_and_restart.assert_not_called()
+    context.services[ClusterLeave].take_offline.assert_not_called()
 
 
 async def test_no_node_goes_if_a_backup_has_gone_with_a_server(context):
@@ -123,11 +130,9 @@ async def test_no_node_goes_if_a_backup_has_gone_with_a_server(context):
 
 
 async def test_a_node_that_could_still_start_its_guests_does_not_wait_for_the_installer(context):
+    context.departure.keep_entry = True
     with pytest.raises(CannotInstall, match="could start"):
-        await steps.LEAVE.do(context)
-    context.services[ClusterLeave].is_listed.return_value = False
-    context.answers.read_guests.side_effect = ClusterFailed("it restarts")
-    await steps.LEAVE.do(context)
+        await disable.DISABLE_AND_REBOOT.do(context)
 
 
 @pytest.mark.parametrize("step", [back_up.BACK_UP_GUESTS.undo.do, restore.BRING_BACK.do])

@@ -1,10 +1,13 @@
 """A rehearsal boots the installer, gives it no answer file, and leaves everything as it was."""
 
+from functools import partial
+
 import pytest
 import trio
 
 from deploy.lab.machine.faults import Faults
 from deploy.lab.machine.machine import Phase
+from endtoend.command import provd
 from endtoend.rebuild.failed_boots import HOST, STAGES, node_of
 from endtoend.updates.small_clusters import SHUT_DOWN
 from provd.domain.activity import Event
@@ -84,7 +87,8 @@ async def test_without_the_relay_the_plan_and_the_log_ask_for_the_reset_button(w
     await world.register(machine := world.machine())
     plan = await world.call("POST", f"{HOST}/rehearse?dry_run=true", {})
     assert [check["result"] for check in plan["checks"] if check["name"] == "way back"] == ["warning"]
-    operation = await rehearse(world)
+    await world.call("POST", f"{HOST}/rehearse", {}, expect=409)
+    operation = await rehearse(world, trust_installer=True)
     world.power_on(machine)
     over = await world.until_over(operation)
     assert Event.REHEARSAL_RESET_NEEDED in await world.events(over)
@@ -99,4 +103,34 @@ async def test_a_cancelled_rehearsal_offers_no_installer(world):
     assert "kernel" in (await world.request_script(machine.mac)).text
     await world.call("POST", f"/api/operations/{operation['id']}/cancel")
     assert "kernel" not in (await world.request_script(machine.mac)).text
+    assert_never_installing(world)
+
+
+async def test_a_node_comes_back_with_its_guests_after_a_cancellation_and_a_reset(tmp_path):
+    async with node_of(tmp_path, 2, ha=True) as node:
+        node.machine.faults = Faults(**STAGES["iso"])
+        operation = await rehearse(node.world, **SHUT_DOWN)
+        await node.until(Phase.HANGING)
+        await node.cancel(operation)
+        await node.press_reset()
+        await node.until_repaired()
+        await node.assert_unchanged()
+
+
+async def test_a_disk_that_the_installer_does_not_see_fails_the_rehearsal(world):
+    await world.start()
+    await world.register(machine := world.machine())
+    operation = await rehearse(world, disks=["ABSENT123"])
+    world.power_on(machine)
+    assert "no disk to install on" in (await world.until_over(operation))["cause"]
+
+
+async def test_the_command_prints_the_findings(world):
+    await world.start()
+    host = await world.register(machine := world.machine())
+    run = partial(provd, config=world.lab.configuration)
+    started = await run("host", "rebuild", host["hostname"], "--rehearse", "--yes")
+    assert started.status == 0, started.err
+    world.power_on(machine)
+    assert "Would erase: /dev/nvme0n1" in (await run("operation", "log", "-f", "1")).out
     assert_never_installing(world)

@@ -14,7 +14,9 @@ from deploy.lab.machine.machine import Phase
 from deploy.lab.runtime import SIMULATOR
 from endtoend.long_waits import skipping_waits
 from endtoend.rebuild.failed_boots import HOST, NAME, hanging, node_of
+from endtoend.steps.faults import install
 from endtoend.updates.small_clusters import running
+from endtoend.world import patch_daemons
 from provd.domain.activity import Event
 
 pytestmark = pytest.mark.simulated
@@ -54,7 +56,8 @@ async def test_the_console_commands_of_the_plan_bring_the_node_back_and_end_the_
         operation = await in_old_system(node)
         await node.world.kill()
         await type_at_console(node, re.findall("`(.*?)`", advice)[0])
-        await type_at_console(node, "pct start 101")
+        if size == 1:
+            await type_at_console(node, "pct start 101")
         assert all(node.world.member_states().values())
         await node.world.start()
         assert (await node.world.until_over(operation))["outcome"] == "failed"
@@ -136,7 +139,7 @@ def change_guests(world, state):
 
 
 def change_jobs(world, state):
-    state.replication.clear()
+    state.replication[0].disable = False
 
 
 @pytest.mark.parametrize("change", [change_membership, change_key, change_guests, change_jobs])
@@ -202,3 +205,46 @@ async def test_the_removal_is_tried_again_until_the_cluster_accepts_it(tmp_path)
         with world.cluster.edit() as state:
             state.lock_held_until = 0
         assert (await world.until_over(operation))["outcome"] == "done"
+
+
+async def test_a_guest_that_the_owner_creates_on_the_only_node_ends_the_rebuild(tmp_path):
+    async with node_of(tmp_path, 1) as node:
+        operation = await in_old_system(node)
+        with node.world.cluster.edit() as state:
+            change_guests(node.world, state)
+        assert "VM 103" in (await node.world.until_over(operation))["cause"]
+        await node.world.reported(operation, Event.HOST_OLD_SYSTEM_WAITS)
+        await node.world.call("DELETE", f"{HOST}/leftovers/return_old_system", expect=409)
+        assert (await node.repair())["outcome"] == "done"
+        assert running(node.world) == {101}
+
+
+async def test_a_repair_enables_the_old_system_when_the_other_node_of_two_has_died(tmp_path):
+    async with node_of(tmp_path, 2) as node:
+        await node.cancel(operation := await hanging(node))
+        await node.world.member_down("pve1")
+        await node.press_reset()
+        await node.world.reported(operation, Event.HOST_OLD_SYSTEM_WAITS)
+        assert "provd host recover" in (await node.repair())["detail"]
+        assert node.world.member_states() == {"pve1": False, NAME: True}
+        await node.world.member_up("pve1")
+        assert (await node.repair())["outcome"] == "done"
+        await node.assert_unchanged()
+
+
+@pytest.mark.parametrize("fault", ["fail before", "kill after"])
+async def test_the_return_outlives_a_failure_of_its_own(tmp_path, monkeypatch, fault):
+    (faults := tmp_path / "faults").mkdir()
+    patch_daemons(monkeypatch, install, faults)
+    async with node_of(tmp_path, 2) as node:
+        (faults / "return_old_system").write_text(fault)
+        await node.rebuild("memory")
+        with trio.fail_after(node.world.patience):
+            while (faults / "return_old_system").exists():
+                await trio.sleep(0.2)
+        if fault == "kill after":
+            await node.world.restart_killed()
+        else:
+            await node.world.reported({"id": 3}, Event.REPAIR_STARTED)
+        await node.until_repaired()
+        await node.assert_unchanged()

@@ -21,8 +21,10 @@ from provd.operation_registry import KINDS
 from provd.provisioning.manual_install.adapt_steps import ADAPT
 from provd.provisioning.manual_install.steps import TAKE_OVER
 from provd.provisioning.rebuild.steps import offline_install
+from provd.recovery.repair.old_systems import waiting_hosts
 from provd.recovery.repair.operation import REPAIRS
 from provd.store import unfinished_steps as leftovers
+from provd.store.cluster import way_back
 from provd.store.database import now
 from provd.store.recovery import failback
 from timeouts import TIMEOUT
@@ -80,6 +82,20 @@ class Scenario:
             while self.running and (step is None or (self.faults / step).exists()):
                 await self.assist()
                 await trio.sleep(0.2)
+
+    async def after_return(self):
+        """Wait until provd has brought back the old system of an operation that has ended early."""
+
+        def is_waiting():
+            with closing(sqlite3.connect(self.world.database)) as db:
+                db.row_factory = sqlite3.Row
+                has_obstacle = any(record.obstacle for record in way_back.everyone(db).values())
+                return waiting_hosts(db) and not has_obstacle
+
+        with trio.fail_after(TIMEOUT):
+            while is_waiting():
+                await trio.sleep(1)
+        await self.wait()
 
     async def after_ha(self):
         """Return the cluster when HA has moved its services. An operation need not wait for that."""
@@ -139,6 +155,7 @@ class Rebuild(Scenario):
 
     async def recover(self):
         """Take the cheapest way that provd offers, and check that the node is back as itself."""
+        await self.after_return()
         host = await self.host()
         if host["retry_until"]:
             await self.post("rejoin")
@@ -163,6 +180,8 @@ FOR_NEW_SYSTEM = frozenset({"add_storage"})
 FOR_SITTERS = frozenset({"bring_back_guests", "return_to_ha"})
 FOR_ONLY_NODE = frozenset({"save_cluster", "restart_only_node"})
 """`test_only_node_advice.py` breaks the rebuild of a single node."""
+FOR_OLD_SYSTEM = frozenset({"catch_up_old_system", "return_old_system", "mark_ready"})
+"""`test_way_back.py` breaks the return of an old system."""
 FOR_ONTO = frozenset(
     one.name
     for one in (
@@ -278,10 +297,12 @@ class Onto(Rebuild):
 
 
 class Repair(Rebuild):
+    lacks = FOR_OLD_SYSTEM
+
     async def prepare(self):
         if not await self.leftovers():
-            for step in REPAIRS:
-                self.break_step(step.name, "incomplete")
+            for name in {step.name for step in REPAIRS} - FOR_OLD_SYSTEM - {"verify_member"}:
+                self.break_step(name, "incomplete")
             await self.rebuild()
             await self.wait()
             for unused in self.faults.iterdir():
@@ -425,6 +446,7 @@ class Update(Rebuild):
 class Restart(Update):
     """In a cluster of two, which loses its quorum."""
 
+    action = "restart"
     others = 1
     lacks = frozenset(
         {"suspend_replication", "resume_replication", "hold_ceph", "end_noout", "wait_for_ceph"}
@@ -443,7 +465,7 @@ class Restart(Update):
         await self.until_up()
         if "arm_ha" in await self.leftovers():
             await self.recover()
-        await self.post("restart", SHUT_DOWN)
+        await self.post(self.action, SHUT_DOWN)
 
     async def recover(self):
         await self.until_up()
@@ -601,8 +623,7 @@ class Selftest(Scenario):
 
 
 class Rehearsal(Restart):
-    async def start(self):
-        await self.post("rehearse", SHUT_DOWN)
+    action = "rehearse"
 
 
 SCENARIOS = {

@@ -73,6 +73,7 @@ class OnlyNode(Scenario):
             self.world.power_on(self.machine)
 
     async def recover(self):
+        await self.after_return()
         host = await self.host()
         if host["retry_until"]:
             await self.post("rejoin")

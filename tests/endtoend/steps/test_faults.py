@@ -12,7 +12,7 @@ import trio
 
 from deploy.lab.machine.data_disks import is_in_use, read_data
 from endtoend.steps.faults import CAUSE, install
-from endtoend.steps.scenarios import FOR_ONLY_NODE, FOR_ONTO, NAME, SCENARIOS, Onto
+from endtoend.steps.scenarios import FOR_OLD_SYSTEM, FOR_ONLY_NODE, FOR_ONTO, NAME, SCENARIOS, Onto
 from endtoend.world import open_world, patch_daemons
 from provd.domain.lifecycle import SETTLED
 from provd.domain.operations import Kind
@@ -48,7 +48,9 @@ def cases():
 
 def test_each_step_has_a_scenario():
     needed = {name for kind, one in BROKEN.items() for name in one.steps.keys() - SCENARIOS[kind].lacks}
-    assert needed | FOR_ONLY_NODE | FOR_ONTO == {name for one in KINDS.values() for name in one.steps}
+    assert needed | FOR_OLD_SYSTEM | FOR_ONLY_NODE | FOR_ONTO == {
+        name for one in KINDS.values() for name in one.steps
+    }
 
 
 @pytest.mark.parametrize(("scene", "breaks"), list(cases()))
@@ -70,6 +72,7 @@ async def test_a_broken_step_keeps_the_promises(tmp_path, monkeypatch, scene, br
                 await world.call("POST", f"/api/operations/{scenario.running}/cancel")
             await scenario.wait()
             await check_result(scenario, step, fault)
+            await scenario.after_return()
             await check_promises(scenario)
         if scenario.running:
             await world.start()

@@ -16,7 +16,8 @@ restart() {
 boot_from_network_next() {
     variables=/sys/firmware/efi/efivars global=8be4df61-93ca-11d2-aa0d-00e098032b8c
     modprobe -q efivarfs
-    if mount -t efivarfs efivarfs $variables 2>/dev/null && [ -e $variables/BootCurrent-$global ]; then
+    mount -t efivarfs efivarfs $variables 2>/dev/null # An inspection has mounted it already.
+    if [ -e $variables/BootCurrent-$global ]; then
         # The kernel needs the attributes and the value in one write.
         { printf '\7\0\0\0'; dd if=$variables/BootCurrent-$global | tail -c 2; } >/tmp/boot-next 2>/dev/null
         dd if=/tmp/boot-next of=$variables/BootNext-$global conv=notrunc 2>/dev/null

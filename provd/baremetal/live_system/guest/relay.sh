@@ -49,23 +49,26 @@ wait_for_news() {
     done
 }
 
-# An installer without an answer file has touched no disk, and waits in a shell for ever.
-has_given_up() {
-    [ ! -s $installer/tmp/auto_installer.log ] && grep -qs 'Aborting' $installer/tmp/fetch_answer.log
+# An installer without an answer file has touched no disk. After an error, it waits in a shell for ever.
+lacks_answer() {
+    [ ! -e $installer/tmp/auto_installer.log ]
 }
 
-# Reboot when provd has withdrawn the installer, or has not responded for five minutes.
+# Reboot when provd has withdrawn the installer, or has not responded for long.
 reboot_if_withdrawn() {
-    now=$(cut -d . -f 1 /proc/uptime)
+    now=$(cut -d . -f 1 /proc/uptime) longest=900
+    ! grep -qs Aborting $installer/tmp/fetch_answer.log || longest=300
     order=$(timeout -s KILL 10 wget -q -O - --header "Authorization: Bearer $token" --post-data - "$url/no-answer")
     [ "$order" != wait ] && [ -n "$silent_since" ] || silent_since=$now
-    if [ "$order" = reboot ] || [ $((now - silent_since)) -ge 300 ]; then
-        ! has_given_up || reboot -f
+    if [ "$order" = reboot ] || [ $((now - silent_since)) -ge $longest ]; then
+        ! lacks_answer || reboot -f
     fi
 }
 
 send_disks &
-stage=waiting pid= silent_since=
+silent_since=
+while [ -n "$comes_back" ] && sleep 10 && lacks_answer; do reboot_if_withdrawn; done &
+stage=waiting pid=
 while :; do
     wait_for_news
     {
@@ -74,5 +77,4 @@ while :; do
         installer_log $installer/tmp
     } >/tmp/log
     [ ! -s /tmp/log ] || cmp -s /tmp/log /tmp/sent || { send installer-log /tmp/log && mv /tmp/log /tmp/sent; }
-    if [ -n "$comes_back" ] && has_given_up; then reboot_if_withdrawn; fi
 done

@@ -16,7 +16,8 @@ def way_back(facts: Facts) -> Check | None:
         return blocked(
             "way back",
             f"The old system of {name} is not back from its last rebuild, so provd cannot check it anew.",
-            advice=f"Start it from its disk. If it stays away, run `provd host repair {name}`.",
+            advice=f"Start it from its disk. If it stays away, run `provd host repair {name}`. "
+            "If that system no longer starts, replace the host, or override this check.",
         )
     if not facts.is_online:
         return None

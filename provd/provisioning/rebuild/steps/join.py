@@ -16,6 +16,7 @@ from provd.cluster.join.rules import membership_problem
 from provd.cluster.join.weighted_votes import RESTORE_VOTES, mark_votes_unfinished
 from provd.cluster.last_node.revival import is_first_node, revival_of
 from provd.cluster.last_node.steps import LastNode
+from provd.cluster.leave.steps import LEAVE_OFFLINE
 from provd.cluster.qdevice.steps import plan_connection
 from provd.cluster.replication.steps import keep_old_disks
 from provd.config.provisioning import NewMachines
@@ -124,7 +125,7 @@ async def _join(context: Context) -> None:
     with join_deadline(context):
         await joiner.run(context, context.ssh, await _links(context))
     await mark_start_unfinished(context)
-    for unfinished_step in (move.WAITS, replace.LOCKED_OUT):
+    for unfinished_step in (move.WAITS, replace.LOCKED_OUT, LEAVE_OFFLINE.name):
         if context.has_unfinished(unfinished_step):
             await context.resolve(unfinished_step)
 

@@ -1,4 +1,4 @@
-"""Saves a node with /etc/pve once its guests are off, and makes sure that they stay off."""
+"""Saves a node with /etc/pve once its guests are off."""
 
 import trio
 from attrs import evolve
@@ -7,8 +7,7 @@ from provd.cluster.final_backup.back_up import verify_final_backups
 from provd.cluster.last_node.facts import open_cluster_files
 from provd.domain.activity import Event
 from provd.domain.cluster.config_backup import CONFIG_BACKUP_JOB
-from provd.domain.errors import CannotInstall, ProfileFailed, SshFailed
-from provd.domain.text.wording import listed
+from provd.domain.errors import ProfileFailed, SshFailed
 from provd.host_os.config_backup.collect import READ_SECONDS
 from provd.host_os.config_backup.daily import read_running_node
 from provd.host_os.config_backup.etc_pve.prepare import ClusterFiles
@@ -74,25 +73,3 @@ def _not_saved(context: Context, why: str) -> ProfileFailed:
         f"{context.node} keeps running, because its last settings were not saved: {why}.",
         advice=["Run `provd cluster check` and `provd doctor`, and try again."],
     )
-
-
-async def require_guests_off(context: Context) -> None:
-    """Raise `CannotInstall` if a guest has started or arrived on the node since the ok-to-stop gate.
-
-    Discarded guests do not count. provd can have stopped since the gate. Also raises `ClusterFailed`.
-    """
-    await verify_final_backups(context, opens_backups=False)
-    safeguards = context.safeguards
-    changed = [
-        guest.label
-        for guest in await context.services.admin.guests(context.password, avoid=context.avoided_node)
-        if guest.node == context.node and guest.vmid not in safeguards.given_up
-        if guest.status == "running"
-        or (safeguards.stayed is not None and guest.vmid not in safeguards.stayed)
-    ]
-    if changed:
-        raise CannotInstall(
-            f"{context.node} keeps running, because these guests have started or arrived since the last "
-            f"check: {listed(changed)}.",
-            advice=[f"Start the {context.operation.noun} again."],
-        )

@@ -9,6 +9,7 @@ import trio
 from attrs import evolve
 
 from provd.baremetal.boot_steps import offer_installer
+from provd.cluster.final_backup.back_up import require_guests_off
 from provd.cluster.last_node.steps import WATCH_SECONDS, old_system_runs
 from provd.cluster.ok_to_stop.gate import SAVE_CLUSTER, Gate
 from provd.cluster.way_back import disable, enable
@@ -22,7 +23,7 @@ from provd.operations.context import Context
 from provd.operations.step import Step, Undo
 from provd.provisioning.preflight.last_check import LastCheck
 from provd.provisioning.rebuild.options import is_only_node
-from provd.provisioning.rebuild.steps.last_state import OFF_SECONDS, require_guests_off, save_last_state
+from provd.provisioning.rebuild.steps.last_state import OFF_SECONDS, save_last_state
 from provd.store.cluster import departures, way_back
 from provd.store.database import Db
 from provd.store.host_changes import Change
@@ -104,7 +105,10 @@ def advice_after_failure(context: Context) -> Iterator[str]:
             f"it off and run `provd host replace {name} --all-nodes-are-off`."
         )
     elif context.host.state in (State.PXE_READY, State.PXE_BOOTED) and own_record(context) is not None:
-        yield f"`provd host move {name}` works without PXE boot."
+        yield (
+            f"With its old system, `provd host move {name}` works without PXE boot. If that is gone, "
+            f"switch it off, and run `provd host replace {name} --all-nodes-are-off`."
+        )
     elif context.host.state in (State.PXE_READY, State.PXE_BOOTED):
         yield (
             "Its old system is intact. When that runs, press “Mark as ready” on its page, and repair the "

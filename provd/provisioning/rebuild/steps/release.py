@@ -33,14 +33,13 @@ async def _release_for_rebuild(context: Context) -> None:
     await release(context, begin, also)
 
 
-async def _undo(context: Context) -> str | None:
+async def _undo(context: Context) -> None:
     if context.is_answered:
-        return await remove_after_failure(context)
-    if (record := own_record(context)) is not None:
+        await remove_after_failure(context)
+    elif (record := own_record(context)) is not None:
         await enable.undo(context, record)
     else:
         await context.services[ClusterLeave].undo(context)
-    return None
 
 
 def _on_cancel(context: Context) -> Iterable[str]:

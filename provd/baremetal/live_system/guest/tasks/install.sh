@@ -17,7 +17,7 @@ if [ -z "$rehearsal" ]; then
     inspect
 else
     inspect read-only
-    # The installer's udev activates each volume group, and a thin pool then writes to its metadata.
+    # The installer's udev activates each volume group that it finds.
     for disk in $(list_disks); do
         blockdev --setro "/dev/$disk" && continue
         report failed "cannot make /dev/$disk read-only"

@@ -1,0 +1,230 @@
+"""The background job that waits for a node's old system after a failed rebuild or rehearsal.
+
+It keeps the quorum meanwhile, and then starts a repair, unless something else has changed.
+"""
+
+from contextlib import suppress
+from datetime import timedelta
+from functools import partial
+
+from attrs import frozen
+
+from provd.cluster.ceph import steps as ceph
+from provd.cluster.drain import shutdown
+from provd.cluster.drain import steps as guests
+from provd.cluster.final_backup import restore as bring_back
+from provd.cluster.replication import steps as replication
+from provd.cluster.way_back import old_system
+from provd.cluster.way_back.enable import is_about_to_reboot
+from provd.cluster.way_back.record import update, what_changed
+from provd.cluster.way_back.votes import keep_quorum
+from provd.domain.activity import Event, Level
+from provd.domain.background_jobs import BackgroundJob
+from provd.domain.cluster.way_back import WayBack
+from provd.domain.errors import ClusterFailed, Conflict, HostKeyMismatch
+from provd.domain.hosts import Host, HostId
+from provd.domain.operations import Kind, Operation, Outcome
+from provd.host_os.apt.run import update_progress
+from provd.operations.context import Context, Services
+from provd.operations.runner import Operations
+from provd.recovery.repair.options import RepairOptions
+from provd.recovery.repair.way_back import RETURN_OLD_SYSTEM
+from provd.store import hosts, operations, steps, unfinished_steps
+from provd.store.background_jobs.registry import ScheduledJob
+from provd.store.cluster import maintenance, way_back
+from provd.store.database import Db
+from provd.store.host_changes import Change
+from provd.store.updates import pending
+from provd.updates.steps import fencing, reboot
+
+OLD_SYSTEMS = BackgroundJob(
+    name="old_systems",
+    done="checked whether the old system of {subject} can come back",
+    every=timedelta(seconds=10),
+    overdue_after=timedelta(hours=1),
+    of_nodes=True,
+    advice="Make sure that provd can log in to the nodes.",
+    label="Check the cluster",
+    command="provd cluster check",
+    href="/cluster",
+)
+
+MOST_REPAIRS = 3
+"""How often provd tries to enable an old system. One that has just started may fail a read."""
+
+_AFTER_REBOOT = frozenset(step.name for step in (shutdown.START_AGAIN, fencing.ARM_HA, shutdown.RETURN_TO_HA))
+_AFTER_DRAIN = _AFTER_REBOOT | {
+    step.name
+    for step in (ceph.END_NOOUT, replication.RESUME_REPLICATION, guests.END_MAINTENANCE, guests.RETURN_GUESTS)
+}
+_AFTER_REBUILD = _AFTER_DRAIN | {
+    step.name for step in (RETURN_OLD_SYSTEM, ceph.START_CEPH, bring_back.BRING_BACK)
+}
+
+
+@frozen(eq=False)
+class OldSystems:
+    services: Services
+    operations: Operations
+
+    @property
+    def scheduled_job(self) -> ScheduledJob:
+        subjects = partial(self.services.store.read_cached, waiting_hosts)
+        return ScheduledJob(OLD_SYSTEMS, self._attend, subjects, pause=2, at_start=True)
+
+    async def _attend(self, name: str) -> None:
+        read = self.services.store.read
+        host = read(lambda db: hosts.named(db, name))
+        record, last = read(lambda db: (way_back.of(db, host.id), _last_operation(db, host.id)))
+        if unfinished := read(lambda db: _left_by_rehearsal(db, host.id)):
+            await self._after_rehearsal(self.services.context(last), unfinished)
+        elif record is not None and (last.id == record.operation_id or not last.active):
+            context = self.services.context(read(lambda db: operations.get(db, record.operation_id)))
+            is_online = record.is_only_node or record.is_back or await _keep_quorum(context, record)
+            if not last.active:
+                await self._after_rebuild(context, record, last, is_online=is_online)
+            elif last.paused:
+                await _report_if_held(context, record)
+
+    async def _after_rehearsal(self, context: Context, unfinished: frozenset[str]) -> None:
+        before = update_progress(context).before_restart
+        with suppress(HostKeyMismatch):
+            system = await old_system.probe(self.services.admin, context.node)
+            if system is not None and before is not None and system.boot_id != before.boot_id:
+                await self._repair(context, context.operation, unfinished)
+
+    async def _after_rebuild(
+        self, context: Context, record: WayBack, last: Operation, *, is_online: bool
+    ) -> None:
+        try:
+            system = await old_system.probe(self.services.admin, record.node)
+        except HostKeyMismatch:
+            if is_online and not record.is_only_node and context.was_paused:
+                await _forget(context)
+            else:  # It may only ask for the passphrase of a disk.
+                await _tell_owner(context, delay="a system with another SSH host key answers")
+            return
+        if system is not None and is_online and not system.is_disabled and not system.is_same(record):
+            await _forget(context)
+        elif obstacle := record.obstacle or context.store.read(
+            partial(_later_operation, context.host_id, record)
+        ):
+            await _tell_owner(context, obstacle=obstacle)
+        elif system is not None and not is_about_to_reboot(record, system):
+            try:
+                changed = "" if record.is_back else await what_changed(context, record, system)
+            except ClusterFailed:
+                if not record.is_only_node:
+                    await _tell_owner(context, delay="it cannot read the cluster through another node")
+                raise
+            if changed:
+                await _tell_owner(context, obstacle=changed)
+            else:
+                await self._repair(context, last, _AFTER_REBUILD)
+
+    async def _repair(self, context: Context, last: Operation, only: frozenset[str]) -> None:
+        """Start a repair of these steps, unless another operation has come after `last`."""
+
+        def begin(change: Change) -> Host:
+            if _last_operation(change.db, context.host_id).id != last.id:
+                raise Conflict(f"another operation has begun on {context.node}")
+            if (record := way_back.of(change.db, context.host_id)) is not None:
+                way_back.update(change.db, context.host_id, repairs=record.repairs + 1, delay="")
+            return hosts.get(change.db, context.host_id)
+
+        await self.operations.start_on(begin, Kind.REPAIR, "provd", RepairOptions(only=only))
+
+
+async def _keep_quorum(context: Context, record: WayBack) -> bool:
+    """Keep the quorum without the node, and return whether the others list it as online."""
+    admin = context.services.admin
+    try:
+        cluster = await admin.cluster(None, avoid=record.node)
+    except ClusterFailed:
+        return False  # A cluster that does not answer has its own alert.
+    if (entry := cluster.node(record.node)) is not None and entry.online:
+        if record.is_disabled:
+            await update(context, is_disabled=False)
+        return True
+    with suppress(HostKeyMismatch):
+        await keep_quorum(admin, context, record, cluster)
+    return False
+
+
+async def _report_if_held(context: Context, record: WayBack) -> None:
+    """Tell the owner once if the old system runs disabled, while its rebuild is paused."""
+    with suppress(HostKeyMismatch):
+        system = await old_system.probe(context.services.admin, record.node)
+        if system is not None and system.is_disabled:
+            message = (
+                f"{record.node} runs its old system, which starts no guest while its rebuild is paused. "
+                f"To get it back, run `provd operation cancel {record.operation_id}`"
+            )
+            await context.fleet.note_once(
+                context.activity(Event.HOST_OLD_SYSTEM_BOOTED, message, Level.WARNING)
+            )
+
+
+async def _forget(context: Context) -> None:
+    """Drop the way back of a node that works with a new system. It is from an old backup of provd."""
+    await context.fleet.change(lambda change: way_back.forget(change.db, context.host_id))
+
+
+async def _tell_owner(context: Context, **reason: str) -> None:
+    """Store the `obstacle` or `delay` of the return, and log it if it is new."""
+    before = context.store.read(lambda db: way_back.of(db, context.host_id))
+    if before is None or all(getattr(before, name) == text for name, text in reason.items()):
+        return
+
+    def write(change: Change) -> None:
+        way_back.update(change.db, context.host_id, **reason)
+        if (record := way_back.of(change.db, context.host_id)) is not None and not record.is_back:
+            change.note(context.activity(Event.HOST_OLD_SYSTEM_WAITS, record.message, Level.WARNING))
+
+    await context.fleet.change(write)
+
+
+def _last_operation(db: Db, host_id: HostId) -> Operation:
+    [last] = operations.latest(db, 1, host_id=host_id)
+    return last
+
+
+def _later_operation(host_id: HostId, record: WayBack, db: Db) -> str:
+    """Return a clause about an operation since the rebuild, except for a few failed repairs of provd."""
+    recent = operations.latest(db, MOST_REPAIRS + 1, host_id=host_id)
+    later = [operation for operation in recent if operation.id > record.operation_id]
+    have_failed = all(operation.outcome is Outcome.FAILED for operation in later)
+    if not later or (have_failed and len(later) == record.repairs < MOST_REPAIRS):
+        return ""
+    return f"{later[0].noun} {later[0].id} has come after its rebuild"
+
+
+def _left_by_rehearsal(db: Db, host_id: HostId) -> frozenset[str]:
+    """Return the unfinished steps of a rehearsal that has ended while its node was away."""
+    if not (latest := operations.latest(db, 1, host_id=host_id)):
+        return frozenset()
+    last = latest[0]
+    if last.kind is not Kind.REHEARSAL or last.active or pending.progress(db, last.id).before_restart is None:
+        return frozenset()
+    if reboot.WAIT_FOR_BOOT.name not in {row.name for row in steps.not_done(db, last.id)}:
+        return frozenset()
+    own = _AFTER_REBOOT if maintenance.is_on(db, host_id) else _AFTER_DRAIN
+    return own & unfinished_steps.steps(db, host_id)
+
+
+def _is_left_by_rebuild(db: Db, host_id: HostId) -> bool:
+    if (record := way_back.of(db, host_id)) is None:
+        return False
+    if not record.is_back:
+        return True
+    is_last = _last_operation(db, host_id).id == record.operation_id
+    return is_last and bool(unfinished_steps.steps(db, host_id) & _AFTER_REBUILD)
+
+
+def waiting_hosts(db: Db) -> list[str]:
+    """Return the hosts whose old system is away, or is back without all that its operation has taken."""
+    return [
+        hosts.get(db, host_id).hostname
+        for host_id in unfinished_steps.hosts(db)
+        if _is_left_by_rebuild(db, host_id) or _left_by_rehearsal(db, host_id)
+    ]
