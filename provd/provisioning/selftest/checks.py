@@ -279,7 +279,7 @@ class SelftestChecks:
             checks.append(warning("network boot", message))
         elif model.secure_boot and self.boot.shim_problem and not self.boot.loaders.has_signed_ipxe():
             message = f"{model.name} has Secure Boot on, and cannot PXE boot: {self.boot.shim_problem}."
-            advice = "Disable Secure Boot in its firmware, or name another host with `--like`."
+            advice = "Disable Secure Boot in its firmware, or test the installation of another host."
             checks.append(impossible("secure boot", message, advice=advice))
         return checks
 
