@@ -75,6 +75,8 @@ def _read(host: Host, db: Db) -> LoaderRecord:
     reported = hardware.get(db, host.id)
     if reported is None or reported.hardware.disks is None or not reported.hardware.identity:
         return record
+    if not reported.hardware.may_have(host.mac):
+        return record
     return evolve(record, secure_boot=reported.hardware.secure_boot)
 
 

@@ -25,6 +25,8 @@ class LoaderRecord:
     """Whether that boot may still reach its script."""
     stalled: tuple[str, ...] = ()
     """The loaders that have not fetched a boot script since their last download, oldest first."""
+    working_build: str = ""
+    """The build of iPXE that has last fetched a boot script."""
 
     @property
     def description(self) -> str:
@@ -49,11 +51,15 @@ class LoaderRecord:
                 return evolve(self, used=(), is_loading=False)
             case Hop.SCRIPT if self.is_loading and (contact.loader == GRUB) == (self.used == (SHIM,)):
                 # GRUB asks for the script only with Secure Boot. Otherwise it starts iPXE.
-                stalled = tuple(name for name in self.stalled if name not in self.used)
-                return evolve(self, is_loading=False, stalled=stalled).with_secure_boot(
-                    contact.loader == GRUB
-                )
+                return self._after_script().with_secure_boot(contact.loader == GRUB)
         return self
+
+    def _after_script(self) -> Self:
+        """Remember the build that works, and forget the stalls of all builds."""
+        build = next((name for name in reversed(self.used) if name != SHIM), self.working_build)
+        # Ordinary reboots can get shim, so its stall counts until it has worked.
+        stalled = (SHIM,) if SHIM in self.stalled and SHIM not in self.used else ()
+        return evolve(self, is_loading=False, stalled=stalled, working_build=build)
 
     def _after_download(self, loader: str) -> Self:
         """Count the loader as stalled until it fetches the script: a machine that hangs reports nothing."""
@@ -65,8 +71,11 @@ class LoaderRecord:
         """Return the best loader for UEFI x64 that has not stalled, or None if provd has no loader.
 
         `builds` are those of iPXE, the default first. `has_task`: the machine is to boot an installer or the
-        live system. If all loaders have stalled, it then gets them in turn.
+        live system. Only then does it try other builds, and get the loaders in turn if all have stalled.
         """
+        builds = sorted(builds, key=lambda name: name != self.working_build)
+        if not has_task:
+            builds = builds[:1]
         candidates = self._with_shim(builds, by_http=by_http, has_task=has_task) if has_shim else builds
         preferred = [name for name in candidates if name not in self.stalled]
         if has_task:
@@ -77,9 +86,9 @@ class LoaderRecord:
         """Return the loaders that can work, best first. The owner may have switched Secure Boot meanwhile."""
         if self.secure_boot:
             return [SHIM] if self.is_current and has_task else [SHIM, *builds[:1]]
-        if self.secure_boot is not None:
-            return builds if self.is_current else [*builds, SHIM]
         # After PXE, GRUB works with and without Secure Boot. After HTTP boot, it crashes when it starts iPXE.
+        if self.secure_boot is not None:
+            return builds if self.is_current or by_http else [*builds, SHIM]
         if has_task and not by_http:
             return [SHIM, *builds]
         return [*builds[:1], SHIM, *builds[1:]]

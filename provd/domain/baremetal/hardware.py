@@ -191,6 +191,10 @@ class Hardware:
             None,
         )
 
+    def may_have(self, mac: Mac) -> bool:
+        """Whether this can be the machine with that NIC. A replaced host keeps its old report for a while."""
+        return not self.links or any(link.mac == mac for link in self.links)
+
 
 _LISTED = re.compile(r"/dev/(([hs]|x?v)d[a-z]+|nvme\d+n\d+|cciss/c\d+d\d+)")
 """The disks that Proxmox VE lists. The installer reports others too, such as SD cards."""

@@ -8,7 +8,7 @@ from attrs import evolve
 from baremetal.pxe.test_database_policy import MAC, STRANGER, policy_of
 from provd.baremetal.pxe.loader_records import LoaderRecords
 from provd.domain.baremetal.boot_loaders import GRUB, SHIM, LoaderRecord
-from provd.domain.baremetal.hardware import Hardware
+from provd.domain.baremetal.hardware import Hardware, Link
 from provd.domain.baremetal.machine_contacts import Contact, Hop
 from provd.domain.hosts import HostOptions
 from provd.domain.lifecycle import State
@@ -126,3 +126,27 @@ async def test_describes_the_last_boot_of_this_machine_only(machine):
     assert machine.records.of(evolve(machine.host, mac=STRANGER)) == LoaderRecord()
     machine.records.heard(Contact(mac=MAC, hop=Hop.IPXE, message="iPXE in a ROM"))
     assert machine.records.of(machine.host).description == ""
+
+
+@pytest.mark.parametrize(("hangs", "working"), [([], SNP), ([SNP], IPXE)])
+async def test_an_ordinary_reboot_keeps_the_build_that_has_worked(machine, hangs, working):
+    for _ in range(2):
+        machine.boot(has_shim=False, hangs=hangs)
+    machine.set_state(State.READY)
+    assert [machine.boot(has_shim=False, hangs=[working]) for _ in range(3)] == [working] * 3
+
+
+async def test_a_boot_that_works_ends_the_stalls_of_other_builds(machine):
+    assert [machine.boot(has_shim=False, hangs=[SNP]) for _ in range(2)] == [SNP, IPXE]
+    assert [machine.boot(hangs=[IPXE]) for _ in range(3)] == [IPXE, SNP, SNP]
+
+
+async def test_http_boot_gets_no_shim_while_secure_boot_was_last_off(machine):
+    machine.boot(http=True)
+    assert SHIM not in [machine.boot(http=True, hangs=[SNP, IPXE]) for _ in range(4)]
+
+
+async def test_the_installation_of_another_machine_does_not_count(machine, store):
+    dead = Hardware(identity="a", product="", installer=(9, 2), links=(Link("lan", STRANGER),), disks=())
+    store.read(lambda db: hardware.keep(db, machine.host.id, dead, now()))
+    assert machine.records.of(machine.host).secure_boot is None
