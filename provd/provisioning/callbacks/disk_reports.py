@@ -52,6 +52,7 @@ class DiskReports:
     plan_of: Callable[[Host], InstallPlan | str]
     _lists: RateLimit = Factory(lambda: RateLimit(burst=20, seconds=5))
     """Limits the writes, because machines can send any number of lists."""
+    _warnings: RateLimit = Factory(lambda: RateLimit(burst=1, seconds=600))
 
     def selection(self, db: Db, active: ActiveHost) -> DiskSelection:
         """Return the operation's stored selection of disks to erase, or else derive one from the install
@@ -99,6 +100,14 @@ class DiskReports:
             return WAIT
         selection = await self._update(active, step, info.described)
         if selection.question:
+            return WAIT
+        if selection.pending and (problem := _missing_card(plan, info)):
+            if self._warnings.allows(active.operation.id):
+                await self.fleet.change(
+                    lambda change: _note(
+                        change, active.host, Event.MACHINE_TURNED_AWAY, problem, Level.WARNING
+                    )
+                )
             return WAIT
         order, disks = (ERASE, selection.pending) if selection.pending else (INSTALL, selection.erased)
         return " ".join([order, *(disk.device for disk in disks)])
@@ -254,6 +263,20 @@ def wrong_disks(selection: DiskSelection, reported: tuple[Disk, ...]) -> CannotI
     return CannotInstall(
         f"The installer reports that it has erased {used}, but the rebuild had selected {wanted}.",
         advice=["Check the data on the disks before you write anything to them. Then rebuild the host."],
+    )
+
+
+def _missing_card(plan: InstallPlan | str, info: LiveInfo) -> str:
+    """Return a message if the machine lacks the plan's management NIC, without which it gets no answer file.
+
+    `management_nic` cannot be checked, because the installer has other names for the NICs.
+    """
+    mac = None if isinstance(plan, str) or plan.management_nic else plan.management_mac
+    if mac is None or any(link.mac == mac for link in info.links):
+        return ""
+    return (
+        f"nothing is erased yet: the live system finds no management NIC {mac}. Connect that card and "
+        "reboot the machine, or cancel and name a NIC as management_nic in its server type"
     )
 
 
