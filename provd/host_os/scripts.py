@@ -110,6 +110,22 @@ update-grub >&2 || exit
 echo "$*"
 """
 
+# The installer keeps its arguments in a file of its own, where they would outlast a change of the profile.
+DROP_INSTALLER_ARGUMENTS = """\
+until_done kernel
+file="$r/etc/default/grub.d/installer.cfg"
+if [ -f "$file" ]; then
+    awk -F '"' -v OFS='"' -v ours=" $* " '
+        /^GRUB_CMDLINE_LINUX=/ && NF == 3 {
+            count = split($2, words, " "); kept = ""
+            for (i = 1; i <= count; i++) if (!index(ours, " " words[i] " ")) kept = kept " " words[i]
+            if (split(kept, words, " ") < count) $2 = substr(kept, 2)
+        }
+        { print }' "$file" >"$file.provd-new" || exit
+    put "$file"
+fi
+"""
+
 # The drivers of GPUs and sound cards wait for vfio-pci, which takes these devices first.
 PASSTHROUGH = """\
 until_done passthrough

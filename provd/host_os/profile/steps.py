@@ -146,7 +146,7 @@ def steps_of(profile: Profile) -> Iterator[Step]:
     if profile.kernel_arguments:
         yield Step(
             title="kernel arguments",
-            take=script(scripts.KERNEL, *profile.kernel_arguments),
+            take=script(scripts.DROP_INSTALLER_ARGUMENTS + scripts.KERNEL, *profile.kernel_arguments),
             advice="Check /etc/default/grub.d and /etc/kernel/cmdline on the host",
             seconds=300,
         )

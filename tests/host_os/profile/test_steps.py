@@ -127,6 +127,14 @@ async def test_kernel_arguments_replace_those_of_the_last_profile(host: FakeRoot
     assert "run/provd-restart-wanted" in host.files()
 
 
+async def test_a_removed_kernel_argument_does_not_stay_in_the_installers_file(host: FakeRoot) -> None:
+    path = "etc/default/grub.d/installer.cfg"
+    host.put(path, 'GRUB_CMDLINE_LINUX="$GRUB_CMDLINE_LINUX intel_iommu=off nomodeset iommu=off"\n')
+    await apply(host, Profile(kernel_arguments=("iommu=off",)))
+    await apply(host, Profile(kernel_arguments=("nosmt",)))
+    assert host.read(path) == 'GRUB_CMDLINE_LINUX="$GRUB_CMDLINE_LINUX intel_iommu=off nomodeset"\n'
+
+
 async def test_time_servers_dns_and_keys(host: FakeRoot) -> None:
     """They replace the defaults, and leave the lines of others."""
     host.put("etc/chrony/chrony.conf", "pool 2.debian.pool.ntp.org iburst\nsourcedir /etc/chrony/sources.d\n")
