@@ -41,7 +41,14 @@ _REQUIRED = (
     secure_boot.secure_boot,
     installation.plan,
 )
-_TRIED = (image.download, installation.memory_size, installation.kernel_arguments, network.nic)
+_TRIED = (
+    image.download,
+    installation.memory_size,
+    installation.kernel_arguments,
+    installation.boot_entry,
+    installation.boot_servers,
+    network.nic,
+)
 """The checks of a rebuild that only warn, because a rehearsal shows whether they are right."""
 
 
@@ -64,6 +71,7 @@ class RehearsalStarter:
     ) -> tuple[PreflightReport, RehearsalOptions]:
         """Check whether the machine can boot the installer, and for a node whether it can reboot."""
         facts = await self.checks.preflight.collect(host_id, None, disks=request.disks)
+        facts = evolve(facts, is_rehearsal=True)
         checks = [
             *filter(None, (check(facts) for check in _REQUIRED)),
             *map(_as_warning, filter(None, (check(facts) for check in _TRIED))),

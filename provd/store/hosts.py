@@ -324,18 +324,20 @@ def label_seen(db: Db, mac: Mac) -> str:
     return row["label"] if row is not None else ""
 
 
-def sightings(db: Db) -> list[Sighting]:
+def sightings(db: Db, replaced: HostId | None = None) -> list[Sighting]:
     """Return the unregistered machines that have contacted provd, the last seen first.
 
-    Another NIC of a node that has a host is no such machine.
+    Another NIC of a node that has a host is no such machine, unless that host is to be `replaced`.
     """
     rows = db.execute(
         """WITH nics AS (SELECT name, json_extract(link.value, '$.mac') AS mac
                            FROM member_machines, json_each(machine, '$.links') AS link WHERE NOT former)
            SELECT * FROM sightings
             WHERE mac NOT IN
-                  (SELECT mac FROM nics WHERE name IN (SELECT name FROM nics JOIN hosts USING (mac)))
-            ORDER BY last_seen DESC, mac"""
+                  (SELECT mac FROM nics WHERE name IN
+                          (SELECT name FROM nics JOIN hosts USING (mac) WHERE hosts.id IS NOT ?))
+            ORDER BY last_seen DESC, mac""",
+        (replaced,),
     )
     return [from_row(row, Sighting) for row in rows]
 

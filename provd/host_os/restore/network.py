@@ -20,6 +20,7 @@ BEFORE_TAILSCALE = "etc/resolv.pre-tailscale-backup.conf"
 
 FUNCTIONS = f"tunnelled() {{\n{files(__package__).joinpath('tunnelled.sh').read_text()}}}\n"
 
+_OTHER_NICS = "provd/other-nics"
 _TAILSCALE = re.compile(r"100\.100\.100\.100|fd7a:115c:a1e0::53")
 _OWN_SERVER = re.compile(rf"127\.0\.[01]\.\d+|::1|{_TAILSCALE.pattern}")
 _NIC = re.compile(r"^(\w[\w.-]{0,14}) ((?:[0-9a-f]{2}:){5}[0-9a-f]{2})$", re.MULTILINE | re.ASCII)
@@ -76,7 +77,13 @@ def with_nics(old: Settings, macs: Mapping[str, str]) -> Settings:
             text = _MAC.sub(lambda mac: replaced.get(mac[0].lower()) or mac[0], entry.text)
             entries[path] = evolve(entry, content=encode(text))
     entries["provd/cards"] = Entry.of("".join(f"{name} {mac}\n" for name, mac in macs.items()))
+    entries[_OTHER_NICS] = Entry.of("")
     return Settings(entries)
+
+
+def has_other_nics(system: Settings) -> bool:
+    """Whether `with_nics` has adapted these settings to another machine than they come from."""
+    return _OTHER_NICS in system.entries
 
 
 def used_nics(system: Settings) -> frozenset[str]:

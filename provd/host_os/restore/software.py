@@ -95,6 +95,11 @@ def kernel_arguments(system: Settings) -> Sequence[str]:
     return words + [word for word in _words(configured) if word not in words]
 
 
+def running_arguments(system: Settings) -> Sequence[str]:
+    """Return the arguments that the kernel has booted with, without those of the installation."""
+    return _words(system.read("provd/cmdline"))
+
+
 def _words(line: str) -> list[str]:
     """Split a kernel command line into its arguments, without those of the installation, like `root=`."""
     return [word for word in re.findall(r'(?:"[^"]*"|\S)+', line) if not _OF_INSTALLATION.fullmatch(word)]

@@ -200,6 +200,7 @@ class Facts(StopFacts):
     """The NICs of all machines from which provd has seen a PXE boot."""
     other_boot_servers: Sequence[Check] = ()
     """The doctor's findings about other servers that answer a PXE boot."""
+    is_rehearsal: bool = False
     is_other_machine: bool = False
     """Whether a replacement gives the host another machine than that of its old system."""
     hardware: Hardware | None
@@ -373,9 +374,9 @@ class Facts(StopFacts):
     def machine_system(self) -> Settings | None:
         """Return the old system's settings, unless they are from another machine than provd installs."""
         old = self.restoration.newest
-        if old is None or self.is_other_machine or (network.nic_names(old) and self.boot_nic is None):
+        if old is None or self.is_other_machine or network.has_other_nics(old):
             return None
-        return old
+        return None if network.nic_names(old) and self.boot_nic is None else old
 
     @property
     def needs(self) -> MachineNeeds:
@@ -383,10 +384,17 @@ class Facts(StopFacts):
         if self.is_other_machine or self.is_move or self.onto is not None:
             return NO_NEEDS
         if (old := self.machine_system) is None:
-            return self.host.needs
+            return evolve(self.host.needs, kernel_arguments=self._passed(self.host.needs.kernel_arguments))
         return MachineNeeds(
-            kernel_arguments=kernel_workarounds.for_installer(software.kernel_arguments(old)),
+            kernel_arguments=self._passed(software.running_arguments(old)),
             management_mac=self._other_management_mac(old),
+        )
+
+    def _passed(self, arguments: Sequence[str]) -> tuple[str, ...]:
+        """Return the workarounds for the installer. The new system keeps them, so a profile limits them."""
+        wanted = self.profile.kernel_arguments
+        return kernel_workarounds.for_installer(
+            word for word in arguments if wanted is None or word in wanted
         )
 
     def _other_management_mac(self, old: Settings) -> Mac | None:

@@ -221,11 +221,15 @@ class ReplacementReader:
         if request.server_type is not None and request.server_type not in known:
             raise Invalid(f"must be one of {', '.join(known)}", "server_type")
         machine = machine_of(old) if old is not None else None
+        layout = (machine.layout if machine is not None else None) or host.layout
+        is_other_machine = request.mac not in (None, host.mac) or (old and network.has_other_nics(old))
+        if layout is not None and is_other_machine:
+            layout = evolve(layout, bios=None)
         return evolve(
             host,
             mac=request.mac or host.mac,
             server_type=request.server_type or host.server_type,
-            layout=(machine.layout if machine is not None else None) or host.layout,
+            layout=layout,
             options=evolve(host.options, disks=request.disks or host.options.disks),
         )
 
@@ -256,6 +260,11 @@ class ReplacementReader:
         )
         if candidate is None:
             return facts
+        if facts.install_facts.secure_boot is not None:
+            # What provd has seen of a spare machine is stored under the spare host.
+            seen_as = evolve(host, id=(candidate.spare or host).id)
+            secure_boot = self.preflight.install_facts.secure_boot.read(seen_as)
+            facts = evolve(facts, install_facts=evolve(facts.install_facts, secure_boot=secure_boot))
         machines = self.old_system.store.read(node_machines.everyone)
         found = recognize(machines, host.hostname, host.mac, candidate.inspected or candidate.label, ())
         spare = candidate.spare.hostname if candidate.spare is not None else None

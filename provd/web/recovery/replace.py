@@ -205,7 +205,7 @@ def _candidates(db: Db, host: Host) -> Mapping[str, tuple[str, HostId | None]]:
     """
     machines: dict[str, tuple[str, HostId | None]] = {
         str(seen.mac): (", ".join(filter(None, ["discovered", seen.label, seen.address])), None)
-        for seen in hosts.sightings(db)
+        for seen in hosts.sightings(db, replaced=host.id)
         if not seen.ignored
     }
     for other in hosts.everyone(db):

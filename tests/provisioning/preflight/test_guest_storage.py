@@ -13,10 +13,12 @@ from provd.domain.provisioning.local_storage import (
 )
 from provd.operations.step import Situation
 from provd.provisioning.preflight.checks.storage import adds_storage
+from provd.provisioning.preflight.facts import Restoration
 from provd.provisioning.rebuild.options import RebuildOptions
 from provd.provisioning.rebuild.steps.storage import ADD_STORAGE
 from provisioning.manual_install.test_checks import target
 from provisioning.preflight.test_checks import GOOD, host, seen
+from provisioning.preflight.test_reachability import facts_of, system
 
 LVM = Storage(id="local-lvm", kind="lvmthin", pool="pve", content=("images",))
 ZFS = Storage(id="local-zfs", kind="zfspool", pool="rpool/data", content=("images",))
@@ -80,3 +82,8 @@ def test_only_an_announced_storage_is_added_also_by_a_retry(announced, earlier, 
         ADD_STORAGE.when(Situation(options=RebuildOptions(adds_storage=announced), joins=True, **steps))
         is runs
     )
+
+
+def test_a_former_node_is_new_unless_its_backup_is_restored():
+    assert adds_storage(evolve(NEW, restoration=Restoration(last_saved=system())))
+    assert not adds_storage(evolve(NEW, restoration=facts_of(system(), runs=False).restoration))

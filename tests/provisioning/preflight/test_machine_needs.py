@@ -5,7 +5,9 @@ from attrs import evolve
 
 from provd.domain.hosts import NO_NEEDS, Mac, MachineNeeds
 from provd.domain.provisioning.kernel_workarounds import for_installer, merged
+from provd.domain.provisioning.profile import Profile
 from provd.domain.provisioning.restore import Restore
+from provd.host_os.restore.network import with_nics
 from provd.host_os.restore.nics import PhysicalNic
 from provd.provisioning.preflight.checks.installation import boot_entry, boot_evidence, kernel_arguments
 from provd.provisioning.preflight.checks.network import kept_address, nic
@@ -117,3 +119,29 @@ def test_a_doubt_about_uefi_entries_needs_no_consent(node):
 def test_the_plan_says_that_management_nic_is_optional(hardware):
     facts = evolve(GOOD, hardware=hardware, plan=evolve(GOOD.plan, management_nic="eno9"))
     assert "optional" in nic(facts).advice
+
+
+def test_an_argument_that_has_never_booted_is_not_passed():
+    facts = facts_of(system(files={"provd/cmdline": "nomodeset", "etc/kernel/cmdline": "acpi=off"}))
+    assert facts.needs.kernel_arguments == ("nomodeset",)
+    assert "special characters" not in kernel_arguments(facts).message
+
+
+def test_an_argument_that_the_profile_leaves_out_is_not_passed():
+    profile = Profile(kernel_arguments=("nomodeset", "acpi=off"))
+    running = evolve(booted_with("nomodeset noapic"), profile=profile)
+    stored = evolve(GOOD, profile=profile, host=host(needs=booted_with("nomodeset noapic").needs))
+    assert running.needs.kernel_arguments == stored.needs.kernel_arguments == ("nomodeset",)
+    assert "profile leaves out noapic" in kernel_arguments(running).message
+
+
+def test_a_second_attempt_on_another_machine_gets_nothing_of_the_old_one():
+    mapped = with_nics(system(files={"provd/cmdline": "nomodeset"}), {"lan": str(THIRD)})
+    assert evolve(facts_of(mapped, runs=False), host=host(mac=THIRD)).needs == NO_NEEDS
+
+
+def test_a_card_that_has_booted_is_named_although_the_registered_one_has_an_entry():
+    facts = evolve(GOOD, install_facts=InstallFacts(cards=CARDS))
+    check = boot_entry(evolve(facts, booted_nics=frozenset({SAN})))
+    assert (f"--mac {SAN}`" in check.advice, "no UEFI entry" in check.message) == (True, False)
+    assert boot_entry(facts) is None

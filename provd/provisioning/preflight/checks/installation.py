@@ -92,12 +92,18 @@ def kernel_arguments(facts: Facts) -> Check | None:
     old, found = facts.machine_system, facts.needs.kernel_arguments
     configured = facts.server_type.installer_arguments if facts.server_type is not None else ()
     passed = kernel_workarounds.merged(found, configured)
-    own = software.kernel_arguments(old) if old is not None else ()
+    own = software.running_arguments(old) if old is not None else ()
     left_out = [word for word in own if word not in passed]
-    unsafe = [word for word in left_out if kernel_workarounds.is_workaround(word) and word not in found]
+    missing = [word for word in left_out if kernel_workarounds.is_workaround(word) and word not in found]
+    unwanted = kernel_workarounds.for_installer(missing)
+    unsafe = [word for word in missing if word not in unwanted]
     sentences = []
     if passed:
         sentences.append(f"The installer boots with {' '.join(passed)}, which the new system keeps.")
+    if unwanted:
+        sentences.append(
+            f"The profile leaves out {listed(unwanted)}. Add what the machine needs to its kernel_arguments."
+        )
     if unsafe:
         sentences.append(
             f"provd cannot pass {listed(unsafe)} to the installer, because of special characters."
@@ -105,24 +111,25 @@ def kernel_arguments(facts: Facts) -> Check | None:
     if not sentences:
         return None
     message, evidence = " ".join(sentences), f"not passed: {listed(left_out)}" if left_out else ""
-    if not found and not unsafe:
+    if not found and not missing:
         return ok("kernel arguments", message, evidence)
-    return warning("kernel arguments", message, evidence, _rehearse(facts) if unsafe else "")
+    return warning("kernel arguments", message, evidence, _advice(facts) if missing else "")
 
 
 def boot_entry(facts: Facts) -> Check | None:
     """Warn if nothing shows that the host's NIC can PXE boot, and name the node's other NICs that can."""
     node, never = facts.install_facts, f"{facts.name} has never booted from provd with {facts.host.mac}"
-    if facts.has_network_booted or not (node.unread or node.lacks_boot_entry):
+    booted = [card for card in node.cards if card.mac in facts.booted_nics - {facts.host.mac}]
+    if facts.has_network_booted or not (node.unread or node.lacks_boot_entry or booted):
         return None
     if node.unread:
         message = f"{never}, and provd could not read its UEFI entries. {COSTS_A_REBOOT}"
-        return warning("boot entry", message, node.unread, f"Check again. {_rehearse(facts)}")
-    message = f"{never}, and shows no UEFI entry for a PXE boot with that network card. {COSTS_A_REBOOT}"
-    booted = [card for card in node.cards if card.mac in facts.booted_nics - {facts.host.mac}]
+        return warning("boot entry", message, node.unread, _advice(facts, "Check again."))
+    no_entry = ", and shows no UEFI entry for a PXE boot with that network card"
+    message = f"{never}{no_entry if node.lacks_boot_entry else ''}. {COSTS_A_REBOOT}"
     able = booted or [card for card in node.cards if card.mac in node.other_boot_entries]
     if not able:
-        advice = f"Turn PXE boot on in its firmware. {_rehearse(facts)} {usb_stick_advice(facts)}"
+        advice = f"{_advice(facts, 'Turn PXE boot on in its firmware.')} {usb_stick_advice(facts)}"
         return warning("boot entry", message, advice=advice.strip())
     # provd does not switch by itself: it cannot see where a cable leads, and files of hosts go by the MAC.
     proof = "has booted from provd" if booted else "has such an entry"
@@ -132,7 +139,7 @@ def boot_entry(facts: Facts) -> Check | None:
         for card in able
     )
     stays = "A static address stays on the network card that has it."
-    return warning("boot entry", message, advice=" ".join([*ways, stays, _rehearse(facts)]))
+    return warning("boot entry", message, advice=_advice(facts, *ways, stays))
 
 
 def boot_servers(facts: Facts) -> Check | None:
@@ -142,19 +149,20 @@ def boot_servers(facts: Facts) -> Check | None:
     details = " ".join(finding.message for finding in findings)
     if all(finding.result is Result.UNKNOWN for finding in findings):
         message = f"provd could not search for other boot servers. {details}"
-        return warning("boot servers", message, advice=_rehearse(facts))
+        return warning("boot servers", message, advice=_advice(facts))
     remedies = dict.fromkeys(finding.advice for finding in findings)
     return warning(
         "boot servers",
         f"{facts.name} may boot from another server. {details}",
         "a test DISCOVER within the last minute",
-        " ".join([*remedies, f"Afterwards, {_rehearse(facts)}"]),
+        _advice(facts, *remedies),
     )
 
 
-def _rehearse(facts: Facts) -> str:
-    """Return the advice to rehearse the PXE boot."""
-    return f"`provd host rebuild {facts.name} --rehearse` tries the boot, and erases nothing."
+def _advice(facts: Facts, *sentences: str) -> str:
+    """Join the sentences, and add the advice to rehearse the PXE boot unless this is a rehearsal."""
+    rehearse = f"`provd host rebuild {facts.name} --rehearse` tries the boot, and erases nothing."
+    return " ".join(sentences if facts.is_rehearsal else [*sentences, rehearse])
 
 
 def _boot_doubts(facts: Facts) -> dict[str, str]:

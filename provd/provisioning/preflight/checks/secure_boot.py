@@ -30,6 +30,8 @@ def secure_boot(facts: Facts) -> Check | None:
     message = f"Secure Boot must be off on {name}: {reason}."
     evidence = "it was on when provd last saw it" if known.was_on else "provd cannot read whether it is"
     if facts.is_online and (facts.credentials.ssh_key or known.was_on):
+        if facts.is_rehearsal:
+            return warning(NAME, message, evidence, advice)
         return unknown(NAME, message, evidence, f"{advice} If it is off, override this check.")
     if known.was_on is False:
         return ok(NAME, message, "it was off when provd last saw it")
@@ -38,5 +40,6 @@ def secure_boot(facts: Facts) -> Check | None:
 
 def _has_bios(facts: Facts) -> bool:
     """Whether the machine has last booted by BIOS, which has no Secure Boot."""
-    last = facts.host.layout or facts.hardware
+    reported = facts.hardware if facts.hardware and facts.hardware.may_have(facts.host.mac) else None
+    last = facts.host.layout or reported
     return last is not None and bool(last.bios)

@@ -60,7 +60,7 @@ def _new_storage(facts: Facts) -> LocalStorage | None:
         layout = machine.layout if machine is not None else None
     elif isinstance(plan.disk_options, LvmOptions) and plan.disk_options.maxvz == 0:
         return None
-    if facts.member is None and old is None:
+    if facts.member is None and facts.restoration.plan is None:
         return own
     before = layout.filesystem if layout is not None else None
     return own if before and options_key(before) != options_key(plan.filesystem) else None
