@@ -10,12 +10,11 @@ from attrs import define, evolve, field, frozen
 
 from provd.config.provisioning import ProxmoxSection
 from provd.domain.errors import ClusterFailed, NotFound
-from provd.domain.lifecycle import State
 from provd.proxmox.access import ClusterAccess
 from provd.proxmox.api.client import ApiClient, ClusterStatus, NodeStatus, read_clock
 from provd.store import hosts
 from provd.store.admin import accounts
-from provd.store.cluster import created_cluster, departures, node_machines, nodes
+from provd.store.cluster import created_cluster, departures, node_machines, nodes, way_back
 from provd.store.cluster.nodes import KnownNode
 from provd.store.database import Db, Store, now
 
@@ -99,7 +98,7 @@ class KnownNodes:
         def write(db: Db) -> None:
             for host in hosts.everyone(db):
                 # A host that is not ready needs the keys from its installation for the join.
-                if host.hostname == node.name.lower() and host.state is State.READY:
+                if host.hostname == node.name.lower() and way_back.has_known_system(db, host):
                     hosts.set_host_keys(db, host.id, ())
             if is_configured(self._access.section, node):
                 nodes.pin_host_keys(db, node.name, [])

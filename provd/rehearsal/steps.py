@@ -130,7 +130,11 @@ async def _report(context: Context) -> None:
     if record.problem:
         boot = context.store.read(lambda db: describe_boot(db, context.operation.id))
         was_refused = context.departure is not None and update_progress(context).before_restart is None
-        advice = [] if record.asked_at or was_refused else [MILESTONES[_state_of_boot(context)].check]
+        advice = (
+            []
+            if record.asked_at or was_refused
+            else [context.services[HostDeadlines].advice(context.host, _state_of_boot(context))]
+        )
         raise CannotInstall(record.problem, evidence=[boot, "Nothing was erased."], advice=advice)
 
 

@@ -188,6 +188,8 @@ def _failed(db: Db, host: Host) -> Alert:
     action = host_action(host, "See why", "show")
     if is_back := way_back.is_back(db, host.id):
         message = f"The rebuild of {host.hostname} did not finish, and its old system is back."
+        if unfinished_steps.steps(db, host.id):
+            message, is_missed = f"{message} {_what_is_left(db, host)}", True
         action = host_action(host, "Continue…", "repair", "#leftovers")
     elif kind is Kind.REPLACE and host.retry_until is None:
         message = f"{host.hostname} is not back: its replacement did not finish."

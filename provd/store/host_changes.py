@@ -110,6 +110,8 @@ class Fleet:
         """Hosts that provd resets now, because they hang. They get no installer meanwhile."""
         self.starting: set[HostId] = set()
         """Hosts that provd may switch on or reset until they boot. Their disks are not erased meanwhile."""
+        self.heard_at: dict[HostId, float] = {}
+        """When each host last got the installer's boot script, or reported from it, on Trio's clock."""
         self.failed_tasks: dict[str, tuple[datetime, str]] = {}
         """When and why each background task failed last."""
         self._host_signals: WeakValueDictionary[HostId, ChangeSignal] = WeakValueDictionary()

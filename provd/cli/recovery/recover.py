@@ -167,6 +167,7 @@ class Recovery:
         self._finish_begun()
         cluster = self._cluster()
         if not self._is_online(cluster):
+            self._mention_way_back()
             self._down_since = self._outage_start()
             self._is_removed = bool(cluster["members"]) and not self._is_listed(cluster)
             self._require_consents(cluster)
@@ -182,6 +183,12 @@ class Recovery:
         self._restore_guests()
         self._repair()
         self._conclude()
+
+    def _mention_way_back(self) -> None:
+        """Say so if the node is only away after a failed PXE boot, and so needs no recovery."""
+        for step in self.client.get(f"{self.path}/leftovers")["leftovers"]:
+            if step["step"] == "return_old_system":
+                click.echo(f"{self.name} may not be dead. {step['message']}\n", err=True)
 
     def _follow(self, started: Json) -> None:
         """Wait for an operation, or end the command if it only starts the next step."""

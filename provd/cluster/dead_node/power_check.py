@@ -12,11 +12,10 @@ from provd.domain.cluster.cluster import Cluster
 from provd.domain.cluster.recognition import NodeMachine
 from provd.domain.errors import ClusterFailed
 from provd.domain.hosts import Host, HostId
-from provd.domain.lifecycle import State
 from provd.domain.provisioning.manual_install import ManualInstall
 from provd.proxmox.api.client import check_certificate
 from provd.proxmox.read.node_machines import PROBE_SECONDS, NodeMachines
-from provd.store.cluster import node_machines
+from provd.store.cluster import node_machines, way_back
 from provd.system.ports import listening
 
 RECENT_SECONDS = 30.0
@@ -65,7 +64,10 @@ class OldMachines:
 
         async with trio.open_nursery() as nursery:
             nursery.start_soon(ask_api)
-            if host.state is State.READY and host.ip is not None:
+            if (
+                self.members.store.read(lambda db: way_back.has_known_system(db, host))
+                and host.ip is not None
+            ):
                 nursery.start_soon(knock)
             power, driver = await self.power_of(host)
         life = SignsOfLife(answers=answered.is_set(), power=power, driver=driver)

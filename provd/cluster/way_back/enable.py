@@ -43,7 +43,7 @@ def is_about_to_reboot(record: WayBack, system: System) -> bool:
 async def enable(context: Context, record: WayBack, *, is_alone: bool = False) -> None:
     """Enable the old system, and record its return once the cluster has it online. Raises `ClusterFailed`.
 
-    With `is_alone`, no other node could confirm that.
+    With `is_alone`, no other node could confirm that, so it does not count as back.
     """
     assert not context.fleet.offers_installer(context.host), "its guests could run, and then be erased"
     await update(context, is_disabled=False)
@@ -52,7 +52,7 @@ async def enable(context: Context, record: WayBack, *, is_alone: bool = False) -
         raise ClusterFailed(f"the old system of {context.node} could not be enabled: {done.last_lines}")
     if not is_alone:
         await release_guard(context, context.services.admin, await _until_online(context))
-    await context.fleet.change(partial(_record_return, context, record))
+        await context.fleet.change(partial(record_return, context, record))
 
 
 async def _until_online(context: Context) -> Cluster:
@@ -72,7 +72,7 @@ async def _until_online(context: Context) -> Cluster:
     )
 
 
-def _record_return(context: Context, record: WayBack, change: Change) -> None:
+def record_return(context: Context, record: WayBack, change: Change) -> None:
     """Record that the node has not left after all, and list the guests that its reboot has stopped."""
     db, host_id = change.db, context.host_id
     way_back.update(db, host_id, is_back=True)

@@ -6,6 +6,7 @@ from datetime import timedelta
 import trio
 from attrs import evolve
 
+from provd.baremetal.progress.deadlines import HostDeadlines
 from provd.cluster.final_backup.back_up import GuestChanged, require_guests_off
 from provd.cluster.last_node.steps import old_system_runs, while_old_system_is_off
 from provd.cluster.way_back import old_system
@@ -22,8 +23,6 @@ from provd.operations.step import Step
 from provd.store.database import now
 
 POLL_SECONDS = 5.0
-SILENT_SECONDS = 600.0
-"""A machine that neither boots by PXE nor answers for so long may run its old system out of sight."""
 SAVE_EVERY = timedelta(seconds=30)
 
 
@@ -64,9 +63,7 @@ async def _watch_disabled(context: Context) -> None:
             seen_at, is_watched = trio.current_time(), True
         else:
             require_watched(context, record)
-            is_silent = (
-                context.host.state is State.PXE_READY and trio.current_time() - seen_at > SILENT_SECONDS
-            )
+            is_silent = record.is_only_node and _is_silent(context, seen_at)
             is_watched = system is None and not is_silent and not await old_system_runs(context)
         if system is not None and system.boot_id != reported and not is_about_to_reboot(record, system):
             reported = system.boot_id
@@ -75,6 +72,16 @@ async def _watch_disabled(context: Context) -> None:
         if is_watched and is_due and erased_guests(context):
             await update(context, watched_at=now())
         await trio.sleep(POLL_SECONDS)
+
+
+def _is_silent(context: Context, seen_at: float) -> bool:
+    """Whether provd has heard nothing of the machine for a third of the time that its PXE boot may take.
+
+    The only node may then run its old system out of sight. Any other would show up in its cluster.
+    """
+    allowed = context.services[HostDeadlines].seconds_allowed(context.host, State.PXE_READY) or 0
+    heard_at = max(seen_at, context.fleet.heard_at.get(context.host_id, seen_at))
+    return trio.current_time() - heard_at > allowed / 3
 
 
 async def _probe(context: Context) -> System | None:

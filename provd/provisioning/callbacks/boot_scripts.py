@@ -6,6 +6,7 @@ the URL of the installer's files.
 
 from collections.abc import Callable
 
+import trio
 from attrs import field, frozen
 
 from provd.baremetal.images.installer_access import InstallerAccess
@@ -141,6 +142,7 @@ class BootScripts:
         if self._fleet.boots(host) is not Boots.INSTALLER:
             return None
         active = active_host(self._fleet, host.id)
+        self._fleet.heard_at[host.id] = trio.current_time()
         await self._disks.restarted(active)
         operation = active.operation
         elsewhere = self._config.proxmox.installer_url

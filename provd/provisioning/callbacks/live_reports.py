@@ -4,6 +4,7 @@ import hmac
 from collections.abc import Awaitable, Callable
 from enum import StrEnum
 
+import trio
 from attrs import frozen
 
 from provd.baremetal.images.installer_access import InstallerAccess
@@ -88,6 +89,7 @@ class LiveReports:
             active.host, udev.nics if udev else (), address
         ):
             raise MachineRefused(f"{sender} is no network card of {active.host.hostname}")
+        self.fleet.heard_at[host_id] = trio.current_time()
         if kind == Report.GAVE_UP:
             self.installer_access.stuck_live_systems.add(active.operation.id)
         else:

@@ -15,7 +15,7 @@ from provd.cluster.drain import steps as guests
 from provd.cluster.final_backup import restore as bring_back
 from provd.cluster.replication import steps as replication
 from provd.cluster.way_back import old_system
-from provd.cluster.way_back.enable import is_about_to_reboot
+from provd.cluster.way_back.enable import is_about_to_reboot, record_return
 from provd.cluster.way_back.record import update, what_changed
 from provd.cluster.way_back.votes import keep_quorum
 from provd.domain.activity import Event, Level
@@ -26,7 +26,9 @@ from provd.domain.hosts import Host, HostId
 from provd.domain.operations import Kind, Operation, Outcome
 from provd.host_os.apt.run import update_progress
 from provd.operations.context import Context, Services
+from provd.operations.registry import Registry
 from provd.operations.runner import Operations
+from provd.operations.unfinished import unpin_if_restored
 from provd.recovery.repair.options import RepairOptions
 from provd.recovery.repair.way_back import RETURN_OLD_SYSTEM
 from provd.store import hosts, operations, steps, unfinished_steps
@@ -50,7 +52,7 @@ OLD_SYSTEMS = BackgroundJob(
 )
 
 MOST_REPAIRS = 3
-"""How often provd tries to enable an old system. One that has just started may fail a read."""
+"""How often provd tries the repair. A system that has just started may fail a read."""
 
 _AFTER_REBOOT = frozenset(step.name for step in (shutdown.START_AGAIN, fencing.ARM_HA, shutdown.RETURN_TO_HA))
 _AFTER_DRAIN = _AFTER_REBOOT | {
@@ -104,11 +106,14 @@ class OldSystems:
             else:  # It may only ask for the passphrase of a disk.
                 await _tell_owner(context, delay="a system with another SSH host key answers")
             return
-        if system is not None and is_online and not system.is_disabled and not system.is_same(record):
+        is_in_use = system is not None and is_online and not system.is_disabled
+        if system is not None and is_in_use and not system.is_same(record):
             await _forget(context)
         elif obstacle := record.obstacle or context.store.read(
             partial(_later_operation, context.host_id, record)
         ):
+            if is_in_use and not record.is_back:  # The owner has enabled it. The rest waits for a repair.
+                await context.fleet.change(partial(_accept_return, context, record))
             await _tell_owner(context, obstacle=obstacle)
         elif system is not None and not is_about_to_reboot(record, system):
             try:
@@ -165,6 +170,12 @@ async def _report_if_held(context: Context, record: WayBack) -> None:
             )
 
 
+def _accept_return(context: Context, record: WayBack, change: Change) -> None:
+    if operations.active_on(change.db, context.host_id) is None:
+        record_return(context, record, change)
+        unpin_if_restored(context.services[Registry], change.db, context.host_id)
+
+
 async def _forget(context: Context) -> None:
     """Drop the way back of a node that works with a new system. It is from an old backup of provd."""
     await context.fleet.change(lambda change: way_back.forget(change.db, context.host_id))
@@ -217,8 +228,8 @@ def _is_left_by_rebuild(db: Db, host_id: HostId) -> bool:
         return False
     if not record.is_back:
         return True
-    is_last = _last_operation(db, host_id).id == record.operation_id
-    return is_last and bool(unfinished_steps.steps(db, host_id) & _AFTER_REBUILD)
+    is_automatic = not (record.obstacle or _later_operation(host_id, record, db))
+    return is_automatic and bool(unfinished_steps.steps(db, host_id) & _AFTER_REBUILD)
 
 
 def waiting_hosts(db: Db) -> list[str]:

@@ -87,7 +87,8 @@ def gone(db: Db) -> frozenset[str]:
     rows = db.execute(
         """SELECT lower(node) FROM departures
              JOIN operations ON operations.id = operation_id JOIN hosts ON hosts.id = host_id
-            WHERE (stage = ? OR kind = ?) AND (outcome IS NULL OR state != ?)""",
+            WHERE (stage = ? OR kind = ?)
+              AND (outcome IS NULL OR state != ? AND hosts.id NOT IN (SELECT host_id FROM ways_back))""",
         (Stage.LEFT, Kind.REPLACE, State.READY),
     )
     return frozenset(row[0] for row in rows)

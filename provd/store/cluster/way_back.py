@@ -33,6 +33,11 @@ def has_failed_early(db: Db, host: Host) -> bool:
     return host.state is State.FAILED and of(db, host.id) is not None
 
 
+def has_known_system(db: Db, host: Host) -> bool:
+    """Whether the host has a complete system: it is ready, or its rebuild has failed before erasing it."""
+    return host.state is State.READY or has_failed_early(db, host)
+
+
 def put(db: Db, host_id: HostId, record: WayBack) -> None:
     """Store the record, and list an unfinished step unless the old system is back."""
     db.execute("INSERT OR REPLACE INTO ways_back VALUES (?, ?)", (host_id, to_plain_json(record)))

@@ -248,3 +248,28 @@ async def test_the_return_outlives_a_failure_of_its_own(tmp_path, monkeypatch, f
             await node.world.reported({"id": 3}, Event.REPAIR_STARTED)
         await node.until_repaired()
         await node.assert_unchanged()
+
+
+async def test_an_only_node_that_is_silent_for_long_gets_no_answer_file(tmp_path):
+    async with node_of(tmp_path, 1) as node:
+        operation = await hanging(node)
+        node.world.patience = 2000
+        async with skipping_waits(node.world):
+            assert "lost sight" in (await node.world.until_over(operation))["cause"]
+
+
+async def test_a_node_that_the_owner_has_enabled_after_a_change_is_backed_up_again(tmp_path):
+    async with node_of(tmp_path, 3) as node:
+        world, operation = node.world, await in_old_system(node)
+        with world.cluster.edit() as state:
+            change_guests(world, state)
+        await node.cancel(operation)
+        [advice] = [
+            line["message"]
+            for line in await world.activity(operation)
+            if line["event"] == Event.REBUILD_WAY_BACK
+        ]
+        await type_at_console(node, re.findall("`(.*?)`", advice)[0])
+        await world.reported(operation, Event.CLUSTER_SERVICES_ENABLED)
+        assert world.rows("SELECT id FROM snapshots WHERE pinned") == []
+        assert "return_guests" in await node.unfinished()
