@@ -69,6 +69,13 @@ def test_names_a_volume_group_by_its_newest_metadata(machine):
     assert inspect(machine) == {"/dev/sda": (Content(LVM, "data"),), "/dev/sdb": (CEPH,)}
 
 
+def test_ignores_the_metadata_of_a_removed_volume_group(machine):
+    machine.add_program("blkid", "echo TYPE=LVM2_member")
+    version = b'\0%b {\nid = "%b"\nseqno = %d\n}\ncreation_time = %d\t# a date\n'
+    add(machine, "sda", version % (b"pve", b"new", 3, 2000) + version % (b"gone", b"old", 9, 1000))
+    assert inspect(machine) == {"/dev/sda": (Content(LVM, "pve"),)}
+
+
 def test_waits_for_a_disk_whose_controller_still_starts(machine):
     add(machine, "nvme0n1")
     (machine.root / "sys/block/nvme0n1").rename(machine.root / "tmp/late")

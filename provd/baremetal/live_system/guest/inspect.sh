@@ -30,9 +30,13 @@ wait_for_disks() {
 }
 
 # LVM keeps the versions of its metadata as text at the start of a physical volume. The newest one counts.
+# Those of a removed group stay there too, and each group numbers its own.
 volume_group_on() {
     dd if="/dev/$1" bs=1M count=1 2>/dev/null | tr '\0' '\n' |
-        awk '/ [{]$/ { name = $1 } /^seqno = / && $3 > newest { newest = $3; found = name } END { print found }'
+        awk '/ [{]$/ { name = $1 } /^id = / { id = $3 }
+            /^seqno = / { group = id; if ($3 > seqno[id]) { seqno[id] = $3; names[id] = name }; if (!time) last = id }
+            /^creation_time = / && group != "" && $3 >= time { time = $3; last = group }
+            END { print names[last] }'
 }
 
 # is_unused_at NAME SECTOR: drives return only zeros or only ones for a MiB that was never written.
