@@ -5,12 +5,13 @@ from typing import Literal
 
 from attrs import evolve
 
+from provd.domain.activity import Event
 from provd.domain.baremetal.identity import Question
 from provd.domain.hosts import Discovery, Host, HostId
 from provd.domain.lifecycle import State
 from provd.domain.operations import Operation
 from provd.parts import Parts
-from provd.provisioning.progress.delays import ON_TIME, Delay, Evidence, assess_delay
+from provd.provisioning.progress.delays import ON_TIME, Delay, Evidence, LikelyCause, assess_delay
 from provd.store import activity, unfinished_steps
 from provd.store.baremetal import disk_selections, identities, wipes
 from provd.store.cluster import departures, maintenance
@@ -18,6 +19,8 @@ from provd.store.database import Db, now
 
 Attention = Literal["failed", "paused", "machine", "disks", "password", "late", "leftovers", "maintenance"]
 """The reasons why a host can need the operator's attention."""
+
+_BOOTS = (Event.HOST_OLD_SYSTEM_BOOTED, Event.HOST_SCRIPT_FETCHED)
 
 
 def question_of(parts: Parts, host: Host) -> Question | None:
@@ -62,6 +65,10 @@ def delay_of(parts: Parts, host: Host, operation: Operation | None) -> Delay:
         return ON_TIME
     if _asks_for_disks(parts, host):
         return ON_TIME
+    if host.state in (State.PXE_READY, State.PXE_BOOTED):
+        boots = parts.store.read_cached(activity.milestones, operation.id, _BOOTS)
+        if boots and boots[-1].event == Event.HOST_OLD_SYSTEM_BOOTED:
+            return Delay(late=True, reasons=(LikelyCause(f"{boots[-1].message}.", boots[-1].at),))
     lock = parts.store.read_cached(departures.lock_holder)
     return assess_delay(
         Evidence(

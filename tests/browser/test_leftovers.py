@@ -33,5 +33,5 @@ def test_a_failed_step_is_repeated_and_dismissed(lab, page, screenshots):
     expect(page.locator("#leftovers")).to_have_count(0)
     page.locator("#open-rebuild").click()
     page.locator("#planned-steps summary").click()
-    expect(page.locator("#planned-steps")).to_contain_text("Leave the cluster")
+    expect(page.locator("#planned-steps")).to_contain_text("Remove its old entry")
     assert machine.wipes() == 1

@@ -50,6 +50,7 @@ PRINTED_BY = {
     ),
     "provd/provisioning/preflight/checks/": INSTALLATIONS,
     "provd/recovery/move/checks.py": ("host move",),
+    "provd/rehearsal/start.py": ("host rebuild",),
     "provd/provisioning/preflight/facts.py": INSTALLATIONS,
     **dict.fromkeys(
         ("provd/recovery/replace/", "provd/cluster/dead_node/", "provd/cluster/last_node/facts.py"),

@@ -9,6 +9,7 @@ from deploy.lab.cluster import certificates, ha, migration, served_certificate
 from deploy.lab.cluster.network import management_address
 from deploy.lab.cluster.replication import job_row
 from deploy.lab.cluster.request import Request, fail_parameters
+from deploy.lab.cluster.services import NEVER_MET_COROSYNC
 from deploy.lab.cluster.state import ClusterNode, Guest
 from deploy.lab.cluster.tasks import Upid, exit_status
 from deploy.lab.cluster.tickets import ApiError
@@ -30,6 +31,9 @@ def node_status(request: Request) -> Any:
 def cluster_status(request: Request) -> Any:
     """Booleans are integers. Newest node first, because clients must not rely on the order."""
     state = request.state
+    own = state.nodes.get(name := request.view.node)
+    if own is not None and own.root and not own.online and Path(f"{own.root}{NEVER_MET_COROSYNC}").exists():
+        return [{"type": "node", "id": f"node/{name}", "name": name, "nodeid": 0, "local": 1, "online": 1}]
     frozen = state.faults.frozen_lists.get(request.view.node)
     rows: list[dict[str, Any]] = []
     if state.name is not None:

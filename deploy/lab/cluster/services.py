@@ -23,6 +23,8 @@ from deploy.lab.cluster.state import ClusterNode, ClusterState
 from deploy.lab.runtime import true_time
 
 UNITS = ("corosync", "pve-cluster", "pve-ha-crm", "pve-ha-lrm", "pvedaemon", "pveproxy")
+NEVER_MET_COROSYNC = "/run/pmxcfs-without-corosync"
+"""It exists after a boot without corosync's key. Such a node reports itself as standalone."""
 LOCAL_PID = "/run/pve-cluster.pid"
 """Only `pmxcfs -l` writes it here."""
 
@@ -52,6 +54,11 @@ def boot(machine: Machine) -> None:
         own.corosync = False
         disabled = set(own.disabled_units)
     stop_pve_cluster(machine)
+    if (
+        machine.path("/etc/corosync/corosync.conf").exists()
+        and not machine.path("/etc/corosync/authkey").exists()
+    ):
+        machine.path(NEVER_MET_COROSYNC).touch()
     for unit in ("pve-cluster", "corosync"):
         if unit not in disabled:
             start(machine, unit)
@@ -115,6 +122,7 @@ def start_corosync(machine: Machine) -> bool:
     with machine.edit() as own:
         own.corosync = True
         own.failed_units = [unit for unit in own.failed_units if unit != "corosync"]
+    machine.path(NEVER_MET_COROSYNC).unlink(missing_ok=True)
     return meet_members(machine)
 
 

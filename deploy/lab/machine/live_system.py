@@ -78,9 +78,9 @@ class LiveSystem:
         """Report the machine until provd lets it boot again. Raises `Refused`."""
         await self._ask_disks("hardware", "boot")
 
-    async def inspect(self, kind: str = "inspection") -> Sequence[str]:
+    async def inspect(self, *, read_only: bool = False) -> Sequence[str]:
         """Returns the devices that the installer will erase, once provd knows them. Raises `Refused`."""
-        return await self._ask_disks(kind, "install")
+        return await self._ask_disks("inspection", "install", read_only=read_only)
 
     async def run_test(self, disks: Sequence[str]) -> bool:
         """Test disks and memory. Returns whether the machine can be installed. Raises `Refused`."""
@@ -109,10 +109,10 @@ class LiveSystem:
         await self._post("gave-up", "the live system cannot download the installer")
         return None
 
-    async def _ask_disks(self, kind: str, verb: str) -> Sequence[str]:
+    async def _ask_disks(self, kind: str, verb: str, **more: bool) -> Sequence[str]:
         boot, pause = str(uuid4()), _PAUSE
         while True:
-            order = await self._post(kind, json.dumps(self._describe(kind, boot)))
+            order = await self._post(kind, json.dumps({**self._describe(kind, boot), **more}))
             if order.startswith(verb):
                 return order.split()[1:]
             for disk in self.hardware.disks:

@@ -254,7 +254,7 @@ class Machine:
                 await system.run_inspection()
                 self.boot_order.choose_network_once()
                 return None
-            if settings["task"] != "test" or await system.run_test(await system.inspect("inspection-only")):
+            if settings["task"] != "test" or await system.run_test(await system.inspect(read_only=True)):
                 await system.inspect()
                 return await system.download_iso()
         except Refused:

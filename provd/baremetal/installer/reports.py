@@ -308,6 +308,8 @@ class LiveInfo(MachineInfo):
     """The NICs that have a link."""
     network_entries: Annotated[tuple[int, ...], _boot_entries] = ()
     bios: bool | None = None
+    read_only: bool = False
+    """Whether the machine would follow no order to erase, as before a hardware test."""
 
     @property
     def described(self) -> str:

@@ -52,7 +52,7 @@ MILESTONES: Mapping[State, Milestone] = {
         check="Check the machine's screen.",
         left=(
             NO_DISK,
-            "An installer that is starting gets no answer file and stops. Reboot the machine then.",
+            "An installer that is starting gets no answer file. Reboot the machine if it stays there.",
         ),
     ),
     State.INSTALLING: Milestone(

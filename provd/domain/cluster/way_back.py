@@ -81,8 +81,8 @@ class WayBack:
                 "Otherwise rebuild or replace it."
             )
         return (
-            f"{place} provd brings it back with its guests as soon as that system answers. If the machine's "
-            "screen shows that it hangs in its PXE boot or the installer, press its reset button."
+            f"{place} provd brings it back with its guests as soon as that system answers. "
+            "Switch the machine on if it is off. If its screen shows that it hangs, press its reset button."
         )
 
 

@@ -101,6 +101,8 @@ class DiskReports:
         selection = await self._update(active, step, info.described)
         if selection.question:
             return WAIT
+        if selection.pending and info.read_only:
+            return INSTALL
         if selection.pending and (problem := _missing_card(plan, info)):
             if self._warnings.allows(active.operation.id):
                 await self.fleet.change(

@@ -41,8 +41,6 @@ class Report(StrEnum):
 
     PROGRESS = "progress"
     INSPECTION = "inspection"
-    INSPECTION_ONLY = "inspection-only"
-    """An inspection for a hardware test or a rehearsal, which gets no order to erase."""
     INSTALLER_DISKS = "installer-disks"
     PASSED = "passed"
     GAVE_UP = "gave-up"
@@ -95,12 +93,9 @@ class LiveReports:
         else:
             self.installer_access.stuck_live_systems.discard(active.operation.id)
         is_rehearsal = active.operation.kind is Kind.REHEARSAL
-        if is_rehearsal and kind in (Report.INSPECTION, Report.INSPECTION_ONLY):
+        if is_rehearsal and kind == Report.INSPECTION:
             await self.rehearsals.inspected(active, body)
             return f"{INSTALL}\n"
-        if kind == Report.INSPECTION_ONLY:
-            order = await self.disks.inspected(active, body)
-            return f"{INSTALL if order.startswith(ERASE) else order}\n"
         if kind == Report.INSPECTION:
             order = await self.disks.inspected(active, body)
             if order.startswith(ERASE) and not await self._may_erase(active, order):

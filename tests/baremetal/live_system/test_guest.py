@@ -5,6 +5,7 @@ QEMU's user-mode network needs no privileges; the guest reaches this machine's l
 """
 
 import gzip
+import os
 import shutil
 from collections.abc import AsyncIterator, Mapping
 from contextlib import asynccontextmanager
@@ -68,6 +69,8 @@ class Web:
                     body += await receive(stream)
                 self.reports.append((path, headers["authorization"], body.decode()))
             content = self.files.get(path, b"") if method == "GET" else b"noted\n"
+            if path.endswith("/no-answer"):
+                content = b"reboot\n"
             if path.endswith("/inspection"):
                 self.inspection, content = self.reports.pop()[2], b"install /dev/nvme0n1\n"
             await stream.send_all(b"HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n" % len(content) + content)
@@ -250,3 +253,31 @@ async def test_the_relay_outlives_the_initrd_and_sigterm(image: Path, tmp_path: 
     reports = {path: text for path, _, text in web.reports}
     assert reports["/installer-disks"] == '{"network_entries": [], "disks": {}}\n'
     assert parse_log(reports["/installer-log"]).error == "no reply from /?token=[removed]"
+
+
+WRITING_INSTALLER = b"""\
+#!/bin/busybox sh
+/bin/busybox --install -s /bin
+mount -t devtmpfs dev /dev
+ls /dev/nvme0n1 && echo written | dd of=/dev/nvme0n1 conv=fsync
+ip link set eth0 up
+ip address add 10.0.2.15/24 dev eth0
+while :; do sleep 60; done
+"""
+
+
+async def test_a_rehearsal_protects_the_disks_and_reboots_from_the_installer(image, tmp_path):
+    own = shutil.copytree(image, tmp_path / "image", copy_function=os.symlink)
+    (own / INITRD).unlink()
+    busybox = Path(shutil.which("busybox")).read_bytes()
+    entries = [cpio.directory("bin"), cpio.file("bin/busybox", busybox, 0o755)]
+    (own / INITRD).write_bytes(
+        gzip.compress(cpio.archive([*entries, cpio.file("init", WRITING_INSTALLER, 0o755)]))
+    )
+    async with web_server() as web:
+        variables = installation(own, web) | {"rehearsal": "yes", "comes_back": "yes"}
+        console = await run(own, tmp_path, web, variables, *nvme(tmp_path))
+    assert "Operation not permitted" in console
+    assert not any((tmp_path / "disk.img").read_bytes()[:512])
+    assert parse_live_info(web.inspection.encode()).read_only
+    assert web.reports[-1][0] == "/report/no-answer"

@@ -138,14 +138,14 @@ async def test_the_configured_member_is_rebuilt(tmp_path: Path) -> None:
 
 
 async def test_a_removed_node_boots_its_old_disk(tmp_path: Path) -> None:
-    """If its rebuild is cancelled. The old system does not rejoin the cluster, and can be rebuilt again."""
+    """Its owner has removed it after a cancelled rebuild. It does not rejoin, and can be rebuilt again."""
     async with cluster_with(tmp_path, 3, members=2) as (world, [machine], [host]):
         version = world.cluster.read().config_version
         nodeid = world.cluster.read().nodes["pve3"].nodeid
         cancelled = trio.Event()
 
         async def hold_firmware() -> None:
-            if "pve3" not in world.member_states():
+            if not world.member_states().get("pve3"):
                 await cancelled.wait()
 
         world.proxy.guard = hold_firmware
@@ -155,11 +155,13 @@ async def test_a_removed_node_boots_its_old_disk(tmp_path: Path) -> None:
             await machine.wait_phase(Phase.FIRMWARE)
         over = await world.call("POST", f"/api/operations/{operation['id']}/cancel")
         assert over["outcome"] == "cancelled"
+        pvecm = world.cluster.machine_root("pve1") / "usr/local/bin/pvecm"
+        await trio.run_process([pvecm, "delnode", "pve3"], capture_stdout=True)
         cancelled.set()
         with trio.fail_after(TIMEOUT):
             await machine.wait_phase(Phase.IDLE)
         exactly(world, {"pve1": True, "pve2": True}, version=version + 1, kept=("pve3",))
-        assert [path.name for path in (world.cluster.pve / "nodes/pve3").iterdir()] == ["host.fw"]
+        await world.reported(operation, Event.HOST_OLD_SYSTEM_WAITS)
         assert (await world.host(host))["state"] == "failed"
         assert (machine.wipes(), never_below_quorum(world)) == (0, True)
         assert not PveRoot(machine.root).read().corosync

@@ -8,6 +8,7 @@ from shutil import copytree, rmtree
 import pytest
 import trio
 
+from deploy.lab.cluster.programs import main as run_program
 from deploy.lab.cluster.state import Guest
 from deploy.lab.machine.root_directory import write_file
 from endtoend.cluster.test_connect import connect, hosts_of, unconnected
@@ -100,7 +101,14 @@ async def test_each_old_state_of_a_rebuild_is_compared_with_the_cluster(tmp_path
         waiting = await keep_state(world, "waiting")
         world.release()
 
+        # The node has gone down since.
+        await start_with(world, early)
+        await world.call("POST", RESUME)
+        assert (await world.until_over(FIRST))["outcome"] == "failed"
+        await world.kill()
+
         # The node has left since.
+        assert run_program(world.cluster.machine_root("pve1"), "pvecm", "delnode", "pve3") == 0
         await start_with(world, early)
         advice = await refusal(world)
         assert "has left the cluster" in advice
@@ -154,10 +162,10 @@ async def test_the_recovered_provd_knows_each_step_and_the_former_one_changes_no
     await world.power_off(machine)
     world.release()
 
-    await world.call("POST", "/api/cluster")  # Its next check of the cluster forgets the machine of pve3.
+    await world.call("POST", "/api/cluster")
     former = await lose_provd(world)
     await restore(world, key, login=login(world))
-    assert world.rows("SELECT stage FROM departures") == [("left",)]
+    assert world.rows("SELECT stage FROM departures") == [("released",)]
     await world.call("POST", "/api/cluster")
     assert (await world.host(host))["health"]["status"] == "offline"
     await until(world, lambda now: not now["handover_owed"])

@@ -102,9 +102,10 @@ async def test_it_is_rebuilt_with_its_guest_after_a_failed_network_boot(tmp_path
             await until(lambda: machine.phase is Phase.OFF)
             firmware.setattr(BootOrder, "take_next", lambda _: DISK)
             await world.power_on_member(machine)
-        over = await world.until_over(started)
-        assert (over["outcome"], machine.wipes()) == ("failed", 0), await world.messages(over)
-        await world.call("POST", f"{path}/ready")
+        await until(lambda: world.rows("SELECT 1 FROM activity WHERE event = 'host.old_system_booted'"))
+        await follow(world, "operation", "cancel", str(started["id"]), "--yes")
+        await until(lambda: world.rows("SELECT 1 FROM operations WHERE kind = 'repair' AND outcome NOTNULL"))
+        assert ((await world.host(host))["state"], machine.wipes()) == ("ready", 0)
         await check_whole(world, path, "first")
 
         with world.cluster.edit() as state:

@@ -236,6 +236,8 @@ def with_network(card: str) -> Facts:
 
 CASES: list[tuple[str, Facts, Result | str, str]] = [
     ("host", evolve(GOOD, busy="pve3 is busy: rebuild 7"), FINAL, "rebuild 7"),
+    ("way back", GOOD, OK, "keeps its old system"),
+    ("way back", evolve(GOOD, awaits_old_system=True), BLOCKED, "provd host repair pve3"),
     # --- installation
     ("image", GOOD, OK, "Proxmox VE 9.2-1"),
     ("image", evolve(GOOD, image=ExternalInstaller("http://x/")), WARNING, "http://x/"),

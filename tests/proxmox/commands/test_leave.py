@@ -82,20 +82,22 @@ async def test_disarming_a_node(node: FakeRoot) -> None:
     assert node.files("run/", "usr/") == {
         f"{COROSYNC}/corosync.conf": "config_version: 7\n",
         DISARMED: "the key",
+        f"{COROSYNC}/authkey.units-of-provd": "pve-ha-crm\npve-ha-lrm\n",
         f"{COROSYNC}/uidgid.d/x": "somebody's",
     }
-    assert set(node.calls()) == {"systemctl disable --now pve-ha-lrm pve-ha-crm"}
+    assert {call for call in node.calls() if "is-enabled" not in call} == {"systemctl disable --now pve-ha-lrm pve-ha-crm"}
 
 
 async def test_arming_undoes_disarming(node: FakeRoot) -> None:
-    """All files are restored and the services start. On an armed node this is a no-op."""
+    """All files are restored and the services start. On an armed node only corosync is started."""
     clustered(node)
     before = node.files("run/")
     await node.run(leave_commands.disarm_command())
     node.put("run/calls", "")
     await twice(node, leave_commands.arm_command())
     assert node.files("run/") == before
-    assert node.calls() == ["systemctl start corosync", "systemctl enable --now pve-ha-crm pve-ha-lrm"]
+    start = "systemctl start corosync"
+    assert node.calls() == [start, "systemctl enable --now pve-ha-crm pve-ha-lrm", start]
 
 
 async def test_arming_connects_to_the_qdevice_again(node):

@@ -169,7 +169,9 @@ inspect() {
     wait_for_disks
     failures=0 orders=
     while :; do
-        last=$orders orders=$(ask "inspection${1:+-only}" "$(describe_machine)")
+        machine=$(describe_machine)
+        [ "$1" != read-only ] || machine="${machine%?}, \"read_only\": true}"
+        last=$orders orders=$(ask inspection "$machine")
         case $? in
             0) failures=0 ;;
             2) restart "provd refused this machine: see the log of the operation" ;;

@@ -21,7 +21,7 @@ def boot(facts: Facts) -> Check | None:
         message = " ".join(f"{obstacle.reason}." for obstacle in obstacles)
         if asks and facts.member is None:
             return warning("boot", message, advice=f"When the machine boots, {OFFERS}")
-        anyway = f" If you start anyway, {facts.name} leaves the cluster. Then {OFFERS}" if asks else ""
+        anyway = f" If you start anyway, {facts.name} reboots. Then {OFFERS}" if asks else ""
         return blocked("boot", message, advice=REMOVE + anyway)
     if unread := [disk.described for disk in kept if disk.contents is None]:
         if facts.machine is not None or (system.same_disks and facts.member is None):

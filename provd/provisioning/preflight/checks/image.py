@@ -42,7 +42,7 @@ def first_use(facts: Facts) -> Check | None:
     return Check(
         "first use",
         Result.WARNING,
-        f"provd has never installed this image here. If that fails, {facts.name} has left the cluster.",
+        f"provd has never installed this image here. If that fails, {facts.name} may have no system.",
         advice=f"Test it in a virtual machine first: `provd selftest {name}`.",
         href=f"/images?like={name}#selftest",
     )

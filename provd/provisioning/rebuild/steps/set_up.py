@@ -50,7 +50,8 @@ async def _log_in(context: Context) -> None:
         if not context.host.is_test:  # A test has more to verify.
             await context.store.write(lambda db: images.set_proven(db, context.operation.id))
     else:
-        await context.services.admin.cluster(None)  # This finds the node's address.
+        if not context.awaits_old_system:  # That system reports no cluster, and may answer alone.
+            await context.services.admin.cluster(None)  # This finds the node's address.
         await _ask_node(context, "true")
 
 
