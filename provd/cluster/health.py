@@ -86,7 +86,7 @@ def check_cluster(
         yield ok("members", f"{cluster.nodes[0].name} is a standalone node, so it needs no quorum.")
     else:
         yield from check_quorum(cluster)
-        yield from check_nodes_online(cluster)
+        yield from check_nodes_online(cluster, survey.expected_back)
     yield from check_configured_node(section, survey, cluster)
     yield from check_certificate_expiry(survey, now)
     yield from check_releases(survey)
@@ -205,13 +205,15 @@ def check_quorum(cluster: Cluster) -> Iterator[Check]:
         yield ok("quorum", f"Quorum holds with {spare} {'vote' if spare == 1 else 'votes'} to spare.", votes)
 
 
-def check_nodes_online(cluster: Cluster) -> Iterator[Check]:
+def check_nodes_online(cluster: Cluster, expected_back: frozenset[str] = frozenset()) -> Iterator[Check]:
     """Yield a warning for each offline node, or one passing check if all are online.
 
     The result is unknown if the node that answered has probably lost corosync.
     """
     if cluster.is_frozen and len(cluster.nodes) > 1:
         yield unknown("members", "The node that answered may list others as online that are not.")
+    elif not cluster.offline and (busy := sorted(filter(cluster.node, expected_back))):
+        yield ok("members", f"An operation may keep {listed(busy)} offline. All other nodes are online.")
     elif not cluster.offline:
         yield ok("members", f"All {len(cluster.nodes)} nodes of {cluster.name} are online.")
     for name in cluster.offline:

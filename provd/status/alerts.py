@@ -191,6 +191,8 @@ def _failed(db: Db, host: Host) -> Alert:
         if unfinished_steps.steps(db, host.id):
             message, is_missed = f"{message} {_what_is_left(db, host)}", True
         action = host_action(host, "Continue…", "repair", "#leftovers")
+    elif kind is not Kind.REPLACE and (record := way_back.of(db, host.id)) is not None:
+        message = f"{message} {record.message}"
     elif kind is Kind.REPLACE and host.retry_until is None:
         message = f"{host.hostname} is not back: its replacement did not finish."
         action = host_action(host, "Replace…", "recover", "#replace", "Its page says why.")

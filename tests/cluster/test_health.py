@@ -209,3 +209,9 @@ def test_events_for_the_activity_log() -> None:
     """Offline members and lost quorum. None for a healthy cluster."""
     assert problems_to_log(survey(cluster())) == {}
     assert problems_to_log(survey(cluster(3, away=2))).keys() == {"offline/pve2", "offline/pve3", "quorum"}
+
+
+def test_a_node_that_an_operation_keeps_offline_is_not_called_online():
+    checks = said(survey(cluster(away=1)).with_back({"pve3"}))
+    [members] = [check for check in checks if check.name == "members"]
+    assert (members.result, "pve3 offline" in members.message) == (Result.OK, True)

@@ -7,6 +7,7 @@ import pytest
 from deploy.lab.cluster import contents
 from deploy.lab.cluster.state import Guest, HaResource
 from deploy.lab.machine.root_directory import write_file
+from endtoend.rebuild.failed_boots import hanging, node_of
 from endtoend.world import open_world
 
 DISK = "local:100/vm-100-disk-0.raw"
@@ -66,3 +67,14 @@ def test_the_judge_shares_no_code_with_provd():
     sources = [file.read_text() for file in Path(__file__).parent.glob("*.py") if file != Path(__file__)]
     assert sources
     assert not any("from provd" in source or "import provd" in source for source in sources)
+
+
+@pytest.mark.simulated
+async def test_a_node_stays_listed_until_its_answer_file(tmp_path, simulation):
+    async with node_of(tmp_path, 3) as node:
+        world = node.world
+        await hanging(node)
+        assert await world.verdict() == []
+        await simulation.execute(world.members["pve1"].ssh_server, "pvecm delnode pve3", b"")
+        assert "I7" in [violation[:2] for violation in await world.verdict()]
+        world.expected_violations = ["I7"]

@@ -1,6 +1,7 @@
 """Lowers the expected votes of the other node of two again, because they do not survive its reboot."""
 
 from provd.cluster.dead_node.power_check import votes_to_lower
+from provd.cluster.quorum_guard import guard_quorum
 from provd.cluster.way_back import old_system
 from provd.domain.activity import Event, Level
 from provd.domain.cluster.cluster import Cluster
@@ -33,3 +34,5 @@ async def keep_quorum(
         await admin.expect_votes(votes, avoid=record.node)
         message = f"the cluster had no quorum without {record.node}, so provd ran `pvecm expected {votes}`"
         await context.report(Event.CLUSTER_EXPECTED_VOTES, message, Level.WARNING)
+        if entry.votes <= votes:  # A reboot has ended the guard, too.
+            await guard_quorum(context, admin, cluster, entry.votes)

@@ -70,7 +70,7 @@ class WayBack:
         place = (
             f"The old system of {node} starts no guest by itself."
             if self.is_only_node
-            else f"The cluster still lists {node}, but its old system is not back in it."
+            else f"The cluster still lists {node}, but provd has not brought its old system back yet."
         )
         if self.ignored:
             place += f" HA ignores {', '.join(self.ignored)}."
@@ -101,7 +101,7 @@ def console_advice(
     advice = f"{first} `{_ENABLE_SERVICES}{qdevice}`. {last}"
     if dependent_node:
         advice += (
-            f" If {dependent_node} reboots before that, it has no quorum and starts no guest until provd "
-            f"or you run `pvecm expected {votes}` there."
+            f" If {dependent_node} reboots without {node}, it has no quorum and starts no guest until "
+            f"provd or you run `pvecm expected {votes}` there."
         )
     return advice

@@ -112,7 +112,7 @@ async def poll(connection: ClusterConnection, before: ClusterStatus | None = Non
         reached = await connection.reach(avoid=avoid, before=before)
         api, status, name = reached.member, reached.status, reached.member.node_name.lower()
         if not status.is_of_cluster:
-            raise ClusterFailed(f"{api.node_name} is not in a cluster")
+            raise ClusterFailed(f"{api.node_name} is not in a cluster, or its corosync has not started")
         result.running.add(name)
         result.answers[name] = Answer(name=name, status=status)
         if status.is_like(before):

@@ -46,7 +46,7 @@ FOR_PROGRAMS = ("/api/", "/events", "/healthz", "/metrics")
 NOTHING_HERE = (
     "provd has nothing for this machine now, and does not change it. To install it, register it in provd "
     'with the MAC address of this network card, press "Rebuild", and reboot it. provd\'s log and the page '
-    "of the host have the reason for this response."
+    "of the host have the reason for this response. In a rehearsal, it is expected."
 )
 """The same response for all rejected machines, whether unknown, too late, or with a wrong token. The
 Proxmox installer shows it on the console."""

@@ -2,6 +2,7 @@
 
 import re
 import secrets
+from functools import partial
 
 import pytest
 import trio
@@ -97,6 +98,9 @@ async def test_the_other_node_of_two_gets_its_quorum_again_after_its_own_reboot(
         await world.member_up("pve1")
         await world.reported(operation, Event.CLUSTER_EXPECTED_VOTES, "provd ran")
         assert world.cluster.read().quorate
+        await world.when(
+            partial(world.messages, operation), lambda lines: str(lines).count("keeps its quorum") > 1
+        )
 
 
 async def lose_node(world):
@@ -152,6 +156,7 @@ async def test_after_a_change_only_a_repair_brings_the_old_system_back(tmp_path,
         await node.press_reset()
         await world.reported(operation, Event.HOST_OLD_SYSTEM_WAITS, "provd host repair pve3")
         assert not world.member_states()[NAME]
+        assert "provd host repair pve3" in str(await world.call("GET", "/api/status"))
         repair = await node.repair()
         assert repair["outcome"] == "done", repair["detail"]
         assert world.member_states()[NAME]

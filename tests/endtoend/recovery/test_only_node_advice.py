@@ -105,7 +105,8 @@ async def test_it_is_rebuilt_with_its_guest_after_a_failed_network_boot(tmp_path
         await until(lambda: world.rows("SELECT 1 FROM activity WHERE event = 'host.old_system_booted'"))
         await follow(world, "operation", "cancel", str(started["id"]), "--yes")
         await until(lambda: world.rows("SELECT 1 FROM operations WHERE kind = 'repair' AND outcome NOTNULL"))
-        assert ((await world.host(host))["state"], machine.wipes()) == ("ready", 0)
+        assert ((await world.host(host))["state"], machine.wipes()) == ("failed", 0)
+        await world.call("POST", f"{path}/ready")
         await check_whole(world, path, "first")
 
         with world.cluster.edit() as state:

@@ -99,7 +99,7 @@ def kernel_arguments(facts: Facts) -> Check | None:
     unsafe = [word for word in missing if word not in unwanted]
     sentences = []
     if passed:
-        sentences.append(f"The installer boots with {' '.join(passed)}, which the new system keeps.")
+        sentences.append(f"The installer boots with {' '.join(passed)}, which a new system keeps.")
     if unwanted:
         sentences.append(
             f"The profile leaves out {listed(unwanted)}. Add what the machine needs to its kernel_arguments."
