@@ -119,7 +119,7 @@ def done_since(db: Db, host_id: HostId, *names: str) -> frozenset[str]:
 def last_planned(db: Db, host_id: HostId, *names: str) -> OperationId | None:
     """Return the last operation on a host that planned one of these steps, or None."""
     [last_id] = db.execute(
-        "SELECT max(id) FROM steps JOIN operations ON id = operation_id"
+        "SELECT max(id) FROM steps CROSS JOIN operations ON id = operation_id"
         " WHERE host_id = ? AND name IN (SELECT value FROM json_each(?)) AND planned",
         (host_id, json.dumps(names)),
     ).fetchone()

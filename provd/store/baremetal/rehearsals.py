@@ -37,9 +37,13 @@ def advance(db: Db, operation_id: OperationId, change: Callable[[Rehearsal], Reh
 def installer_reached_at(db: Db, host: Host) -> datetime | None:
     """Return when the host's present machine last requested an answer file, to rehearse or to install."""
     [at] = db.execute(
-        """SELECT max(coalesce(json_extract(record, '$.asked_at'), answered_at))
-             FROM operations LEFT JOIN rehearsals ON id = operation_id
-            WHERE host_id = ? AND coalesce(json_extract(record, '$.mac') = ?, ?)""",
-        (host.id, str(host.mac), hosts.has_network_booted(db, host.mac)),
+        """SELECT max(at) FROM (
+               SELECT json_extract(record, '$.asked_at') AS at
+                 FROM rehearsals CROSS JOIN operations ON id = operation_id
+                WHERE host_id = ? AND json_extract(record, '$.mac') = ?
+               UNION ALL
+               SELECT max(answered_at) FROM operations
+                WHERE host_id = ? AND answered_at IS NOT NULL AND ?)""",
+        (host.id, str(host.mac), host.id, hosts.has_network_booted(db, host.mac)),
     ).fetchone()
     return parse_optional_timestamp(at)

@@ -7,3 +7,6 @@ CREATE TABLE rehearsals (
     operation_id      INTEGER PRIMARY KEY REFERENCES operations (id) ON DELETE CASCADE,
     record            TEXT NOT NULL
 ) STRICT;
+
+CREATE INDEX answered_operations ON operations (host_id, answered_at) WHERE answered_at IS NOT NULL;
+CREATE INDEX planned_steps ON steps (name) WHERE planned;
