@@ -22,6 +22,8 @@ class Policy:
     """The same for UEFI HTTP boot."""
     looping: bool = False
     """Whether it loads iPXE again and again, because provd does not recognize it as iPXE."""
+    hangs: bool = False
+    """Whether a loader would keep it from the disk that it is to boot."""
 
 
 class BootPolicy(Protocol):

@@ -13,8 +13,9 @@ from provd.domain.baremetal.boot_loaders import SHIM
 from provd.domain.baremetal.machine_contacts import Contact, Hop
 from provd.domain.errors import StoreUnavailable
 from provd.domain.hosts import Discovery, Host, Mac
-from provd.domain.lifecycle import Boots
-from provd.store import hosts
+from provd.domain.lifecycle import Boots, State
+from provd.domain.operations import Kind
+from provd.store import hosts, operations
 from provd.store.baremetal import inspections
 from provd.store.host_changes import Fleet
 from provd.system.rate_limit import RateLimit
@@ -54,6 +55,17 @@ class HostBootPolicy:
             loader=self._loader(found[0], by_http=False),
             http_loader=self._loader(found[0], by_http=True),
             looping=looping,
+            hangs=self._hangs(found[0]),
+        )
+
+    def _hangs(self, host: Host) -> bool:
+        """Whether the host is to boot from its disk, after an attempt that has stalled in a loader."""
+        record = self._records.of(host)
+        if not set(record.used) & set(record.stalled) or self._fleet.boots(host) is not Boots.LOCAL_DISK:
+            return False
+        return any(
+            last.kind is Kind.REHEARSAL or (host.state is State.FAILED and not last.active)
+            for last in self._fleet.store.read(lambda db: operations.latest(db, 1, host_id=host.id))
         )
 
     def _loader(self, host: Host, *, by_http: bool) -> str | None:

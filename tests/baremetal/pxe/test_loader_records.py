@@ -150,3 +150,17 @@ async def test_the_installation_of_another_machine_does_not_count(machine, store
     dead = Hardware(identity="a", product="", installer=(9, 2), links=(Link("lan", STRANGER),), disks=())
     store.read(lambda db: hardware.keep(db, machine.host.id, dead, now()))
     assert machine.records.of(machine.host).secure_boot is None
+
+
+@pytest.mark.parametrize(("kind", "state"), [("rebuild", State.FAILED), ("rehearsal", State.READY)])
+@pytest.mark.parametrize("hangs", [[], [SNP]])
+async def test_no_loader_keeps_a_machine_from_its_disk_after_a_stall(machine, store, kind, state, hangs):
+    ended = """INSERT INTO operations (host_id, hostname, kind, started_by, started_at, outcome, finished_at)
+               SELECT id, hostname, ?, 'a test', state_since, 'failed', state_since FROM hosts"""
+    store.read(lambda db: db.execute(ended, (kind,)))
+    policy = policy_of(store, records=machine.records)
+    machine.boot(hangs=hangs)
+    assert not policy.policy(MAC).hangs
+    machine.set_state(state)
+    store.read(lambda db: hosts.disarm(db, machine.host.id))
+    assert policy.policy(MAC).hangs is bool(hangs)

@@ -204,6 +204,8 @@ def decide(
         return pxe_request.no_reply("iPXE does not support the Raspberry Pi")
     if policy.looping:
         return pxe_request.no_reply(BOOT_LOOP, warning=True)
+    if policy.hangs:
+        return pxe_request.no_reply("its last boot stalled in the loader, and it is to boot from its disk")
     wanted = policy.http_loader if client.via is Via.HTTP else policy.loader
     loader = directions.loader_for(client.firmware, wanted)
     if loader is None:
