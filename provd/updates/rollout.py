@@ -43,6 +43,7 @@ from provd.provisioning.rebuild.start import check_selection
 from provd.proxmox.credentials.passwords import ClusterPasswords
 from provd.proxmox.read.cache import one_dry_run
 from provd.store import hosts, unfinished_steps
+from provd.store.cluster import way_back
 from provd.store.database import Db, now
 from provd.store.host_changes import Change, Fleet
 from provd.store.updates import pending, rollouts, schedule
@@ -367,12 +368,17 @@ class Rollouts:
             unfinished = self.fleet.store.read(lambda db: unfinished_steps.steps(db, node.host_id))
             if worse := rollout_checks.new_troubles(survey, rollout.accepted_troubles, node, unfinished):
                 return worse
+            if away := self.fleet.store.read(lambda db: rollout_checks.old_system_troubles(db, node)):
+                return away
+            before = self.fleet.store.read(lambda db: way_back.of(db, node.host_id))
             try:
                 await self._start_node(node, rollout)
                 return []
             except StoreUnavailable:
                 raise
             except ProvdError as exc:
+                if self.fleet.store.read(lambda db: way_back.of(db, node.host_id)) != before:
+                    return []  # provd has begun a repair during the checks.
                 advice = [check.advice for check in exc.checks] if isinstance(exc, BlockedByChecks) else []
                 problem = " ".join(filter(None, [str(exc), *advice]))
         await self.pause(problem)

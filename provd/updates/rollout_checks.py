@@ -10,7 +10,9 @@ from attrs import frozen
 from provd.domain.cluster.cluster import Survey
 from provd.domain.recovery.paused_replication import MAY_STAY_OFF
 from provd.domain.updates.rollout import RolloutNode
-from provd.store import unfinished_steps
+from provd.store import operations, unfinished_steps
+from provd.store.cluster import way_back
+from provd.store.database import Db
 
 _AT_REST = ("started", "stopped", "disabled", "ignored")
 """The states of an HA service that are no problem."""
@@ -71,3 +73,16 @@ def new_troubles(
         if trouble.key not in accepted and trouble.ended_by not in unfinished
         if not (node.is_retry and trouble.node.lower() == node.hostname)
     ]
+
+
+def old_system_troubles(db: Db, node: RolloutNode) -> list[Trouble]:
+    """Return a problem while provd brings back the node's old system, which the next attempt must check."""
+    record = way_back.of(db, node.host_id)
+    if (
+        record is None
+        or record.obstacle
+        or (record.is_back and operations.active_on(db, node.host_id) is None)
+    ):
+        return []
+    name = node.hostname
+    return [Trouble("", f"{name} is not back from its last rebuild", f"Run `provd host unfinished {name}`")]

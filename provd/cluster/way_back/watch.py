@@ -79,7 +79,8 @@ def _is_silent(context: Context, seen_at: float) -> bool:
 
     The only node may then run its old system out of sight. Any other would show up in its cluster.
     """
-    allowed = context.services[HostDeadlines].seconds_allowed(context.host, State.PXE_READY) or 0
+    deadlines, host = context.services[HostDeadlines], context.host
+    allowed = max(deadlines.seconds_allowed(host, state) or 0 for state in (State.PXE_READY, host.state))
     heard_at = max(seen_at, context.fleet.heard_at.get(context.host_id, seen_at))
     return trio.current_time() - heard_at > allowed / 3
 

@@ -71,7 +71,10 @@ class LiveReports:
             inspections = InspectionReports(self.fleet, self.installer_access, self.wipe_reports)
             return await inspections.report(host_id, token, body, address)
         if kind == NO_ANSWER:
-            return "reboot\n" if self._is_withdrawn(host_id, token) else "wait\n"
+            if self._is_withdrawn(host_id, token):
+                return "reboot\n"
+            self.fleet.heard_at[host_id] = trio.current_time()
+            return "wait\n"
         token_of = self.installer_access.live_token
         active = authenticated_host(self.fleet, host_id, token, lambda operation: token_of(operation.id))
         if self.fleet.store.read(lambda db: wipes.find(db, active.operation.id)) is not None:

@@ -83,6 +83,8 @@ class OldSystems:
         elif record is not None and (last.id == record.operation_id or not last.active):
             context = self.services.context(read(lambda db: operations.get(db, record.operation_id)))
             is_online = record.is_only_node or record.is_back or await _keep_quorum(context, record)
+            if read(lambda db: way_back.of(db, host.id)) is None:
+                return
             if not last.active:
                 await self._after_rebuild(context, record, last, is_online=is_online)
             elif last.paused:
@@ -151,6 +153,8 @@ async def _keep_quorum(context: Context, record: WayBack) -> bool:
         if record.is_disabled:
             await update(context, is_disabled=False)
         return True
+    if entry is None and cluster.quorate and not cluster.is_standalone:
+        await context.fleet.change(partial(_accept_removal, context))
     with suppress(HostKeyMismatch):
         await keep_quorum(admin, context, record, cluster)
     return False
@@ -174,6 +178,17 @@ def _accept_return(context: Context, record: WayBack, change: Change) -> None:
     if operations.active_on(change.db, context.host_id) is None:
         record_return(context, record, change)
         unpin_if_restored(context.services[Registry], change.db, context.host_id)
+
+
+def _accept_removal(context: Context, change: Change) -> None:
+    """Drop the way back of a node that its owner has removed from the cluster."""
+    if operations.active_on(change.db, context.host_id) is None:
+        way_back.forget(change.db, context.host_id)
+        message = (
+            f"{context.node} was removed from the cluster, so its old system cannot come back. To install "
+            f"it anew, run `provd host rebuild {context.operation.hostname}`"
+        )
+        change.note(context.activity(Event.CLUSTER_LEFT, message, Level.WARNING))
 
 
 async def _forget(context: Context) -> None:

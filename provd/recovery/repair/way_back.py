@@ -1,5 +1,7 @@
 """The steps of a repair that bring back the old system of a node whose rebuild sent no answer file."""
 
+from contextlib import suppress
+from functools import partial
 from typing import NoReturn
 
 import trio
@@ -10,7 +12,7 @@ from provd.cluster.guests.autostart import START_SECONDS
 from provd.cluster.membership_lock import MembershipLock
 from provd.cluster.replication import steps as replication
 from provd.cluster.way_back import old_system
-from provd.cluster.way_back.enable import POLL_SECONDS, enable, is_about_to_reboot
+from provd.cluster.way_back.enable import POLL_SECONDS, enable, is_about_to_reboot, record_return
 from provd.cluster.way_back.old_system import System
 from provd.cluster.way_back.record import other_node, update, what_changed
 from provd.domain.cluster.way_back import WayBack
@@ -64,7 +66,10 @@ async def _catch_up(context: Context) -> None:
     try:
         entry = (await admin.cluster(None, avoid=node)).node(node)
     except ClusterFailed as exc:
-        await _enable_alone(context, record, system, exc)
+        if system.is_disabled or not system.is_same(record) or not await _has_quorum(context):
+            await _enable_alone(context, record, system, exc)
+        await context.fleet.change(partial(record_return, context, record))
+        return
     advice = [f"Switch it off, and run `provd host replace {context.host.hostname}`."]
     if entry is None:
         raise ClusterFailed(f"The cluster no longer lists {node}.", advice=advice)
@@ -76,6 +81,15 @@ async def _catch_up(context: Context) -> None:
     await replication.keep_old_disks(context)
     if (system.config_version, system.key_digest) != (other.config_version, other.key_digest):
         await catch_up(admin, node)
+
+
+async def _has_quorum(context: Context) -> bool:
+    """Whether the node has quorum, because its owner has given up the others."""
+    with suppress(ClusterFailed):
+        cluster = await context.services.admin.cluster(None)
+        entry = cluster.node(context.node)
+        return cluster.quorate and not cluster.is_standalone and entry is not None and entry.online
+    return False
 
 
 async def _enable_alone(

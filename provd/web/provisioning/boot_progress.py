@@ -182,9 +182,9 @@ def attempt_step_views(
     following: Place = while_active if operation.active else "missing"
     for stop in ahead:
         first = stop is ahead[0]
-        views.append(
-            boot_step_view(stop, following if first else "ahead", message=operation.detail if first else "")
-        )
+        # After a failed boot, the detail is about the old system, which can be back by now.
+        why = operation.detail if stop in AFTER_ANSWER else operation.reason.cause
+        views.append(boot_step_view(stop, following if first else "ahead", message=why if first else ""))
     return views
 
 

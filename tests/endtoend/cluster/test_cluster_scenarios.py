@@ -161,7 +161,7 @@ async def test_a_removed_node_boots_its_old_disk(tmp_path: Path) -> None:
         with trio.fail_after(TIMEOUT):
             await machine.wait_phase(Phase.IDLE)
         exactly(world, {"pve1": True, "pve2": True}, version=version + 1, kept=("pve3",))
-        await world.reported(operation, Event.HOST_OLD_SYSTEM_WAITS)
+        await world.reported(operation, Event.CLUSTER_LEFT, "provd host rebuild pve3")
         assert (await world.host(host))["state"] == "failed"
         assert (machine.wipes(), never_below_quorum(world)) == (0, True)
         assert not PveRoot(machine.root).read().corosync

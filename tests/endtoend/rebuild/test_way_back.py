@@ -9,6 +9,7 @@ import trio
 
 from deploy.lab.cluster.machine import Machine as PveRoot
 from deploy.lab.cluster.machine import environment_of
+from deploy.lab.cluster.membership import delete_node
 from deploy.lab.cluster.state import Guest
 from deploy.lab.machine.faults import Faults
 from deploy.lab.machine.machine import Phase
@@ -235,6 +236,21 @@ async def test_a_repair_enables_the_old_system_when_the_other_node_of_two_has_di
         await node.world.member_up("pve1")
         assert (await node.repair())["outcome"] == "done"
         await node.assert_unchanged()
+
+
+async def test_a_repair_finishes_when_the_dead_other_node_was_removed(tmp_path):
+    async with node_of(tmp_path, 2) as node:
+        await node.cancel(operation := await hanging(node))
+        await node.world.member_down("pve1")
+        await node.press_reset()
+        await node.world.reported(operation, Event.HOST_OLD_SYSTEM_WAITS)
+        await node.repair()
+        await type_at_console(node, "pvecm expected 1")
+        with node.world.cluster.edit() as state:
+            delete_node(state, "pve1")
+        repair = await node.repair()
+        assert (await node.world.call("GET", HOST))["state"] == "ready", repair["detail"]
+        assert 101 in running(node.world)
 
 
 @pytest.mark.parametrize("fault", ["fail before", "kill after"])

@@ -193,7 +193,7 @@ async def test_a_running_member_that_provd_has_not_installed(parts: Parts) -> No
     assert "Not installed by provd yet." in Page(await html(parts, f"/hosts/{host.id}")).text
     parts.monitoring.cluster_monitor.last = snapshot_of("pve1", "pve2")
     page = Page(await html(parts, f"/hosts/{host.id}"))
-    assert "A node of the cluster. provd has not installed it. A rebuild removes it" in page.text
+    assert "A node of the cluster. provd has not installed it. A rebuild installs it" in page.text
     assert "Not installed" not in page.text
     assert "Online in the cluster" in Page(await html(parts, "/")).text
 
