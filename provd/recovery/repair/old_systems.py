@@ -7,6 +7,7 @@ from contextlib import suppress
 from datetime import timedelta
 from functools import partial
 
+import trio
 from attrs import frozen
 
 from provd.cluster.ceph import steps as ceph
@@ -51,6 +52,7 @@ OLD_SYSTEMS = BackgroundJob(
     href="/cluster",
 )
 
+WRITE_SECONDS = 10.0
 MOST_REPAIRS = 3
 """How often provd tries the repair. A system that has just started may fail a read."""
 
@@ -122,7 +124,8 @@ class OldSystems:
                 changed = "" if record.is_back else await what_changed(context, record, system)
             except ClusterFailed:
                 if not record.is_only_node:
-                    await _tell_owner(context, delay="it cannot read the cluster through another node")
+                    with trio.move_on_after(WRITE_SECONDS, shield=True):
+                        await _tell_owner(context, delay="it cannot read the cluster through another node")
                 raise
             if changed:
                 await _tell_owner(context, obstacle=changed)

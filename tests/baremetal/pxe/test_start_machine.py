@@ -21,6 +21,7 @@ from provd.baremetal.pxe import start_machine
 from provd.baremetal.pxe.boot_progress import BootTrail
 from provd.baremetal.pxe.start_machine import NetworkStart
 from provd.config.server_types import ServerTypes
+from provd.domain.activity import Event, NewActivity
 from provd.domain.baremetal.machine_contacts import Contact, Hop
 from provd.domain.baremetal.power import PowerAction, PowerFailed
 from provd.domain.errors import Conflict
@@ -204,3 +205,17 @@ async def start_until(world, lines):
 
 def host_id_of(world: World) -> HostId:
     return world.fleet.store.read(hosts.everyone)[0].id
+
+
+@pytest.mark.parametrize("event", [Event.REBUILD_WAY_BACK, Event.HOST_OLD_SYSTEM_BOOTED])
+async def test_never_resets_a_machine_whose_old_system_may_run(store, tmp_path, monkeypatch, event):
+    monkeypatch.setattr(start_machine, "HANG_SECONDS", 0)
+    touch = ["/usr/bin/touch", str(tmp_path / "was-switched")]
+    driver = {"driver": "command", "on": touch, "state": ["/bin/echo", "on"], "reset": touch}
+    world = World(store, tmp_path, None, json.dumps([driver]))
+    host, start = await world.host(), NetworkStart(world.fleet, world.power, world.trail)
+    await world.fleet.note(NewActivity(event=event, message="a test", host_id=host.id, operation_id=1))
+    with trio.fail_after(TIMEOUT):
+        await start.run(host.id)
+        await start.recover(host)
+    assert not (tmp_path / "was-switched").exists()

@@ -81,4 +81,5 @@ async def test_a_timeout_names_what_was_missing_and_what_to_check(world: World) 
     host, operation = await world.whole_rebuild(machine)
     assert (host["state"], operation["outcome"]) == ("failed", "failed")
     assert operation["cause"].startswith("Timed out")
-    assert operation["advice"] == [MILESTONES[State.PXE_READY].check]
+    check, rehearse = operation["advice"]
+    assert (check, "--rehearse" in rehearse) == (MILESTONES[State.PXE_READY].check, True)

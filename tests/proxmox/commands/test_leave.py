@@ -85,7 +85,9 @@ async def test_disarming_a_node(node: FakeRoot) -> None:
         f"{COROSYNC}/authkey.units-of-provd": "pve-ha-crm\npve-ha-lrm\n",
         f"{COROSYNC}/uidgid.d/x": "somebody's",
     }
-    assert {call for call in node.calls() if "is-enabled" not in call} == {"systemctl disable --now pve-ha-lrm pve-ha-crm"}
+    assert {call for call in node.calls() if "is-enabled" not in call} == {
+        "systemctl disable --now pve-ha-lrm pve-ha-crm"
+    }
 
 
 async def test_arming_undoes_disarming(node: FakeRoot) -> None:
