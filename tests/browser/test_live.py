@@ -15,12 +15,14 @@ from browser.conftest import open_context
 from browser.dashboard import open_dashboard
 from browser.live import compare, open_tab
 from browser.pages import never_loaded_again, open_page
+from provd.domain.baremetal.rehearsal import Rehearsal
 from provd.domain.baremetal.wipe import Wipe
+from provd.domain.disks.selection import DiskSelection
 from provd.domain.hosts import Mac
 from provd.domain.operations import UNEXPLAINED, Kind, OperationOptions, Outcome, kind_words
 from provd.domain.updates.packages import UpdateReport, Updates
 from provd.store import operations, steps
-from provd.store.baremetal import selftests, wipes
+from provd.store.baremetal import rehearsals, selftests, wipes
 from provd.store.database import now
 from provd.store.recovery import forecast
 from provd.store.updates import pending, rollouts
@@ -97,6 +99,9 @@ async def begin(parts, kind):
             wipes.put(db, operation.id, Wipe(disks=()))
         if kind is Kind.SELFTEST:
             selftests.put(db, operation.id, TEST)
+        if kind is Kind.REHEARSAL:
+            rehearsal = Rehearsal(mac=host.mac, image="lab", can_reboot=True, disks=DiskSelection(names=()))
+            rehearsals.put(db, operation.id, rehearsal)
         steps.put(db, operation.id, rows)
         steps.start_next(db, operation.id, now())
         return operation.id

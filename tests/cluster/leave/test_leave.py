@@ -14,7 +14,7 @@ from provd.cluster.leave import remove_node
 from provd.cluster.leave.leave import ClusterLeave
 from provd.cluster.membership_lock import MembershipLock
 from provd.domain.activity import Event
-from provd.domain.errors import ClusterFailed
+from provd.domain.errors import ClusterFailed, SshFailed
 from provd.domain.hosts import HostOptions, Mac
 from provd.domain.operations import Departure, Kind, Operation, OperationOptions, Stage
 from provd.proxmox.commands import leave as leave_commands
@@ -100,12 +100,12 @@ async def world(request: pytest.FixtureRequest, tmp_path: Path) -> AsyncIterator
 
 
 @pytest.mark.parametrize("world", [2, 3], indirect=True, ids=["two", "three"])
-async def test_a_running_member_leaves_and_restarts(world: World) -> None:
+async def test_a_running_member_leaves_and_powers_off(world: World) -> None:
     """Its corosync stops first. Only a cluster of two loses its quorum, until the expected votes are
     lowered."""
     two = len(world.nodes()) == 2
     member = await world.leaver("pve2")
-    assert await world.cluster_leave.leave_and_restart(member)
+    await world.cluster_leave.leave_for_good(member)
     assert "pve2" not in world.nodes()
     assert not member.must_leave
     assert world.membership_lock.holder() is None
@@ -115,9 +115,9 @@ async def test_a_running_member_leaves_and_restarts(world: World) -> None:
     assert world.always_quorate() is not two
     assert any("pvecm expected 1" in line for line in world.lab.told()) is two
     assert "systemctl stop corosync" in world.lab.calls("pve2")
-    await world.reported(Event.HOST_RESTARTED)
+    await world.reported(Event.HOST_POWERED_OFF)
     with trio.fail_after(TIMEOUT):
-        while "systemctl reboot" not in world.lab.calls("pve2"):
+        while "systemctl poweroff" not in world.lab.calls("pve2"):
             await trio.sleep(0.05)
     await world.cluster_leave.leave_when_offline(member)  # nothing is left to do
     assert world.membership_lock.holder() is None
@@ -130,14 +130,16 @@ async def test_the_last_member_regains_quorum_without_provd(world):
         state.ha_resources.append(HaResource(sid="vm:100", node="pve1"))
     member = await world.leaver("pve2")
     async with trio.open_nursery() as nursery:
-        nursery.start_soon(world.cluster_leave.leave_and_restart, member)
+        nursery.start_soon(world.cluster_leave.take_offline, member)
         await world.reported(Event.CLUSTER_REMOVAL_WAITS)
         nursery.cancel_scope.cancel()
     assert not world.lab.cluster.read().nodes["pve2"].online
     with trio.fail_after(TIMEOUT):
         while not world.lab.cluster.read().quorate:
             await trio.sleep(0.1)
-    await world.cluster_leave.leave_and_restart(member)
+    await world.cluster_leave.take_offline(member)
+    assert world.nodes() == ["pve1", "pve2"]
+    await world.cluster_leave.leave_when_offline(member)
     assert world.nodes() == ["pve1"]
 
 
@@ -146,7 +148,6 @@ async def test_changes_nothing_without_the_lock(world: World) -> None:
     member, other = await world.leaver("pve2"), await world.leaver("pve3", Stage.ASKED)
     assert await world.lab.store.write(lambda db: departures.acquire_lock(db, other.operation.id, NOW))
     ways_out = (
-        world.cluster_leave.leave_and_restart,
         world.cluster_leave.leave_for_good,
         world.cluster_leave.leave_when_offline,
     )
@@ -162,15 +163,16 @@ async def test_changes_nothing_without_the_lock(world: World) -> None:
     assert turn.hostname == "pve3"
 
 
+@pytest.mark.parametrize("way_out", [ClusterLeave.take_offline, ClusterLeave.leave_for_good])
 async def test_does_not_remove_a_member_needed_for_quorum(
-    world: World, monkeypatch: pytest.MonkeyPatch
+    world: World, monkeypatch: pytest.MonkeyPatch, way_out
 ) -> None:
     """If another member went offline in the meantime. The activity log names it."""
     time_out_after(world, monkeypatch, "bring pve3 back")
     member = await world.leaver("pve2")
     await world.lab.off("pve3")
     with pytest.raises(ClusterFailed, match="bring pve3 back"):
-        await world.cluster_leave.leave_and_restart(member)
+        await way_out(world.cluster_leave, member)
     assert world.nodes() == ["pve1", "pve2", "pve3"]
     assert world.always_quorate()
 
@@ -209,7 +211,12 @@ async def test_does_not_remove_a_member_that_cannot_be_disarmed(world: World) ->
     """It would come back. The operator is asked to switch it off."""
     (world.root("pve2") / "etc/corosync/authkey.disarmed-by-provd/x").mkdir(parents=True)
     member = await world.leaver("pve2")
-    await world.cluster_leave.leave_and_restart(member)
+    with pytest.raises(SshFailed, match="could not be disabled"):
+        await world.cluster_leave.take_offline(member)
+    async with trio.open_nursery() as nursery:
+        nursery.start_soon(world.cluster_leave.leave_for_good, member)
+        await world.reported(Event.HOST_POWER_OFF_NEEDED)
+        nursery.cancel_scope.cancel()
     assert world.nodes() == ["pve1", "pve2", "pve3"]
     assert member.must_leave
     assert world.membership_lock.holder() is None
@@ -218,17 +225,17 @@ async def test_does_not_remove_a_member_that_cannot_be_disarmed(world: World) ->
 
 
 @needs("sshd")
-async def test_a_removed_member_that_does_not_restart(world: World) -> None:
-    """The operator is asked to restart it. It is not removed again."""
+async def test_a_removed_member_that_does_not_power_off(world: World) -> None:
+    """The operator is asked to switch it off. It is not removed again."""
     shell = world.root("pve2") / "usr/local/sbin/sh"
-    head = '#!/bin/sh\ncase "$*" in *" reboot "*) ;; *) exec /bin/sh "$@";; esac\n'
+    head = '#!/bin/sh\ncase "$*" in *" poweroff"*) ;; *) exec /bin/sh "$@";; esac\n'
     shell.write_text(head + KILL_OWN_SSHD)
     shell.chmod(0o755)
     member = await world.leaver("pve2")
-    assert not await world.cluster_leave.leave_and_restart(member)
+    await world.cluster_leave.leave_for_good(member)
     assert world.nodes() == ["pve1", "pve3"]
     *_, advice, left = world.lab.told()
-    assert advice.startswith("pve2 has left the cluster, but provd could not reboot it or switch it off (")
+    assert advice.startswith("pve2 has left the cluster, but provd could not switch it off (")
     assert left == "pve2 has left the cluster"
 
 
@@ -236,7 +243,8 @@ async def test_removes_a_member_that_is_off(world: World) -> None:
     """And cleans up. Repeating this is a no-op."""
     member = await world.leaver("pve2")
     await world.lab.off("pve2")
-    await world.cluster_leave.leave_and_restart(member)
+    with pytest.raises(SshFailed):
+        await world.cluster_leave.take_offline(member)
     assert "pve2" in world.nodes()
     for _ in range(2):
         await world.cluster_leave.leave_when_offline(member)

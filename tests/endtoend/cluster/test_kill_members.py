@@ -105,21 +105,28 @@ async def test_killed_after_each_step(tmp_path: Path) -> None:
         assert world.cluster.read().ha_maintenance == []
 
 
-async def test_killed_after_the_cleanup(tmp_path: Path) -> None:
-    """Before the old system gets the command to restart."""
+HANGS_AT_FIRST_REBOOT = """\
+#!/bin/sh
+case "$*" in *" reboot "*) rm "$0" ;; *) exec /bin/sh "$@" ;; esac
+while echo; do sleep 0.1; done
+"""
+
+
+async def test_killed_before_the_reboot_and_after_the_cleanup(tmp_path: Path) -> None:
     async with cluster_with(tmp_path, 3, members=2) as (world, [machine], [host]):
         version = world.cluster.read().config_version
-        world.set_faults(lock_busy=True)
+        shell = machine.root / "usr/local/sbin/sh"
+        shell.write_text(HANGS_AT_FIRST_REBOOT)
+        shell.chmod(0o755)
         operation = await world.rebuild(host)
-        await world.reported(operation, Event.CLUSTER_REMOVAL_WAITS, "got lock request timeout")
-        assert machine.ssh_server.pid
-        sessions = [process.pid for process in psutil.Process(machine.ssh_server.pid).children()]
-        assert sessions, "provd is not logged in"
-        with stopped(*sessions) as processes:
-            world.set_faults(lock_busy=False)
-            await world.reported(operation, Event.CLUSTER_FILES_REMOVED)
-            await world.kill()
-            send(processes, signal.SIGKILL)  # They may have received the command already.
+        await world.reported(operation, Event.CLUSTER_SERVICES_DISABLED)
+        with trio.fail_after(TIMEOUT):
+            while shell.exists():
+                await trio.sleep(0.05)
+        assert Event.HOST_RESTARTED not in await world.events(operation)
+        await world.restart_killed()
+        await world.reported(operation, Event.CLUSTER_FILES_REMOVED)
+        await world.kill()
         await world.start()
         await assert_rebuilt_once(world, machine, operation, version)
 
