@@ -263,12 +263,12 @@ def test_an_address_without_a_cable_blocks(short):
 
 
 @pytest.mark.parametrize(("listed", "answers"), [(["10.0.0.9"], "10.0.0.9"), ([], "10.0.0.3")])
-async def test_only_an_answer_at_its_newest_address_is_a_sign_of_life(monkeypatch, listed, answers):
+async def test_only_an_answer_at_its_newest_address_is_a_sign_of_life(store, monkeypatch, listed, answers):
     moved = evolve(host(), state=State.READY, ip=ip_address("10.0.0.3"))
     known = [SimpleNamespace(name=moved.hostname.upper(), address=one) for one in listed]
     members = SimpleNamespace(
         is_running=AsyncMock(return_value=False),
-        store=SimpleNamespace(read=lambda _: []),
+        store=store,
         connection=SimpleNamespace(remembered=lambda: known),
     )
     machines = power_check.OldMachines(members, SimpleNamespace(drivers=lambda _: ()), lambda: (22,))
