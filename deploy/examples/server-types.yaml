@@ -24,7 +24,7 @@ server_types:
     # The keys below are optional and override those in provisioning.yaml.
     filesystem: zfs
     raid: raid1
-    # The installer's options for the file system: lvm (ext4 and xfs), zfs or btrfs. See deploy/docs/data.md.
+    # The installer's options for the file system: lvm (ext4 and xfs), zfs or btrfs. See deploy/docs/configuration.md.
     zfs: {ashift: 12, compress: lz4}
     lvm: {}
     btrfs: {}
@@ -45,7 +45,7 @@ server_types:
       last: 192.168.1.99
       gateway: 192.168.1.1
       dns: 192.168.1.1
-    # How provd switches these machines on and off. It tries several in this order. See deploy/docs/profile.md.
+    # How provd switches these machines on and off. It tries several in this order. See deploy/docs/power.md.
     power:
       - driver: redfish
         url: https://{hostname}-bmc.lab.example

@@ -15,7 +15,6 @@ DOCS = "deploy/docs"
 ATTACHED = ("deploy/examples/*", "deploy/*.png", "deploy/*.json", "deploy/*.yaml", "deploy/contributing/*.md")
 MERGED: dict[str, str] = {
     "absence": "alerts#checks",
-    "backups": "recovery",
     "benchmarks": "tested#for-contributors",
     "cluster-types": "rebuild#qdevice-replication-and-ceph",
     "dashboard": "getting-started",
@@ -37,14 +36,13 @@ MERGED: dict[str, str] = {
     "no-subscription": "updates#updates-without-a-subscription",
     "one-machine": "cluster#a-single-node",
     "operations": "troubleshooting#an-operation-has-failed",
-    "power": "profile#power-control",
     "rebuild-details": "rebuild",
+    "recovery": "forecast",
     "replace": "dead-node#bring-the-node-back",
     "replace-details": "dead-node#bring-the-node-back",
     "rescue": "dead-node",
     "restore": "data#what-comes-back",
     "restore-guest": "troubleshooting#restore-a-guest-by-hand",
-    "saved-files": "recovery#get-a-file-back",
     "scheduled-updates": "updates#scheduled-updates",
     "selftest": "add-machine#test-installation",
     "servers": "forecast#infrastructure-guests",
@@ -59,7 +57,7 @@ TOPICS = {
     "leave-ceph": "troubleshooting#take-a-node-out-of-ceph",
     "lost-qdevice": "troubleshooting#the-qdevice-is-gone-too",
     "missing-votes": "troubleshooting#more-votes-are-missing",
-    "old-volumes": "dead-node#if-a-volume-exists-twice",
+    "old-volumes": "data#if-a-volume-exists-twice",
     "small-ceph": "troubleshooting#when-ceph-is-too-small",
     "two-dead-nodes": "troubleshooting#two-of-three-nodes-are-dead",
 }

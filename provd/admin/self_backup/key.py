@@ -31,7 +31,7 @@ To get provd back: install it on any machine, connect the cluster with the
 root password, and give this key. Or run: provd recovery restore ADDRESS
 
 The installation needs the internet. If your router or DNS server is a guest,
-install a spare provd on a laptop now: see `provd manual recovery`.
+install a spare provd on a laptop now: see `provd manual backups`.
 """
 _LOOKALIKES = str.maketrans("018", "OIB")
 

@@ -262,7 +262,7 @@ def show(found: Json, output: str = "table") -> None:
         none = "There is no backup yet" if found["on"] else "Backups are off"
         print_table(("place", "backup", "on another machine", "problem"), rows, none=none)
         if found["on"] and (needed := found.get("needed_offline")):
-            title = "For a recovery without the internet (`provd manual recovery`), keep ready:"
+            title = "For a recovery without the internet (`provd manual backups`), keep ready:"
             click.echo("\n- ".join([title, *needed]), err=True)
         print_other_instances(found)
         print_checks([found["check"]] if found["check"] else [])

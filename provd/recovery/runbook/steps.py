@@ -115,7 +115,7 @@ def _restore_provd_step(facts: ClusterFacts) -> RecoveryStep:
     text += (
         "No backup of provd is known to survive its machine, "
         "so the node's configuration backup would be lost. "
-        "Prevent it today, as in `provd manual recovery`, and print this sheet again."
+        "Prevent it today, as in `provd manual backups`, and print this sheet again."
     )
     return _step("provd", title, text)
 

@@ -63,7 +63,7 @@ def test_only_known_data_can_be_left_behind():
 def test_the_only_node_goes_unless_it_has_provd_or_ceph(refusals):
     assert refusals(ALONE) == {}
     own = refusals(evolve(ALONE, own_guest="provd runs in guest 100", drain=True))["provd"]
-    assert (own.final, "provd manual recovery" in own.advice) == (True, True)
+    assert (own.final, "provd manual backups" in own.advice) == (True, True)
     assert refusals(seen(ALONE, ceph_nodes=frozenset({"pve3"})))["only node"].final
 
 

@@ -94,7 +94,7 @@ def test_html_in_a_page_stays_text():
 
 
 @pytest.mark.parametrize(
-    ("query", "expected"), [("Wake-on-LAN", "profile"), ("how do I get notified by ntfy?", "notifications")]
+    ("query", "expected"), [("Wake-on-LAN", "power"), ("how do I get notified by ntfy?", "notifications")]
 )
 async def test_the_search_leads_to_the_page_that_explains_it(parts, query, expected):
     text = await html(parts, f"/manual?{urlencode({'q': query})}")

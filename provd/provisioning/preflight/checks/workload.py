@@ -22,7 +22,7 @@ def own_guest(facts: Facts) -> Check | None:
         return warning("provd", f"{facts.own_guest}. It migrates to another node first.")
     advice = "Migrate that guest yourself, or resolve the check `guests`." if facts.drain else MOVE_FIRST
     if facts.is_only_node or (stays and facts.drains):
-        advice = "Move provd to another machine first: see `provd manual recovery`."
+        advice = "Move provd to another machine first: see `provd manual backups`."
     return impossible("provd", f"{facts.own_guest}.", advice=advice)
 
 
