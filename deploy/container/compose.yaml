@@ -1,8 +1,10 @@
-# deploy/docs/install.md describes the set-up. `docker compose up -d` builds the image and starts provd.
-# `docker compose logs` has the sign-in link.
+# This file works alone, with the image's name in .env beside it: PROVD_IMAGE=REGISTRY/OWNER/provd:latest
+# `docker compose up -d` starts provd, and `docker compose logs` has the sign-in link.
+# deploy/docs/install.md describes the set-up.
 services:
   provd:
-    image: provd
+    image: ${PROVD_IMAGE?write PROVD_IMAGE=REGISTRY/OWNER/provd:latest into the file .env beside compose.yaml}
+    # Only for a checkout, whose .env leaves the name empty.
     build:
       context: ../..
       dockerfile: deploy/container/Dockerfile
@@ -22,4 +24,5 @@ services:
     cap_add: [NET_BIND_SERVICE]
 
 volumes:
+  # Its full name begins with the name of this directory, or with COMPOSE_PROJECT_NAME from .env.
   state:
