@@ -245,4 +245,4 @@ def test_the_workflow_may_read_the_repository_and_publish_the_image():
     workflow = yaml.safe_load((CHECKOUT / ".github/workflows/provd.yaml").read_text())
     for job in workflow["jobs"].values():
         assert job.get("permissions", workflow["permissions"]).get("contents") in ("read", "write")
-    assert "secrets.REGISTRY_TOKEN" in workflow["jobs"]["image"]["steps"][-1]["env"]["TOKEN"]
+    assert "secrets.REGISTRY_TOKEN" in workflow["jobs"]["image"]["steps"][-2]["env"]["TOKEN"]

@@ -57,6 +57,7 @@ def test_ci_runs_the_core_and_then_all_other_parts():
 def test_the_jobs_of_the_workflow_run_each_part_once():
     workflow = yaml.safe_load((CHECKOUT / ".github/workflows/provd.yaml").read_text())
     jobs = workflow["jobs"]["test"]["strategy"]["matrix"]["parts"]
+    jobs.append(workflow["jobs"]["components"]["steps"][-1]["run"].removeprefix("deploy/test --full"))
     shares = [f"scenarios:{number}/3" for number in (1, 2, 3)]
     others = [part for part in PARTS if part != "scenarios"]
     assert sorted(" ".join(jobs).split()) == sorted(others + shares)

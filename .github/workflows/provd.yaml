@@ -1,4 +1,5 @@
-# For GitHub and Gitea. A tag like v0.2.0 also publishes a release with the packages, and the image.
+# For GitHub and Gitea. A push to main publishes the image as `latest`. A tag like v0.2.0 publishes the image
+# with that version, and a release with the packages. deploy/docs/install.md describes the set-up.
 name: provd
 on:
   push:
@@ -16,19 +17,44 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        parts: ["core lint scenarios:1/3", "quick scenarios:2/3", "components scenarios:3/3"]
+        parts: ["core lint scenarios:1/3", "quick scenarios:2/3", "scenarios:3/3"]
     runs-on: ubuntu-latest
     container:
       image: debian:13
-      # Privileged for network namespaces, virtual machines and systemd. The init reaps ended processes.
-      options: --privileged --init
+      # The init reaps ended processes.
+      options: --init
     steps:
       - run: apt-get update && apt-get install --yes git nodejs && git config --system safe.directory '*'
       - uses: actions/checkout@v6
       - run: deploy/test --full ${{ matrix.parts }}
 
+  components:
+    runs-on: ubuntu-latest
+    container:
+      image: debian:13
+      # For network namespaces, virtual machines and systemd. Gitea's runner ignores --privileged unless it allows it.
+      options: --privileged --init
+    steps:
+      - run: apt-get update && apt-get install --yes git nodejs && git config --system safe.directory '*'
+      - uses: actions/checkout@v6
+      # The steps have the condition, because a skipped job would also skip the jobs that need it.
+      - name: Check that the runner is privileged
+        if: vars.PRIVILEGED_TESTS != 'false'
+        run: |
+          unshare --mount --net true && exit
+          echo "Allow privileged containers on this runner, or set the repository variable PRIVILEGED_TESTS to false."
+          exit 1
+      - if: vars.PRIVILEGED_TESTS != 'false'
+        run: deploy/test --full components
+
+  actionlint:
+    runs-on: ubuntu-latest
+    steps:
+      - uses: actions/checkout@v6
+      - run: docker run --rm --interactive docker.io/rhysd/actionlint:1.7.12 - <.github/workflows/provd.yaml
+
   soak:
-    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    if: vars.PRIVILEGED_TESTS != 'false' && (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch')
     strategy:
       fail-fast: false
       matrix:
@@ -44,7 +70,7 @@ jobs:
       - run: deploy/test --soak ${{ matrix.part }}
 
   package:
-    needs: test
+    needs: [test, components]
     runs-on: ubuntu-latest
     container: debian:13
     permissions:
@@ -69,24 +95,27 @@ jobs:
           for package in dist/*.deb; do gitea -F "attachment=@$package" "$releases/$id/assets"; done
 
   image:
-    needs: test
+    needs: [test, components]
     runs-on: ubuntu-latest
     permissions:
       contents: read
       packages: write
+    concurrency: image-${{ github.event_name }}-${{ github.ref }}
+    env:
+      # Several runs can share one Docker engine.
+      BUILT: localhost/provd:run-${{ github.run_id }}
     steps:
       - uses: actions/checkout@v6
-      - run: docker build --file deploy/container/Dockerfile --tag provd .
+        with:
+          fetch-depth: 0
+      - name: Build the image
+        run: docker build --file deploy/container/Dockerfile --label "org.opencontainers.image.revision=$GITHUB_SHA" --tag "$BUILT" .
       - name: Publish the image
-        if: github.event_name == 'push' && startsWith(github.ref, 'refs/tags/v')
+        if: github.event_name == 'push'
         env:
+          REGISTRY: ${{ vars.REGISTRY }}
           # On Gitea, the token of a workflow cannot write packages.
           TOKEN: ${{ secrets.REGISTRY_TOKEN || github.token }}
-        run: |
-          registry=${GITHUB_SERVER_URL#https://}
-          [ "$registry" != github.com ] || registry=ghcr.io
-          docker login "$registry" --username "$GITHUB_ACTOR" --password-stdin <<<"$TOKEN"
-          for tag in "${GITHUB_REF_NAME#v}" latest; do
-            docker tag provd "$registry/${GITHUB_REPOSITORY,,}:$tag"
-            docker push "$registry/${GITHUB_REPOSITORY,,}:$tag"
-          done
+        run: deploy/container/publish "$BUILT"
+      - if: always()
+        run: docker image rm --force "$BUILT"
