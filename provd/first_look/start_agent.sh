@@ -1,11 +1,15 @@
 # shellcheck shell=sh
-# Starts agent.pl, whose text is $1, with the ID $2. Without Proxmox VE or root, it says so and fails.
+# Starts agent.pl, whose text is $1, with the ID $2. Without Proxmox VE, or without root and sudo, it says so and fails.
 
-r="${PROVD_ROOT:-}"
+private="${PROVD_ROOT:-}/etc/pve/priv" agent="$1" id="$2"
 fail() { echo "$1" >&2; exit 1; }
 command -v pvesh >/dev/null || fail "this machine does not run Proxmox VE"
-if [ ! -r "$r/etc/pve/priv" ]; then
-    [ "$(id -u)" = 0 ] || fail "only root can read the backups, so log in as root"
-    fail "/etc/pve is not mounted. See there: systemctl status pve-cluster"
+set --
+if [ ! -r "$private" ] && [ "$(id -u)" != 0 ]; then
+    # Without secure_path, sudo keeps the user's PATH, which lacks the programs for root.
+    set -- sudo -n -H env PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
+    "$@" true </dev/null ||
+        fail "only root can read the backups. Log in as root, or as a user who may use sudo without a password"
 fi
-exec /usr/bin/perl -e "$1" "$2"
+"$@" test -r "$private" </dev/null || fail "/etc/pve is not mounted. See there: systemctl status pve-cluster"
+exec "$@" /usr/bin/perl -e "$agent" "$id"

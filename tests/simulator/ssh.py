@@ -16,6 +16,8 @@ from provd.system.ssh_session import OUTPUT_LIMIT, Completed, HostKey, Session
 
 LOGIN_SECONDS, ROUND_TRIP_SECONDS = 0.05, 0.02
 PIPE_SIZE = 1 << 20
+FOR_ANY_SHELL = re.compile(r"(?:[\w@%+=:,./~ -]|&&|\\['\\]|'[^'\\]*')*+")
+"""A command line that means the same to bash, zsh and fish."""
 
 
 class SshServer:
@@ -202,6 +204,7 @@ class SimulatedSession(Session):
         return self in self._server.sessions and not self._is_cut_off()
 
     async def _execute(self, command, stdin):
+        assert FOR_ANY_SHELL.fullmatch(command), f"build it with `shell`: {command}"
         word = command.split(maxsplit=1)[0]
         if await self._exchange(ROUND_TRIP_SECONDS):
             self._simulation.record("command", self._address, command)

@@ -21,6 +21,7 @@ TYPED_AHEAD = 4095
 """How much a terminal holds. login(1) discards it, so a long first input loses its beginning."""
 HANGS_UP_ONCE = "run/terminal-hangs-up"
 """With this file in a member's root, its next terminal ends at the login, as it can on a busy node."""
+LOGIN_SHELL = ("sh", "-i")
 
 
 def termproxy(request: Request) -> Any:
@@ -66,7 +67,7 @@ class Terminal:
         environment = environment_of(root) | {"TERM": "xterm-256color", "PS1": "root# "}
         run = partial(
             trio.run_process,
-            ["sh", "-i"],
+            LOGIN_SHELL,
             stdin=theirs,
             stdout=theirs,
             stderr=theirs,

@@ -44,7 +44,7 @@ _PARTS = {Failure.SYSTEM_DISK: "system disk", Failure.MACHINE: "whole machine"}
     "--ssh",
     "destination",
     metavar="root@NODE",
-    help="Look through your own ssh login on any node. It needs no installed provd.",
+    help="Look through your own ssh login on any node, as root or with sudo. It needs no installed provd.",
 )
 @click.option("--html", type=FILE, metavar="FILE", help="With --ssh: also write the result as one web page.")
 @click.option("--verbose", "-v", is_flag=True, help="With --ssh: print each command before it runs.")

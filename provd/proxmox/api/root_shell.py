@@ -30,8 +30,14 @@ can take that for the end.
 """
 
 _END = re.compile(r"provd-exit-([0-9]+)")
-_GREETING = "unset HISTFILE; echo provd-ready-$$"
+_GREETING = " unset HISTFILE; exec sh -c 'stty -echo; echo provd-ready-$$; exec sh'"
+"""Replaces root's shell, whose syntax and line editor would change a command. The space is for fish, which
+keeps such a line out of its history.
+"""
 _READY = re.compile(r"provd-ready-[0-9]")
+_ATTRIBUTES_QUERY = "\x1b[0c"
+_ATTRIBUTES = "\x1b[?6c"
+"""The reply of a VT102. From 4.1 on, fish runs no command until its terminal has replied."""
 _CONTROLS = re.compile(r"\x1b\[[0-9;?]*[A-Za-z]|\r")
 """What a terminal does not show."""
 _PACKED = files(__package__).joinpath("packed.sh").read_text()
@@ -58,7 +64,8 @@ async def read_as_root(member: ApiClient, command: str) -> Completed:
 async def run_as_root(member: ApiClient, command: str, seconds: float | None = None) -> Completed:
     """Run a command in the node's web shell, and return its exit status and the last line of its output.
 
-    If the terminal closes early, the command runs again. Raises `ClusterFailed`.
+    A terminal takes no control characters, and lines of at most 4095 bytes. If it closes early, the command
+    runs again. Raises `ClusterFailed`.
     """
     for _ in range(ATTEMPTS - 1):
         with suppress(HTTPError):
@@ -93,7 +100,7 @@ async def _run_once(member: ApiClient, command: str, seconds: float) -> Complete
 
 
 async def _await_shell(terminal: WebSocket) -> None:
-    """Wait until the shell reads its input, by typing a short command until it answers.
+    """Wait until `sh` reads its input, by typing a short command until it answers.
 
     login(1) discards what the terminal holds. The shell would run the rest of a long command.
     """
@@ -102,7 +109,11 @@ async def _await_shell(terminal: WebSocket) -> None:
         await _type(terminal, _GREETING)
         with trio.move_on_after(AGAIN_SECONDS):
             while not _READY.search(output):
-                output += (await terminal.receive()).decode(errors="replace")
+                if _ATTRIBUTES_QUERY in output:
+                    output = output.replace(_ATTRIBUTES_QUERY, "", 1)
+                    await _type(terminal, _ATTRIBUTES)
+                else:
+                    output += (await terminal.receive()).decode(errors="replace")
             return
 
 
