@@ -26,6 +26,8 @@ from provd.system.http_client import (
 
 RETRIED = frozenset({408, 429})
 """Client errors that a retry can solve (RFC 9110 §15.5.9, RFC 6585 §4)."""
+LONGEST_REPLY = 600
+"""The characters of a refusal that provd shows: enough for a list of invalid fields."""
 
 
 def hardware_id_of(host: Host) -> str:
@@ -111,8 +113,11 @@ async def send(
 
 def response_error(response: Response, base_url: str, token: Secret | None) -> RegistrationFailed:
     """Build the error for a response that is no success. Client errors are permanent, except `RETRIED`."""
+    request = response.request
+    sent = f"{request.method} {request.url.raw_path.decode()} {request.content.decode()}".strip()
     return RegistrationFailed(
-        f"the inventory at {base_url} answered {summary(response, token)}",
+        f"the inventory at {base_url} answered {summary(response, token)}. "
+        f"The request, {'with' if token else 'without'} a token, was: {without(token, sent)}",
         permanent=response.is_client_error and response.status_code not in RETRIED,
     )
 
@@ -148,8 +153,8 @@ def summary(response: Response, token: Secret | None) -> str:
     text = response.text
     if response.has_redirect_location:
         text = f"(not followed) {response.headers['Location']}"
-    line = without(token, f"{response.status_code} {response.reason_phrase} {text}")[:1000]
-    return " ".join("".join(c if c.isprintable() else " " for c in line).split())[:240]
+    line = without(token, f"{response.status_code} {response.reason_phrase} {text}")[: 4 * LONGEST_REPLY]
+    return " ".join("".join(c if c.isprintable() else " " for c in line).split())[:LONGEST_REPLY]
 
 
 @frozen(eq=False)

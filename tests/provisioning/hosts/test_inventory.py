@@ -353,3 +353,12 @@ async def test_escapes_the_hardware_id() -> None:
     async with inventory() as server:
         assert await delete_server(server.base_url, "a/../b?c#d") is None
     assert server.requests[0].target == "/api/servers/a%2F..%2Fb%3Fc%23d"
+
+
+async def test_a_refusal_has_the_request_and_the_reply() -> None:
+    reply = json.dumps({f"field_{number}": ["This field is required."] for number in range(10)})
+    async with inventory(422, reply.encode()) as server:
+        failed = await send_server(server.base_url)
+    [request] = server.requests
+    assert f"answered 422 Because {reply}" in str(failed)
+    assert f"with a token, was: PUT {request.target} {request.body.decode()}" in str(failed)
