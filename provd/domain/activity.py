@@ -384,6 +384,8 @@ class Event(StrEnum):
     """The cluster refuses this provd."""
 
     # Deprecated: see provd/store/deprecated/events.py.
+    HOST_KEYS_NEW = "host.keys_new"
+    """An installation has ended, and the owner's ssh does not know the host keys of the new system."""
     HOST_WAKE = "host.wake"
     REBUILD_NOTE = "rebuild.note"
     CLUSTER_LEAVE = "cluster.leave"

@@ -38,7 +38,7 @@ def make_plan(config: Config, server_type: ServerType, host: Host) -> InstallPla
     plan = InstallPlan(
         product=product,
         hostname=host.hostname,
-        domain=_first("domain", *layers),
+        domain=domain_of(config, server_type, host),
         country=_first("country", *layers),
         keyboard=_first("keyboard", *layers),
         timezone=_first("timezone", *layers),
@@ -62,6 +62,11 @@ def make_plan(config: Config, server_type: ServerType, host: Host) -> InstallPla
         plan = evolve(plan, raid=None)  # the inherited value is for another file system
     check_plan(plan)
     return plan
+
+
+def domain_of(config: Config, server_type: ServerType | None, host: Host) -> str:
+    """Return the DNS domain that an installation gives to the host."""
+    return _first("domain", host.options, server_type, host.layout, config.install)
 
 
 def _reusable_layout(old: Layout, server_type: ServerType, host: Host) -> Layout:

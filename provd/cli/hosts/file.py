@@ -1,6 +1,7 @@
 """`provd apply` and `provd export`: all hosts in one file."""
 
 import json
+import shlex
 from collections.abc import Iterator
 from pathlib import Path
 from typing import IO
@@ -19,6 +20,7 @@ FORMATS = {
     "yaml": "/api/hosts/export",
     "json": "/api/hosts/export",
     "ansible": "/api/hosts/ansible-inventory",
+    "known_hosts": "/api/hosts/known-hosts",
 }
 
 
@@ -106,7 +108,7 @@ def text_of(value: object) -> str:
     type=click.Choice(list(FORMATS)),
     default="yaml",
     show_default=True,
-    help="The format. ansible: a dynamic inventory.",
+    help="The format. ansible: a dynamic inventory. known_hosts: the SSH host keys that provd has pinned.",
 )
 @yes_option
 @click.pass_obj
@@ -115,17 +117,28 @@ def export(client: Client, file: Path | None, output: str, yes: bool) -> None:
 
     `provd apply` accepts the file, also for another provd.
     """
-    found = client.get(FORMATS[output])
-    if output == "yaml":
-        import yaml
-
-        text = yaml.safe_dump(found, allow_unicode=True, sort_keys=False, width=WIDEST)
-    else:
-        text = json.dumps(found, indent=2, ensure_ascii=False) + "\n"
+    text = _exported(client, output)
     if file is None or file == STDOUT:
         click.echo(text, nl=False)
         return
+    if output == "known_hosts" and file.exists():
+        raise WrongUse(
+            f"{file} may have the keys of other machines. To add those of provd, run: "
+            f"provd export -o known_hosts >> {shlex.quote(str(file))}"
+        )
     if file.exists():
         confirm(f"Replace {file}?", yes)
     with writing(file, ["export", "--output", output], mode=0o666) as target:
         target.write(text.encode())
+
+
+def _exported(client: Client, output: str) -> str:
+    if output == "known_hosts":
+        with client.stream(FORMATS[output]) as response:
+            return response.read().decode()
+    document = client.get(FORMATS[output])
+    if output == "yaml":
+        import yaml
+
+        return yaml.safe_dump(document, allow_unicode=True, sort_keys=False, width=WIDEST)
+    return json.dumps(document, indent=2, ensure_ascii=False) + "\n"

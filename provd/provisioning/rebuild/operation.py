@@ -36,6 +36,7 @@ from provd.store.cluster import created_cluster, departures, node_machines, rejo
 from provd.store.host_changes import Change
 from provd.store.images import Image
 from provd.store.updates import pending
+from provd.system.installation import own_command
 
 
 def _start(
@@ -124,6 +125,11 @@ def _complete(services: Services, change: Change, host: Host, operation: Operati
     is_in_cluster = joined and not services.access.is_standalone
     result = "in the cluster" if is_in_cluster else "ready, without a cluster"
     pending.forget_report(change.db, host.id)
+    message = (
+        f"{host.hostname} has new SSH host keys. For your ssh and Ansible, run "
+        f"`{own_command('export -o known_hosts')} >> ~/.ssh/known_hosts`"
+    )
+    change.note(NewActivity(event=Event.HOST_KEYS_NEW, message=message, host_id=host.id))
     host = change.fact(host.id, Fact.COMPLETED, f"{operation.hostname} is {result}")
     created_cluster.finish(change.db, host.id)
     rejoins.forget(change.db, host.id)

@@ -1,4 +1,4 @@
-"""The API for files that define all hosts, and for Ansible."""
+"""The API for files that define all hosts, and for Ansible and ssh."""
 
 import re
 from collections import defaultdict
@@ -6,14 +6,15 @@ from collections.abc import Mapping, Sequence
 from typing import Annotated, TypedDict
 
 import attrs
-from quart import Blueprint, g
+from quart import Blueprint, Response, g
 
 from provd.domain.hosts import Host
 from provd.parts import Parts
 from provd.provisioning.hosts.declared import DeclaredHosts, HostChange, HostsFile, Plan, definition_of
+from provd.provisioning.hosts.known_hosts import known_hosts
 from provd.provisioning.hosts.register import HostDefinition
 from provd.store import hosts
-from provd.web.http.endpoints import endpoint
+from provd.web.http.endpoints import Media, endpoint
 
 
 class ExportView(TypedDict):
@@ -32,7 +33,7 @@ Inventory = Mapping[str, object]
 
 
 def blueprint(parts: Parts) -> Blueprint:
-    """Return the API routes that export and apply the definitions of all hosts, and the Ansible inventory."""
+    """Return the API routes that export and apply the definitions of all hosts, and export them for tools."""
     api = Blueprint("declared_hosts", __name__, url_prefix="/api/hosts")
     declared = DeclaredHosts(parts.provisioning.registry, parts.fleet)
 
@@ -71,7 +72,14 @@ def blueprint(parts: Parts) -> Blueprint:
 
         The groups are `state_…` and `server_type_…`.
         """
-        return ansible_inventory(parts.store.read(hosts.everyone))
+        return ansible_inventory(parts.store.read(hosts.everyone), parts.config.ssh.port)
+
+    @api.get("/known-hosts")
+    @endpoint
+    async def show_known_hosts() -> Annotated[Response, Media("text/plain")]:
+        """List the pinned SSH host keys of all ready hosts and all nodes, as lines for `known_hosts`."""
+        text = parts.store.read(lambda db: known_hosts(db, parts.config, parts.server_types))
+        return Response(text, content_type="text/plain; charset=utf-8")
 
     return api
 
@@ -85,7 +93,7 @@ def plan_view(plan: Plan) -> PlanView:
     }
 
 
-def ansible_inventory(found: Sequence[Host]) -> Inventory:
+def ansible_inventory(found: Sequence[Host], ssh_port: int = 22) -> Inventory:
     """Return the hosts as an Ansible inventory, grouped by state and by server type.
 
     It has the format of inventory scripts (docs.ansible.com, "Developing dynamic inventory").
@@ -96,6 +104,7 @@ def ansible_inventory(found: Sequence[Host]) -> Inventory:
         address = host.ip or (host.options.address.cidr.ip if host.options.address else None)
         variables[host.hostname] = {
             **({"ansible_host": str(address)} if address else {}),
+            "ansible_port": ssh_port,
             "ansible_user": "root",
             "provd_id": host.id,
             "provd_mac": str(host.mac),
