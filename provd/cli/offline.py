@@ -143,7 +143,9 @@ def run_checks(config: Config, listening: float | None) -> list[Check]:
     return [*(check for check in checks if check.name != "credentials"), *readable]
 
 
-def fault_report(config_file: Path | None, operation: str | None, why_offline: str) -> str:
+def fault_report(
+    config_file: Path | None, operation: str | None, why_offline: str, *, public: bool = False
+) -> str:
     """Return a fault report that is made from the configuration file and the database, without the daemon.
 
     Raises `NotFound` for an unknown operation.
@@ -155,6 +157,7 @@ def fault_report(config_file: Path | None, operation: str | None, why_offline: s
         why_offline,
         checks=partial(run_checks, listening=LISTENING),
         user=as_owner,
+        public=public,
     )
 
 

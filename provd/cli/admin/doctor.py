@@ -84,40 +84,49 @@ def router_settings(client: Client, name: str) -> str:
     metavar="FILE",
     help="Where to write it; - for stdout. Default: provd-report-TIME.txt in this directory, or - in Docker.",
 )
+@click.option(
+    "--public",
+    is_flag=True,
+    help="Print a short report without names, addresses or serial numbers instead, by default of the newest "
+    "operation that has booted a machine or has failed.",
+)
 @yes_option
 @click.pass_obj
-def report(client: Client, operation: str | None, output: Path | None, yes: bool) -> None:
+def report(client: Client, operation: str | None, output: Path | None, public: bool, yes: bool) -> None:
     """Write one text file for a fault report, without secrets.
 
     It has the versions, the doctor's results, and an operation with its boot progress, hardware and logs.
     OPERATION is a number, or the name of a host for its latest one. The default is the newest that failed,
     else the newest. If provd does not run, the file has what can be read without it.
     """
-    file = output or default_file(FILE_NAME.format(clock.now()))
+    file = output or (STDOUT if public else default_file(FILE_NAME.format(clock.now())))
     to_stdout = file == STDOUT
     if overwrites := not to_stdout and os.path.lexists(file):
         if file.is_symlink() or not file.is_file():
             raise WrongUse(f"{file} is not a regular file. Choose another name with --output")
         confirm(f"{file} exists. Overwrite it?", yes)
-    text = report_text(client, operation)
+    text = report_text(client, operation, public=public)
     if to_stdout:
         click.echo(text, nl=False)
         return
-    with writing(file, ["report", *filter(None, [operation]), "--output"], replaces=overwrites) as target:
+    arguments = filter(None, [operation, "--public" if public else ""])
+    with writing(file, ["report", *arguments, "--output"], replaces=overwrites) as target:
         target.write(text.encode())
     summary = text.partition("\n\n")[0].splitlines()[1:]
     click.echo("\n".join([f"Saved the report to {describe_file(file)}", *summary]), err=True)
 
 
-def report_text(client: Client, operation: str | None) -> str:
+def report_text(client: Client, operation: str | None, *, public: bool = False) -> str:
     """Return the text of a fault report: from the daemon, or else made from this machine's files."""
     if why := why_unavailable(client):
         from provd.cli.offline import fault_report
 
-        return fault_report(client.config_file, operation, why)
+        return fault_report(client.config_file, operation, why, public=public)
     with suppress(Failed):  # It has just run, or the role is `view`. The report has recent results anyway.
         client.post("/api/doctor")
-    with client.stream("/api/report", REPORT_SECONDS, operation=operation) as response:
+    with client.stream(
+        "/api/report", REPORT_SECONDS, operation=operation, public="true" if public else None
+    ) as response:
         return response.read().decode()
 
 

@@ -23,6 +23,8 @@ class Rehearsal:
     nic: str = ""
     """The installer's name for the card with `mac`."""
     driver: str = ""
+    product: str = ""
+    """The model of the machine."""
     problem: str = ""
     """Why a rebuild would fail, as a sentence."""
 

@@ -69,6 +69,7 @@ class RehearsalReports:
                 asked_at=now(),
                 disks=disks,
                 nic=one_line(nic),
+                product=machine.identity.product,
                 problem=problem or _missing_disk(disks),
             )
 

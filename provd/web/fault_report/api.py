@@ -13,6 +13,7 @@ from provd.parts import Parts
 from provd.proxmox.credentials.files import credentials_dir
 from provd.store.database import now
 from provd.web.fault_report import FILE_NAME
+from provd.web.fault_report.public import write_public_report
 from provd.web.fault_report.report import Daemon, Sources, write_report
 from provd.web.http.endpoints import Media, endpoint
 
@@ -29,13 +30,14 @@ def blueprint(parts: Parts) -> Blueprint:
         operation: Annotated[
             str | None, "A number, or a host's name. Default: the newest that failed, else the newest."
         ] = None,
+        public: Annotated[bool, "Only a short report without names, addresses or serial numbers."] = False,
     ) -> Annotated[Response, Media("text/plain")]:
         """Download a fault report: versions, doctor, and an operation with its boot progress and logs.
 
         It has no secrets, but host names, addresses and serial numbers. If the doctor has no recent
         results, provd checks again, without test packet and power drivers.
         """
-        write = partial(write_report, await _sources(parts), operation)
+        write = partial(write_public_report if public else write_report, await _sources(parts), operation)
         text = await trio.to_thread.run_sync(write, limiter=one_at_a_time)
         response = Response(text, content_type="text/plain; charset=utf-8")
         response.headers["Content-Disposition"] = f'attachment; filename="{FILE_NAME.format(now())}"'

@@ -17,6 +17,7 @@ from provd.store.database import now
 from provd.store.read_only import open_read_only
 from provd.system.keys import STATE_FILE_NAME, Seal, read_master_key
 from provd.web.fault_report.document import Missing
+from provd.web.fault_report.public import write_public_report
 from provd.web.fault_report.report import Sources, attempt, need, write_report
 
 INVALID = "the configuration is unreadable or invalid. `provd check-config` says why, and can quote secrets"
@@ -30,6 +31,7 @@ def write_offline(
     *,
     checks: Callable[[Config], Sequence[Check]],
     user: Callable[[Path], AbstractContextManager[None]],
+    public: bool = False,
 ) -> str:
     """Return a fault report from the configuration file and the database, without the daemon.
 
@@ -61,7 +63,8 @@ def write_offline(
             seal=attempt(lambda: _seal_beside(need(database))),
             credentials=credentials_dir(environ),
         )
-        return write_report(sources, wanted)
+        write = write_public_report if public else write_report
+        return write(sources, wanted)
 
 
 def _with_settings(config: Config, environ: Mapping[str, str]) -> Config | Missing:

@@ -161,14 +161,16 @@ def machine(db: Db, operation: Operation) -> Iterator[str]:
     if inspection is not None and inspection.machine is not None:
         inspected = inspection.machine
         yield f"Inspection {number}:"
-        yield from _indented(fields({"Product": inspected.product, "Memory": _memory(inspection.memory_mib)}))
+        yield from _indented(
+            fields({"Product": inspected.product, "Memory": memory_size(inspection.memory_mib)})
+        )
         yield from _device_lines(inspected.links, inspected.disks)
     if (reported := hardware.get(db, host.id)) is not None:
         last = reported.hardware
         values = {
             "Product": last.product,
             "Processor": last.processor,
-            "Memory": _memory(last.memory_mib),
+            "Memory": memory_size(last.memory_mib),
             "Firmware": last.firmware,
             "Boot mode": _boot_mode(last.bios),
             "Secure Boot": "on" if last.secure_boot else None,
@@ -207,7 +209,7 @@ def _boot_mode(bios: bool | None) -> str | None:
     return "BIOS" if bios else "UEFI"
 
 
-def _memory(mib: int | None) -> str | None:
+def memory_size(mib: int | None) -> str | None:
     """Format a memory size in MiB for people, or return None if it is unknown or zero."""
     return wording.size(mib << 20) if mib else None
 

@@ -44,6 +44,12 @@ async def test_a_node_reaches_the_installer_and_comes_back_with_its_guests(tmp_p
         assert f"driver {node.machine.hardware.nics[0].driver}" in found["Network card"]
         await node.assert_unchanged()
         assert_never_installing(world)
+        public = (await world.client.get("/api/report?public=true")).text
+        print(public)
+        assert "Operation: rehearsal done\n" in public
+        assert f"Network driver: {node.machine.hardware.nics[0].driver}\n" in public
+        assert "Disks: 1 × NVMe\n" in public
+        assert "Model: NUC13ANHi5\n" in public
 
 
 @pytest.mark.parametrize("stage", ["firmware", "iso", "network"])

@@ -150,12 +150,20 @@ async def test_the_report_of_a_failed_rebuild_has_no_secret(
         assert "Calling low-level installer" in remote.out, remote.err
         assert found_in(remote.out, secrets) == set()
         unknown = await run(str(tmp_path / "unknown.txt"), "9")
+        public = [await provd("report", "--public", config=world.lab.configuration)]
         await world.kill()
         files = [world.database, world.database.with_name("provd.db-wal")]
         before = [file.read_bytes() for file in files]
         offline = await run(str(tmp_path / "offline.txt"))
+        public.append(await provd("report", "--public", config=world.lab.configuration))
         assert [file.read_bytes() for file in files] == before
 
+    private = ("nuc1", "pve1", "127.", "/", machine.mac, machine.serial, machine.hardware.disks[0].serial)
+    for ended in public:
+        assert "Operation: rebuild failed\n" in ended.out
+        assert "Model: NUC13ANHi5\n" in ended.out
+        assert found_in(ended.out, secrets) == set()
+        assert [value for value in private if value in ended.out] == []
     assert (unknown.status, unknown.err) == (1, "Error: Operation 9 not found\n")
     assert not (tmp_path / "unknown.txt").exists()
     for ended, file in ((online, tmp_path / "online.txt"), (offline, tmp_path / "offline.txt")):
