@@ -11,6 +11,7 @@ from provd.baremetal.pxe.dhcp.probe import Offer, Server
 from provd.domain.checks import Check, blocked, ok, warning
 
 CHECK = "DHCP"
+KEEP_BOTH = "To keep it for other machines, see `provd manual your-tools`."
 
 
 def check_replies(
@@ -103,7 +104,7 @@ def check_boot_options(
             f"{name_of(server)} names its own boot file (options 66 and 67), {files_of(foreign, server)}. "
             "Some firmware prefers it and never contacts provd.",
             advice="Remove PXE boot, next-server and options 66 and 67 from that DHCP server, or let "
-            "them name provd.",
+            f"them name provd. {KEEP_BOTH}",
         )
     names = {offer.server_name for offer in gives if offer.server_name and not offer.boot_file}
     if names - {str(address) for address in own}:
@@ -124,7 +125,7 @@ def check_proxy_offers(server: Server, proxies: Sequence[Offer], own: Collection
         f"{name_of(server)} is another proxy-DHCP server{f' and offers {files}' if files else ''}. Machines "
         "boot from whichever server replies first.",
         advice="Disable PXE boot there (dnsmasq: `dhcp-range=…,proxy`; also FOG, WDS, netboot.xyz or "
-        "another provd), or move it to another network.",
+        f"another provd), or move it to another network. {KEEP_BOTH}",
     )
 
 
