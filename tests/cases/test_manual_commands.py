@@ -16,8 +16,8 @@ from deploy.lab.machine.packages import KERNEL, offer_updates
 from provd.admin.manual.pages import chapters, pages
 
 RUNS = (
+    ("getting-started",),
     (
-        "getting-started",
         "cluster",
         "install",
         "notifications",
@@ -60,7 +60,9 @@ def first_missing(shown, printed):
 
 async def prepare(terminal, page):
     site = terminal.site
-    if page == "updates":
+    if page == "getting-started":
+        site.world.hypervisor()
+    elif page == "updates":
         for machine in site.machines.values():
             offer_updates(machine.root, KERNEL)
     elif page == "add-machine":
@@ -71,8 +73,9 @@ async def prepare(terminal, page):
 
 
 def test_each_tutorial_and_how_to_has_commands_that_run():
+    """`owner_tools/test_two_files.py` runs those of its page."""
     teaching = {page.name for title in ("Tutorials", "How-tos") for page in chapters()[title]}
-    assert {page for run in RUNS for page in run if any(commands_of(page))} == teaching
+    assert {page for run in RUNS for page in run if any(commands_of(page))} == teaching - {"two-files"}
 
 
 @pytest.mark.parametrize("run", RUNS, ids=lambda run: run[0])

@@ -11,7 +11,7 @@ from attrs import asdict
 from provd.baremetal.images.installer_mode import TOKEN_SINCE
 from provd.baremetal.installer.disk_setup import disk_selector
 from provd.baremetal.installer.reports import SystemInfo
-from provd.domain.baremetal.hardware import Link
+from provd.domain.baremetal.hardware import Link, management_link
 from provd.domain.disks.selection import DiskSelection
 from provd.domain.errors import CannotInstall, Invalid
 from provd.domain.hosts import Mac
@@ -87,13 +87,15 @@ def _management_link(plan: InstallPlan, machine: SystemInfo, boot_mac: Mac) -> L
     Raises `CannotInstall` if the machine does not have it.
     """
     mac = plan.management_mac or boot_mac
-    for link in machine.links:
-        if link.name == plan.management_nic or (plan.management_nic is None and link.mac == mac):
-            return link
+    if link := management_link(machine.links, plan.management_nic, mac):
+        return link
     present = ", ".join(one_line(f"{link.name} ({link.mac})", 60) for link in machine.links[:16])
     advice = ""
     if plan.management_nic:
-        advice = f". Correct management_nic in its server type, or remove this optional key to use {mac}"
+        advice = (
+            f". Correct management_nic in its server type, or remove this optional key to use {mac}. "
+            "Then reboot the machine"
+        )
     elif plan.management_mac:
         advice = ". The installer may lack its driver: name another NIC as management_nic in its server type"
     raise CannotInstall(

@@ -6,7 +6,7 @@ from provd.baremetal.installer.answer import build_answer
 from provd.baremetal.installer.answer_schema import validation_errors
 from provd.baremetal.installer.disk_setup import disk_selector
 from provd.baremetal.installer.reports import Dmi, SystemInfo
-from provd.domain.baremetal.hardware import Hardware, Link
+from provd.domain.baremetal.hardware import Hardware, Link, management_link
 from provd.domain.disks.resolution import UnclearDisk
 from provd.domain.disks.selection import DiskSelection
 from provd.domain.errors import CannotInstall
@@ -90,4 +90,4 @@ def machine_of(
 def is_reported(host: Host, plan: InstallPlan, hardware: Hardware | None) -> bool:
     """Whether the hardware report contains the management NIC."""
     mac = plan.management_mac or host.mac
-    return hardware is not None and hardware.link_of(plan.management_nic, mac) is not None
+    return hardware is not None and management_link(hardware.links, plan.management_nic, mac) is not None

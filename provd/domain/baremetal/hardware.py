@@ -7,7 +7,7 @@ them, and never their size. All values are untrusted text.
 
 import re
 from collections import Counter
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import TypeVar
 
 from attrs import evolve, field, frozen
@@ -65,6 +65,20 @@ class Link:
     def described(self) -> str:
         """The name with the MAC address, like `eno1 (1c:69:7a:aa:bb:cc)`."""
         return f"{self.name} ({self.mac})"
+
+
+def management_link(links: Sequence[Link], name: str | None, default_mac: Mac) -> Link | None:
+    """Return the NIC with this name or, without a name, the one with `default_mac`. None: there is none.
+
+    The name of a card with several ports, like `enp2s0` for `enp2s0f1np1`, means its port with `default_mac`.
+    """
+    default = next((link for link in links if link.mac == default_mac), None)
+    if name is None:
+        return default
+    if named := next((link for link in links if link.name == name), None):
+        return named
+    port = re.compile(rf"{re.escape(name)}(f[0-9]+)?(np[0-9]+)?")
+    return default if default is not None and port.fullmatch(default.name) else None
 
 
 @frozen(kw_only=True)
@@ -176,20 +190,6 @@ class Hardware:
     """Whether Secure Boot was enabled at the last completed installation."""
     bios: bool | None = None
     """Whether it booted without UEFI for its inspection. None: unknown."""
-
-    def link_of(self, name: str | None, boot_mac: Mac) -> Link | None:
-        """Return the NIC with this name or, if `name` is None, the one with `boot_mac`.
-
-        None: there is none.
-        """
-        return next(
-            (
-                link
-                for link in self.links
-                if (link.name == name if name is not None else link.mac == boot_mac)
-            ),
-            None,
-        )
 
     def may_have(self, mac: Mac) -> bool:
         """Whether this can be the machine with that NIC. A replaced host keeps its old report for a while."""

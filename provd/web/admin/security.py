@@ -59,7 +59,7 @@ def security_checks(config: Config) -> Iterator[Check]:
     yield ok(
         "Stored secrets",
         "Private keys and answer files are encrypted in the database. The key is the systemd credential "
-        "sealing-key, or a file next to it that is not in backups.",
+        "sealing-key, or a file next to it. provd's encrypted backups of itself include it.",
     )
     yield ok(
         "Too many requests",

@@ -5,6 +5,7 @@ from ipaddress import ip_interface
 
 from attrs import evolve
 
+from provd.domain.baremetal.hardware import Link, management_link
 from provd.domain.checks import Check, blocked, impossible, ok, unknown, warning
 from provd.domain.cluster.links import (
     CorosyncLink,
@@ -128,10 +129,9 @@ def _known_nics(facts: Facts) -> Sequence[PhysicalNic] | None:
 def _management_nic(facts: Facts) -> PhysicalNic | None:
     """Return the known NIC that `management_nic` names or, if that is unset, the default one."""
     name = None if isinstance(facts.plan, str) else facts.plan.management_nic
-    cards = _known_nics(facts) or ()
-    if name:
-        return next((nic for nic in cards if nic.new_name == name), None)
-    return next((nic for nic in cards if nic.mac == facts.management_mac), None)
+    cards = {Link(card.new_name, card.mac): card for card in _known_nics(facts) or ()}
+    link = management_link(list(cards), name, facts.management_mac)
+    return cards[link] if link is not None else None
 
 
 def _lacks(facts: Facts) -> str:
