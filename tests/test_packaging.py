@@ -1,4 +1,4 @@
-"""Each way of installing brings what provd needs. Scripts stand in for apt and the programs of Proxmox VE."""
+"""Each way of installing brings what provd needs. Scripts stand in for the programs of Proxmox VE."""
 
 import ast
 import json
@@ -65,17 +65,6 @@ def test_all_programs_have_their_debian_package():
     assert {BUSYBOX, *TOOLS, "blkid", "ipmitool"} <= set(PACKAGES.values())
 
 
-@pytest.mark.parametrize(("apt", "left"), [('touch -- "$@"', ""), ("exit 100", "hdparm nvme-cli")])
-def test_setup_installs_missing_packages_or_names_them(tmp_path, apt, left):
-    for package in PACKAGES.keys() - {"hdparm", "nvme-cli"}:
-        (tmp_path / package).touch()
-    programs = {"dpkg-query": '[ -e "$4" ] && echo installed', "apt-get": apt}
-    script = "from provd.setup.machine import install_packages; print(*install_packages())"
-    # -S: deploy/install.sh also runs it without provd's libraries.
-    done = run(tmp_path, sys.executable, "-S", "-c", script, programs=programs, PYTHONPATH=str(CHECKOUT))
-    assert done.stdout.splitlines() == ["Installing with apt: hdparm nvme-cli", left]
-
-
 def test_a_tagged_commit_becomes_a_release_that_depends_on_the_programs(tmp_path):
     """With a tag that is not annotated, and for one version of Python. provd and its libraries are empty."""
     script = f"""
@@ -100,26 +89,102 @@ def test_a_tagged_commit_becomes_a_release_that_depends_on_the_programs(tmp_path
 def create_container(directory, node, package, *options, **other_programs):
     """On a node of the architecture `node`. By default, apt fails in the new container."""
     (directory / "provd.deb").touch()
-    templates = ("13.1-2_amd64", "13.6-1_amd64", "13.6-1_arm64")
+    templates = ("12.12-1_amd64", "13.1-2_amd64", "13.6-1_amd64", "13.6-1_arm64")
+    index = "\n".join(f"system debian-{name[:2]}-standard_{name}.tar.zst" for name in templates)
     programs = {
         "dpkg": f"echo {node}",
         "dpkg-deb": f"echo {package}",
         "pvesh": """echo '[{"storage": "local", "shared": 0, "avail": 1, "active": 1}]'""",
-        "pveam": f"printf 'system debian-13-standard_%s.tar.zst\\n' {' '.join(templates)}",
+        "pveam": f"echo '{index}'",
+        "ip": """case $* in
+            *"route get 10.8.0.1") echo 10.8.0.1 dev wg0 src 10.8.0.2 ;;
+            *"dev wg0") echo '5: wg0: <POINTOPOINT,NOARP,UP> link/none' ;;
+            *"dev vmbr9") exit 1 ;;
+        esac""",
         "pct": """case $* in
-            create*) echo "$3" >template ;;
+            create*) echo "$3" >template; shift 3; printf '%s\\n' "$@" >options ;;
             *"address show"*) echo 2: eth0 inet 192.0.2.1/24 ;;
             *apt-get*) exit 100 ;;
         esac""",
     }
     script = CHECKOUT / "deploy/proxmox-container"
-    return run(directory, script, "--id", "100", *options, "provd.deb", programs=programs | other_programs)
+    command = (script, "--id", "100", "provd.deb", *options)
+    return run(directory, *command, programs=programs | other_programs, PROVD_ROOT=str(directory))
 
 
 @pytest.mark.parametrize("architecture", ["amd64", "arm64"])
 def test_the_container_gets_the_newest_template_for_the_node(tmp_path, architecture):
     create_container(tmp_path, architecture, architecture)
     assert (tmp_path / "template").read_text().endswith(f"_13.6-1_{architecture}.tar.zst\n")
+
+
+@pytest.mark.parametrize(
+    ("version", "debian"), [("5.2.6", 12), ("5.3.0", 12), ("5.3.1", 13), ("6.0.9", 12), ("6.0.10", 13)]
+)
+def test_the_template_is_one_that_pve_container_accepts(tmp_path, version, debian):
+    create_container(tmp_path, "amd64", "amd64", **{"dpkg-query": f"echo {version}"})
+    assert f"/debian-{debian}-standard" in (tmp_path / "template").read_text()
+
+
+def options_of_container(directory):
+    words = (directory / "options").read_text().splitlines()
+    return dict(zip(words[::2], words[1::2], strict=True))
+
+
+STATIC = ("--address", "192.0.2.5/24", "--gateway", "192.0.2.254")
+
+
+@pytest.mark.parametrize(
+    ("servers", "before_tailscale", "options", "expected"),
+    [
+        ("192.0.2.53", "", STATIC, None),
+        ("127.0.0.1 192.0.2.53 ::1 192.0.2.54", "", STATIC, "192.0.2.53 192.0.2.54"),
+        ("10.8.0.1 fe80::1%vmbr0 192.0.2.53", "", STATIC, "192.0.2.53"),
+        ("100.100.100.100 fd7a:115c:a1e0::53", "192.0.2.53", STATIC, "192.0.2.53"),
+        ("127.0.0.53", "", STATIC, "192.0.2.254"),
+        ("127.0.0.53", "", (), None),
+        ("127.0.0.1", "", ("--dns", "192.0.2.9", "--dns", "2001:db8::9"), "192.0.2.9 2001:db8::9"),
+    ],
+)
+def test_the_container_gets_reachable_dns_servers(tmp_path, servers, before_tailscale, options, expected):
+    (tmp_path / "etc").mkdir()
+    for name, listed in (("resolv.conf", servers), ("resolv.pre-tailscale-backup.conf", before_tailscale)):
+        (tmp_path / "etc" / name).write_text("".join(f"nameserver {server}\n" for server in listed.split()))
+    create_container(tmp_path, "amd64", "amd64", *options)
+    assert options_of_container(tmp_path).get("--nameserver") == expected
+
+
+def test_the_container_gets_the_vlan_tag(tmp_path):
+    create_container(tmp_path, "amd64", "amd64", "--vlan", "20")
+    assert options_of_container(tmp_path)["--net0"] == "name=eth0,bridge=vmbr0,ip=dhcp,tag=20"
+
+
+@pytest.mark.parametrize(
+    "options",
+    [
+        *("--vlan 0", "--vlan 4095", "--vlan 20,mtu=9", "--vlan", "--vlan --dns", "--bridge vmbr9"),
+        *("--dns pi.hole", "--dns 192.0.2.256", "--dns 127.0.0.1", "--update 100 --dns 192.0.2.53"),
+        *("--address 192.0.2.5", "--address 192.0.2.5/33", "--gateway 192.0.2.1/24"),
+    ],
+)
+def test_a_bad_value_is_refused_before_the_download(tmp_path, options):
+    done = create_container(tmp_path, "amd64", "amd64", *STATIC, *options.split(), pveam="touch downloaded")
+    assert options.split()[0] in done.stderr
+    assert not (tmp_path / "downloaded").exists()
+
+
+def test_apt_runs_only_if_the_container_resolves_names(tmp_path):
+    pct = """case $* in
+        create*--nameserver*) touch resolves ;;
+        *"address show"*) echo 2: eth0 inet 192.0.2.1/24 ;;
+        *getent*) test -e resolves ;;
+        *apt-get*) touch installed ;;
+    esac"""
+    done = create_container(tmp_path, "amd64", "amd64", pct=pct, sleep="true")
+    assert "again with --dns" in done.stderr
+    assert not (tmp_path / "installed").exists()
+    create_container(tmp_path, "amd64", "amd64", "--dns", "192.0.2.53", pct=pct)
+    assert (tmp_path / "installed").exists()
 
 
 def test_no_container_is_created_for_the_package_of_another_architecture(tmp_path):
@@ -215,10 +280,9 @@ def test_an_update_takes_a_replicated_container_out_of_ha(tmp_path, service, gue
     assert done.stderr.count("pvesr delete 100-") == 2 * removes
 
 
-def test_an_update_also_finds_a_job_that_provd_has_removed_for_now(tmp_path, monkeypatch):
+def test_an_update_also_finds_a_job_that_provd_has_removed_for_now(tmp_path):
     (undo := tmp_path / "etc/pve/priv/provd-paused-replication").mkdir(parents=True)
     (undo / "100-0.json").touch()
-    monkeypatch.setenv("PROVD_ROOT", str(tmp_path))
     pvesh = """case $2 in */resources) echo '[{"sid": "ct:100", "comment": "provd"}]' ;; *) echo [] ;; esac"""
     done, changes = create_in_cluster(tmp_path, "true", "--update", "100", pvesh=pvesh)
     assert (done.returncode, changes) == (0, ["ha-manager remove ct:100"])

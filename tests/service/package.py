@@ -9,6 +9,7 @@ from service.container import CHECKOUT, ENVIRONMENT, Container, libraries, run
 PACKAGE_INSIDE = "/tmp/provd.deb"
 PROXMOX = {
     "pvesh": """echo '[{"storage": "local", "shared": 0, "avail": 1, "active": 1}]'""",
+    "ip": "true",
     "pveam": "echo system debian-13-standard_13.1-2_amd64.tar.zst",
     "pct": f"""\
 inside() {{ nsenter --target "$LEADER" --all --root --wd "$@"; }}
@@ -16,7 +17,7 @@ command=$1
 [ "$command" = start ] || shift 3
 case "$command $*" in
     push*) inside sh -c "cat >$1" <"$PACKAGE" ;;
-    *"apt-get update"*) ;;
+    *"apt-get update"* | *"getent ahostsv4"*) ;;
     *"apt-get install"*) inside dpkg --install {PACKAGE_INSIDE} ;;
     exec*) inside "$@" ;;
 esac
