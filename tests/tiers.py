@@ -23,6 +23,8 @@ FILES = (
     "host_os/restore/test_inventory.py",
     "host_os/restore/test_property.py",
     "test_install.py",
+    "test_install_piped.py",
+    "test_setup_packages.py",
     "host_os/next_boot/test_trial.py",
     "web/test_fuzz.py",
     "web/test_openapi.py",

@@ -5,7 +5,8 @@ import subprocess
 import sys
 from pathlib import Path
 
-from provd.setup.machine import CONFIGURATION, STATE, UNIT, Machine, SetupFailed, install_packages, run
+from provd.setup.debian_packages import install_packages
+from provd.setup.machine import CONFIGURATION, STATE, UNIT, Machine, SetupFailed, run
 from provd.setup.versions import COMMAND, HOME, Versions, delete
 
 PACKAGED = Path(__file__).is_relative_to("/usr/lib/provd")
@@ -25,8 +26,14 @@ def install(machine: Machine, *, start: bool = True, dependencies: bool = True) 
     previous, missing = versions.current, []
     number = previous if PACKAGED else versions.running or versions.copy_running()
     is_update = number != previous and (versions.have_unit or machine.path(OWN_UNIT).exists())
+    if start and not is_update and machine.path("/etc/pve").is_dir():
+        print(
+            "Warning: this is a Proxmox VE node, and provd cannot rebuild the node that it is installed on. "
+            "A container can move to another node: create one with deploy/proxmox-container",
+            file=sys.stderr,
+        )
     if not PACKAGED and dependencies and machine.is_real:
-        missing = install_packages()
+        missing = install_packages(machine)
     machine.create_user_and_directories()
     if not PACKAGED:
         versions.complete(number, generate=dependencies)
@@ -48,8 +55,8 @@ def install(machine: Machine, *, start: bool = True, dependencies: bool = True) 
         _report(machine, is_update=is_update, was_active=was_active)
     if missing:
         print(
-            "Warning: provd needs packages that could not be installed. "
-            f"Run `apt install {' '.join(missing)}`, then restart provd",
+            f"Warning: provd lacks the packages {', '.join(missing)}. Correct apt's error above, "
+            "then run as root: provd setup && systemctl restart provd",
             file=sys.stderr,
         )
 

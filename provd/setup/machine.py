@@ -1,7 +1,6 @@
-"""What provd needs from its machine: a user, directories, Debian packages and systemd."""
+"""What provd needs from its machine: a user, directories and systemd."""
 
 import os
-import re
 import shutil
 import subprocess
 from pathlib import Path
@@ -41,25 +40,6 @@ def bundled(path: str) -> str:
     """Return the text of a file of the repository. Installations have it beside this module."""
     beside = Path(__file__).with_name(Path(path).name)
     return (beside if beside.exists() else Path(__file__).parents[2] / path).read_text()
-
-
-def install_packages() -> list[str]:
-    """Install the missing Debian packages. Returns those that apt could not install."""
-
-    def missing() -> list[str]:
-        """Return the needed Debian packages that are not installed."""
-        query = ("dpkg-query", "--show", "--showformat", "${db:Status-Status}")
-        needed = re.findall(r"^[^#\s]+", bundled("deploy/debian/packages"), re.MULTILINE)
-        return [name for name in needed if run(*query, name, check=False).stdout.strip() != "installed"]
-
-    if not (wanted := missing()):
-        return []
-    print(f"Installing with apt: {' '.join(wanted)}", flush=True)
-    # This fails for Proxmox's enterprise repository without a subscription.
-    succeeds("apt-get", "update", "-qq")
-    install = ("apt-get", "install", "-y", "-qq", "--no-install-recommends")
-    succeeds(*install, *wanted, DEBIAN_FRONTEND="noninteractive")
-    return missing()
 
 
 class Machine:

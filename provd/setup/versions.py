@@ -10,6 +10,7 @@ import venv
 from pathlib import Path
 
 from provd.setup.machine import UNIT, Machine, SetupFailed, bundled, run, succeeds
+from provd.system.unpacked import UNPACKED
 
 HOME, COMMAND = "/opt/provd", "/usr/local/bin/provd"
 INSTALLED_UNIT = f"/usr/local/lib/systemd/system/{UNIT}"
@@ -131,12 +132,12 @@ class Versions:
                 delete(path)
 
     def remove(self) -> None:
-        """Stop and disable the service, and delete all versions, the command, the unit, man page and
-        completion.
+        """Stop and disable the service, and delete all versions, the command, the unit, man page,
+        completion and unpacked packages.
         """
         if self.have_unit:
             self._machine.systemctl("disable", "--now", UNIT)
-        for path in (HOME, COMMAND, INSTALLED_UNIT, *GENERATED):
+        for path in (HOME, UNPACKED, COMMAND, INSTALLED_UNIT, *GENERATED):
             delete(self._machine.path(path))
         self._machine.systemctl("daemon-reload")
 

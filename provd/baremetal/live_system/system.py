@@ -11,6 +11,7 @@ from pathlib import Path, PurePath
 from attrs import field, frozen
 
 from provd.baremetal.live_system import cpio
+from provd.system.unpacked import UNPACKED_BUSYBOX
 
 SYSTEM_DIRECTORIES = ("/usr/local/sbin", "/usr/sbin", "/sbin")
 """Directories to search for programs, which are often not in the PATH of users."""
@@ -58,6 +59,8 @@ def build_system() -> LiveSystem:
     """
     busybox = find_program(BUSYBOX)
     if busybox is None or libraries(busybox):
+        busybox = UNPACKED_BUSYBOX
+    if not busybox.exists():
         return LiveSystem(b"", "install busybox-static, then restart provd")
     if is_for_other_processor(busybox):
         return LiveSystem(b"", f"{busybox} does not run on the hosts: run provd on an x86-64 machine")

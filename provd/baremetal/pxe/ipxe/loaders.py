@@ -17,6 +17,7 @@ from provd.baremetal.pxe.shim_authorities import find_authorities
 from provd.domain.baremetal.architectures import Architecture
 from provd.domain.baremetal.boot_loaders import GRUB, SHIM
 from provd.domain.errors import ConfigError
+from provd.system.unpacked import INSTALLED_IPXE, UNPACKED_IPXE
 
 LARGEST_LOADER = 16 << 20
 """The largest boot loader in bytes. Builds have about 1 MB, with all debug messages 3 MB."""
@@ -253,18 +254,20 @@ class Loaders:
 def load_loaders(directory: Path, overrides: Mapping[Architecture, str]) -> Loaders:
     """Read all builds in `directory`; `overrides` replace the default names.
 
+    The builds that `provd setup` has unpacked count as part of the default directory, whose own files win.
     Raises `ConfigError` if the directory cannot be read, or a configured build is missing or has the wrong
     architecture. Missing defaults are only reported by `problems`.
     """
     complaints: list[str] = []
-    found = {loader.name: loader for loader in _read(directory, overrides, complaints)}
+    sources = (UNPACKED_IPXE, directory) if directory == INSTALLED_IPXE else (directory,)
+    found = {loader.name: loader for source in sources for loader in _read(source, overrides, complaints)}
     usual: dict[Architecture, Loader] = {}
     for architecture, names in USUAL.items():
         fit = (found[name] for name in names if name in found)
         loader = next((loader for loader in fit if loader.architecture is architecture), None)
         if loader is not None:
             usual[architecture] = loader
-    if directory.exists():
+    if any(source.exists() for source in sources):
         for architecture, name in overrides.items():
             usual[architecture] = _check_override(directory, architecture, found.get(name), name)
     return Loaders(directory=directory, by_name=found, usual=usual, complaints=tuple(complaints))

@@ -187,6 +187,16 @@ def test_rejects_an_invalid_override(tmp_path: Path, name: str) -> None:
         load_loaders(tmp_path, {Architecture.X64: name})
 
 
+def test_unpacked_builds_complete_only_the_default_directory(tmp_path, monkeypatch):
+    for name in ("UNPACKED_IPXE", "INSTALLED_IPXE"):
+        (tmp_path / name).mkdir()
+        monkeypatch.setattr(f"provd.baremetal.pxe.ipxe.loaders.{name}", tmp_path / name)
+    fill(tmp_path / "UNPACKED_IPXE", "undionly.kpxe")
+    fill(tmp_path / "INSTALLED_IPXE", "snponly.efi")
+    assert set(load_loaders(tmp_path / "INSTALLED_IPXE", {}).by_name) == {"undionly.kpxe", "snponly.efi"}
+    assert not load_loaders(tmp_path / "other", {}).by_name
+
+
 def test_rejects_a_file_as_loader_dir(tmp_path: Path) -> None:
     """pxe.loader_dir must be a directory."""
     (tmp_path / "ipxe.efi").write_bytes(program())
