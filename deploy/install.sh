@@ -1,30 +1,42 @@
 #!/bin/sh
-# Installs or updates provd on a Debian host. Run it as root from a checkout. It changes no configuration.
-#
-#   deploy/install.sh               start provd and print a sign-in link; or update it, and restart it if it runs
-#   deploy/install.sh --rollback    return to the version before the last update
-#   deploy/install.sh --remove      remove provd, but not its configuration, database and images
-#   deploy/install.sh --purge       remove provd and all its data. On a terminal, it asks first
-#
-#   --root DIR    install into DIR, for packaging and tests: creates no user, and calls neither apt nor systemctl
-#   --no-deps     install neither Python libraries nor Debian packages, for tests without a network
-#
 # provd is copied, not built as a wheel, which would need a build backend that is not in the lock file.
 # This script only builds the new version in /opt/provd. The rest is `provd setup`, in provd/setup.
+
+{ # The shell reads up to the closing brace first, so an incomplete download runs nothing.
 set -eu
 
-root= action=install deps=yes
+usage() {
+    cat <<'END'
+Installs or updates provd on a Debian host. Run it as root. It changes no configuration.
+
+  deploy/install.sh [OPTION]                                       from this checkout
+  curl -fsSL .../deploy/install.sh | sudo sh -s -- [OPTION] URL    from the git repository at URL
+
+Without an option, it starts provd and prints a sign-in link; or updates it, and restarts it if it runs.
+
+  --rollback    return to the version before the last update
+  --remove      remove provd, but not its configuration, database and images
+  --purge       remove provd and all its data. On a terminal, it asks first
+
+  --root DIR    install into DIR, for packaging and tests: creates no user, and calls neither apt nor systemctl
+  --no-deps     install neither Python libraries nor Debian packages, for tests without a network
+END
+    exit 64
+}
+
+root='' action=install deps=yes repository=''
 while [ $# -gt 0 ]; do
     case $1 in
         --rollback | --remove | --purge) action=${1#--} ;;
         --no-deps) deps=no ;;
         --root) shift; root=${1:?--root needs a directory} ;;
-        *) sed -n '2,/^set/s/^# \{0,1\}//p' "$0"; exit 64 ;;
+        -*) usage ;;
+        *[:/]*) [ -z "$repository" ] || usage; repository=$1 ;;
+        *) usage ;;
     esac
     shift
 done
 
-here=$(CDPATH= cd -- "$(dirname -- "$0")/.." && pwd)
 # Always with -I: do not import modules from the current directory or PYTHONPATH.
 python=${PYTHON:-/usr/bin/python3}
 home=$root/opt/provd
@@ -33,27 +45,73 @@ umask 022
 die() { echo "install.sh: $*" >&2; exit 1; }
 say() { echo "install.sh: $*"; }
 has_venv() { "$python" -I -c 'import venv, ensurepip' 2>/dev/null; }
+is_checkout() { [ -f "$1/deploy/install.sh" ] && [ -f "$1/provd/__init__.py" ]; }
 
-[ -n "$root" ] || [ "$(id -u)" -eq 0 ] || die "run it as root, or with --root DIR"
-if [ $action = purge ] && [ -t 0 ]; then
+# apt_install PACKAGE : only for an installation on this machine. The caller checks the result.
+apt_install() {
+    [ "$action" = install ] && [ $deps = yes ] && [ -z "$root" ] || return 0
+    say "installing with apt: $1"
+    apt-get update -qq || true  # It fails for Proxmox's enterprise repository without a subscription.
+    PATH=$PATH:/usr/sbin:/sbin DEBIAN_FRONTEND=noninteractive \
+        apt-get install -y -qq --no-install-recommends --no-remove "$1" ca-certificates >/dev/null || true
+}
+
+confirm_purge() {
     printf "This deletes provd's configuration, database and images. Continue? [y/N] " >&2
     read -r answer || answer=
     case $answer in [yY] | [yY][eE][sS]) ;; *) die "nothing was removed" ;; esac
+}
+
+# In a pipe, $0 is the name of the shell, and leads to no checkout.
+here=''
+[ "${0##*/}" != install.sh ] || here=$(CDPATH='' cd -- "$(dirname -- "$0")/.." && pwd)
+if [ -z "$repository" ] && { [ -z "$here" ] || ! is_checkout "$here"; }; then
+    advice='curl -fsSL .../deploy/install.sh | sudo sh -s -- URL'
+    [ "$action" = install ] || advice="sudo provd setup --$action"
+    die "outside a checkout, this script needs the address of provd's git repository. Nothing was changed. Run: $advice"
+fi
+# Not uname: the 32-bit Raspberry Pi OS often has a 64-bit kernel.
+if [ "$action" = install ] && [ "$(getconf LONG_BIT)" = 32 ]; then
+    die "this system is 32-bit, but provd needs a 64-bit one. Install Debian or Raspberry Pi OS for amd64 or arm64"
+fi
+[ -n "$root" ] || [ "$(id -u)" -eq 0 ] || die "run it as root, or with --root DIR"
+if [ "$action" = purge ]; then
+    if [ -t 0 ]; then
+        confirm_purge
+    elif [ -z "$here" ] && (: </dev/tty) 2>/dev/null; then
+        confirm_purge </dev/tty
+    fi
+fi
+
+# --- from a repository: run the script of a temporary clone -----------------------------------------
+
+if [ -n "$repository" ]; then
+    command -v git >/dev/null || apt_install git
+    command -v git >/dev/null || die "git is missing. Run: apt install git"
+    clone=$(mktemp -d)
+    trap 'rm -rf "$clone"' EXIT
+    trap 'exit 1' HUP INT TERM
+    # No message repeats the address, which can contain a token.
+    say "downloading provd"
+    git clone --quiet --depth 1 -- "$repository" "$clone" ||
+        die "cannot clone the repository. Check its address. If it is private, clone it yourself," \
+            "and run its deploy/install.sh as root"
+    is_checkout "$clone" || die "the default branch of this repository does not contain provd. Check the address"
+    [ "$action" = install ] || set -- "--$action"
+    [ $deps = yes ] || set -- "$@" --no-deps
+    [ -z "$root" ] || set -- "$@" --root "$root"
+    sh "$clone/deploy/install.sh" "$@" </dev/null
+    exit
 fi
 
 # --- Python -----------------------------------------------------------------------------------------
 
-if [ $action = install ] && [ $deps = yes ] && [ -z "$root${PYTHON-}" ] && ! has_venv; then
-    say "installing with apt: python3-venv"
-    apt-get update -qq || true  # It fails for Proxmox's enterprise repository without a subscription.
-    PATH=$PATH:/usr/sbin:/sbin DEBIAN_FRONTEND=noninteractive \
-        apt-get install -y -qq --no-install-recommends python3-venv ca-certificates >/dev/null || true
-fi
+[ -n "${PYTHON-}" ] || has_venv || apt_install python3-venv
 "$python" -I -c 'import sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null ||
     die "$python is missing or older than 3.11. Set PYTHON to another one"
-if [ $action != install ]; then
+if [ "$action" != install ]; then
     exec "$python" -IB -c 'import sys; sys.path.insert(0, sys.argv[1]); from provd.setup.__main__ import main
-main(*sys.argv[2:])' "$here" $action "$root" $deps
+main(*sys.argv[2:])' "$here" "$action" "$root" $deps
 fi
 has_venv || die "the Python module venv is missing. Run: apt install python3-venv"
 
@@ -85,7 +143,7 @@ fi
 mkdir "$new/lib"
 cp -R "$here/provd" "$here/static" "$new/lib"
 cp "$here/systemd/provd.service" "$here/deploy/debian/packages" "$new/lib/provd/setup"
-mkdir "$new/lib/provd/admin/manual/files"
+mkdir -p "$new/lib/provd/admin/manual/files"
 (cd "$here" && xargs cp -R --parents -t "$new/lib/provd/admin/manual/files" <deploy/debian/manual)
 find "$new/lib" -name __pycache__ -type d -prune -exec rm -rf {} +
 chmod -R u=rwX,go=rX "$new/lib"
@@ -95,3 +153,4 @@ site=$("$new/venv/bin/python" -I -c 'import sysconfig; print(sysconfig.get_path(
 echo ../../../../lib > "$site/provd.pth"
 
 exec "$new/venv/bin/python" -I -m provd.setup install "$root" $deps
+}
