@@ -34,6 +34,7 @@ def build_initrd(stage: str, kernel: Kernel, busybox: Path) -> bytes:
     entries = [
         *map(cpio.directory, ("bin", "dev", "modules", "proc", "sys")),
         cpio.file("bin/busybox", busybox.read_bytes(), 0o755),
+        *(cpio.link(f"bin/{name}", "busybox") for name in ("sh", "mkdir", "mount")),  # as in the real one
         cpio.file("init", _script("init"), 0o755),
         cpio.file("lease", _script("lease"), 0o755),
         cpio.file("stage", _script(stage)),

@@ -15,7 +15,14 @@ from provd.baremetal.images.composite_file import CompositeFile
 from provd.baremetal.images.installer_files import INITRD, ISO, KERNEL, MERGED, installer_files
 from provd.baremetal.images.installer_mode import MODE_FILE_SIZE, TOKEN_SINCE, installer_of, version_of
 from provd.baremetal.images.iso import PLACEHOLDER
-from provd.baremetal.images.live_file import LIVE, can_start_live, can_start_relay, live_file, with_relay
+from provd.baremetal.images.live_file import (
+    LIVE,
+    can_start_live,
+    can_start_relay,
+    live_file,
+    with_dhcp_timeout,
+    with_relay,
+)
 from provd.baremetal.live_system.settings import settings_archive
 from provd.baremetal.live_system.system import LiveSystem
 from provd.config.provisioning import Config
@@ -214,15 +221,17 @@ class InstallerAccess:
     def _file(self, offer: "_Offer", name: str) -> CompositeFile | None:
         """Return the operation's boot file `name`, or None if there is no such file.
 
-        An initrd of the installer includes the relay, unless the boot mode is plain.
+        An initrd of the installer has the longer DHCP timeout and, unless the boot mode is plain, the relay.
         """
         # Not cached: three stat calls take 0.1 ms.
         files = self._files(offer)
         if name == LIVE:
             return self._live_file(offer, files[ISO])
-        if name in (INITRD, MERGED) and self.boot_mode(offer.image) is not BootMode.PLAIN:
-            return with_relay(files[name], self.live_system, settings_archive(self._variables(offer), {}))
-        return files.get(name)
+        if name not in (INITRD, MERGED):
+            return files.get(name)
+        if self.boot_mode(offer.image) is BootMode.PLAIN:
+            return with_dhcp_timeout(files[name])
+        return with_relay(files[name], self.live_system, settings_archive(self._variables(offer), {}))
 
     def _files(self, offer: "_Offer") -> Mapping[str, CompositeFile]:
         """Return kernel, initrd, ISO and merged initrd by name, with the operation's token in the ISO."""

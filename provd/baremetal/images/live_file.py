@@ -7,7 +7,7 @@ from provd.baremetal.images.composite_file import CompositeFile, Part
 from provd.baremetal.images.drivers import DRIVERS, KERNEL_HEADER, find_drivers, kernel_version
 from provd.baremetal.images.installer_files import INITRD, KERNEL, etag, find
 from provd.baremetal.live_system import cpio
-from provd.baremetal.live_system.system import LiveSystem
+from provd.baremetal.live_system.system import LiveSystem, dhcp_timeout_archive
 
 LIVE = "live.img"
 
@@ -47,6 +47,14 @@ def with_relay(initrd: CompositeFile, system: LiveSystem, settings: bytes) -> Co
     Raises `BadImage`.
     """
     return _extend(initrd, system, system.binaries, settings)
+
+
+def with_dhcp_timeout(initrd: CompositeFile) -> CompositeFile:
+    """Return the installer's initrd extended only by the longer DHCP timeout. It works on any processor."""
+    archive = dhcp_timeout_archive()
+    parts = (*initrd.parts, cpio.padding(initrd.size), archive)
+    # An HTTP cache must not keep it, because its length depends on provd's version.
+    return CompositeFile(parts, etag(initrd.etag, archive), private=True)
 
 
 def _extend(

@@ -15,7 +15,8 @@ machine off; any other reboots it.
 `guest/relay.sh` goes on beside the installer. It sends the reports `installer-disks` and `installer-log`.
 Until the installer has an answer file, it asks with `no-answer` whether to reboot the machine.
 When the boot loader starts the installer directly, its initrd has only 2 and 3, without a task, for the
-relay. In both cases, `guest/dhcp-timeout.sh` raises the installer's DHCP timeout.
+relay. In both cases, `guest/dhcp-timeout.sh` raises the installer's DHCP timeout. Without a busybox for the
+machine, as on arm64, there is no relay, and `guest/plain-init.sh` runs only that script.
 
 To add a task, add a script, and pass its name and variables to `settings_archive`. `guest/functions.sh` has
 functions for all tasks, such as:

@@ -5,6 +5,7 @@ import re
 import shutil
 import subprocess
 from collections.abc import Iterator, Mapping
+from functools import cache
 from importlib.resources import files
 from pathlib import Path, PurePath
 
@@ -72,6 +73,14 @@ def build_system() -> LiveSystem:
         *(cpio.file(f"provd/{name}", content, 0o755) for name, content in scripts()),
     ]
     return LiveSystem(cpio.archive(entries), binaries={"provd/bin/busybox": busybox}, tools=tools)
+
+
+@cache
+def dhcp_timeout_archive() -> bytes:
+    """Return an archive that only raises the installer's DHCP timeout, with the initrd's own programs."""
+    names = {"provd/init": "plain-init.sh", "provd/dhcp-timeout.sh": "dhcp-timeout.sh"}
+    entries = [cpio.file(name, GUEST.joinpath(script).read_bytes(), 0o755) for name, script in names.items()]
+    return cpio.archive([*init_entries(), *entries])
 
 
 def init_entries() -> list[cpio.Entry]:

@@ -118,6 +118,12 @@ def first_bytes(served: Served | None) -> bytes:
     return part if isinstance(part, bytes) else part.path.read_bytes()
 
 
+@pytest.mark.parametrize("name", ["initrd.img", "installer.img"])
+def test_raises_the_dhcp_timeout_without_a_live_system(house: World, name: str) -> None:
+    _, operation = house.armed(1, house.image("pve-9"))
+    assert b"timeout 120;" in house.find(operation, name).file.parts[-1]
+
+
 def test_serves_the_four_files_of_the_image(house: World) -> None:
     """They belong to the host and operation, and the mode file has the operation's token."""
     house.image("pve-8")

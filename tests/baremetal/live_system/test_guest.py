@@ -26,7 +26,7 @@ from provd.baremetal.images.files import ImageFiles
 from provd.baremetal.images.installer_files import INITRD, ISO, KERNEL
 from provd.baremetal.images.iso import PLACEHOLDER, inspect
 from provd.baremetal.images.iso9660 import Volume
-from provd.baremetal.images.live_file import live_file, with_relay
+from provd.baremetal.images.live_file import live_file, with_dhcp_timeout, with_relay
 from provd.baremetal.installer.log import parse_log
 from provd.baremetal.installer.reports import parse_live_info
 from provd.baremetal.live_system.settings import settings_archive
@@ -253,6 +253,18 @@ async def test_the_relay_outlives_the_initrd_and_sigterm(image: Path, tmp_path: 
     reports = {path: text for path, _, text in web.reports}
     assert reports["/installer-disks"] == '{"network_entries": [], "disks": {}}\n'
     assert parse_log(reports["/installer-log"]).error == "no reply from /?token=[removed]"
+
+
+async def test_the_installer_gets_the_longer_dhcp_timeout_without_the_relay(image, tmp_path):
+    stage = b"#!/bin/sh\necho process $$ has $(cat /etc/dhcp/dhclient.conf)\npoweroff -f\n"
+    entries = [
+        *(cpio.link(f"bin/{name}", "busybox") for name in ("sh", "mkdir", "mount")),
+        cpio.file("init", SWITCHING_INIT, 0o755),
+        cpio.file("stage", stage, 0o755),
+    ]
+    initrd = CompositeFile(((image / INITRD).read_bytes(), gzip.compress(cpio.archive(entries))), "")
+    console = await boot(image, tmp_path, with_dhcp_timeout(initrd))
+    assert "process 1 has timeout 10; timeout 120; retry 10;" in console
 
 
 WRITING_INSTALLER = b"""\
