@@ -49,7 +49,8 @@ pxe:
   #  x64: ipxe.efi
 
 proxmox:
-  # A node of the cluster that new hosts join. Remove this key and the next one to install standalone hosts.
+  # A node of the cluster that new hosts join. Without this key and the next one, provd uses the cluster that you
+  # have connected or created with it. Without any cluster, hosts stay standalone.
   # `provd cluster connect` asks for its root password once. You then need none of the cluster files below.
   existing_node: 192.168.1.10
   # SHA-256 of that node's API certificate. On the node:
@@ -61,7 +62,7 @@ proxmox:
   #api_port: 8006
   # A web directory with the ISOs and their SHA256SUMS. Default: the one of Proxmox.
   #iso_mirror: ""
-  # Put a node into HA maintenance before a rebuild, so that HA migrates its guests first.
+  # Migrate a node's guests, with or without HA, before a rebuild that does not make this choice.
   #drain: false
   # Let the accounts of the cluster sign in to provd. Its root@pam is an administrator.
   #sign_in: true

@@ -24,7 +24,8 @@ server_types:
     # The keys below are optional and override those in provisioning.yaml.
     filesystem: zfs
     raid: raid1
-    # The installer's options for the file system: lvm (ext4 and xfs), zfs or btrfs. See deploy/docs/configuration.md.
+    # The installer's options for the file system: lvm (ext4 and xfs), zfs or btrfs.
+    # See deploy/docs/configuration.md#keys-of-a-server-type.
     zfs: {ashift: 12, compress: lz4}
     lvm: {}
     btrfs: {}

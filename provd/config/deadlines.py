@@ -20,14 +20,17 @@ class Deadlines:
     """
 
     pxe_ready: Duration = 30 * 60.0
-    """The operator may have to power on the machine."""
+    """The time until the machine boots by PXE. Someone may have to switch it on."""
     pxe_booted: Duration = 15 * 60.0
-    """The machine downloads and unpacks the installer."""
+    """The time to download and start the installer."""
     installing: Duration = 45 * 60.0
+    """The time from the answer file to the installer's report."""
     installed: Duration = 20 * 60.0
+    """The time until the new system has booted and contacts provd."""
     first_boot: Duration = 45 * 60.0
-    """Packages of the profile are installed."""
+    """The time to set up the new system, including the packages of its profile."""
     joining: Duration = 15 * 60.0
+    """The time to join the cluster."""
 
     def of(self, state: State) -> float:
         """Return the seconds that a host may stay in `state`.

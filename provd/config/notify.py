@@ -17,14 +17,17 @@ class NotifyTarget:
     """Someone who is notified: people by an apprise URL, or a program by a signed webhook."""
 
     url: Secret | None = None
-    """An apprise URL. It contains secrets."""
+    """An apprise URL, like `ntfys://ntfy.sh/TOPIC`. It contains secrets."""
     url_file: Path | None = None
+    """A file that has the URL instead."""
     webhook: Annotated[Secret, webhook_url] | None = None
-    """The URL for a program. It may contain a token."""
+    """The URL of a program that gets JSON, instead of `url`. It may contain a token."""
     secret: Secret | None = None
     """The key that signs requests to `webhook`."""
     secret_file: Path | None = None
+    """A file that has this key instead."""
     events: tuple[Topic, ...] = tuple(Topic)
+    """The topics that the target gets. Not set: all."""
 
     def validation_errors(self) -> Iterator[Problem]:
         """Yield the key and reason for options that conflict: a webhook with a URL, or a secret without a
@@ -49,4 +52,4 @@ class HeartbeatSection:
     """The section `heartbeat`: a URL by which an outside monitor sees that provd works."""
 
     url: Annotated[Secret, webhook_url] | None = None
-    """provd calls it while it can work. It contains a token."""
+    """The URL of a monitor like Healthchecks, which provd calls every five minutes while it can work."""

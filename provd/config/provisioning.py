@@ -63,11 +63,17 @@ class ServerSection:
     """The section `server`: where provd listens, and under which names it is reached."""
 
     public_url: PublicUrl
+    """The URL at which machines reach provd, like `http://192.168.1.100:8080`. Not set: provd uses its own
+    address.
+    """
     listen: ListenAddress = "0.0.0.0:8080"
+    """The address and port of the dashboard and the API. IPv6 needs brackets: `[::]:8080`."""
     auth: Annotated[bool, on_or_off] = True
+    """Require a sign-in or a token. If it is off, anyone who reaches the port can erase every host."""
     allowed_hosts: tuple[Annotated[str, host_header], ...] = ()
+    """Other names under which browsers may open provd, with or without a port."""
     image_listen: ListenAddress = "0.0.0.0:8081"
-    """Where kernel, initrd and ISO are served, on a listener of its own."""
+    """The address and port from which machines download kernel, initrd and ISO."""
     image_url: WebUrl = ""
     """How machines reach `image_listen`. Empty: by `public_url`'s host, in plain HTTP."""
 
@@ -101,15 +107,19 @@ class HttpsSection:
     """HTTPS for browsers and programs. `server.listen` accepts both HTTP, for machines, and HTTPS."""
 
     enabled: Annotated[bool, on_or_off] = True
+    """Serve HTTPS for browsers and programs. Machines use HTTP on the same port."""
     listen: ListenAddress | None = None
-    """Another address and port, for example 443."""
+    """An additional address and port for HTTPS, like `0.0.0.0:443`."""
     url: PublicUrl = ""
-    """Where people reach provd. Empty: they use `server.public_url`, without HTTPS."""
+    """The URL for browsers. Empty: HTTPS at the host of `server.public_url`. Without `https.listen`, they use
+    that URL as it is if it is on loopback or its port is forwarded.
+    """
     certificate_file: Path | None = None
-    """The operator's certificate chain. None: provd creates a certificate."""
+    """Your own certificate chain in PEM format. None: provd creates a certificate."""
     key_file: Path | None = None
+    """The private key in PEM format. Required with `certificate_file`."""
     trusted_proxies: tuple[Annotated[IPAddress, machine_address], ...] = ()
-    """Reverse proxies that report the client's address and scheme."""
+    """The addresses of reverse proxies that report the client's address and scheme. They need `url`."""
 
     @property
     def own_certificate(self) -> bool:
@@ -147,9 +157,17 @@ class PxeSection:
     """The section `pxe`: whether and on which network provd answers PXE boot requests."""
 
     enabled: bool = True
+    """Answer PXE boot requests with proxy DHCP and TFTP. It stays off until you set `interface` and `subnet`,
+    or confirm the network in the dashboard.
+    """
     interface: Annotated[str, interface_name] | None = None
+    """The interface of provd's machine in the LAN of the hosts. Required for PXE boot."""
     subnet: Subnet | None = None
+    """The IPv4 subnet of that LAN, like `192.168.1.0/24`. Required for PXE boot."""
     unknown: Unknown = Unknown.LOG
+    """What provd does with an unregistered machine. `log` lists it as discovered. `menu` also shows a menu on
+    its screen, and learns its model.
+    """
     loader_dir: Path = Path("/usr/lib/ipxe")
     """The directory of the iPXE builds, as installed by Debian's package `ipxe`."""
     loaders: Mapping[Architecture, Annotated[str, parse_file_name]] = MappingProxyType({})
@@ -174,11 +192,13 @@ class ProxmoxSection:
     """The section `proxmox`: the cluster, how its nodes are treated, and where installers come from."""
 
     existing_node: Annotated[IPAddress, machine_address] | None = None
-    """The address of a node of the cluster. None: there is no cluster, and hosts stay standalone."""
+    """The address of a node of the cluster. None: provd uses the cluster that you have connected or created
+    with it. Without any cluster, hosts stay standalone.
+    """
     join_fingerprint: Annotated[str, fingerprint] = ""
-    """SHA-256 of the API certificate: 32 upper-case pairs with colons."""
+    """The SHA-256 fingerprint of that node's API certificate. Required with `existing_node`."""
     drain: bool = False
-    """Put a node into HA maintenance before its rebuild, unless the rebuild sets it."""
+    """Migrate a node's guests, with or without HA, before a rebuild that does not make this choice."""
     sign_in: bool = True
     """The accounts of the cluster can sign in to provd."""
     snapshots: bool = True
@@ -192,6 +212,7 @@ class ProxmoxSection:
     installer_url: WebUrl = ""
     """Another web server that has vmlinuz, initrd.img and proxmox.iso. Empty: provd's own images."""
     api_port: Port = 8006
+    """The port of the Proxmox VE API on the nodes."""
     iso_mirror: WebUrl = ""
     """A web directory with the ISOs and their SHA256SUMS. Empty: the one of Proxmox."""
 
@@ -208,14 +229,24 @@ class CredentialsSection:
     """The section `credentials`: root's access to new hosts, and the files with provd's secrets."""
 
     root_password_hash: Annotated[Secret, install_plan.parse_root_password_hash] | None = None
-    """The hash of the root password of new hosts. None: rebuilds are blocked."""
+    """The root password of new hosts, hashed as by `mkpasswd -m yescrypt`. Rebuilds are blocked without one.
+    """
     cluster_password_file: Path | None = None
+    """A file with the cluster's root password, for joins. None: the systemd credential `cluster-password`.
+    After `provd cluster connect`, you need none of the three cluster files.
+    """
     cluster_token_file: Path | None = None
-    """A read-only API token, USER@REALM!ID=SECRET, with Sys.Audit and VM.Audit on /."""
+    """A file with an API token, `USER@REALM!ID=SECRET`, that has Sys.Audit and VM.Audit on `/`. None: the
+    systemd credential `cluster-token`.
+    """
     cluster_ssh_key_file: Path | None = None
-    """provd's own ed25519 key, which is in the cluster's authorized_keys of root."""
+    """A file with a private ed25519 key that the nodes accept for root. None: the systemd credential
+    `cluster-ssh-key`.
+    """
     infrastructure_token_file: Path | None = None
+    """A file with the inventory service's token. None: the systemd credential `infrastructure-token`."""
     root_ssh_keys: tuple[Annotated[str, parse_ssh_public_key], ...] = ()
+    """Public SSH keys for root on new hosts. A join removes them, so use `profile.ssh_keys` for nodes."""
 
 
 @frozen(kw_only=True)
@@ -225,6 +256,7 @@ class InfrastructureSection:
     base_url: WebUrl = ""
     """The URL of the inventory service. Empty: there is none."""
     server_type_map: Mapping[str, Annotated[str, inventory_id]] = MappingProxyType({})
+    """The inventory's ID for each server type. Hosts of other types are not registered there."""
 
 
 @frozen(kw_only=True)
@@ -232,12 +264,19 @@ class InstallSection:
     """Defaults for hosts and server types that do not set these."""
 
     domain: Domain = "home.arpa"
+    """The DNS domain after the host name."""
     country: Country = "us"
+    """The country code for the installer, in two letters."""
     keyboard: Keyboard = "en-us"
+    """The keyboard layout of the console, like `de`."""
     timezone: Timezone = "UTC"
+    """The time zone, like `Europe/Vienna`."""
     mailto: Mailto = "root@localhost"
+    """The address that gets root's mail."""
     filesystem: Filesystem = "ext4"
+    """The file system of the system disk: `ext4`, `xfs`, `zfs` or `btrfs`."""
     raid: Raid | None = None
+    """The RAID level for zfs and btrfs: `raid0`, `raid1` or `raid10`; for zfs also `raidz-1` to `raidz-3`."""
 
 
 @define(kw_only=True)
@@ -248,7 +287,9 @@ class SshSection:
     """
 
     user: Annotated[str, user_name] = "root"
+    """The user as whom provd logs in to nodes. A new system has only root."""
     port: Port = 22
+    """The SSH port of the nodes."""
 
 
 @frozen(kw_only=True)
@@ -256,7 +297,9 @@ class PathsSection:
     """The section `paths`. Relative paths in the file are relative to the file; here they are resolved."""
 
     state_dir: Path = Path("/var/lib/provd")
+    """The directory for the database and the images. systemd's `StateDirectory=` replaces the default."""
     server_types: Path = Path("server-types.yaml")
+    """The file with the server types."""
 
     @property
     def images_dir(self) -> Path:
@@ -297,11 +340,15 @@ class Config:
     infrastructure: InfrastructureSection = field(factory=InfrastructureSection)
     install: InstallSection = field(factory=InstallSection)
     notify: Mapping[Annotated[str, target_name], NotifyTarget] = MappingProxyType({})
+    """The targets of notifications, each under a name of your choice."""
     heartbeat: HeartbeatSection = field(factory=HeartbeatSection)
     ssh: SshSection = field(factory=SshSection)
     paths: PathsSection = field(factory=PathsSection)
     deadlines: Deadlines = field(factory=Deadlines)
     identity: NewMachines = NewMachines.CONFIRM
+    """With `confirm`, an unknown machine joins the cluster only after you have confirmed it or registered its
+    serial number. Otherwise it joins at once, which is only safe in a closed lab.
+    """
     source: Annotated[Path, NOT_A_KEY] = Path()
     certificate_fingerprint: Annotated[str, NOT_A_KEY] = ""
     """SHA-256 of the certificate at `server.listen`, which the daemon sets. Empty: no HTTPS."""

@@ -69,11 +69,17 @@ class ServerType:
     key: Annotated[str, NOT_A_KEY] = ""
     """Its name in the API: the key that its settings have in the file."""
     display_name: Prose
+    """The name of the type in the dashboard."""
     boot_disk: Disk
+    """The disk to erase and install on: a name like `/dev/nvme0n1`, a serial number, a link in
+    `/dev/disk/by-id`, or a rule like `smallest nvme`.
+    """
     management_nic: Annotated[str, install_plan.parse_nic_name] | None = None
     """Optional. Default: the NIC that has the node's static address now, or else the one that boots."""
     gpu: bool = False
+    """Turn on IOMMU and vfio at the installation, for GPU passthrough."""
     hostname_prefix: Annotated[str, parse_hostname_prefix]
+    """The start of default host names: `pve-` gives pve-1, pve-2 and so on."""
 
     product: Product = Product.PVE
     """What rebuilds install, unless the host has its own."""
@@ -82,20 +88,27 @@ class ServerType:
     disks: tuple[Disk, ...] = ()
     """All disks of a RAID, including the boot disk. Empty: only the boot disk."""
     filesystem: Filesystem | None = None
+    """Overrides `install.filesystem`."""
     raid: Raid | None = None
+    """Overrides `install.raid`."""
     lvm: LvmOptions = DEFAULT_LVM
     """Sizes for ext4 and xfs."""
     zfs: ZfsOptions = DEFAULT_ZFS
     btrfs: BtrfsOptions = DEFAULT_BTRFS
     timezone: Timezone | None = None
+    """Overrides `install.timezone`."""
     keyboard: Keyboard | None = None
+    """Overrides `install.keyboard`."""
     country: Country | None = None
+    """Overrides `install.country`."""
     mailto: Mailto | None = None
+    """Overrides `install.mailto`."""
     domain: Domain | None = None
+    """Overrides `install.domain`."""
     deadlines: DeadlineOverrides = MappingProxyType({})
-    """Seconds, for the states whose deadline differs from provisioning.yaml's."""
+    """The deadlines that differ from those in provisioning.yaml, like `{installing: 90m}`."""
     addresses: AddressPool | None = None
-    """Each new host gets one of them. None: the installer keeps the host's DHCP lease."""
+    """A range of static addresses for new hosts. None: the installer keeps the host's DHCP lease."""
     profile: Profile = NO_PROFILE
     """What provd sets up after the installation."""
     power: tuple[PowerDriver, ...] = ()

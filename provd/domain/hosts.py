@@ -133,8 +133,11 @@ class StaticAddress:
     """The host's permanent address. Without one, the installer keeps its DHCP lease as a static address."""
 
     cidr: IPInterface
+    """The address with its prefix length, like `192.168.1.21/24`."""
     gateway: IPAddress
+    """The address of the default gateway."""
     dns: IPAddress
+    """The address of the DNS server."""
 
 
 @frozen(kw_only=True)
@@ -144,8 +147,11 @@ class AddressPool:
     first: IPInterface
     """The first address, with the prefix length, like `192.168.1.51/24`."""
     last: IPAddress
+    """The last address, in the same network."""
     gateway: IPAddress
+    """The default gateway of these hosts."""
     dns: IPAddress
+    """The DNS server of these hosts."""
 
     def validation_errors(self) -> Iterator[Problem]:
         """Yield a problem if `last` is before `first`, or outside its network."""
@@ -195,21 +201,37 @@ class HostOptions:
     """Options of one host. None: the value of its server type, then the default."""
 
     address: StaticAddress | None = None
+    """The static address of the host."""
     filesystem: str | None = None
+    """Overrides `filesystem` of its server type."""
     raid: str | None = None
+    """Overrides `raid` of its server type."""
     disks: tuple[str, ...] | None = None
+    """The disks to erase and install on, instead of `boot_disk` and `disks` of its server type."""
     timezone: str | None = None
+    """Overrides `timezone` of its server type."""
     keyboard: str | None = None
+    """Overrides `keyboard` of its server type."""
     country: str | None = None
+    """Overrides `country` of its server type."""
     mailto: str | None = None
+    """Overrides `mailto` of its server type."""
     domain: str | None = None
+    """Overrides `domain` of its server type."""
     discovery: Discovery | None = None
+    """How its firmware learns the boot file: in the DHCP offer (the default), on port 4011, or not from
+    provd.
+    """
     local_boot: LocalBoot | None = None
+    """How iPXE starts the disk on UEFI. By default it exits to the firmware. Use `sanboot` if the firmware
+    then stops in its menu.
+    """
     loader: str | None = None
     """The file name of another iPXE build, like ipxe.efi if snponly.efi fails."""
     product: Product | None = None
     """What a rebuild installs."""
     cluster: Membership | None = None
+    """Whether it joins the cluster, which is the default. With `none`, it stays standalone."""
     links: tuple[IPAddress, ...] | None = None
     """Its addresses for the second and further corosync links, in order."""
     nodeid: int | None = None

@@ -102,9 +102,9 @@ class Settings:
 
     driver: str
     password: Secret | None = field(default=None, eq=False)
-    """Only for hosts. It is stored encrypted, and never shown."""
+    """The device's password or token, which is stored encrypted. Not possible in server-types.yaml."""
     password_file: Path | None = None
-    """Only in server-types.yaml."""
+    """A file that has the password. Only possible in server-types.yaml."""
 
     @property
     def name(self) -> str:
@@ -141,7 +141,9 @@ class Redfish(Settings):
 
     driver: Literal["redfish"] = "redfish"
     url: Url
+    """The URL of the BMC, like `https://{hostname}-bmc.home.arpa`."""
     username: Username
+    """The account on the BMC."""
     system: str | None = None
     """Id, name or UUID of the machine, if the BMC has several."""
     bios: bool = False
@@ -162,10 +164,13 @@ class Ipmi(Settings):
 
     driver: Literal["ipmi"] = "ipmi"
     address: Address
+    """The name or address of the BMC."""
     port: int = 623
+    """The UDP port of the BMC."""
     username: Username
+    """The account on the BMC."""
     cipher_suite: int | None = None
-    """Default: the best one that the BMC lists. Some need 3."""
+    """The number of the cipher suite. Default: the best one that the BMC lists. Some need 3."""
     bios: bool = False
     """The machine boots in BIOS mode, not with UEFI."""
 
@@ -182,6 +187,7 @@ class Amt(Settings):
     url: Url
     """`https://ADDRESS:16993`, or `http://ADDRESS:16992` without TLS."""
     username: Username = "admin"
+    """The account in AMT."""
 
     @property
     def name(self) -> str:
@@ -198,8 +204,11 @@ class Fence(Settings):
 
     driver: Literal["fence"] = "fence"
     agent: Agent
+    """The fence agent, like `fence_apc_snmp`."""
     address: Address | None = None
+    """The name or address of the device."""
     username: Username | None = None
+    """The account on the device."""
     plug: Plug | None = None
     """The machine's outlet."""
     options: tuple[FenceOption, ...] = ()
@@ -218,21 +227,25 @@ class HttpCalls(Settings):
 
     driver: Literal["http"] = "http"
     on: Url
+    """The URL that switches the machine on."""
     off: Url | None = None
+    """The URL that switches it off."""
     reset: Url | None = None
-    """Default: off, a pause, then on."""
+    """The URL that resets it. Default: off, a pause, then on."""
     network_boot: Url | None = None
+    """The URL that makes its next boot a PXE boot."""
     state: Url | None = None
+    """The URL that reports whether it is on."""
     is_on: str | None = None
     """The response to `state` contains this text if the machine is on."""
     is_off: str | None = None
     """It contains this text if the machine is off. Default: every other response means off."""
     method: Literal["GET", "POST", "PUT"] = "GET"
-    """Of all requests except `state`, which is a GET request."""
+    """The method of all requests except `state`, which is a GET request."""
     body: str | None = None
-    """JSON."""
+    """The JSON body of these requests."""
     username: Username | None = None
-    """With one, the password is sent as such; without, as a bearer token."""
+    """The user for Basic or Digest authentication. None: the password is sent as a bearer token."""
 
     @property
     def name(self) -> str:
@@ -254,12 +267,15 @@ class Commands(Settings):
 
     driver: Literal["command"] = "command"
     on: tuple[str, ...]
+    """The command that switches the machine on, as a list that begins with an absolute path."""
     off: tuple[str, ...] | None = None
+    """The command that switches it off."""
     reset: tuple[str, ...] | None = None
-    """Default: off, a pause, then on."""
+    """The command that resets it. Default: off, a pause, then on."""
     network_boot: tuple[str, ...] | None = None
+    """The command that makes its next boot a PXE boot."""
     state: tuple[str, ...] | None = None
-    """Prints `on` or `off`."""
+    """The command that prints `on` or `off`."""
 
     @property
     def name(self) -> str:

@@ -43,10 +43,15 @@ SystemSize = Annotated[float, _system_size]
 @frozen(kw_only=True)
 class LvmOptions:
     hdsize: SystemSize | None = None
+    """How many GiB of the disk to use, with ext4 or xfs. The rest stays unpartitioned."""
     swapsize: Size | None = None
+    """The size of the swap volume in GiB, at most half of `hdsize`."""
     maxroot: SystemSize | None = None
+    """The largest size of the root volume in GiB."""
     maxvz: Size | None = None
+    """The largest size of the data volume for guests in GiB. 0: there is none."""
     minfree: Size | None = None
+    """How many GiB stay free in the volume group."""
 
     def validation_errors(self) -> Iterator[Problem]:
         """Yield a problem if the swap is larger than half of `hdsize`."""
@@ -57,18 +62,25 @@ class LvmOptions:
 @frozen(kw_only=True)
 class ZfsOptions:
     hdsize: SystemSize | None = None
+    """How many GiB of each disk to use."""
     ashift: Annotated[int, _between(9, 16)] | None = None
+    """The pool's sector size as a power of two, from 9 to 16. 12 means 4 KiB."""
     arc_max: Annotated[int, _between(64, 1 << 30)] | None = None
-    """In MiB."""
+    """The most memory for the cache of ZFS in MiB, at least 64."""
     checksum: Literal["on", "fletcher4", "sha256"] | None = None
+    """The checksum algorithm of the pool."""
     compress: Literal["on", "off", "lzjb", "lz4", "zle", "gzip", "zstd"] | None = None
+    """The compression of the pool."""
     copies: Annotated[int, _between(1, 3)] | None = None
+    """How many copies of each block ZFS stores, from 1 to 3."""
 
 
 @frozen(kw_only=True)
 class BtrfsOptions:
     hdsize: SystemSize | None = None
+    """How many GiB of each disk to use."""
     compress: Literal["on", "off", "zlib", "lzo", "zstd"] | None = None
+    """The compression of the file system."""
 
 
 DiskOptions = LvmOptions | ZfsOptions | BtrfsOptions

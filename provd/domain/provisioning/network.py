@@ -75,19 +75,29 @@ Name = Annotated[str, parse_name]
 @frozen(kw_only=True)
 class Interface:
     name: Name
+    """A name like `eno1`, `bond0`, `vmbr0` or, for a VLAN, `vmbr0.40`."""
     address: Annotated[Address, parse_address] | None = None
-    """A network like 10.0.40.0/24 stands for the host's address there: see `address_in`."""
+    """`management`, an address with its prefix length, or a network like `10.0.40.0/24`, in which the host
+    gets the host number of its management address.
+    """
     mtu: Annotated[int, parse_mtu] | None = None
-    """Also for the interfaces below it that have no address."""
+    """The MTU, also for the interfaces below it that have no address."""
     corosync_link: bool = False
     """Whether its address is the one for the next corosync link."""
     bridge_ports: tuple[Name, ...] | None = None
+    """The interfaces in the bridge. Required for a bridge."""
     bridge_vlan_aware: bool = False
+    """Whether the bridge handles VLAN tags."""
     bridge_vids: Annotated[str, parse_vids] | None = None
+    """The VLANs that such a bridge carries. None: `2-4094`."""
     bond_slaves: tuple[Name, ...] | None = None
+    """The interfaces in the bond. Required for a bond."""
     bond_mode: BondMode | None = None
+    """How the bond uses them. Required for a bond."""
     bond_primary: Name | None = None
+    """The interface that the bond prefers."""
     bond_xmit_hash_policy: HashPolicy | None = None
+    """The headers by which the bond distributes traffic."""
 
     @property
     def members(self) -> tuple[str, ...]:

@@ -77,13 +77,17 @@ class Storage:
     """A storage of Proxmox VE on what exists on the host. provd never creates a pool or file system."""
 
     id: ConfigId
+    """The name of the storage in Proxmox VE."""
     content: tuple[Content, ...]
+    """A list of what it may hold."""
     pool: Dataset | None = None
-    """A ZFS pool or dataset."""
+    """An existing ZFS pool or dataset."""
     path: Annotated[str, parse_path] | None = None
+    """An existing directory on the host."""
     vgname: ConfigId | None = None
+    """An existing LVM volume group."""
     thinpool: ConfigId | None = None
-    """In the volume group. None: LVM volumes of full size."""
+    """A thin pool in that volume group. None: LVM volumes of full size."""
 
     @property
     def type(self) -> str:
@@ -105,8 +109,9 @@ class Acme:
     """Of the cluster: *Datacenter → ACME*."""
 
     account: ConfigId = "default"
+    """An ACME account that the cluster has."""
     plugin: ConfigId | None = None
-    """For the DNS challenge. None: the certificate authority connects to the host on port 80."""
+    """The cluster's plugin for the DNS challenge. None: the authority connects to the host on port 80."""
 
 
 class Repositories(StrEnum):
@@ -121,18 +126,25 @@ class Profile:
     """None: provd leaves the setting as the installer made it."""
 
     network: tuple[Interface, ...] | None = None
+    """A list of all interfaces. It replaces `/etc/network/interfaces`."""
     repositories: Repositories | None = None
+    """The package repositories of Proxmox VE and Ceph."""
     subscription_key: Annotated[str, parse_subscription_key] | None = None
+    """The key of a Proxmox VE subscription, for the enterprise repositories."""
     packages: tuple[Package, ...] | None = None
+    """Additional Debian packages to install."""
     microcode: bool | None = None
     """Install updates for the processor."""
     kernel_arguments: tuple[KernelArgument, ...] | None = None
+    """Additional arguments for the kernel of the installed system."""
     ntp: tuple[TimeServer, ...] | None = None
     """Time servers, in place of Debian's."""
     dns: tuple[IPv4Address | IPv6Address, ...] | None = None
+    """The addresses of up to three DNS servers."""
     pci_passthrough: tuple[PciId, ...] | None = None
-    """Devices that guests use, not the host."""
+    """Devices that guests use instead of the host, like `[10de:2684]`. The type needs `gpu: true`."""
     storage: tuple[Storage, ...] | None = None
+    """A list of storages to define in Proxmox VE. Each needs one of `pool`, `path` and `vgname`."""
     acme: Acme | None = None
     """Where the host gets the certificate for its name."""
     ssh_keys: tuple[Annotated[str, parse_ssh_public_key], ...] | None = None
