@@ -37,7 +37,10 @@ def create_root_key(machine: Machine) -> None:
         )
     if not (ssh / "config").exists():
         replace_file(
-            ssh / "config", b"Ciphers aes128-ctr,aes192-ctr,aes256-ctr,aes128-gcm@openssh.com\n", 0o640
+            ssh / "config",
+            b"Ciphers aes128-ctr,aes192-ctr,aes256-ctr,aes128-gcm@openssh.com,aes256-gcm@openssh.com,"
+            b"chacha20-poly1305@openssh.com\n",
+            0o640,
         )
 
 

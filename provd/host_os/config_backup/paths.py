@@ -109,6 +109,7 @@ SAVED = re.compile(
 
 ALWAYS_READ = re.compile(
     r"etc/apt/.*|etc/resolv\..*|etc/lvm/lvm\.conf|(etc|usr(/local)?/lib)/systemd/system/.*"
+    r"|root/\.ssh/config"
 )
 """The additions that are always read, because their content decides what is restored."""
 
@@ -118,6 +119,13 @@ _LVM_FILTER = re.compile(
     r"(\s*(# )?global_filter=\[(\"r\|/dev/(zd|rbd|nbd)\.\*\|\",?)+\]\n)+\s*\}\n"
 )
 """The section that pve-manager adds to /etc/lvm/lvm.conf on every node."""
+
+_ROOT_SSH_CONFIG = "root/.ssh/config"
+_PROXMOX_CIPHERS = (
+    "Ciphers aes128-ctr,aes192-ctr,aes256-ctr,aes128-gcm@openssh.com,aes256-gcm@openssh.com,"
+    "chacha20-poly1305@openssh.com\n"
+)
+"""What every node writes into that file if it is missing (`setup_rootsshconfig` in pve-cluster)."""
 
 _NOT_OWN = re.compile(
     r"(provd|proc|sys|dev|run|tmp|s?bin|lib\w*|usr(?!/local/)|var/(log|run)|etc/pve)(/|$)|$"
@@ -197,6 +205,8 @@ def topics(system: Settings) -> Mapping[str, Topic]:
     plain = encode(_LVM_FILTER.sub("", system.read(LVM)))
     if md5(plain, usedforsecurity=False).hexdigest() == system.defaults.get(LVM) and LVM in by_path:
         by_path[LVM] = Topic.INSTALLATION
+    if (ssh_config := system.files.get(_ROOT_SSH_CONFIG)) and ssh_config.text == _PROXMOX_CIPHERS:
+        by_path[_ROOT_SSH_CONFIG] = Topic.INSTALLATION
     return by_path | dict.fromkeys(interfaces.files(system), Topic.INTERFACES)
 
 
