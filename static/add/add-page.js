@@ -79,8 +79,8 @@ wireForm("register-form", async (fields) => {
     const value = fields[`options.address.${name}`];
     if (value) fixed[name] = value;
   }
-  const { mac, server_type: type, hostname, serial, "options.product": product } = fields;
-  const wanted = { mac, server_type: type, hostname, serial, options: { product: product || null } };
+  const { mac, server_type: type, hostname, serial, "options.product": product, "options.cluster": cluster } = fields;
+  const wanted = { mac, server_type: type, hostname, serial, options: { product: product || null, cluster } };
   if (Object.keys(fixed).length) wanted.options.address = fixed;
   const host = await post("/api/hosts", wanted);
   byId("register-dialog").close();

@@ -2,7 +2,7 @@
 
 import click
 
-from provd.cli.client import Client, Json
+from provd.cli.client import Client, Json, chosen_fields
 from provd.cli.errors import Failed
 from provd.cli.operations import cancel_operation, finish, idle_host
 from provd.cli.output import (
@@ -171,6 +171,11 @@ def hardware(client: Client, host: str, output: str) -> None:
     help="What rebuilds install. Default: that of its type.",
 )
 @click.option("--serial", metavar="NUMBER", help="Serial number on the machine's label, which identifies it.")
+@click.option(
+    "--cluster",
+    type=click.Choice(["join", "none"]),
+    help="With none, it stays standalone and gets no vote. Default: it joins your cluster.",
+)
 @output_option
 @click.pass_obj
 def add(
@@ -180,6 +185,7 @@ def add(
     name: str | None,
     product: str | None,
     serial: str | None,
+    cluster: str | None,
     output: str,
 ) -> None:
     """Register a machine by MAC address, without booting it.
@@ -188,8 +194,7 @@ def add(
     """
     server_type = server_type or only_server_type(client)
     body: Json = {"mac": mac, "server_type": server_type, "hostname": name, "serial": serial}
-    if product:
-        body["options"] = {"product": product}
+    body["options"] = chosen_fields({"product": product, "cluster": cluster})
     added = client.post("/api/hosts", {key: value for key, value in body.items() if value})
     if output == "json":
         print_json(added)
