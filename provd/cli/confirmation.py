@@ -69,7 +69,7 @@ def _with_hostnames(text: str, hosts: Sequence[str], total: int) -> str:
 
 
 def losses(reports: Sequence[Json]) -> dict[str, list[str]]:
-    """Return what an operation interrupts, changes, archives and loses, as sections for `print_summary`."""
+    """Return what an operation migrates, interrupts, changes, archives and loses, for `print_summary`."""
 
     def lines(key: str) -> list[str]:
         """Return the entries of one list of all restore previews, each once, with the hosts that it applies
@@ -92,7 +92,9 @@ def losses(reports: Sequence[Json]) -> dict[str, list[str]]:
         if report.get("back_up_guests")
         for name in guests_of(report, "sitting_out")
     ]
+    migrating = [name for report in reports if report.get("drain") for name in guests_of(report, "migrating")]
     return {
+        "Migrated": [", ".join(migrating)] if migrating else [],
         "Interrupted": [", ".join([*restarts, *off])] if restarts or off else [],
         "Changes": lines("changes"),
         "Kept 30 days": lines("archived"),

@@ -140,6 +140,13 @@ def confirm(question: str, yes: bool, *, name: str | None = None) -> None:
         raise click.Abort
 
 
+def confirm_plan(plan: str, yes: bool) -> None:
+    """Ask whether to go on with `plan`. With `yes` it is printed, so that the output still has it."""
+    if yes:
+        click.echo(plan, err=True)
+    confirm(f"{plan} Continue?", yes)
+
+
 # --- results --------------------------------------------------------------------------------------
 
 

@@ -49,7 +49,7 @@ def kind_of(operation: Json) -> str:
     """Return the kind of an operation as people read it, such as `rebuild`."""
     from provd.domain.operations import kind_words  # Most commands start faster without it.
 
-    return kind_words(operation["kind"])
+    return str(operation.get("noun") or kind_words(operation["kind"]))
 
 
 def title_of(operation: Json) -> str:

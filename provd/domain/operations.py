@@ -294,6 +294,7 @@ class OperationOptions:
     restore: Restore = Restore.ESSENTIALS
     test_minutes: int = 0
     """How long the machine tests its memory before anything is erased. 0 means no hardware test."""
+    is_first_installation: bool = False
 
     def steps_to_finish(self, unfinished: frozenset[str]) -> frozenset[str]:
         """Return those of a host's unfinished steps that this operation may take up."""
@@ -372,11 +373,13 @@ class Operation:
     """Why it waits until an operator resumes or cancels it. Empty: it does not."""
     test_minutes: int = 0
     """The length of the memory test. 0: no hardware test."""
+    is_first_installation: bool = False
+    """It is of the kind `rebuild`, but provd knew no earlier system of the host."""
 
     @property
     def noun(self) -> str:
         """The kind of the operation as people read it, like `removal`."""
-        return kind_words(self.kind)
+        return "installation" if self.is_first_installation else kind_words(self.kind)
 
     @property
     def active(self) -> bool:

@@ -64,7 +64,12 @@ class Definition:
     def plan(self, situation: Situation) -> list[StepRow]:
         """Return a row for every step in order, marked as planned if the step applies in this situation."""
         return [
-            StepRow(name=step.name, title=step.title, phase=phase.key, planned=step.when(situation))
+            StepRow(
+                name=step.name,
+                title=step.other_title(situation) or step.title,
+                phase=phase.key,
+                planned=step.when(situation),
+            )
             for phase in self.phases
             for step in phase.steps
         ]

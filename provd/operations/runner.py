@@ -145,9 +145,15 @@ class Operations:
         def begin(change: Change) -> Operation:
             """Create the operation in the database, and let the workflow save what it needs."""
             host = host_of(change)
-            test_minutes = options.test_minutes if options else 0
+            chosen = options or OperationOptions()
             operation = operations.open_(
-                change.db, host, kind, started_by, change.at, test_minutes=test_minutes
+                change.db,
+                host,
+                kind,
+                started_by,
+                change.at,
+                test_minutes=chosen.test_minutes,
+                is_first_installation=chosen.is_first_installation,
             )
             self._workflow.on_start(change, host, operation, options)
             return operation

@@ -206,10 +206,12 @@ class Sequencer:
         """Read the facts about the host that decide which steps an operation needs."""
         unfinished = unfinished_steps.steps(db, host.id)
         installation = steps.last_planned(db, host.id, *self.registry.installing_steps)
+        pinned = config_backup.pinned(db, host.id)
         return Situation(
             options=options,
             joins=self.services.access.joins(host, db),
-            pinned=config_backup.pinned(db, host.id) is not None,
+            pinned=pinned is not None,
+            continues_revival=pinned is not None and pinned.facts.revival is not None,
             unfinished=options.steps_to_finish(unfinished),
             done=steps.done_since(db, host.id, *self.registry.installing_steps),
             has_failed_early=way_back.has_failed_early(db, host),

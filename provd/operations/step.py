@@ -27,6 +27,8 @@ class Situation:
     """Whether the host is `failed`, but still has its old system."""
     planned: frozenset[str] = frozenset()
     """The steps in the plan of the host's last installation."""
+    continues_revival: bool = False
+    """Whether an earlier operation has begun to bring the host back as the only node."""
 
     @property
     def is_member(self) -> bool:
@@ -61,6 +63,8 @@ class Step:
     name: str
     """The identifier of the step. It is stored, so it never changes."""
     title: str
+    other_title: Callable[[Situation], str] = lambda _: ""
+    """Returns the title for a plan in which `title` does not fit, or an empty text."""
     do: Callable[[Context], Awaitable[str | None]]
     """Does the work, and returns what it did. It must be safe to repeat, because provd can stop at any point.
 

@@ -26,7 +26,7 @@ DURATION_BOUNDS = (60, 300, 600, 900, 1200, 1800, 2700, 3600, 7200)
 
 _COLUMNS = (
     "id, host_id, hostname, kind, started_by, started_at, paused, ending, outcome, cause, evidence, advice, "
-    "finished_at, test_minutes"
+    "finished_at, test_minutes, is_first_installation"
 )
 _OPERATION = f"SELECT {_COLUMNS} FROM operations"
 
@@ -51,14 +51,24 @@ class ServedAnswer:
     times: int
 
 
-def open_(db: Db, host: Host, kind: Kind, started_by: str, at: datetime, test_minutes: int = 0) -> Operation:
+def open_(
+    db: Db,
+    host: Host,
+    kind: Kind,
+    started_by: str,
+    at: datetime,
+    test_minutes: int = 0,
+    *,
+    is_first_installation: bool = False,
+) -> Operation:
     """Start an operation and lock its host. Raises `Conflict` with the operation that holds the lock."""
     if (who := busy(db, host)) is not None:
         raise Conflict(who)
     cursor = db.execute(
-        """INSERT INTO operations (host_id, hostname, kind, started_by, started_at, test_minutes)
-           VALUES (?, ?, ?, ?, ?, ?)""",
-        (host.id, host.hostname, kind, started_by, timestamp(at), test_minutes),
+        """INSERT INTO operations
+                  (host_id, hostname, kind, started_by, started_at, test_minutes, is_first_installation)
+           VALUES (?, ?, ?, ?, ?, ?, ?)""",
+        (host.id, host.hostname, kind, started_by, timestamp(at), test_minutes, is_first_installation),
     )
     return get(db, OperationId(cursor.lastrowid or 0))
 
@@ -332,6 +342,7 @@ def _operation_from_row(row: sqlite3.Row) -> Operation:
         ending=Outcome(row["ending"]) if row["ending"] else None,
         paused=row["paused"],
         test_minutes=row["test_minutes"],
+        is_first_installation=bool(row["is_first_installation"]),
     )
 
 

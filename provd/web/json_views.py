@@ -116,6 +116,8 @@ class OperationView(TypedDict):
     """null: the host was removed."""
     hostname: str
     kind: Kind
+    noun: str
+    """The kind for people, like `installation` for the first `rebuild` of a host. It can change."""
     started_by: str
     started_at: Time
     active: bool
@@ -253,6 +255,7 @@ def build_view(operation: Operation) -> BuildView:
     return {
         "id": operation.id,
         "kind": operation.kind,
+        "noun": operation.noun,
         "outcome": operation.outcome,
         "started_at": rfc3339(operation.started_at),
         "finished_at": rfc3339(operation.finished_at) if operation.finished_at else None,
@@ -266,6 +269,7 @@ def operation_view(operation: Operation) -> OperationView:
         "host_id": operation.host_id,
         "hostname": operation.hostname,
         "kind": operation.kind,
+        "noun": operation.noun,
         "started_by": operation.started_by,
         "started_at": rfc3339(operation.started_at),
         "active": operation.active,

@@ -130,7 +130,7 @@ class Handover:
             operation for operation in self.fleet.store.read(operations.active) if not operation.paused
         ]:
             raise ClusterFailed(
-                f"{running[0].kind} {running[0].id} of {running[0].hostname} has to end first"
+                f"{running[0].noun} {running[0].id} of {running[0].hostname} has to end first"
             )
         user, row = self.access.own_user, self.access.created
         key = KeyPair.generate(user)

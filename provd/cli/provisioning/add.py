@@ -15,7 +15,7 @@ from provd.cli.output import (
     can_ask,
     choose,
     complete_host,
-    confirm,
+    confirm_plan,
     host_argument,
     operation_options,
     output_option,
@@ -209,7 +209,7 @@ def install(
         ):
             raise click.exceptions.Exit(Blocked.exit_code)
         return
-    confirm(f"{plan} Continue?", yes)
+    confirm_plan(plan, yes)
     try:
         started = client.post(path, request)
     except Blocked as refusal:  # Its advice is that of a rebuild, and names the fields of the API.

@@ -9,7 +9,7 @@ from provd.cli.consents import missing_options, to_go_on
 from provd.cli.errors import Blocked, WrongUse
 from provd.cli.operations import finish
 from provd.cli.output import (
-    confirm,
+    confirm_plan,
     operation_options,
     output_option,
     password_file_option,
@@ -70,6 +70,6 @@ def join(
     if dry_run:
         click.echo(f"{report['plan']}\n{report['message']}", err=True)
         return
-    confirm(f"{report['plan']} Continue?", yes)
+    confirm_plan(report["plan"], yes)
     body["force"] = [check["name"] for check in report["checks"] if check["overridable"]] if force else []
     finish(client, client.post(PATH, body), waits, output)

@@ -15,7 +15,7 @@ from provd.cli.output import (
     Command,
     can_ask,
     choose,
-    confirm,
+    confirm_plan,
     guests_option,
     host_argument,
     operation_options,
@@ -164,15 +164,16 @@ def rebuild(
         for check in report["checks"]
         if (check["name"], check["result"]) == ("way back", "ok")
     ]
+    title = "Install" if report.get("first_installation") else "Rebuild"
     print_summary(
-        {"Rebuild": [what_happens(report)], "Way back": way_back, **root_password(report), **losses([report])}
+        {title: [what_happens(report)], "Way back": way_back, **root_password(report), **losses([report])}
     )
     erased = ", ".join(report["disks"]) or "the disk"
     plan = f"This erases {erased} of {name}{discarded_guests_clause(report)}."
     if dry_run:
         click.echo(f"{plan}\n{report['message']}", err=True)
         return
-    confirm(f"{plan} Continue?", yes)
+    confirm_plan(plan, yes)
     if report.get("serials"):
         body["disks"] = report["serials"]
     if report.get("backup_storage"):

@@ -6,7 +6,7 @@ from provd.cli.client import Client, Json
 from provd.cli.errors import Blocked, Failed, WrongUse
 from provd.cli.operations import find, finish
 from provd.cli.output import (
-    confirm,
+    confirm_plan,
     host_argument,
     minute,
     operation_options,
@@ -104,7 +104,7 @@ def choose_disks(known: list[Json], names: tuple[str, ...]) -> list[Json]:
 
 def confirm_disk_erasure(hostname: str, disks: list[Json], yes: bool, also: str = "") -> None:
     """Ask to confirm that these disks of a host are erased. `also` is added to the end of the sentence."""
-    confirm(f"{_erasure(hostname, disks, also)} Continue?", yes)
+    confirm_plan(_erasure(hostname, disks, also), yes)
 
 
 def _erasure(hostname: str, disks: list[Json], also: str = "") -> str:

@@ -9,6 +9,7 @@ from provd.cli.errors import Failed, WrongUse
 from provd.cli.operations import finish
 from provd.cli.output import (
     confirm,
+    confirm_plan,
     host_argument,
     operation_options,
     output_option,
@@ -120,7 +121,7 @@ def volumes(
         if dry_run:
             print_dry_run(plan, output)
             return
-        confirm(f"{plan} Continue?", yes)
+        confirm_plan(plan, yes)
         finish(client, client.post(path, {"use_old": use_old}), waits, output)
     elif output == "json":
         print_json({"volumes": old})
@@ -145,7 +146,7 @@ def _delete(client: Client, path: str, words: tuple[str, ...], yes: bool) -> Non
             raise Failed(f"{word!r} names no old volume. Without options, this command lists them")
         meant |= {volume["volume"]: volume for volume in named}
     click.echo(plan_lines(meant.values()), err=True)
-    confirm(f"This deletes {', '.join(meant)}, and cannot be undone. Continue?", yes)
+    confirm_plan(f"This deletes {', '.join(meant)}, and cannot be undone.", yes)
     client.post(f"{path}/give-up", {"volumes": list(meant), "delete": True})
     click.echo("Deleted.", err=True)
 

@@ -7,7 +7,7 @@ from provd.cli.confirmation import losses, print_findings, print_summary, verbos
 from provd.cli.errors import WrongUse, raise_if_blocked
 from provd.cli.operations import finish
 from provd.cli.output import (
-    confirm,
+    confirm_plan,
     guests_option,
     host_argument,
     operation_options,
@@ -64,7 +64,7 @@ def move(
     _print_plan(report)
     if dry_run:
         return
-    confirm(f"This switches {report['hostname']} off. Continue?", yes)
+    confirm_plan(f"This switches {report['hostname']} off.", yes)
     finish(client, client.post(path, body), waits, output)
     if waits:
         _print_next(client.get(path))

@@ -18,7 +18,7 @@ from provd.cli.operations import finish
 from provd.cli.output import (
     age,
     can_ask,
-    confirm,
+    confirm_plan,
     host_argument,
     operation_options,
     output_option,
@@ -215,9 +215,7 @@ def confirm_replacement(report: Json, body: Json, yes: bool) -> None:
     erased = ", ".join(body.get("disks", ())) or "a blank disk, or one that you select later"
     target = f"takes over the system at {body['onto']['address']}" if "onto" in body else f"erases {erased}"
     effects = f"This {lockout(report)}, and {target}."
-    if yes:
-        click.echo(effects, err=True)
-    confirm(f"{effects} Continue?", yes)
+    confirm_plan(effects, yes)
 
 
 def lockout(report: Json) -> str:

@@ -25,6 +25,7 @@ from provd.domain.errors import Invalid
 from provd.domain.guests.final_backup import FinalBackupPlan
 from provd.domain.guests.infrastructure_guests import Service
 from provd.domain.hosts import NO_NEEDS, Host, IPAddress, Mac, MachineNeeds, StaticAddress
+from provd.domain.lifecycle import State
 from provd.domain.operations import Guests
 from provd.domain.provisioning import kernel_workarounds
 from provd.domain.provisioning.boot_mode import BootMode
@@ -275,6 +276,11 @@ class Facts(StopFacts):
         )
 
     # --- derived ---
+
+    @property
+    def is_first_installation(self) -> bool:
+        """Whether provd knows no earlier system of the host."""
+        return self.host.state is State.REGISTERED and self.member is None and self.host.layout is None
 
     @property
     def disks(self) -> tuple[Disk, ...] | None:

@@ -10,8 +10,8 @@ from provd.domain.checks import Check, Result, most_urgent_first
 from provd.domain.cluster.cluster import Guest
 from provd.domain.errors import Conflict
 from provd.domain.hosts import HostId
-from provd.domain.lifecycle import State
 from provd.domain.text.labels import check_words
+from provd.domain.text.wording import counted
 from provd.domain.updates.packages import Outlook
 from provd.provisioning.manual_install.checks import check_target
 from provd.provisioning.manual_install.sheet.offer import with_usb_stick
@@ -160,8 +160,10 @@ class PreflightReport:
         if self.blockers:
             names = ", ".join(check_words(check.name) for check in most_urgent_first(self.blockers))
             return f"Blocked: {self.hostname} cannot be {self.participle} now ({names})."
-        if any(check.result is Result.WARNING and not check.is_note for check in self.checks):
-            return f"Warning: {self.hostname} can be {self.participle}, but read the warnings first."
+        warnings = (check for check in self.checks if check.result is Result.WARNING and not check.is_note)
+        if subjects := [check_words(check.name) for check in warnings]:
+            found = f"{counted(subjects, 'warning')} ({', '.join(subjects)})"
+            return f"{self.hostname} can be {self.participle}, with {found}."
         if self.verdict is Result.WARNING:
             return f"{self.hostname} can be {self.participle}."
         return f"OK: {self.hostname} can be {self.participle}."
@@ -229,11 +231,10 @@ def run_checks(facts: Facts) -> PreflightReport:
     for condition in conditions.check(facts.stop_request, facts):
         if condition.blocks or condition.name not in checks or not checks[condition.name].blocks:
             checks[condition.name] = condition
-    is_new = facts.host.state is State.REGISTERED and facts.member is None and facts.host.layout is None
     return PreflightReport(
         host_id=facts.host.id,
         hostname=facts.name,
         at=facts.at,
         checks=tuple(with_usb_stick(check, facts) for check in checks.values()),
-        participle="installed" if is_new else "rebuilt",
+        participle="installed" if facts.is_first_installation else "rebuilt",
     )

@@ -87,12 +87,16 @@ class PreflightView(TypedDict):
     """The same disks by serial number, for `disks` of the request. Empty: not all are known."""
     member: bool
     """The cluster lists the host."""
+    first_installation: bool
+    """provd knows no earlier system of the host."""
     only_node: bool
     """It lists no other one, so a rebuild needs `back_up_guests`."""
     guests: Sequence[str]
     """On that node, as far as they are known."""
     given_up: Sequence[GivenUpView]
     """The guests that are discarded if you override the blocked checks. The others move, or lose nothing."""
+    migrating: Sequence[str]
+    """The guests that migrate to other nodes first."""
     restarting: Sequence[str]
     """The guests that must restart to migrate, and need `restart_guests` for that."""
     interrupted: Sequence[str]
@@ -141,9 +145,11 @@ def report_view(report: PreflightReport, facts: Facts, steps: Sequence[str] = ()
         "disks": [disk.detailed for disk in selection.chosen] or erases,
         "serials": serials if all(serials) else [],
         "member": facts.member is not None,
+        "first_installation": facts.is_first_installation,
         "only_node": facts.is_only_node,
         "guests": [guest.id_and_name for guest in facts.guests],
         "given_up": discarded_guests_view(report),
+        "migrating": [move.guest.id_and_name for move in guests.moves],
         "restarting": [guest.id_and_name for guest in restarting],
         "interrupted": [guest.id_and_name for guest in guests.restarted],
         "sitting_out": [guest.id_and_name for guest in backed_up],

@@ -219,6 +219,7 @@ def options_of(request: RebuildRequest, report: PreflightReport, facts: Facts) -
     machine = facts.machine
     return RebuildOptions(
         member=facts.member,
+        is_first_installation=facts.is_first_installation,
         is_only_node=facts.is_only_node,
         machine=machine if machine is not None and machine.has(facts.host.mac) else None,
         drain=facts.drains,

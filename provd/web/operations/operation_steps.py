@@ -4,9 +4,11 @@ from collections.abc import Sequence
 from datetime import datetime
 from typing import TypedDict
 
+from provd.domain.lifecycle import State
 from provd.domain.operations import Operation, Outcome
 from provd.domain.steps import StepRow
 from provd.operation_registry import KINDS
+from provd.provisioning.rebuild.steps.join import JOIN
 from provd.web.json_views import Time, rfc3339
 
 
@@ -52,7 +54,7 @@ def phases(operation: Operation, rows: Sequence[StepRow]) -> list[StepView]:
         views.append(
             {
                 "step": phase.key,
-                "title": phase.title,
+                "title": _join_title(own) if phase.key == State.JOINING else phase.title,
                 "place": place,
                 "since": _time(since),
                 "until": _time(until) if since else None,
@@ -62,6 +64,11 @@ def phases(operation: Operation, rows: Sequence[StepRow]) -> list[StepView]:
         )
         until = since or until
     return views[::-1]
+
+
+def _join_title(rows: Sequence[StepRow]) -> str:
+    """Return the title of the phase `joining`, in which not every host joins a cluster."""
+    return next((row.title for row in rows if row.name == JOIN.name), "Finish the setup")
 
 
 def _step_view(row: StepRow) -> RecordedStepView:

@@ -3,6 +3,7 @@
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, suppress
 from datetime import timedelta
+from functools import partial
 
 import trio
 
@@ -30,7 +31,8 @@ from provd.domain.text.wording import duration
 from provd.host_os.profile.apply import HostProfiles
 from provd.host_os.restore.operation_plan import restore_plan
 from provd.operations.context import Context
-from provd.operations.step import Step, Undo
+from provd.operations.step import Situation, Step, Undo
+from provd.provisioning.rebuild.options import is_last_node, is_only_node
 from provd.proxmox.commands import join
 from provd.proxmox.ssh.host import HostSsh
 from provd.proxmox.ssh.temporary_key import KEY_LIVES
@@ -261,15 +263,26 @@ def _on_cancel(context: Context) -> Iterator[str]:
         yield f"provd removes {host} from the cluster again. If that is impossible, the log has the commands."
 
 
+def _if_alone(title: str, situation: Situation) -> str:
+    """Return `title` if the host comes back standalone or as the only node, and so joins nothing."""
+    is_alone = is_only_node(situation) or is_last_node(situation) or situation.continues_revival
+    return title if is_alone else ""
+
+
 CONFIRM = Step(
     name="confirm", title="Verify the machine's identity", do=_confirm, when=lambda situation: situation.joins
 )
 WAIT_TO_JOIN = Step(
-    name="wait_to_join", title="Wait until the cluster is ready", do=_wait_to_join, when=CONFIRM.when
+    name="wait_to_join",
+    title="Wait until the cluster is ready",
+    other_title=partial(_if_alone, "Wait for other operations"),
+    do=_wait_to_join,
+    when=CONFIRM.when,
 )
 JOIN = Step(
     name="join",
     title="Join the cluster",
+    other_title=partial(_if_alone, "Restore the Proxmox VE configuration"),
     do=_join,
     is_irreversible=True,
     when=CONFIRM.when,
@@ -277,5 +290,10 @@ JOIN = Step(
     on_cancel=_on_cancel,
 )
 FINISH_JOIN = Step(
-    name="finish_join", title="Clean up after the join", do=_finish, keeps_login=True, when=CONFIRM.when
+    name="finish_join",
+    title="Clean up after the join",
+    other_title=partial(_if_alone, "Finish the restore"),
+    do=_finish,
+    keeps_login=True,
+    when=CONFIRM.when,
 )

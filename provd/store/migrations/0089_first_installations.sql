@@ -1,0 +1,1 @@
+ALTER TABLE operations ADD COLUMN is_first_installation INTEGER NOT NULL DEFAULT 0;
