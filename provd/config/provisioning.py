@@ -166,7 +166,7 @@ class PxeSection:
     """The IPv4 subnet of that LAN, like `192.168.1.0/24`. Required for PXE boot."""
     unknown: Unknown = Unknown.LOG
     """What provd does with an unregistered machine. `log` lists it as discovered. `menu` also shows a menu on
-    its screen, and learns its model.
+    its screen, and can learn its model.
     """
     loader_dir: Path = Path("/usr/lib/ipxe")
     """The directory of the iPXE builds, as installed by Debian's package `ipxe`."""

@@ -323,5 +323,7 @@ class Sighting:
     """Its firmware type, like `UEFI x64`; empty: unknown."""
     label: str = ""
     """Its serial number, else its UUID; empty: unknown."""
+    model: str = ""
+    """The manufacturer and model that it claims; empty: unknown."""
     ignored: bool = False
     """The operator has hidden it."""

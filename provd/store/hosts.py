@@ -246,8 +246,8 @@ def was_removed(db: Db, host_id: HostId) -> bool:
 def note_sightings(db: Db, heard: Iterable[Sighting]) -> list[Sighting]:
     """Record contacts from unregistered machines. Returns those seen for the first time.
 
-    An empty `firmware` keeps the known value. Machines registered in the meantime are skipped, and so are
-    the machines of test installations.
+    An empty `firmware` or `model` keeps the known value. Machines registered in the meantime are skipped, and
+    so are the machines of test installations.
     """
     new = []
     for sighting in heard:
@@ -258,12 +258,13 @@ def note_sightings(db: Db, heard: Iterable[Sighting]) -> list[Sighting]:
             {"mac": str(sighting.mac)},
         ).fetchone()
         db.execute(
-            """INSERT INTO sightings (mac, address, via, first_seen, last_seen, times, firmware, label)
-               SELECT :mac, :address, :via, :first_seen, :last_seen, :times, :firmware, :label
+            """INSERT INTO sightings (mac, address, via, first_seen, last_seen, times, firmware, label, model)
+               SELECT :mac, :address, :via, :first_seen, :last_seen, :times, :firmware, :label, :model
                 WHERE NOT EXISTS (SELECT 1 FROM hosts WHERE mac = :mac)
                ON CONFLICT (mac) DO UPDATE
                   SET address = :address, via = :via, last_seen = :last_seen, times = times + :times,
-                      label = :label, firmware = CASE :firmware WHEN '' THEN firmware ELSE :firmware END""",
+                      label = :label, firmware = CASE :firmware WHEN '' THEN firmware ELSE :firmware END,
+                      model = CASE :model WHEN '' THEN model ELSE :model END""",
             {
                 "mac": str(sighting.mac),
                 "address": sighting.address,
@@ -272,6 +273,7 @@ def note_sightings(db: Db, heard: Iterable[Sighting]) -> list[Sighting]:
                 "last_seen": timestamp(sighting.last_seen),
                 "times": sighting.times,
                 "firmware": sighting.firmware,
+                "model": sighting.model,
                 "label": best_label(sighting.label, known["label"] if known is not None else ""),
             },
         )

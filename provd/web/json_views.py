@@ -160,6 +160,8 @@ class SightingView(TypedDict):
     times: int
     vendor: str
     """Of the network card."""
+    model: str
+    """The manufacturer and model that the machine claims. Empty unless it has run iPXE or an installer."""
     firmware: str
     label: str
     """The machine's serial number or UUID."""
@@ -309,6 +311,7 @@ def sighting_view(sighting: Sighting) -> SightingView:
         "last_seen": rfc3339(sighting.last_seen),
         "times": sighting.times,
         "vendor": vendor_of(sighting.mac),
+        "model": sighting.model,
         "firmware": sighting.firmware,
         "label": sighting.label,
         "ignored": sighting.ignored,

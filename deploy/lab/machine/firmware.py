@@ -66,7 +66,8 @@ async def network_boot(
 ) -> Boots | None:
     """The result of the boot script at `/ipxe/{mac}?serial=…`. None for the local disk."""
     serial = quote(hardware.system.get("serial", ""), safe="")
-    url = f"{public_url}/ipxe/{mac.replace(':', '-')}?serial={serial}"
+    product = quote(hardware.system.get("name", ""), safe="")
+    url = f"{public_url}/ipxe/{mac.replace(':', '-')}?serial={serial}&product={product}"
     fetch = partial(_fetch, ip)
     try:
         script = (await fetch(url)).decode("utf-8", "replace")

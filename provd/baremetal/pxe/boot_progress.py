@@ -241,6 +241,7 @@ class BootTrail:
                 contact.message,
                 machine.boot.firmware or contact.firmware,
                 contact.label,
+                contact.model,
             )
         elif is_new and host is not None and contact.hop not in REPORTED_ELSEWHERE:
             if self._lines.allows(contact.mac):

@@ -36,7 +36,9 @@ class DiscoveredMachines:
         """Limits the rows in the activity log. The list of machines is always up to date."""
         self._change_signal = ChangeSignal()
 
-    def sighted(self, mac: Mac, address: str, via: str, firmware: str = "", label: str = "") -> None:
+    def sighted(
+        self, mac: Mac, address: str, via: str, firmware: str = "", label: str = "", model: str = ""
+    ) -> None:
         """Add a contact from an unregistered machine to the batch."""
         at, before = now(), self._heard.pop(mac, None)
         self._heard[mac] = Sighting(
@@ -48,6 +50,7 @@ class DiscoveredMachines:
             times=before.times + 1 if before else 1,
             firmware=firmware or (before.firmware if before else ""),
             label=best_label(label, before.label if before else ""),
+            model=model or (before.model if before else ""),
         )
         if len(self._heard) > hosts.SIGHTINGS_KEPT:
             self._heard.popitem(last=False)
@@ -96,6 +99,7 @@ class DiscoveredMachines:
 def describe(new: Sequence[Sighting]) -> str:
     """Return the activity message about new unknown machines: details for one, the first MACs for more."""
     if len(new) == 1:
-        return f"unknown machine {new[0].mac} at {new[0].address}: {new[0].via}"
+        model = f" ({new[0].model})" if new[0].model else ""
+        return f"unknown machine {new[0].mac}{model} at {new[0].address}: {new[0].via}"
     named = ", ".join(str(sighting.mac) for sighting in new[:NAMED])
     return f"{len(new)} unknown machines: {named}{' and others' if len(new) > NAMED else ''}"

@@ -60,11 +60,17 @@ def discovered(client: Client, output: str) -> None:
         print_json(sightings)
         return
     rows = [
-        (sighting["mac"], sighting["vendor"], sighting["label"], age(sighting["last_seen"]))
+        (
+            sighting["mac"],
+            sighting["vendor"],
+            sighting["label"],
+            age(sighting["last_seen"]),
+            sighting.get("model", ""),
+        )
         for sighting in sightings
     ]
     print_table(
-        ("mac", "vendor", "serial", "last seen"),
+        ("mac", "vendor", "serial", "last seen", "model"),
         rows,
         none="No unregistered machine has booted from the network",
     )

@@ -34,7 +34,8 @@ def choose_discovered(client: Client) -> str:
 
 
 def _described(machine: Json) -> str:
-    details = [machine["mac"], machine["vendor"], machine["label"], f"seen {age(machine['last_seen'])}"]
+    model = machine.get("model") or machine["vendor"]
+    details = [machine["mac"], model, machine["label"], f"seen {age(machine['last_seen'])}"]
     return ", ".join(filter(None, details))
 
 

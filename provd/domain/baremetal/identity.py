@@ -16,6 +16,7 @@ from provd.domain.baremetal.hardware import Disk, Link
 from provd.domain.errors import Invalid
 from provd.domain.hosts import Mac
 from provd.domain.lifecycle import ANSWERED, BOOTS, Boots, State
+from provd.domain.text.untrusted_json import one_line
 
 LONGEST_SERIAL = 128
 
@@ -36,6 +37,8 @@ _PLACEHOLDER_SERIALS = frozenset(
     }
 )
 """Texts that mainboards report in place of a serial number, as `_plain` returns them."""
+_PLACEHOLDER_NAMES = _PLACEHOLDER_SERIALS | {"", "oem", "systemmanufacturer"}
+LONGEST_MODEL = 48
 _DIGITS = "0123456789" * 2
 
 
@@ -58,6 +61,16 @@ def _in_one_order(uuid: str) -> str:
 def real_serials(texts: Iterable[str]) -> tuple[str, ...]:
     """Return the serial numbers among `texts`, without placeholders and duplicates."""
     return tuple(dict.fromkeys(text.strip() for text in texts if _is_serial(_plain(text))))
+
+
+def model_name(manufacturer: str, product: str) -> str:
+    """Join the untrusted names that a machine reports to one short line, without placeholders."""
+    manufacturer, product = (
+        "" if _plain(text) in _PLACEHOLDER_NAMES else one_line(" ".join(text.split()), LONGEST_MODEL)
+        for text in (manufacturer, product)
+    )
+    is_repeated = product.lower().startswith(manufacturer.lower())
+    return product if is_repeated else f"{manufacturer} {product}".strip()
 
 
 def _plain(serial: str) -> str:

@@ -45,5 +45,7 @@ class Contact:
     """Its firmware type, if known from this contact."""
     label: str = ""
     """Its serial number or UUID, if known from this contact."""
+    model: str = ""
+    """Its manufacturer and model, if known from this contact."""
     loader: str = ""
     """The file name of the boot loader that it has requested, or of GRUB if that asks for its script."""

@@ -57,7 +57,9 @@ class BootScripts:
     _scripts: RateLimit = field(init=False, factory=lambda: RateLimit(burst=1, seconds=60))
     """Limits the activity rows, because machines can cause any number of them."""
 
-    async def script(self, mac_text: str, address: str, user_agent: str | None, label: str = "") -> str:
+    async def script(
+        self, mac_text: str, address: str, user_agent: str | None, label: str = "", model: str = ""
+    ) -> str:
         """Return the iPXE script that boots a tool, the live system, the installer or the local disk.
 
         An unregistered machine is recorded, unless `pxe.unknown` is `ignore`. It gets a menu with
@@ -67,7 +69,7 @@ class BootScripts:
         mac = parse_mac(mac_text)
         known = registered_host(self._fleet, [mac])
         if known is None:
-            return self._script_for_unknown_machine(mac, address, label)
+            return self._script_for_unknown_machine(mac, address, label, model)
         version = IpxeVersion.of_user_agent(user_agent)
         client = f"iPXE {version}" if version else "an unknown client"
         self._report(known, Hop.SCRIPT, f"fetched its boot script with {client}", address)
@@ -207,7 +209,7 @@ class BootScripts:
             )
         return host
 
-    def _script_for_unknown_machine(self, mac: Mac, address: str, label: str) -> str:
+    def _script_for_unknown_machine(self, mac: Mac, address: str, label: str, model: str) -> str:
         """Record an unregistered machine and return its iPXE menu, as far as `pxe.unknown` allows.
 
         Raises `MachineRefused` unless that setting is `menu`.
@@ -215,12 +217,14 @@ class BootScripts:
         unknown = self._config.pxe.unknown
         if unknown is not Unknown.IGNORE:
             message = "requested an iPXE script"
-            self._heard(Contact(mac=mac, hop=Hop.SCRIPT, message=message, address=address, label=label))
+            self._heard(
+                Contact(mac=mac, hop=Hop.SCRIPT, message=message, address=address, label=label, model=model)
+            )
         if unknown is not Unknown.MENU:
             raise MachineRefused(f"{mac} is not registered")
         return scripts.unknown_script(mac=mac, base_url=self._config.server.public_url)
 
-    def hello(self, mac_text: str, address: str, about: str) -> str:
+    def hello(self, mac_text: str, address: str, about: str, model: str = "") -> str:
         """Record that an unregistered machine asks, from its boot menu, to be registered.
 
         Returns the iPXE script that confirms it. `about` is the machine's description of itself. Raises
@@ -230,7 +234,7 @@ class BootScripts:
         if self._config.pxe.unknown is not Unknown.MENU or registered_host(self._fleet, [mac]) is not None:
             raise MachineRefused(f"{mac} got no menu that could send this request")
         message = one_line(f"asks to be registered: {about}", LONGEST_HELLO)
-        self._heard(Contact(mac=mac, hop=Hop.SCRIPT, message=message, address=address))
+        self._heard(Contact(mac=mac, hop=Hop.SCRIPT, message=message, address=address, model=model))
         return scripts.listed_script(mac)
 
     def _report(self, host: Host, hop: Hop, message: str, address: str, loader: str = "") -> None:

@@ -28,7 +28,7 @@ from provd.baremetal.installer.reports import (
 from provd.config.provisioning import Config
 from provd.config.server_types import ServerType, ServerTypes
 from provd.domain.activity import Event, Level, NewActivity
-from provd.domain.baremetal.identity import best_label
+from provd.domain.baremetal.identity import best_label, model_name
 from provd.domain.baremetal.machine_contacts import Contact, Hop
 from provd.domain.errors import CannotInstall, Invalid, MachineRefused
 from provd.domain.hosts import CLOCK_TOLERANCE, Host, HostId, Mac
@@ -129,7 +129,14 @@ class InstallerRequests:
                 message = "an installer requested an answer file"
                 label = best_label(*machine.serials, machine.dmi.uuid)
                 self._heard(
-                    Contact(mac=link.mac, hop=Hop.ANSWER, message=message, address=address, label=label)
+                    Contact(
+                        mac=link.mac,
+                        hop=Hop.ANSWER,
+                        message=message,
+                        address=address,
+                        label=label,
+                        model=model_name("", machine.model),
+                    )
                 )
             raise MachineRefused("no registered host has one of these MACs")
         active = active_host(self._fleet, host.id)

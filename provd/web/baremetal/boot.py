@@ -15,6 +15,7 @@ from provd.domain.text.untrusted_json import one_line
 from provd.provisioning.callbacks.boot_scripts import BootScripts
 from provd.provisioning.callbacks.installer_requests import InstallerRequests
 from provd.provisioning.callbacks.live_reports import LiveReports
+from provd.web.baremetal.boot_files import reported_model
 from provd.web.http.request_bodies import request_body
 
 
@@ -27,7 +28,9 @@ def blueprint(
     @machines.get("/ipxe/<mac>")
     async def script(mac: str) -> Response:
         agent = request.headers.get("User-Agent")
-        script = await boot_scripts.script(mac.removesuffix(".ipxe"), _address(), agent, _label())
+        script = await boot_scripts.script(
+            mac.removesuffix(".ipxe"), _address(), agent, _label(), reported_model()
+        )
         return _text(script, "text/plain")
 
     @machines.get("/grub/<mac>")

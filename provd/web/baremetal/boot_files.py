@@ -11,6 +11,7 @@ from typing import Protocol
 from quart import Blueprint, Response, request
 
 from provd.baremetal.pxe.ipxe.boot_files import GRUB_CONFIG, BootFile, BootFiles, ContentType
+from provd.domain.baremetal.identity import model_name
 from provd.domain.baremetal.machine_contacts import Contact
 from provd.domain.errors import MachineRefused
 from provd.domain.hosts import Mac
@@ -24,7 +25,7 @@ LONGEST_WORD = 60
 class DiscoveryHandler(Protocol):
     """Handles the request with which an unregistered machine asks, in its iPXE menu, to be listed."""
 
-    def hello(self, mac_text: str, address: str, about: str) -> str:
+    def hello(self, mac_text: str, address: str, about: str, model: str) -> str:
         """Return the iPXE script for a machine that has asked to be listed. Raises `MachineRefused`."""
 
 
@@ -73,7 +74,7 @@ def blueprint(
 
     @machines.get("/ipxe/<mac>/hello")
     async def hello(mac: str) -> Response:
-        script = greeter.hello(mac, request.remote_addr or "", describe_machine())
+        script = greeter.hello(mac, request.remote_addr or "", describe_machine(), reported_model())
         return Response(script, content_type=ContentType.SCRIPT)
 
     return machines
@@ -84,6 +85,11 @@ async def in_chunks(content: bytes, then: Callable[[], None]) -> AsyncIterator[b
     for start in range(0, len(content), CHUNK):
         yield content[start : start + CHUNK]
     then()
+
+
+def reported_model() -> str:
+    """Return the manufacturer and model that iPXE has added to the URL. Empty if there are none."""
+    return model_name(request.args.get("manufacturer", ""), request.args.get("product", ""))
 
 
 def describe_machine() -> str:

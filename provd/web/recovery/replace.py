@@ -204,7 +204,7 @@ def _candidates(db: Db, host: Host) -> Mapping[str, tuple[str, HostId | None]]:
     Each has a description. A spare host also has its ID.
     """
     machines: dict[str, tuple[str, HostId | None]] = {
-        str(seen.mac): (", ".join(filter(None, ["discovered", seen.label, seen.address])), None)
+        str(seen.mac): (", ".join(filter(None, ["discovered", seen.model, seen.label, seen.address])), None)
         for seen in hosts.sightings(db, replaced=host.id)
         if not seen.ignored
     }

@@ -184,7 +184,8 @@ inc nic
 goto look
 :found
 ifopen net${{nic}} ||
-chain --replace {base_url}/ipxe/${{net${{nic}}/mac:hexhyp}}?serial=${{serial:uristring}} || exit 1
+chain --replace {base_url}/ipxe/${{net${{nic}}/mac:hexhyp}}?serial=${{serial:uristring}}\
+&product=${{product:uristring}}&manufacturer=${{manufacturer:uristring}} || exit 1
 :none
 autoboot || exit 1
 """

@@ -1,0 +1,1 @@
+ALTER TABLE sightings ADD COLUMN model TEXT NOT NULL DEFAULT '';
