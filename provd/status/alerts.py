@@ -8,7 +8,7 @@ from provd.admin.self_backup.alerts import backup_alerts
 from provd.domain.checks import Check, Result, warning
 from provd.domain.hosts import Host
 from provd.domain.operations import Kind, Outcome
-from provd.domain.text.wording import counted
+from provd.domain.text.wording import listed
 from provd.monitoring.health import alerts
 from provd.monitoring.health.alerts import CHECK_PROVD, Action, Alert, Finding, Unseen, host_action
 from provd.monitoring.health.boot_disks import of_boot_disks
@@ -26,7 +26,7 @@ from provd.status.hosts import attention_of, displayed_host
 from provd.store import hosts, operations, unfinished_steps
 from provd.store.cluster import way_back
 from provd.store.database import Db, now
-from provd.store.guests import guest_orders
+from provd.store.guests import guest_orders, known_guests
 from provd.store.host_os import config_backup
 from provd.store.recovery import failback
 from provd.updates.alerts import support_alerts, update_alerts
@@ -126,9 +126,9 @@ def _of_hosts(parts: Parts) -> Iterator[Finding]:
         if operation is not None or attention in ("failed", "maintenance"):
             yield from (Unseen(name=name, subject=host.hostname) for name in ("leftovers", "guests"))
         if operation is None and (count := waiting.get(host.id)):
-            message = (
-                f"{counted(count, 'guest')} of {host.hostname} {'does' if count == 1 else 'do'} not run."
-            )
+            tasks = parts.store.read(partial(guest_orders.of, host_id=host.id))
+            names = listed([task.label for task in tasks])
+            message = f"{names} of {host.hostname} {'does' if count == 1 else 'do'} not run."
             action = host_action(host, "Show the guests", "guests", "#guest-tasks")
             yield Alert(name="guests", message=message, action=action, host=host, grace=_TO_FINISH)
 
@@ -144,7 +144,7 @@ def _what_is_left(db: Db, host: Host) -> str:
     if vmids and unfinished_steps.steps(db, host.id) == set(
         map(unfinished_steps.paused_replication_step, vmids)
     ):
-        names = ", ".join(map(str, vmids))
+        names = known_guests.labels(db, vmids)
         return (
             f"provd has paused the replication of these guests, so that it overwrites no newer data: {names}."
         )

@@ -100,8 +100,9 @@ def guests(
         for vmid, action in actions.items()
     ]
     if dry_run:
+        labels = {vmid: guest_label(tasks[vmid]) if vmid in tasks else f"guest {vmid}" for vmid in actions}
         print_dry_run(
-            "\n".join(f"{_PLANS[action]} guest {vmid}." for vmid, action in actions.items()), output
+            "\n".join(f"{_PLANS[action]} {labels[vmid]}." for vmid, action in actions.items()), output
         )
         return
     if restore or from_replica:

@@ -2,7 +2,7 @@
 
 from provd.cluster.old_volumes.undo_advice import by_hand
 from provd.domain.errors import Conflict
-from provd.domain.text.wording import listed
+from provd.domain.text.wording import capitalized, listed
 from provd.domain.updates.schedule import RunResult
 from provd.store import operations
 from provd.store.admin import accounts
@@ -15,7 +15,7 @@ from provd.store.cluster import (
     temporary_options,
 )
 from provd.store.database import Db
-from provd.store.guests import infrastructure_guests
+from provd.store.guests import infrastructure_guests, known_guests
 from provd.store.host_changes import Change
 from provd.store.recovery import forecast
 from provd.store.updates import rollouts, schedule
@@ -54,5 +54,6 @@ def not_undone(db: Db) -> list[str]:
     """Return a sentence for each temporary change that provd can no longer undo without the cluster."""
     sentences = [text for paused in paused_replication.by_guest(db).values() for text in by_hand(paused)]
     for vmid, options in temporary_options.by_guest(db).items():
-        sentences.append(f"Guest {vmid} may still have {listed(list(map(str, options)))}. Undo that there")
+        guest = capitalized(known_guests.label(db, vmid))
+        sentences.append(f"{guest} may still have {listed(list(map(str, options)))}. Undo that there")
     return sentences

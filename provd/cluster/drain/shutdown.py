@@ -21,6 +21,7 @@ from provd.operations.context import Context
 from provd.operations.step import Step, Undo
 from provd.proxmox.commands.leave import ignore_command, manage_command
 from provd.store import unfinished_steps
+from provd.store.guests import known_guests
 from provd.system.polling import Pauses
 
 POLL_SECONDS = 2.0
@@ -61,7 +62,7 @@ async def mark_start_unfinished(context: Context, vmids: frozenset[int]) -> froz
 
 
 async def _leave_ha(context: Context) -> str:
-    """Make HA ignore the services of the guests that will be shut down, and return their IDs as text."""
+    """Make HA ignore the services of the guests that will be shut down, and return their labels."""
     staying = {guest.vmid for guest in await context.services[Gate].guests_to_shut_down(context)}
     services = await context.services.admin.services_on(context.node, None)
     return await take_from_ha(
@@ -70,7 +71,7 @@ async def _leave_ha(context: Context) -> str:
 
 
 async def take_from_ha(context: Context, sids: Sequence[str]) -> str:
-    """Make HA ignore these services and those of earlier attempts, and return their IDs as text.
+    """Make HA ignore these services and those of earlier attempts, and return their labels.
 
     They are first recorded, so that a later step returns them to HA.
     """
@@ -96,7 +97,7 @@ async def _running(context: Context) -> frozenset[int]:
 
 
 async def _return_to_ha(context: Context) -> str:
-    """Let HA manage the services again that provd has made it ignore, and return their IDs as text.
+    """Let HA manage the services again that provd has made it ignore, and return their labels.
 
     They are set to started if they run or should run. Raises `Incomplete` if the node or its guests are not
     ready for that.
@@ -139,7 +140,7 @@ def _leave_on_cancel(context: Context) -> Iterator[str]:
 
 
 async def _start_again(context: Context) -> str:
-    """Start the guests that were shut down for the reboot, and return their IDs as text.
+    """Start the guests that were shut down for the reboot, and return their labels.
 
     Raises `Incomplete` if any does not start in time.
     """
@@ -153,7 +154,7 @@ async def _start_again(context: Context) -> str:
             problems = [f"provd could not start its guests: {exc}"]
     if problems:
         raise context.incomplete(Event.GUEST_NOT_STARTED, "; ".join(problems))
-    names = ", ".join(map(str, sorted(wanted)))
+    names = context.store.read(lambda db: known_guests.labels(db, wanted))
     await context.report(Event.GUEST_STARTED, f"the guests that were shut down have started again: {names}")
     return names
 
@@ -181,7 +182,8 @@ async def _start(context: Context, wanted: frozenset[int]) -> list[str]:
         errors = await patient.start_guests(off)
         off -= await restart.running_guests()
     await _mark_only_unfinished(context, off)
-    return [f"guest {vmid} did not start: {errors.get(vmid, 'see its task log')}" for vmid in sorted(off)]
+    labels = {guest.vmid: guest.label for guest in listed}
+    return [f"{labels[vmid]} did not start: {errors.get(vmid, 'see its task log')}" for vmid in sorted(off)]
 
 
 LEAVE_HA = Step(

@@ -112,7 +112,7 @@ def _is_replaced(context: Context) -> bool:
 async def _start_ready(context: Context) -> tuple[str, list[str]]:
     """Start the `onboot` guests whose disks and paths are there, after waiting for those.
 
-    Returns the IDs of the guests that it has started, and a sentence for each other one.
+    Returns the labels of the guests that it has started, and a sentence for each other one.
     """
     guests = await _guests_to_start(context)
     if not guests:
@@ -121,10 +121,14 @@ async def _start_ready(context: Context) -> tuple[str, list[str]]:
     # The members do not change any more, and other hosts must not wait for guests.
     await context.services[MembershipLock].release(context.operation)
     lacking = await _wait_for_needs(context, guests)
-    problems = {n: f"guest {n} was not started, because {context.node} lacks {lacking[n]}" for n in lacking}
+    problems = {
+        guest.vmid: f"{guest.label} was not started, because {context.node} lacks {lacking[guest.vmid]}"
+        for guest in guests
+        if guest.vmid in lacking
+    }
     if ready := [guest for guest in guests if guest.vmid not in lacking]:
         problems |= await _start_all(context, ready)
-    started = ", ".join(str(guest.vmid) for guest in ready if guest.vmid not in problems)
+    started = ", ".join(guest.label for guest in ready if guest.vmid not in problems)
     for vmid in sorted(restore_steps.given_up(context) & problems.keys()):
         await context.report(Event.GUEST_NOT_STARTED, problems.pop(vmid), Level.WARNING)
     await _mark_unfinished(context, problems)
@@ -201,7 +205,11 @@ async def _wait_for_needs(context: Context, guests: Sequence[StoredGuest]) -> Ma
             names += [name for path, name in needs[guest.vmid].items() if path in done.stdout.splitlines()]
             if names:
                 lacking[guest.vmid] = one_line(" and ".join(names))
-        awaited = "; ".join(f"guest {n} needs {names}" for n, names in lacking.items() if n not in given_up)
+        awaited = "; ".join(
+            f"{guest.label} needs {lacking[guest.vmid]}"
+            for guest in guests
+            if guest.vmid in lacking and guest.vmid not in given_up
+        )
         if not awaited or trio.current_time() >= deadline:
             return lacking
         if awaited != reported:

@@ -19,6 +19,7 @@ from provd.proxmox.read import guests as guest_reader
 from provd.store.background_jobs.deferrals import cluster_deferral
 from provd.store.background_jobs.registry import ScheduledJob
 from provd.store.cluster import temporary_options
+from provd.store.guests import known_guests
 from provd.store.host_changes import Fleet
 
 UNDO_SECONDS = 60.0
@@ -52,10 +53,11 @@ async def undo(fleet: Fleet, admin: ClusterAdmin, vmid: int) -> None:
         for guest in await guest_reader.read_guests(admin.run, "", [vmid]):
             if lines := await _undo_in(admin, guest, options):
                 restored = listed([f"{key}: {one_line(value)}" for key, value in lines])
-                message = f"undid a temporary change of guest {vmid}, which has {restored} again"
+                message = f"undid a temporary change of {guest.label}, which has {restored} again"
                 await fleet.note(NewActivity(event=Event.GUEST_MOVES, message=message))
     if waiting.cancelled_caught:
-        raise ClusterFailed(f"no node has answered, so guest {vmid} may still have {options[0]}")
+        label = fleet.store.read(lambda db: known_guests.label(db, vmid))
+        raise ClusterFailed(f"no node has answered, so {label} may still have {options[0]}")
     await fleet.change(lambda change: temporary_options.forget(change.db, vmid))
 
 

@@ -77,10 +77,11 @@ class StartWarnings:
         jobs = [*turned, *(job for job in view.jobs or () if job.source == node and will_reverse(view, job))]
         if not jobs:
             return ""
-        if not view.is_quorate:
-            return _without_quorum(node, jobs)
         labels = {guest.vmid: guest.label for guest in view.guests}
-        names = listed([labels.get(vmid, f"guest {vmid}") for vmid in sorted({job.guest for job in jobs})])
+        guests = [labels.get(vmid, f"guest {vmid}") for vmid in sorted({job.guest for job in jobs})]
+        if not view.is_quorate:
+            return _without_quorum(node, " or ".join(guests))
+        names = listed(guests)
         start = f"Starting {node}" if turned else f"Once HA has recovered its guests, starting {node}"
         advice = self._advice(node, turned)
         return f"{start} discards what {names} wrote there after the last replication. {advice}"
@@ -103,13 +104,12 @@ def _has_no_job(node: str, survey: Survey | None) -> bool:
     return saw_it_offline and not any(job.involves(node) for job in survey.replication)
 
 
-def _without_quorum(node: str, jobs: Sequence[ReplicationJob]) -> str:
+def _without_quorum(node: str, guests: str) -> str:
     """Return the warning against starting a node while the cluster has no quorum.
 
     It lets the owner decide, because the quorum may need this very node.
     """
-    guests = " or ".join(map(str, sorted({job.guest for job in jobs})))
     return (
-        f"Leave {node} off if guest {guests} ran there when {node} failed. Replication can overwrite its "
+        f"Leave {node} off if {guests} ran there when {node} failed. Replication can overwrite its "
         f"newer data, and a rescue can only keep that with quorum. Otherwise you can start {node}."
     )

@@ -60,9 +60,8 @@ async def correct(
         kept = [old for old in record.corrections if stays(old)]
         return evolve(record, corrections=(*kept, new))
 
-    await _change(
-        fleet, edit, f"{by} says that guest {vmid} is {'no' if new.is_denied else 'a'} {new.role.noun}"
-    )
+    label = fleet.store.read(lambda db: known_guests.label(db, vmid))
+    await _change(fleet, edit, f"{by} says that {label} is {'no' if new.is_denied else 'a'} {new.role.noun}")
 
 
 async def reset(fleet: Fleet, vmid: int, by: str) -> None:
@@ -74,7 +73,8 @@ async def reset(fleet: Fleet, vmid: int, by: str) -> None:
             raise NotFound(f"guest {vmid} has no correction. See `provd cluster servers`")
         return evolve(record, corrections=kept)
 
-    await _change(fleet, edit, f"{by} removed the corrections of what guest {vmid} serves")
+    label = fleet.store.read(lambda db: known_guests.label(db, vmid))
+    await _change(fleet, edit, f"{by} removed the corrections of what {label} serves")
 
 
 def _parse(vmid: int, request: CorrectionRequest, survey: Survey | None) -> Correction:

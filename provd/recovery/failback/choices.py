@@ -14,7 +14,7 @@ from provd.recovery.failback.plan import Planner
 from provd.store import hosts, operations, unfinished_steps
 from provd.store.cluster import maintenance
 from provd.store.database import Db
-from provd.store.guests import infrastructure_guests
+from provd.store.guests import infrastructure_guests, known_guests
 from provd.store.host_changes import Change
 from provd.store.recovery import discarded_old_data, failback
 
@@ -75,7 +75,9 @@ def discard(change: Change, host_id: HostId, words: Collection[str], by: str) ->
     recorded = failback.old_volumes(db, host_id)
     unseen = {vmid for vmid in paused if str(vmid) in words} - {spare.guest.vmid for spare in recorded}
     vmids = set(unseen)
-    messages = [f"{by} discarded the old data of guest {vmid} on {name}" for vmid in sorted(unseen)]
+    messages = [
+        f"{by} discarded the old data of {known_guests.label(db, vmid)} on {name}" for vmid in sorted(unseen)
+    ]
     for spare in chosen(recorded, set(words) - set(map(str, unseen)), name):
         failback.forget_volume(db, host_id, spare.volume.name)
         messages.append(

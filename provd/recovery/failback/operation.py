@@ -37,8 +37,8 @@ def resolve_orders(db: Db, host: Host, orders: ReturnOrders) -> ReturnOrders:
     if unknown := set(orders.guests) - away.keys():
         raise Invalid(f"guest {min(unknown)} does not wait for a return to {name}", "guests")
     old = chosen(failback.old_volumes(db, host.id), orders.use_old, name)
-    if early := [spare.guest.vmid for spare in old if spare not in failback.spares(db, host.id)]:
-        raise Conflict(f"return guest {early[0]} first, with `provd host return {name}`")
+    if early := [spare.guest.label for spare in old if spare not in failback.spares(db, host.id)]:
+        raise Conflict(f"return {early[0]} first, with `provd host return {name}`")
     if len({(spare.guest.vmid, spare.volume.key) for spare in old}) < len(old):
         raise Invalid("name only one old volume for each disk of a guest", "use_old")
     guests = orders.guests if orders.guests or old else tuple(away)

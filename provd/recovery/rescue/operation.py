@@ -17,14 +17,15 @@ from provd.domain.hosts import Host
 from provd.domain.lifecycle import State
 from provd.domain.operations import Operation
 from provd.domain.recovery.paused_replication import MAY_STAY_OFF
-from provd.domain.text.wording import capitalized, listed
+from provd.domain.text.wording import capitalized, guest_label, listed
 from provd.operations.context import Context, Services
 from provd.operations.definition import Definition, Phase
 from provd.operations.step import Step
 from provd.recovery.rescue.lower_votes import lower_votes
 from provd.recovery.rescue.options import RescueOptions
 from provd.store.cluster import signs_of_life
-from provd.store.guests import guest_orders, guest_progress
+from provd.store.database import Db
+from provd.store.guests import guest_orders, guest_progress, known_guests
 from provd.store.host_changes import Change
 from provd.store.recovery import discarded_old_data
 
@@ -51,27 +52,29 @@ def _start(
         elif order.action is GuestAction.RESTORE and order.target.lower() in receiving:
             raise Conflict(
                 f"another rescue still fills {order.target}, so its free space is unknown. Wait for its end, "
-                f"or choose another node for guest {order.vmid}"
+                f"or choose another node for {known_guests.label(change.db, order.vmid)}"
             )
     guest_orders.put_orders(change.db, operation.id, orders)
     discarded_old_data.forget(change.db, host.id, orders.keep_old_data)
     discarded_old_data.add(change.db, host.id, options.discarded)
     waiting = (GuestProgress(order.vmid, GuestStage.WAITING, order.target) for order in pending)
     guest_progress.put(change.db, operation.id, *waiting, *options.already_running, *options.stay_behind)
-    message = f"{operation.started_by} {', and '.join(_work(options))}"
+    message = f"{operation.started_by} {', and '.join(_work(change.db, options))}"
     change.note(NewActivity(event=Event.REPAIR_STARTED, message=message, host_id=host.id))
 
 
-def _work(options: RescueOptions) -> Iterator[str]:
+def _work(db: Db, options: RescueOptions) -> Iterator[str]:
     """Yield a clause for each thing that the owner has ordered."""
     orders = options.orders
-    if chosen := ", ".join(f"{order.vmid} ({order.action})" for order in orders.guests):
-        yield f"starts or restores these guests: {chosen}"
+    if chosen := ", ".join(
+        f"{known_guests.label(db, order.vmid)} by {order.action}" for order in orders.guests
+    ):
+        yield f"brings back {chosen}"
     elif orders.lower_expected_votes:
         yield "lowers the expected votes"
     for verb, vmids in (("keeps", orders.keep_old_data), ("discards", options.discarded)):
         if vmids:
-            yield f"{verb} the old data of these guests: {', '.join(map(str, vmids))}"
+            yield f"{verb} the old data of {known_guests.labels(db, vmids)}"
 
 
 def _require_offered(host: Host, order: GuestOrder, finding: Finding | None) -> None:
@@ -80,7 +83,8 @@ def _require_offered(host: Host, order: GuestOrder, finding: Finding | None) -> 
         raise Conflict(f"guest {order.vmid} is not on the list of {host.hostname}")
     if not finding.accepts(order.action, order.backup):
         rescue = "" if finding.is_node_online else f" Use `provd host rescue {finding.node.lower()}`."
-        raise Conflict(f"“{order.action}” is not possible for guest {order.vmid}. {finding.message}{rescue}")
+        label = guest_label(finding.kind, order.vmid, finding.name)
+        raise Conflict(f"“{order.action}” is not possible for {label}. {finding.message}{rescue}")
 
 
 async def _recover(context: Context) -> str:
@@ -104,13 +108,13 @@ async def _recover(context: Context) -> str:
     await context.fleet.change(partial(_mark_unmoved, context, rescued))
     advice = [_next_step(context)] if problems and rescued else []
     progress = read(lambda db: guest_progress.of(db, operation))
-    labels = {guest.vmid: f"guest {guest.vmid}" for guest in progress}
+    labels = read(lambda db: {guest.vmid: known_guests.label(db, guest.vmid) for guest in progress})
     labels |= {task.vmid: task.label for task in read(lambda db: guest_orders.of(db, context.host_id))}
     for guest in progress:
         if guest.vmid not in ordered and guest.stage is not GuestStage.STAYS:
             problems.append(f"{labels[guest.vmid]} stays behind: {guest.detail.removesuffix('.')}")
     if problems:
-        done = ", ".join(str(guest.vmid) for guest in progress if guest.stage is GuestStage.DONE)
+        done = ", ".join(labels[guest.vmid] for guest in progress if guest.stage is GuestStage.DONE)
         good = f"These guests are done: {done}. " if done else ""
         raise ClusterFailed(f"{good}{capitalized('; '.join(problems))}.", advice=advice)
     staying = {guest.vmid for guest in progress if guest.stage is GuestStage.STAYS}
@@ -152,8 +156,9 @@ async def _keep_old_data(context: Context, vmids: Collection[int]) -> list[str]:
     progress = context.store.read(lambda db: guest_progress.of(db, context.operation.id))
     unmoved = {guest.vmid for guest in progress if guest.stage is not GuestStage.DONE or guest.node == node}
     exposed = {job.guest for job in jobs if job.target.lower() == node.lower()}
+    labels = context.store.read(lambda db: {vmid: known_guests.label(db, vmid) for vmid in vmids})
     return [
-        f"provd has not kept the old data of guest {vmid}. If {node} is off, leave it off and try again"
+        f"provd has not kept the old data of {labels[vmid]}. If {node} is off, leave it off and try again"
         for vmid in vmids
         if vmid in exposed or not (vmid in unmoved or guard.has_paused_jobs(vmid))
     ]

@@ -6,8 +6,10 @@ from attrs import astuple
 
 from provd.domain.cluster.temporary_options import TemporaryOption
 from provd.domain.hosts import HostId
+from provd.domain.text.wording import capitalized
 from provd.store import unfinished_steps
 from provd.store.database import Db
+from provd.store.guests import known_guests
 
 
 def by_guest(db: Db) -> dict[int, list[TemporaryOption]]:
@@ -22,7 +24,8 @@ def add(db: Db, host_id: HostId, vmid: int, options: Iterable[TemporaryOption]) 
     rows = [(vmid, *astuple(option)) for option in options]
     db.executemany("INSERT OR IGNORE INTO temporary_options VALUES (?, ?, ?, ?, ?)", rows)
     names = " and ".join(map(str, by_guest(db)[vmid]))
-    message = f"Guest {vmid} may still have {names}. provd undoes that as soon as it can change the guest."
+    guest = capitalized(known_guests.label(db, vmid))
+    message = f"{guest} may still have {names}. provd undoes that as soon as it can change the guest."
     unfinished_steps.put(db, host_id, _step(vmid), message)
 
 

@@ -5,6 +5,7 @@ from collections.abc import Iterable
 from attrs import evolve
 
 from provd.domain.cluster.cluster import Guest
+from provd.domain.text.wording import guest_label
 from provd.store.database import Db
 
 
@@ -12,6 +13,17 @@ def everyone(db: Db) -> tuple[Guest, ...]:
     """Return the remembered guests, sorted by ID, each with the status "unknown"."""
     rows = db.execute("SELECT vmid, kind, node, name FROM known_guests ORDER BY vmid")
     return tuple(Guest(**dict(row), status="unknown") for row in rows)
+
+
+def label(db: Db, vmid: int) -> str:
+    """Return a guest as people read it, like `CT 101 (files)`. An unknown one is `guest 101`."""
+    row = db.execute("SELECT kind, name FROM known_guests WHERE vmid = ?", (vmid,)).fetchone()
+    return guest_label(row["kind"], vmid, row["name"]) if row else guest_label("", vmid, "")
+
+
+def labels(db: Db, vmids: Iterable[int]) -> str:
+    """Return the labels of these guests, in the order of their IDs."""
+    return ", ".join(label(db, vmid) for vmid in sorted(vmids))
 
 
 def after(db: Db, listed: Iterable[Guest]) -> tuple[Guest, ...]:

@@ -22,6 +22,7 @@ from provd.host_os.apt.run import update_progress
 from provd.operations.context import Context
 from provd.operations.step import Step, Undo
 from provd.store import activity
+from provd.store.guests import known_guests
 from provd.store.host_changes import Change
 from provd.store.updates import pending
 from provd.system.polling import Pauses
@@ -77,7 +78,8 @@ async def request_reboot(
     guests = frozenset[int]()
     if update_progress(context).shut_down_guests:
         guests = await shutdown.mark_start_unfinished(context, await restart.running_guests())
-    first = f"shutting down {', '.join(map(str, sorted(guests)))}, then " if guests else ""
+    names = context.store.read(lambda db: known_guests.labels(db, guests))
+    first = f"shutting down {names}, then " if guests else ""
     await context.report(Event.HOST_RESTARTED, f"{first}rebooting {node}")
     with suppress(ClusterFailed):  # The restart can end the connection. The next step sees whether it did.
         await restart.begin(running.boot_id, guests, SHUTDOWN_SECONDS, passed.votes, last_command)

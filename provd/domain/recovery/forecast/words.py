@@ -67,12 +67,17 @@ def at_risk(forecasts: Sequence[NodeForecast]) -> list[str]:
 
 
 def overall(forecasts: Sequence[NodeForecast]) -> str:
-    """Summarize all forecasts, like `pve3 is at risk; no current result for pve2`."""
+    """Summarize all forecasts, like `pve3 is at risk; pve2 has not been checked`."""
+    outdated = [forecast for forecast in forecasts if forecast.problem and forecast.scenarios]
     parts = []
-    if names := at_risk(forecasts):
+    if names := at_risk([forecast for forecast in forecasts if not forecast.problem]):
         parts.append(f"{listed(names)} {'are' if names[1:] else 'is'} at risk")
-    if names := [forecast.node for forecast in forecasts if forecast.problem]:
-        parts.append(f"no current result for {listed(names)}")
+    if names := at_risk(outdated):
+        parts.append(f"{listed(names)} {'were' if names[1:] else 'was'} at risk at the last check")
+    if names := [forecast.node for forecast in outdated]:
+        parts.append(f"{listed(names)} {'need' if names[1:] else 'needs'} a new check")
+    if names := [forecast.node for forecast in forecasts if forecast.problem and not forecast.scenarios]:
+        parts.append(f"{listed(names)} {'have' if names[1:] else 'has'} not been checked")
     return "; ".join(parts) or "no node is at risk"
 
 
