@@ -33,6 +33,11 @@ def stranded(report: Json, marks: list[Json], *, accepts_missing: bool) -> list[
     ]
 
 
+def is_lost(guest: Json) -> bool:
+    """Whether the plan of a replacement knows no copy of a guest's data outside the old system."""
+    return guest["fate"] == "lost" or bool(guest.get("only_on_old_system") and not guest["partly_saved"])
+
+
 def is_as_before(task: Json) -> bool:
     """Whether a guest was off before, and has all its data."""
     return bool(task.get("was_off")) and "start" in task["actions"] and not task["came_without"]

@@ -152,6 +152,10 @@ class Recovery:
     """The guests that were on other nodes before the replacement, and that no return has brought back."""
     _offered: set[int] = field(init=False, factory=set)
     """The guests for which this run has offered a start or restore."""
+    _explained: set[int] = field(init=False, factory=set)
+    """The guests of which a plan of this run has said why they do not come back."""
+    _promised: set[int] = field(init=False, factory=set)
+    """The guests that the plan of the replacement has not called lost."""
 
     @property
     def asks(self) -> bool:
@@ -354,6 +358,7 @@ class Recovery:
             plan = self.client.post(path, body | asked | {"leave_out": lossy}, dry_run="true")
         left = [guest for guest in plan["guests"] if guest["verdict"] != "done"]
         rescue.print_guests({"guests": left}, self.verbose, err=not self.dry_run)
+        self._explained = {guest["vmid"] for guest in rescue.with_verdict(plan, "cannot_come")}
         rescue.require_possible(plan, body | asked, self.verbose)
         if self.dry_run:
             return bool(plan["confirmation"]["guests"] or plan["needs_lower_votes"])
@@ -408,7 +413,7 @@ class Recovery:
         if "root_password" in report:  # An older daemon refuses the fields.
             body |= {"keep_root_password": self.keeps_password, "start_as_before": True}
         report = replace.check_replacement(self.client, path, body)
-        replace.show_replacement(report, body, force=False, verbose=self.verbose, with_plan=True)
+        self._show_replacement(report, body)
         if self.dry_run:
             click.echo(self._replacement_warning(report))
             return False
@@ -421,6 +426,21 @@ class Recovery:
             self._moved = {guest["vmid"]: guest_label(guest) for guest in away}
         self._follow(replace.start_replacement(self.client, path, report, body, force=False))
         return True
+
+    def _show_replacement(self, report: Json, body: Json) -> None:
+        """Print the plan of the replacement, without explaining a loss that the rescue has explained."""
+        lost = {guest["vmid"] for guest in report["guests"] if guest_choices.is_lost(guest)}
+        shown = [
+            guest | {"message": "It is lost."}
+            if guest["fate"] == "lost" and guest["vmid"] in self._explained
+            else guest
+            for guest in report["guests"]
+        ]
+        replace.show_replacement(
+            report | {"guests": shown}, body, force=False, verbose=self.verbose, with_plan=True
+        )
+        self._explained = lost
+        self._promised = {guest["vmid"] for guest in report["guests"]} - lost
 
     def _ask_way(self) -> bool:
         """Ask how the node comes back, and for the machine if it is another. Returns False for "not now"."""
@@ -499,7 +519,10 @@ class Recovery:
             self._follow(self.client.post(f"{self.path}/repair", {}))
 
     def _conclude(self) -> None:
-        """Look at the result and print it. Raises `Failed` if the node or a guest is not back."""
+        """Look at the result and print it. Raises `Failed` if the node or a guest is not back.
+
+        A loss that was known beforehand is no error, but has the same exit code.
+        """
         cluster = self._cluster()
         if not self._is_online(cluster) or not (cluster["quorate"] or cluster.get("standalone")):
             raise Failed(
@@ -515,8 +538,13 @@ class Recovery:
         if plan["volumes"]:
             advice = f"To use or discard them: provd host volumes {self.name}"
             click.echo(f"{self.name} keeps old volumes of rescued guests. {advice}", err=True)
-        if tasks["guests"]:
-            guests.print_tasks(tasks, self.name, "table")
+        lost = [
+            task for task in tasks["guests"] if task["fate"] == "lost" and task["vmid"] not in self._promised
+        ]
+        if unexplained := [
+            task for task in tasks["guests"] if task not in lost or task["vmid"] not in self._explained
+        ]:
+            guests.print_tasks(tasks | {"guests": unexplained}, self.name, "table")
         if any(guest_choices.is_elsewhere(task, self.name) for task in tasks["guests"]):
             click.echo(
                 f"Before you start a guest on another node, make sure that {self.name} does not run it."
@@ -532,10 +560,17 @@ class Recovery:
         needed = [
             task for task in tasks["guests"] if task["fate"] != "lost" or task["vmid"] not in expendable
         ]
-        if missing := dict.fromkeys(map(guest_label, (*needed, *plan["guests"]))):
-            raise Failed(f"{self.name} is online, but without {', '.join(missing)}. The lines above say why.")
+        missing = ", ".join(dict.fromkeys(map(guest_label, (*needed, *plan["guests"]))))
+        if plan["guests"] or any(task not in lost for task in needed):
+            raise Failed(f"{self.name} is online, but without {missing}. The lines above say why.")
+        if needed:
+            vmids = " --dismiss ".join(str(task["vmid"]) for task in needed)
+            click.echo(f"{self.name} is back, with all guests that could be saved. Lost: {missing}.")
+            click.echo(f"To accept that: provd host guests {self.name} --dismiss {vmids}")
         if attention == "leftovers":
             raise Failed(f"{self.name} is online, but not finished. See: provd host unfinished {self.name}")
+        if needed:
+            raise click.exceptions.Exit(Failed.exit_code)
         if tasks["guests"]:
             click.echo(f"{self.name} is online. The guests that are lost were marked as expendable.")
         else:
