@@ -146,7 +146,7 @@ async def test_a_script_stops_for_the_unsaved_part_of_a_guest(tmp_path, changes,
         assert "--yes stops" not in (await terminal.run(f"{RECOVER} --dry-run"))[1]
 
 
-async def test_a_single_node_gets_its_guests_back_and_a_loss_is_a_failure(tmp_path):
+async def test_a_single_node_gets_its_guests_back_and_a_loss_has_exit_code_1(tmp_path):
     others = "".join(
         f"      lxc/{vmid}.conf: |\n        hostname: {name}\n        onboot: {starts}\n"
         f"        rootfs: local-lvm:vm-{vmid}-disk-0,size=8G\n"
@@ -160,7 +160,13 @@ async def test_a_single_node_gets_its_guests_back_and_a_loss_is_a_failure(tmp_pa
         assert (status, said.endswith("add: --abandon-guest 103"), await kinds(terminal)) == (3, True, [])
         status, said = await terminal.run(f"{RECOVER} --all-nodes-are-off {GO} --abandon-guest 103")
         assert (status, at_home(terminal)) == (1, {100, 101})
-        assert "pve1 is online, but without CT 103 (scratch)." in said
+        assert "Lost: CT 103 (scratch). To accept that: provd host guests pve1 --dismiss 103" in said
+        assert "Error:" not in said
+        assert said.count("CT 103 (scratch): ") == 1
+        assert "CT 103 (scratch) of pve1" in (await terminal.run("status"))[1]
+        page = (await terminal.site.world.client.get("/ops/1")).text
+        assert "Restore the Proxmox VE configuration" in page
+        assert "Join the cluster" not in page
         await terminal.run("recovery expendable 103")
         assert (await terminal.run(f"{RECOVER} {GO}"))[0] == 0
         await terminal.run("host guests pve1 --dismiss 103")
@@ -319,3 +325,21 @@ async def test_the_restore_of_an_old_backup_names_the_storage_that_provd_could_n
         newest = max(re.findall(r"other:\S+", await owner.type_at("pve1", "pvesm list other --vmid 100")))
         await owner.type_at("pve1", f"pct stop 100 && pct restore 100 {newest} --force 1 --storage local-lvm")
         await owner.type_at("pve1", "pct start 100")
+
+
+async def test_the_dialog_of_the_replacement_keeps_the_confirmation_of_the_rescue(tmp_path):
+    async with after_death(tmp_path, CONTROL) as terminal:
+        world = terminal.site.world
+        host = await terminal.read("host show pve1")
+        path = f"/api/hosts/{host['id']}/replace"
+
+        async def is_ticked(**body):
+            form = await world.client.post(f"{path}?dry_run=true", json=body, headers={"X-Fragment": "1"})
+            return 'name="old_system_is_off" checked' in form.raise_for_status().text
+
+        await world.when(lambda: world.host(host), lambda seen: seen["health"]["silent_since"])
+        assert not await is_ticked()
+        await terminal.run(f"host rescue pve1 {OFF} {GO}")
+        assert await is_ticked()
+        assert not await is_ticked(old_system_is_off=False)
+        await world.call("POST", path, {}, expect=409)

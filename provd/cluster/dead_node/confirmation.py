@@ -10,10 +10,17 @@ from functools import partial
 from provd.cluster.dead_node.heartbeat import read_heartbeat_age
 from provd.cluster.dead_node.power_check import OldMachines
 from provd.domain.baremetal.power import PowerState
-from provd.domain.operations import Operation
+from provd.domain.errors import ClusterFailed, SshFailed
+from provd.domain.health import Reading
+from provd.domain.hosts import Host
+from provd.domain.operations import Kind, Operation
 from provd.operations.context import Context
+from provd.proxmox.admin import ClusterAdmin
+from provd.store import operations
 from provd.store.cluster import signs_of_life
-from provd.store.database import now
+from provd.store.database import Db, Store, now
+from provd.store.guests import guest_orders
+from provd.store.monitoring import node_readings
 
 RESUMES_WITHIN = timedelta(hours=12)
 CLOCK_SKEW_SECONDS = 10
@@ -27,6 +34,35 @@ def is_recent(operation: Operation) -> bool:
 
 def _is_clock_set_back(operation: Operation) -> bool:
     return now() < operation.started_at - timedelta(seconds=CLOCK_SKEW_SECONDS)
+
+
+async def outlasts_rescue(store: Store, admin: ClusterAdmin, host: Host, node: str, uptime: float) -> bool:
+    """Whether the owner has confirmed for a recent rescue that the node is off, and it was silent ever since.
+
+    provd must have watched it all the time, and the cluster must have an older last heartbeat of it.
+    """
+    rescue = store.read(partial(_confirmed_rescue, host=host))
+    if rescue is None or not is_recent(rescue):
+        return False
+    seconds = (now() - rescue.started_at).total_seconds()
+    if uptime < seconds:
+        return False
+    try:
+        age = await read_heartbeat_age(partial(admin.run, avoid=node), node)
+    except (ClusterFailed, SshFailed):
+        return False
+    return age is not None and age >= int(seconds)
+
+
+def _confirmed_rescue(db: Db, host: Host) -> Operation | None:
+    """Return the host's last operation if that is a rescue whose confirmation no answer has ended."""
+    last = next(iter(operations.latest(db, 1, host_id=host.id)), None)
+    if last is None or last.kind is not Kind.GUESTS or signs_of_life.is_recorded(db, last):
+        return None
+    silent_since = node_readings.everyone(db).get(host.hostname, Reading()).silent_since
+    if silent_since is None or silent_since > last.started_at:
+        return None
+    return last if guest_orders.orders(db, last.id).old_system_is_off else None
 
 
 async def record_sign_of_life(context: Context) -> None:

@@ -1,10 +1,13 @@
 """The replacement of a dead node: checks, dialog and start."""
 
+import time
 from collections.abc import Mapping, Sequence
 from typing import Annotated, TypedDict
 
-from quart import Blueprint, Response, g
+from attrs import evolve
+from quart import Blueprint, Response, g, request
 
+from provd.cluster.dead_node import confirmation
 from provd.cluster.dead_node.power_check import votes_to_lower
 from provd.domain.baremetal.power import PowerState
 from provd.domain.checks import Result
@@ -217,6 +220,17 @@ def _candidates(db: Db, host: Host) -> Mapping[str, tuple[str, HostId | None]]:
     return machines
 
 
+async def _opens_confirmed(parts: Parts, facts: ReplacementFacts) -> bool:
+    """Whether the dialog opens with the rescue's tick that the node is off. The start must still send it."""
+    is_answered = "old_system_is_off" in (await request.get_json(silent=True) or {})
+    if is_answered or facts.life.answers or facts.life.power is PowerState.ON:
+        return False
+    uptime = time.monotonic() - parts.started
+    return await confirmation.outlasts_rescue(
+        parts.store, parts.proxmox.admin, facts.host, facts.node, uptime
+    )
+
+
 def blueprint(parts: Parts) -> Blueprint:
     """Return the API routes for a dead node: its replacement, guest tasks, rescue and failback."""
     api = Blueprint("replace", __name__, url_prefix="/api")
@@ -240,6 +254,9 @@ def blueprint(parts: Parts) -> Blueprint:
             operation = await parts.recovery.replace_starter.start(host_id, body, g.actor)
             return Accepted(operation_view(operation), f"/api/operations/{operation.id}")
         report, facts = await parts.recovery.replace_starter.check(host_id, body)
+        if wants_fragment() and await _opens_confirmed(parts, facts):
+            body = evolve(body, old_system_is_off=True)
+            report, facts = await parts.recovery.replace_starter.check(host_id, body)
         view = replacement_view(parts, report, facts)
         if not wants_fragment():
             return view
