@@ -190,6 +190,8 @@ def health_of(node: NodeState) -> Health:
         return Health(status=status, message=message, since=reading.away_since, is_trouble=True)
     if operation is not None and not operation.paused and operation.kind in _WORK:
         status, words = _WORK[operation.kind]
+        if operation.is_first_installation:
+            words = "is being installed"
         return Health(status=status, message=f"{name} {words}.", since=operation.started_at)
     if node.in_maintenance:
         message = f"{name} is in maintenance{', and offline' if is_away else ''}."

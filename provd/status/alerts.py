@@ -24,7 +24,7 @@ from provd.recovery.rescue.alerts import of_missing_replicas
 from provd.status import own_checks
 from provd.status.hosts import attention_of, displayed_host
 from provd.store import hosts, operations, unfinished_steps
-from provd.store.cluster import way_back
+from provd.store.cluster import paused_replication, way_back
 from provd.store.database import Db, now
 from provd.store.guests import guest_orders, known_guests
 from provd.store.host_os import config_backup
@@ -144,7 +144,10 @@ def _what_is_left(db: Db, host: Host) -> str:
     if vmids and unfinished_steps.steps(db, host.id) == set(
         map(unfinished_steps.paused_replication_step, vmids)
     ):
-        names = known_guests.labels(db, vmids)
+        paused = paused_replication.by_guest(db)
+        names = ", ".join(
+            paused[vmid].label if vmid in paused else known_guests.label(db, vmid) for vmid in vmids
+        )
         return (
             f"provd has paused the replication of these guests, so that it overwrites no newer data: {names}."
         )

@@ -35,6 +35,7 @@ Time = Annotated[str, datetime]
 class BuildView(TypedDict):
     id: OperationId
     kind: Kind
+    noun: str
     outcome: Outcome | None
     started_at: Time
     finished_at: Time | None

@@ -102,14 +102,14 @@ def test_an_operation_is_cancelled(lab: Homelab, page: Page) -> None:
     with never_loaded_again(page):
         page.get_by_role("button", name="Cancel").click()
         dialog = page.get_by_role("dialog")
-        dialog.get_by_role("button", name="Cancel the rebuild").click()
+        dialog.get_by_role("button", name="Cancel the installation").click()
         expect(dialog).to_be_hidden()
         expect(word(page.locator("#outcome"), "cancelled")).to_be_visible()
         compare(page)
         expect(page.get_by_text("cancelled by admin (browser").first).to_be_visible()
     page.get_by_role("main").get_by_role("link", name="nuc1").first.click()
     expect(word(page.locator("#status"), "registered")).to_be_visible()
-    expect(page.locator("#status")).to_contain_text("Last attempt: rebuild 1 cancelled by")
+    expect(page.locator("#status")).to_contain_text("Last attempt: installation 1 cancelled by")
     expect(page.get_by_role("link", name="Install…")).to_be_visible()
 
 

@@ -1,5 +1,6 @@
 """At a terminal, a command asks the questions of its dialog. A script keeps its defaults."""
 
+import re
 from contextlib import asynccontextmanager
 from pathlib import Path
 
@@ -46,7 +47,10 @@ async def test_a_script_learns_all_options_at_once_and_gets_the_new_password(tmp
         assert {"--migrate-guests", "--restart-guests"} <= set(options.split())
         status, said = await terminal.run(f"host rebuild pve3 {options} --dry-run")
         assert (status, "use --keep-root-password" in said, await kinds(terminal)) == (0, True, [])
-        assert (await terminal.run(f"host rebuild pve3 {options} --yes --wait"))[0] == 0
+        assert re.search(r"pve3 can be rebuilt, with \d warnings? \(.*settings", said)
+        status, said = await terminal.run(f"host rebuild pve3 {options} --yes --wait")
+        assert status == 0
+        assert re.search(r"Migrated .*CT 111 \(wiki\).*This erases /dev/nvme0n1.*Rebuild 1 of pve3", said)
         assert not has_old_password(terminal)
 
 
@@ -156,3 +160,19 @@ async def test_without_pxe_boot_the_forecast_has_no_steps_for_it(tmp_path):
         assert "USB stick works" in (await terminal.run("recovery check"))[1]
         await terminal.run("settings guide skip-network-boot")
         assert "USB stick works" not in (await terminal.run("recovery check"))[1]
+
+
+async def test_the_first_installation_of_a_standalone_host_is_no_rebuild_and_no_join(tmp_path):
+    async with connected(tmp_path) as terminal:
+        world = terminal.site.world
+        await terminal.run("host register 02:00:00:00:01:1e --name new --cluster none")
+        world.nursery.start_soon(terminal.boot_when_asked, terminal.prepare_new_machine(()))
+        _, said = await terminal.run("host rebuild new --yes --wait")
+        assert "Done: installation 1 of new" in said
+        assert not re.search("Rebuild|rebuild (started|of)", said)
+        assert "new" not in world.member_states()
+        assert await kinds(terminal) == ["rebuild"]
+        page = (await world.client.get("/ops/1")).text
+        assert "<h1>Installation of" in page
+        assert "Join the cluster" not in page
+        assert "Rebuild new" in (await terminal.run("host rebuild new --dry-run"))[1]

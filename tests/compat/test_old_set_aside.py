@@ -17,9 +17,9 @@ async def test_the_old_disks_of_a_guest_are_kept_until_they_are_given_up(tmp_pat
             state.expected_votes = state.configured_votes
         for action, body in (("rebuild", {"force": "pve3"}), ("wipe", {"hostname": "pve3", "force": True})):
             refusal = await world.call("POST", f"/api/hosts/1/{action}", body, expect=409)
-            assert "the volumes of guest 103 on pve3" in refusal["detail"]
+            assert "the volumes of VM 103 (guest103) on pve3" in refusal["detail"]
         refusal = await world.call("DELETE", "/api/hosts/1?cluster=remove&wipe=pve3", expect=409)
-        assert "the volumes of guest 103 on pve3" in refusal["detail"]
+        assert "the volumes of VM 103 (guest103) on pve3" in refusal["detail"]
         _, checks = await dry_run(world, "/api/hosts/1/rebuild")
         for command in checks["set aside"]["advice"].split("`")[1::2]:
             _, *words = command.replace("--give-up", "--yes --give-up").split()

@@ -3,6 +3,7 @@
 import pytest
 
 from deploy.lab.demo.steps import Facts, Operation, next_step
+from provd.domain.operations import kind_words
 
 DEAD = {"is_dead": True, "is_missed": True, "is_cluster_whole": False}
 
@@ -10,7 +11,8 @@ DEAD = {"is_dead": True, "is_missed": True, "is_cluster_whole": False}
 def after(*kinds, outcome="done", on="pve3"):
     return {
         "operations": tuple(
-            Operation(id=7, kind=one, hostname=on, outcome=outcome, host_id=6) for one in kinds
+            Operation(id=7, kind=one, noun=kind_words(one), hostname=on, outcome=outcome, host_id=6)
+            for one in kinds
         )
     }
 

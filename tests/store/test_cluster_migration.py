@@ -29,6 +29,8 @@ SINCE |= {
     "layout",
     "address_used_at",
     "needs",
+    "is_first_installation",
+    "model",
 }
 """Columns that later schemas have added or dropped."""
 

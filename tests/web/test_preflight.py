@@ -254,7 +254,7 @@ async def test_a_busy_host(lab: World) -> None:
     status, started = await lab.rebuild(host)
     assert status == 202
     view = await lab.observe(host)
-    assert f"rebuild {started['id']}" in of(view, "host")["message"]
+    assert f"installation {started['id']}" in of(view, "host")["message"]
     status, problem = await lab.rebuild(host, force="pve9")
     assert status == 409
     assert f"rebuild {started['id']}" in problem["detail"]

@@ -47,7 +47,7 @@ async def _follow(client: httpx.AsyncClient, operation: Json) -> None:
                 last_row = row
                 if row["after"] != row["before"]:
                     # provd calls a first installation a rebuild too, and names the demo's token.
-                    message = re.sub(r"^rebuild started by .*?: ", "", row["message"])
+                    message = re.sub(r"^installation started by .*?: ", "", row["message"])
                     _print_state(trio.current_time() - started, row["after"], message)
             if not operation["active"]:
                 break

@@ -35,6 +35,7 @@ class Step:
 class Operation:
     id: int
     kind: str
+    noun: str
     hostname: str
     outcome: str | None
     """None: it is active."""
@@ -86,10 +87,10 @@ def next_step(facts: Facts) -> Step:
         text = f"The demo boots {last.hostname} from the network for you."
         return Step(text, "Follow it", f"/hosts/{last.host_id}/add")
     if active:
-        text = f"The {kind_words(active[0].kind)} of {active[0].hostname} is under way."
+        text = f"The {active[0].noun} of {active[0].hostname} is under way."
         return Step(text, "Follow it", f"/ops/{active[0].id}")
     if last and last.outcome != "done" and not facts.is_cluster_whole:
-        text = f"The {kind_words(last.kind)} of {last.hostname} did not finish."
+        text = f"The {last.noun} of {last.hostname} did not finish."
         return Step(text, "See what to do", f"/ops/{last.id}")
     if not facts.page:
         return Step(f"The tour needs {MORTAL}. Start a new demo to take it.")

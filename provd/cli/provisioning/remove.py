@@ -54,6 +54,8 @@ def remove(
     if dry_run:
         print_dry_run(f"This would remove {found['hostname']} from {where}{erasure}.", output)
         return
+    if yes and wipe:
+        click.echo(f"This erases {disks}.", err=True)
     confirm(f"Remove {found['hostname']} from {where}{erasure}?", yes)
     if checked["ends_replacement"]:
         confirm(

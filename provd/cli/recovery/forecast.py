@@ -168,7 +168,7 @@ def _print_details(node: NodeForecast) -> None:
     def results(scenario: Scenario) -> list[tuple[str, tuple[str, ...]]]:
         """Return each guest of a scenario with its source, the age of its data, and its target node."""
         return [
-            (guest.label, (words.source(guest), words.data_age(guest, node.at), words.target(guest)))
+            (guest.label, (words.source(guest), words.data_age(guest, node.at), words.target(guest, node)))
             for guest in scenario.guests
         ]
 

@@ -17,7 +17,7 @@ from provd.host_os.config_backup.read_node import SystemReader
 from provd.proxmox.read.probe import ClusterView, run_on
 from provd.store import hosts, operations
 from provd.store.database import Db
-from provd.store.guests import guest_orders, known_guests
+from provd.store.guests import guest_orders
 from provd.store.host_changes import Change, Fleet
 from provd.store.host_os import config_backup
 from provd.store.monitoring import node_readings
@@ -115,10 +115,10 @@ class TaskList:
         def write(change: Change) -> None:
             host = hosts.get(change.db, host_id)
             _last_operation(change.db, host)
-            if not guest_orders.remove(change.db, host_id, vmid):
+            if not (tasks := guest_orders.of(change.db, host_id, vmid)):
                 raise NotFound(f"guest {vmid} is not on the list of {host.hostname}")
-            guest = known_guests.label(change.db, vmid)
-            message = f"{by} dismissed {guest} from the list of guests that need attention"
+            guest_orders.remove(change.db, host_id, vmid)
+            message = f"{by} dismissed {tasks[0].label} from the list of guests that need attention"
             change.note(NewActivity(event=Event.HOST_CONFIGURED, message=message, host_id=host_id))
 
         await self.fleet.change(write)

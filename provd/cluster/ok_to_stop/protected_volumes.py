@@ -35,6 +35,8 @@ class Copy:
     """The command with which the owner discards it."""
     volume: OldVolume | None = None
     """The old volume, if a rescued guest has left the copy."""
+    label: str = ""
+    """The guest as people read it, if the cluster lists it."""
 
 
 def replicas_of_disabled_jobs(jobs: Collection[ReplicationJob], away: Away) -> list[Copy]:
@@ -62,7 +64,7 @@ def copies_on(name: str, survey: Survey | str | None, away: Away) -> list[Copy]:
         for host, vmid, volume in sorted(away.old_volumes, key=lambda entry: entry[:2])
         if host == name.lower()
     ]
-    return copies + [
+    copies += [
         Copy(vmid, name, f"provd host unfinished {host} --dismiss {paused_replication_step(vmid)}")
         for host, vmid in sorted(away.set_aside)
         if vmid not in explained
@@ -72,6 +74,8 @@ def copies_on(name: str, survey: Survey | str | None, away: Away) -> list[Copy]:
             or is_unread
         )
     ]
+    labels = {guest.vmid: guest.label for guest in guests}
+    return [evolve(copy, label=labels.get(copy.vmid, "")) for copy in copies]
 
 
 def check_protected_volumes(stop_request: StopRequest, facts: StopFacts) -> Check | None:
@@ -181,4 +185,5 @@ def _is_lost(places: Places, copy: Copy) -> bool:
 
 def _named(copies: Sequence[Copy]) -> str:
     """Return one phrase that names each copy by its guest and node."""
-    return listed(dict.fromkeys(f"the volumes of guest {copy.vmid} on {copy.node}" for copy in copies), 20)
+    places = dict.fromkeys((copy.label or f"guest {copy.vmid}", copy.node) for copy in copies)
+    return listed([f"the volumes of {guest} on {node}" for guest, node in places], 20)

@@ -265,11 +265,11 @@ class ReplicationGuard:
             view = await ClusterView.read(self.admin)
             guest, paused = await self._guest(view, vmid), self._paused(vmid)
             if guest and _is_moved_by_ha(view, guest):
-                raise ClusterFailed(f"HA is moving guest {vmid} (state: {ha_state(view, vmid)})")
+                raise ClusterFailed(f"HA is moving {guest.label} (state: {ha_state(view, vmid)})")
             if guest and (guest.node not in view.online or guest.config.settings.get("lock") == "create"):
                 return {}
             if guest and (lock := guest.config.settings.get("lock", "")) not in ("", "suspended"):
-                raise ClusterFailed(f"guest {vmid} is locked ({lock})")
+                raise ClusterFailed(f"{guest.label} is locked ({lock})")
             volumes = GuestVolumes(
                 fleet=self.fleet,
                 admin=self.admin,

@@ -196,17 +196,17 @@ def _message(paused: PausedReplication, host: Host, reasons: Sequence[str]) -> s
     """Return the text of the unfinished step for a guest's paused replication, with the reasons to wait."""
     if jobs := ", ".join(job.id for job in paused.owed_jobs):
         text = (
-            f"provd has paused the replication of guest {paused.vmid} ({jobs}), so that it overwrites no "
+            f"provd has paused the replication of {paused.label} ({jobs}), so that it overwrites no "
             "newer data. Each job comes back by itself when both of its nodes are online and the old "
             "volumes are safe."
         )
     elif jobs := ", ".join(job.id for job in paused.copying):
         text = (
-            f"The replication of guest {paused.vmid} ({jobs}) is back, but its first run has not completed. "
+            f"The replication of {paused.label} ({jobs}) is back, but its first run has not completed. "
             "`pvesr status` on the guest's node shows its state."
         )
     else:
-        text = f"{host.hostname} may have newer data of guest {paused.vmid}. provd looks when it is online."
+        text = f"{host.hostname} may have newer data of {paused.label}. provd looks when it is online."
     if paused.ignored_service:
         text += f" HA ignores {paused.ignored_service} meanwhile."
         if not any(reasons) and any(job.target.lower() == host.hostname for job in paused.jobs):

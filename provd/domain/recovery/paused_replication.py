@@ -119,6 +119,8 @@ class PausedReplication:
 
     @property
     def label(self) -> str:
+        if not self.settings:
+            return guest_label("", self.vmid, "")
         kind = "lxc" if "rootfs" in self.settings else "qemu"
         return guest_label(kind, self.vmid, self.settings.get("hostname") or self.settings.get("name", ""))
 

@@ -1,6 +1,7 @@
 """What apt would change on a node, and whether the node needs a reboot."""
 
 import re
+from collections.abc import Callable
 from datetime import datetime, timedelta
 from enum import StrEnum
 
@@ -269,7 +270,7 @@ class Running:
     stops: tuple[StopTask, ...] = ()
     unread: tuple[str, ...] = ()
 
-    def lost_in(self, later: "Running") -> list[str]:
+    def lost_in(self, later: "Running", label: Callable[[int], str] = "guest {}".format) -> list[str]:
         """Return the storages, services and guests that work in this state, but not in `later`.
 
         Guests that a task has stopped on purpose do not count.
@@ -280,7 +281,7 @@ class Running:
         return [
             *(name for name in self.working if name not in later.working),
             *(service for service in self.services if service in later.down),
-            *(f"guest {vmid}" for vmid in self.guests if vmid not in {*later.guests, *on_purpose}),
+            *(label(vmid) for vmid in self.guests if vmid not in {*later.guests, *on_purpose}),
         ]
 
 

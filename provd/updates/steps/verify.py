@@ -22,6 +22,7 @@ from provd.operations.context import Context
 from provd.operations.step import Step
 from provd.store import operations, steps
 from provd.store.database import Db
+from provd.store.guests import known_guests
 from provd.store.updates import pending
 from provd.system.polling import Pauses
 
@@ -83,7 +84,7 @@ async def _problem(context: Context, before: Running | None, change: str) -> str
         return f"it does not list {listed(running.unread)}"
     if before.guests:
         running = evolve(running, guests=tuple(await _running_guests(context)))
-    lost = before.lost_in(running)
+    lost = context.store.read(lambda db: before.lost_in(running, partial(known_guests.label, db)))
     if lost and (await restart_of(context).progress()).starts_guests:
         raise _StartsGuests("it still starts its guests")
     return f"this worked before {change}: {listed(lost, 20)}" if lost else ""

@@ -136,7 +136,7 @@ def _node_row(forecast: NodeForecast, gaps: Sequence[Gap]) -> NodeRow:
         for guest in scenario.guests:
             guests[guest.vmid][scenario.failure] = guest
     outcomes = words.worst_outcomes(scenarios)
-    rows = [_guest_row(cases, outcomes[vmid], at, gaps) for vmid, cases in guests.items()]
+    rows = [_guest_row(cases, outcomes[vmid], forecast, gaps) for vmid, cases in guests.items()]
     return NodeRow(
         forecast=forecast,
         answers=words.answers(forecast),
@@ -156,14 +156,16 @@ def _node_row(forecast: NodeForecast, gaps: Sequence[Gap]) -> NodeRow:
 
 
 def _guest_row(
-    cases: dict[Failure, GuestForecast], outcome: Outcome, at: datetime, gaps: Sequence[Gap]
+    cases: dict[Failure, GuestForecast], outcome: Outcome, forecast: NodeForecast, gaps: Sequence[Gap]
 ) -> GuestRow:
     """Return the row for one guest, from its forecast for each failure.
 
     An exposed guest gets its first gap.
     """
     guest = next(iter(cases.values()))
-    recoveries = _label_by_failure((failure, _shown_recovery(case, at)) for failure, case in cases.items())
+    recoveries = _label_by_failure(
+        (failure, _shown_recovery(case, forecast)) for failure, case in cases.items()
+    )
     is_exposed = any(shown.outcome is not Outcome.COMES_BACK or shown.is_outdated for _, shown in recoveries)
     gap = next((gap for gap in gaps if guest.vmid in gap.guests), None)
     return GuestRow(
@@ -171,13 +173,14 @@ def _guest_row(
     )
 
 
-def _shown_recovery(guest: GuestForecast, at: datetime) -> ShownRecovery:
+def _shown_recovery(guest: GuestForecast, forecast: NodeForecast) -> ShownRecovery:
     """Return a guest's recovery after one failure for the page: outcome, source, target and data age."""
+    at = forecast.at
     comes = guest.way is not Way.NONE
     return ShownRecovery(
         outcome=guest.outcome,
         source=words.source(guest),
-        target=words.target(guest),
+        target=words.target(guest, forecast),
         age=Age(words.data_age(guest, at), bar(guest.data_at, at) if comes and guest.data_at else ()),
         is_outdated=any(
             volume.cause and volume.is_saved and not volume.is_expendable for volume in guest.volumes

@@ -48,7 +48,7 @@ async def test_templates_and_services_of_ha_are_not_started(context):
         HaService(sid="vm:101", node="pve1", state="stopped"),
         HaService(sid="vm:102", node="pve1", state="ignored"),
     ]
-    assert await autostart.START_GUESTS.do(context) == "started 102, 103"
+    assert await autostart.START_GUESTS.do(context) == "started VM 102, VM 103"
 
 
 async def test_only_guests_that_did_not_start_and_were_not_given_up_stay_owed(context):
@@ -58,22 +58,21 @@ async def test_only_guests_that_did_not_start_and_were_not_given_up_stay_owed(co
     with pytest.raises(Incomplete) as caught:
         await autostart.START_GUESTS.do(context)
     assert str(caught.value) == (
-        "guest 101 was not started, because pve1 lacks nas:vm-101-disk-0; "
-        "VM 666 did not start: no such device"
+        "VM 101 was not started, because pve1 lacks nas:vm-101-disk-0; VM 666 did not start: no such device"
     )
     assert context.leftovers() == {"start_guests": "These guests still have to start: 101, 666."}
-    assert (running(context), "guest 102 was not started" in context.log()) == ([100], True)
+    assert (running(context), "VM 102 was not started" in context.log()) == ([100], True)
 
 
 async def test_it_says_what_it_waits_for_and_starts_the_guest_when_that_is_there(context, monkeypatch):
     async def add_bridge(_):
-        assert "waiting, because guest 100 needs the bridge vmbr7" in context.log()
+        assert "waiting, because VM 100 needs the bridge vmbr7" in context.log()
         context.machine.put("sys/class/net/vmbr7/mtu", "")
 
     monkeypatch.setattr(autostart, "SETTLE_SECONDS", 120)
     monkeypatch.setattr(autostart.Pauses, "wait", add_bridge)
     add_guests(context, {100: BRIDGE})
-    assert await autostart.START_GUESTS.do(context) == "started 100"
+    assert await autostart.START_GUESTS.do(context) == "started VM 100"
 
 
 async def test_no_guest_starts_if_the_paths_cannot_be_checked(context):

@@ -100,7 +100,7 @@ async def test_a_member_comes_back_updated_under_its_name_and_then_starts_its_gu
         assert running(world) == [100]
         [(step, message)] = (await leftovers(world, host)).items()
         assert step == "start_guests"
-        assert "guest 101 was not started, because Pve3 lacks the bridge vmbr7" in message
+        assert "VM 101 was not started, because Pve3 lacks the bridge vmbr7" in message
 
         (machine.root / "sys/class/net/vmbr7").mkdir()
         with world.cluster.edit() as state:

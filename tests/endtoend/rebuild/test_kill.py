@@ -100,7 +100,7 @@ async def test_a_lost_sealing_key(world: World) -> None:
     config, copy = world.lab.configuration, str(world.lab.directory / "copy.db")
     refused = await provd("serve", config=config)
     assert refused.status == 2
-    assert f"rebuild {operation['id']} of nuc1 was started with another database key" in refused.err
+    assert f"installation {operation['id']} of nuc1 was started with another database key" in refused.err
     assert (await provd("backup", copy, config=config)).status == 0
     assert (await provd("restore", copy, "--yes", config=config)).status == 0
     await world.start()

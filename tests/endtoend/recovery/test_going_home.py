@@ -89,7 +89,7 @@ async def test_guests_return_and_both_copies_stay_until_the_owner_chooses(tmp_pa
         await world.call("POST", f"{HOST}/snapshots")
         await world.power_off(three)
         await follow("provd host rescue pve3 --old-system-is-off --accept-missing -y --wait")
-        assert "overwrites no newer data: 103" in str(await world.call("GET", "/api/health"))
+        assert "overwrites no newer data: VM 103" in str(await world.call("GET", "/api/health"))
         await world.call("POST", f"{HOST}/return?dry_run=true", {}, expect=409)
         await world.call("POST", f"{HOST}/return", {"use_old": [ROOT]}, expect=409)
         await world.power_on_member(three)

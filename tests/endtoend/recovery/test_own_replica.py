@@ -78,7 +78,7 @@ async def test_jobs_come_back_although_provd_has_lost_their_record(tmp_path):
         (lab.world.cluster.pve / "priv/provd-paused-replication/100-7.json").write_text('{"paused": 7}\n')
         lab.world.expected_violations = UNTIL_ADOPTED * 2  # the job and the HA service
         await start_replica()
-        await lab.until_unfinished("paused the replication of guest 100")
+        await lab.until_unfinished("paused the replication of VM 100")
         await lab.world.power_on_member(lab.machine)
         await lab.until_targets(pve1=True, pve3=True)
         await lab.until_nothing_is_left()

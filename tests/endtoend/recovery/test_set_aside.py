@@ -60,7 +60,7 @@ async def test_the_newer_data_of_a_node_that_was_dead_outlives_each_operation(tm
             ("DELETE", "?cluster=remove&wipe=pve3", None),
         ):
             refusal = await world.call(method, THREE + path, body, expect=409)
-            assert "the volumes of guest 103 on pve3" in refusal["detail"]
+            assert "the volumes of VM 103 (guest103) on pve3" in refusal["detail"]
 
         await world.power_on_member(three)
         await world.when(

@@ -115,7 +115,7 @@ async def test_a_job_that_has_turned_is_found_without_quorum(tmp_path):
         await take_over_without_provd(lab)
         await lab.world.member_down("pve1")
         await lab.world.start()
-        advice = await until_health(lab, lambda text: "Leave pve3 off if guest 100 ran there" in text)
+        advice = await until_health(lab, lambda text: "Leave pve3 off if VM 100" in text)
         assert ("Start pve3" in advice, "Otherwise you can start pve1" in advice) == (False, True)
         refused = await provd("host", "rescue", "pve3", "--dry-run", config=lab.world.lab.configuration)
         assert MAY_STAY_OFF in refused.err

@@ -138,8 +138,12 @@ COMMANDS = (
     post(422, "/api/hosts/1/rebuild", {"password": "x"}, "password: is not a key", field="password"),
     post(422, "/api/hosts/1/rebuild", {"cluster_password": "a\nb"}, "one line", field="cluster_password"),
     post(422, "/api/hosts/1/rebuild", {"cluster_password": 5}, "must be text", field="cluster_password"),
-    post(409, "/api/hosts/3/rebuild", {}, "rebuild 2"),
-    Bad(status=409, what="DELETE /api/hosts/3", words=("rebuild 2 of nuc3 is in progress: cancel it first",)),
+    post(409, "/api/hosts/3/rebuild", {}, "installation 2"),
+    Bad(
+        status=409,
+        what="DELETE /api/hosts/3",
+        words=("installation 2 of nuc3 is in progress: cancel it first",),
+    ),
     post(409, "/api/operations/1/cancel", {}, "operation 1 has already ended: cancelled"),
     post(
         409, "/api/operations/1/cluster-password", {"cluster_password": "x"}, "operation 1 has already ended"

@@ -58,7 +58,7 @@ async def test_rebuild_a_host_and_wait(world: World) -> None:
             while (await world.host({"id": 1}))["operation_id"] is None:
                 await trio.sleep(0.02)
             follow = start_provd(["operation", "log", "-f", "nuc1"], out=log, err=log, environ=environ)
-            while "rebuild started" not in (log.read_text() if log.exists() else ""):
+            while "installation started" not in (log.read_text() if log.exists() else ""):
                 await trio.sleep(0.02)
         await world.restart_killed()
         world.power_on(machine)
@@ -74,7 +74,7 @@ async def test_rebuild_a_host_and_wait(world: World) -> None:
     assert json.loads(result.read_text())["outcome"] == "done"
     steps = click.unstyle(b"".join(shown).decode())
     assert "✓ Ready" in steps
-    assert "rebuild of nuc1 done" in log.read_text()
+    assert "installation of nuc1 done" in log.read_text()
     status = await run("status")
     assert "1 ready" in status.out
     hardware = await run("host", "hardware", "nuc1")

@@ -63,6 +63,6 @@ async def test_backup_and_restore(world: World) -> None:
     await world.stop()
     restored = await provd("restore", str(backup), "--yes", config=config)
     assert restored.status == 0, restored.err
-    assert f"Paused: rebuild {operation['id']} of nuc1" in restored.err
+    assert f"Paused: installation {operation['id']} of nuc1" in restored.err
     await world.start()
     assert (await world.operation(operation))["paused"] == "the database was restored from a backup"

@@ -173,7 +173,7 @@ async def test_the_report_of_a_failed_rebuild_has_no_secret(
         assert stat.S_IMODE(file.stat().st_mode) == 0o600
         assert text.replace("\n", "").isprintable()
         for shown in (ended.err, text.partition("\n\n")[0]):
-            assert "Operation: 1, rebuild of nuc1 (the newest one that failed)" in shown
+            assert "Operation: 1, installation of nuc1 (the newest one that failed)" in shown
             assert "MAC addresses, serial numbers" in shown
         parts = sections_of(text)
         assert f"provd: {__version__}" in parts["Versions"]
@@ -184,7 +184,7 @@ async def test_the_report_of_a_failed_rebuild_has_no_secret(
         assert re.search(r"seen +answer: ", parts["Boot progress"])
         assert machine.serial in parts["Hardware"]
         assert "Disk seen in this operation: /dev/nvme0n1 (Samsung" in parts["Hardware"]
-        assert "rebuild started" in parts["Log of the operation"]
+        assert "installation started" in parts["Log of the operation"]
         assert "Calling low-level installer" in parts["Log of the installer"]
         assert parts["Log of the installer"].count("INFO: saw ") == len(held) + 2
     assert "Missing" not in online.err

@@ -75,7 +75,7 @@ async def test_a_guest_that_does_not_start_is_no_success(tmp_path):
         with world.cluster.edit() as state:
             state.guests += [with_gpu(100, "pve3"), with_gpu(101, "pve3", starts_on=["pve1"])]
         over = await run(world, f"/api/hosts/{host['id']}/restart", SHUT_DOWN, outcome="failed")
-        assert "101 did not start" in over["cause"]
+        assert "VM 101 (guest101) did not start" in over["cause"]
         assert "101 (guest101) was not back at the end" in (await result_of(world, over))["summary"]
 
         # The owner has shut 100 down since, and has given 101 its device back.

@@ -535,3 +535,13 @@ async def test_the_shell_of_root_and_the_sources_of_the_installer_are_changes(ol
     changes = names((await old.forecast(Restore.CLEAN)).changes)
     assert "the login shell of root becomes bash instead of /usr/bin/zsh" in changes
     assert "/etc/apt/sources.list.d/ceph.sources" in changes["package sources that the installer adds"]
+
+
+@pytest.mark.parametrize("added", ["", "Host nas\n  Port 2222\n"])
+async def test_the_ssh_settings_of_root_are_only_named_if_the_owner_has_changed_them(old, added):
+    ciphers = "aes128-ctr,aes192-ctr,aes256-ctr,aes128-gcm@openssh.com,aes256-gcm@openssh.com"
+    old.add("root/.ssh/config", f"Ciphers {ciphers},chacha20-poly1305@openssh.com\n{added}")
+    plan = await old.plan(Restore.ESSENTIALS)
+    found = forecast(plan, "trixie")
+    own = [name for item in (*found.lost, *found.archived) if not item.is_usual for name in item.names]
+    assert ("/root/.ssh/config" in own) == bool(added)

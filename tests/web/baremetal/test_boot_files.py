@@ -48,7 +48,7 @@ class World:
     contacts: list[Contact] = field(factory=list)
     known: bool = True
 
-    def hello(self, mac_text: str, address: str, about: str) -> str:
+    def hello(self, mac_text: str, address: str, about: str, _model: str) -> str:
         if mac_text == "nobody":
             raise MachineRefused("no menu")
         self.greeted.append((mac_text, address, about))

@@ -1,5 +1,7 @@
 """Discovered machines in the API: details, ignoring, and registration."""
 
+from html import escape
+
 import pytest
 
 from provd.domain.hosts import Mac
@@ -91,3 +93,24 @@ async def test_an_unknown_machine_cannot_be_ignored(parts: Parts, mac: str, stat
         assert (response.status_code, response.mimetype) == (status, "application/problem+json")
     assert told(parts) == []
     assert parts.store.read(hosts.sightings) == []
+
+
+@pytest.mark.parametrize(
+    ("query", "model"),
+    [
+        ("manufacturer=Dell%20Inc.&product=OptiPlex%207050%20", "Dell Inc. OptiPlex 7050"),
+        ("manufacturer=HP&product=HP%20EliteDesk", "HP EliteDesk"),
+        ("manufacturer=ASUS&product=System%20Product%20Name", "ASUS"),
+        ("manufacturer=To%20Be%20Filled%20By%20O.E.M.&product=%FF%FF", "%FF%FF"),
+        ("manufacturer=Default%20string&product=", ""),
+        ("product=<b>x%0a%1b[31m%E2%80%AE", "<b>x \\x1b[31m\\u202e"),
+        ("product=" + "x" * 500, "x" * 47 + "…"),
+    ],
+)
+async def test_shows_the_reported_model_as_one_short_text(parts: Parts, query: str, model: str) -> None:
+    await get(parts, f"/ipxe/{MAC}?{query}")
+    await parts.baremetal.trail.discovered_machines.write()
+    await sighted(parts, MAC, "192.0.2.7", "a later contact without the model")
+    [seen] = (await (await get(parts, "/api/sightings")).get_json())["sightings"]
+    assert seen["model"] == model
+    assert f"<strong>{escape(model or seen['vendor'])}</strong>" in await html(parts, "/add")

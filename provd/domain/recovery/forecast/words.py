@@ -180,11 +180,14 @@ def data_age(guest: GuestForecast, at: datetime) -> str:
     return age(guest.data_at, at) if guest.data_at else "Current"
 
 
-def target(guest: GuestForecast) -> str:
-    """Return where or when the guest would run, like `on pve2, after guest 100`. Empty: it would not."""
+def target(guest: GuestForecast, forecast: NodeForecast) -> str:
+    """Return where or when the guest would run, like `on pve2, after VM 100 (nas)`. Empty: it would not."""
     way = _WAYS[guest.way].format(guest.target or "another node")
-    servers = f", after guest {' and '.join(map(str, guest.after))}"
-    return way + (servers if way and guest.after else "")
+    if not way or not guest.after:
+        return way
+    labels = {other.vmid: other.label for scenario in forecast.scenarios for other in scenario.guests}
+    servers = " and ".join(labels.get(vmid, f"guest {vmid}") for vmid in guest.after)
+    return f"{way}, after {servers}"
 
 
 def exposed(guest: GuestForecast) -> list[VolumeForecast]:

@@ -3,6 +3,7 @@
 from provd.cluster.ok_to_stop import protected_volumes
 from provd.cluster.ok_to_stop.replication import deletion, jobs_of
 from provd.domain.checks import Check, blocked, ok
+from provd.domain.cluster.cluster import Survey
 from provd.domain.cluster.untested import Untested
 from provd.provisioning.preflight.facts import Facts, listed
 
@@ -22,7 +23,9 @@ def replication(facts: Facts) -> Check | None:
             evidence,
             f"Run `provd cluster connect`, or remove the jobs first with {deletion(jobs)}",
         )
-    guests = listed([str(vmid) for vmid in sorted({job.guest for job in jobs})])
+    known = facts.survey.guests if isinstance(facts.survey, Survey) else None
+    labels = {guest.vmid: guest.label for guest in known or ()}
+    guests = listed([labels.get(vmid, str(vmid)) for vmid in sorted({job.guest for job in jobs})])
     old_data = ""
     if not facts.member.online and any(job.target == facts.member.name for job in jobs):
         old_data = (

@@ -1,7 +1,7 @@
 from collections.abc import Awaitable, Callable
 from functools import partial
 from pathlib import Path
-from urllib.parse import parse_qs, quote, urlsplit
+from urllib.parse import parse_qs, parse_qsl, urlsplit
 
 import pytest
 from hypothesis import given
@@ -206,7 +206,9 @@ async def test_autoexec_uses_the_boot_nic() -> None:
     asked, fetch = book(LOCAL_DISK)
     second = {"net0/mac": "52:54:00:99:99:99", "net1/mac": str(MAC), "net1/ip": "192.0.2.9"}
     run = await run_script(AUTOEXEC, base=ROOT, settings=MACHINE | second, fetch=fetch)
-    assert asked == [f"{ROOT}/ipxe/52-54-00-12-34-56?serial={quote(MACHINE['serial'], safe='')}"]
+    [(url, query)] = [request.split("?") for request in asked]
+    assert url == f"{ROOT}/ipxe/52-54-00-12-34-56"
+    assert dict(parse_qsl(query)) == {key: MACHINE[key] for key in ("serial", "product", "manufacturer")}
     assert run.echoed == ("provd: nuc1 boots from its local disk",)
     assert run.outcome == BootsLocalDisk("exit 1")
 

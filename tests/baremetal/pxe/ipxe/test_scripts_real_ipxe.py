@@ -10,7 +10,7 @@ import subprocess
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from pathlib import Path
-from urllib.parse import parse_qs, urlsplit
+from urllib.parse import parse_qs, parse_qsl, urlsplit
 
 import pytest
 import trio
@@ -321,7 +321,10 @@ async def test_autoexec_loads_the_script_of_the_boot_nic(tmp_path: Path) -> None
     script = scripts.autoexec_script("http://base.invalid/provd")
     async with machine(tmp_path, script, files) as (screen, web):
         await screen.until("nuc1 boots from its local disk", "DISK")
-        assert web.asked == [SCRIPT, f"{own}?serial=S%201"]
+        assert [request.partition("?")[0] for request in web.asked] == [SCRIPT, own]
+        sent = dict(parse_qsl(web.asked[1].partition("?")[2]))
+        assert (sent["serial"], sent["product"]) == ("S 1", "Box #1/2 50%")
+        assert sent["manufacturer"] in ("A & B", "A ")  # iPXE from 2019 decodes %26.
 
 
 LINES = [
