@@ -160,7 +160,7 @@ async def test_the_report_of_a_failed_rebuild_has_no_secret(
 
     private = ("nuc1", "pve1", "127.", "/", machine.mac, machine.serial, machine.hardware.disks[0].serial)
     for ended in public:
-        assert "Operation: rebuild failed\n" in ended.out
+        assert "Operation: installation failed\n" in ended.out
         assert "Model: NUC13ANHi5\n" in ended.out
         assert found_in(ended.out, secrets) == set()
         assert [value for value in private if value in ended.out] == []
