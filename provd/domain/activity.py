@@ -43,6 +43,8 @@ class Event(StrEnum):
     # Other events of a host
     HOST_REGISTERED = "host.registered"
     """A machine was added to provd with its MAC address and server type."""
+    HOST_KEYS_NEW = "host.keys_new"
+    """An installation has ended, and the owner's ssh does not know the host keys of the new system."""
     HOST_CONFIGURED = "host.configured"
     """What provd stores about the host has changed, such as its options or its unfinished steps."""
     HOST_PROTECTED = "host.protected"
@@ -518,8 +520,6 @@ class Event(StrEnum):
     """The cluster refuses this provd."""
 
     # Deprecated: see provd/store/deprecated/events.py.
-    HOST_KEYS_NEW = "host.keys_new"
-    """An installation has ended, and the owner's ssh does not know the host keys of the new system."""
     HOST_WAKE = "host.wake"
     """Deprecated: use `host.power`."""
     REBUILD_NOTE = "rebuild.note"

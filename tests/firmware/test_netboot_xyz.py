@@ -53,6 +53,8 @@ async def test_hosts_boot_from_provd_and_other_machines_from_the_other_server(
                 await machine.power_on()
                 await machine.printed("installer: starts")
                 await machine.power_off()
+            public = (await rack.client.get("/api/report?public=true")).text
+            assert "Boot mode: UEFI x64\nBoot loaders: shimx64.efi, " in public
             assert "sent /" not in log.read_text()
             await unregistered.power_on()
             await appears(server, log, "sent /.*/rogue.efi")

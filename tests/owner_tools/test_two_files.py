@@ -58,7 +58,7 @@ class Owner:
     async def type(self, commands, answer=""):
         """Return the output. The variables and functions stay for the next commands."""
         script = f"{PRELUDE}touch shell; . ./shell\n{commands}\n"
-        script += "{ declare -p TOKEN host operation; declare -f; } >shell 2>/dev/null || true"
+        script += "{ declare -p provd TOKEN host operation; declare -f; } >shell 2>/dev/null || true"
         with trio.fail_after(TIMEOUT):
             done = await trio.run_process(
                 self.network.command("bash", "-c", script),
@@ -113,7 +113,7 @@ async def installing(directory, cards):
             async with network.process(*serve, log=directory / "provd.log", env=environment) as owner.daemon:
                 await owner.logged("sign-in")
                 mirror = f"http://127.0.0.1:{two_files_lab.MIRROR_PORT}/iso"
-                await owner.type(f"{DEFINE}provd settings set proxmox.iso_mirror {mirror}")
+                await owner.type(f"{DEFINE}$provd settings set proxmox.iso_mirror {mirror}")
                 await owner.logged("(?s)applying the changed settings.*listening on")
                 await owner.type("".join([*PREPARE, START]), CLUSTER_PASSWORD)
                 owner.reset_machine()

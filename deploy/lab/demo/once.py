@@ -46,7 +46,7 @@ async def _follow(client: httpx.AsyncClient, operation: Json) -> None:
             for row in sorted((await _call(client, "GET", path))["activity"], key=lambda row: row["id"]):
                 last_row = row
                 if row["after"] != row["before"]:
-                    # provd calls a first installation a rebuild too, and names the demo's token.
+                    # provd names the demo's token.
                     message = re.sub(r"^installation started by .*?: ", "", row["message"])
                     _print_state(trio.current_time() - started, row["after"], message)
             if not operation["active"]:

@@ -140,11 +140,12 @@ class NodeImporter:
                         nursery.start_soon(read, node)
             for name, reading in sorted(readings.items()):
                 try:
-                    if not server_type and name.lower() not in self.fleet.store.read(hosts.hostnames):
-                        server_type = await type_for_nodes(self.server_types, self.settings)
-                    await self.fleet.change(
-                        partial(self._save, found=reading, server_type=server_type, by=by)
-                    )
+                    key = server_type
+                    if not key and name.lower() not in self.fleet.store.read(hosts.hostnames):
+                        key = await type_for_nodes(
+                            self.server_types, self.settings, reading.hardware.links, reading.mac
+                        )
+                    await self.fleet.change(partial(self._save, found=reading, server_type=key, by=by))
                     await propose_defaults(self.settings, reading.layout, reading.repositories, by)
                 except Refused as exc:
                     skipped[name] = str(exc)

@@ -6,9 +6,8 @@ from collections.abc import Iterable, Iterator
 from provd.baremetal.installer.plan import domain_of
 from provd.config.provisioning import Config
 from provd.config.server_types import ServerTypes
-from provd.proxmox.ssh.host_keys import reported_keys
 from provd.store import hosts
-from provd.store.cluster import nodes, way_back
+from provd.store.cluster import node_machines, nodes, way_back
 from provd.store.database import Db
 
 HEADING = "\n# The SSH host keys that provd has pinned"
@@ -23,27 +22,27 @@ def known_hosts(db: Db, config: Config, server_types: ServerTypes) -> str:
     A host gets only a comment until its installation is complete: nobody may have confirmed its machine yet.
     """
     lines = [HEADING]
-    nodes_by_name = {node.name.lower(): node for node in nodes.everyone(db)}
+    current = {machine.name.lower() for machine in node_machines.current(db)}
+    nodes_by_name = {node.name.lower(): node for node in nodes.everyone(db) if node.name.lower() in current}
     for host in hosts.everyone(db):
         node = nodes_by_name.pop(host.hostname, None)
         domain = domain_of(config, server_types.current.get(host.server_type), host)
-        names = [host.hostname, f"{host.hostname}.{domain}"]
-        addresses = [str(host.ip or "")]
+        names = [host.hostname, f"{host.hostname}.{domain}", str(host.ip or "")]
         keys = hosts.host_keys(db, host.id)
-        if node is not None and not reported_keys(db, node) and node.ssh_host_keys:
-            addresses = [node.address]
-            keys = node.ssh_host_keys
-        elif not way_back.has_known_system(db, host):
+        if keys and not way_back.has_known_system(db, host):
             lines.append(f"# {host.hostname} is left out, because it is not ready")
             continue
-        lines += _entries([*names, *addresses], keys, config.ssh.port)
+        if node is not None:
+            names.append(node.address)
+            keys = keys or node.ssh_host_keys
+        lines += _entries(names, keys, config.ssh.port)
     for name, node in nodes_by_name.items():
         lines += _entries([name, node.address], node.ssh_host_keys, config.ssh.port)
     return "".join(f"{line}\n" for line in lines)
 
 
 def _entries(names: Iterable[str], keys: Iterable[str], port: int) -> Iterator[str]:
-    literal = [name for name in names if _LITERAL_NAME.fullmatch(name)]
+    literal = [name for name in dict.fromkeys(names) if _LITERAL_NAME.fullmatch(name)]
     with_port = [f"[{name}]:{port}" for name in literal if port != 22]
     for key in keys:
         yield " ".join([",".join(literal + with_port), *key.split()[:2]])

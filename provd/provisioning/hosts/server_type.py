@@ -1,10 +1,13 @@
 """Chooses the server type of a host that nobody has registered by hand."""
 
+from collections.abc import Sequence
+
 from provd.admin.settings import keys
 from provd.admin.settings.settings import DEFAULT_TYPE, Settings
 from provd.config.server_types import ServerTypes
+from provd.domain.baremetal.hardware import Link, management_link
 from provd.domain.errors import Invalid
-from provd.domain.hosts import Host
+from provd.domain.hosts import Host, Mac
 from provd.domain.lifecycle import State
 from provd.store import operations
 from provd.store.database import Db
@@ -48,14 +51,19 @@ def choose_server_type(server_types: ServerTypes, wanted: str | None) -> str:
     return key
 
 
-async def type_for_nodes(server_types: ServerTypes, settings: Settings) -> str:
-    """Return the server type for imported nodes: the default, or else a placeholder that this creates.
+async def type_for_nodes(
+    server_types: ServerTypes, settings: Settings, links: Sequence[Link], mac: Mac
+) -> str:
+    """Return the server type for an imported node: the default, or else a placeholder that this creates.
 
+    The default does not fit if its `management_nic` is none of `links`, of which `mac` has the address.
     provd does not guess among several types, and the placeholder adds nothing to a node. It is not called
     `default`, so that the owner still chooses for a new machine. Raises `Refused`.
     """
     if (default := default_server_type(server_types)) is not None:
-        return default
+        nic = server_types.current[default].management_nic
+        if nic is None or management_link(links, nic, mac) is not None:
+            return default
     key = f"{keys.SERVER_TYPES}.{IMPORTED}"
     if IMPORTED not in server_types.current and key not in settings.invalid:
         await settings.change({key: {**DEFAULT_TYPE, "display_name": "Imported node"}}, by="provd")

@@ -13,14 +13,14 @@ from contextlib import ExitStack
 from attrs import frozen
 
 from provd import __version__
-from provd.domain.baremetal.boot_loaders import LoaderRecord
 from provd.domain.baremetal.hardware import Disk, Hardware
+from provd.domain.baremetal.machine_contacts import Hop
 from provd.domain.baremetal.rehearsal import Rehearsal
 from provd.domain.checks import Result
 from provd.domain.disks.names import family
 from provd.domain.errors import NotFound
 from provd.domain.operations import BUILDS, Kind, Operation, Outcome
-from provd.provisioning.progress.last_attempt import EVENTS, STEP_ORDER, passed
+from provd.provisioning.progress.last_attempt import EVENTS, STEP_ORDER
 from provd.store import activity, hosts, images, operations, steps
 from provd.store.baremetal import boot_loaders, disk_selections, hardware, identities, rehearsals
 from provd.store.cluster import nodes
@@ -33,10 +33,12 @@ from provd.web.fault_report.report import Sources, attempt, need
 
 BOOTING = (Kind.SELFTEST, Kind.REHEARSAL, Kind.INSPECTION, *sorted(BUILDS))
 """The operations that tell whether provd can boot and install a machine."""
-LOADERS = re.compile(r"(undionly\.kpxe|ipxe\.pxe|(ipxe|snp|snponly|shim)(x64|aa64|-arm64)?(\.efi)?)")
-"""The usual file names. The owner has chosen any other."""
+_LOADER = re.compile(r"\b(?:undionly\.kpxe|ipxe\.pxe|(?:ipxe|snp|snponly|shimx64|grubx64)(?:-arm64)?\.efi)")
+_BOOT_MODE = re.compile(r"\b(?:BIOS|UEFI (?:x64|arm64)(?: by HTTP)?)")
 _MODEL = re.compile(r"[A-Za-z0-9 ().,/+@_×-]{1,80}")
-_IDENTIFIER = re.compile(r"(?i)\d+(\.\d+){3}|[0-9a-f]{12}|([0-9a-f]{2}-){5}|\w@\w|[a-z0-9]\.[a-z]{2,}\b")
+_IDENTIFIER = re.compile(
+    r"(?i)(?<!\d)\d{1,3}(\.\d{1,3}){3}(?!\d)|[0-9a-f]{12}|([0-9a-f]{2}-){5}|\w@\w|[a-z0-9]\.[a-z]{2,}\b"
+)
 """What looks like an IP, MAC or mail address, a UUID or a domain."""
 
 
@@ -84,12 +86,13 @@ def _fields(report: "_Report") -> Mapping[str, Callable[[], object]]:
         "Operation": lambda: _result(report.operation),
         "Failed step": report.failed_step,
         "Boot steps": report.boot_steps,
+        "Boot mode": lambda: report.boot_keywords(_BOOT_MODE),
+        "Boot loaders": lambda: report.boot_keywords(_LOADER),
         "Installer": report.installer,
         "Model": report.model,
         "Processor": lambda: report.reported(report.hardware.processor),
         "Firmware": lambda: report.reported(report.hardware.firmware),
-        "Secure Boot": report.secure_boot,
-        "Boot loaders": report.loaders,
+        "Secure Boot, last seen": report.secure_boot,
         "Memory": lambda: about.memory_size(report.hardware.memory_mib),
         "Network cards": lambda: len(report.hardware.links),
         "Network driver": lambda: report.reported(report.rehearsal.driver),
@@ -166,8 +169,16 @@ class _Report:
         return ", ".join(failed) or "none"
 
     def boot_steps(self) -> str:
-        seen = passed(activity.milestones(self.db, self.operation.id, EVENTS))
+        """List the steps that any boot of the operation has reached."""
+        seen = {EVENTS[line.event] for line in activity.milestones(self.db, self.operation.id, EVENTS)}
+        if self.operation.kind is Kind.REHEARSAL and self.rehearsal.asked_at is not None:
+            seen.add(Hop.ANSWER)
         return ", ".join(step for step in STEP_ORDER if step in seen) or "none"
+
+    def boot_keywords(self, keywords: re.Pattern[str]) -> str:
+        """List those of the keywords that the log of the operation's boots has, in their order."""
+        log = "\n".join(line.message for line in activity.milestones(self.db, self.operation.id, EVENTS))
+        return ", ".join(dict.fromkeys(keywords.findall(log)))
 
     def installer(self) -> str:
         used = operations.image_of(self.db, self.operation.id)
@@ -175,19 +186,9 @@ class _Report:
         return f"{image.product} {_version(image.release)}"
 
     def secure_boot(self) -> str:
-        is_on = self._loader_record().secure_boot
-        return {True: "on", False: "off", None: ""}[is_on]
-
-    def loaders(self) -> str:
-        record = self._loader_record()
-        results = {**dict.fromkeys(record.used, "used"), **dict.fromkeys(record.stalled, "stalled")}
-        return ", ".join(
-            f"{name if LOADERS.fullmatch(name) else 'own build'} {result}" for name, result in results.items()
-        )
-
-    def _loader_record(self) -> LoaderRecord:
         host = about.host_of(self.db, self.operation)
-        return boot_loaders.get(self.db, host.id, host.mac)
+        is_on = boot_loaders.get(self.db, host.id, host.mac).secure_boot
+        return {True: "on", False: "off", None: ""}[is_on]
 
     def model(self) -> str:
         rehearsed = self.rehearsal.product if self.operation.kind is Kind.REHEARSAL else ""

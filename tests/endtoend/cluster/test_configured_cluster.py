@@ -106,3 +106,13 @@ async def test_a_new_provd_with_the_same_file_recovers_without_quorum(named):
     await world.member_up("pve2")
     await until(world, lambda now: not now["handover_owed"])
     assert (await world.call("POST", "/api/cluster"))["failure"] == ""
+
+
+@pytest.mark.parametrize(("card", "expected"), [("enp2s0", "only"), ("eno7", "imported")])
+async def test_a_node_gets_the_only_server_type_if_it_has_that_card(named, card, expected):
+    only = f"{{display_name: Only, boot_disk: /dev/sda, hostname_prefix: pve, management_nic: {card}}}"
+    (named.lab.directory / "server-types.yaml").write_text(f"server_types: {{only: {only}}}")
+    await named.start()
+    await named.power_on_member(named.member_machine(2))
+    await named.call("POST", "/api/cluster/connection", {"password": named.password}, expect=201)
+    assert (await hosts_of(named))["pve2"]["server_type"] == expected

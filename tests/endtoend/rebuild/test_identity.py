@@ -22,7 +22,9 @@ async def test_a_new_machine_joins_after_an_operator_confirmed_it(world: World) 
 
     listed = await provd("machine", "list", config=world.lab.configuration)
     assert machine.serial in listed.out
-    confirmed = await provd("machine", "confirm", listed.out.split()[0], config=world.lab.configuration)
+    key = listed.out.split()[0]
+    await world.reported(operation, Event.HOST_MACHINE_NEW, f"`provd machine confirm {key}`")
+    confirmed = await provd("machine", "confirm", key, config=world.lab.configuration)
     assert confirmed.status == 0, confirmed.err
     assert (await world.until_over(operation))["outcome"] == "done", await world.messages(operation)
 

@@ -45,7 +45,7 @@ async def test_a_node_reaches_the_installer_and_comes_back_with_its_guests(tmp_p
         await node.assert_unchanged()
         assert_never_installing(world)
         public = (await world.client.get("/api/report?public=true")).text
-        print(public)
+        assert "kernel, live_system, initrd, answer\n" in public
         assert "Operation: rehearsal done\n" in public
         assert f"Network driver: {node.machine.hardware.nics[0].driver}\n" in public
         assert "Disks: 1 × NVMe\n" in public

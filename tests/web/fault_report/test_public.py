@@ -52,7 +52,13 @@ async def test_an_error_is_not_quoted(parts, monkeypatch):
 
 
 @pytest.mark.parametrize(
-    "product", ["NUC13ANHi5", "Standard PC (Q35 + ICH9, 2009)", "Intel(R) Core(TM) i5-8500T CPU @ 2.10GHz"]
+    "product",
+    [
+        "NUC13ANHi5",
+        "ANRPL357.0027.2023.0607.1754",
+        "Standard PC (Q35 + ICH9, 2009)",
+        "Intel(R) Core(TM) i5-8500T CPU @ 2.10GHz",
+    ],
 )
 async def test_it_has_the_model(parts, product):
     assert await model_in_report(parts, product) == product

@@ -4,9 +4,10 @@ from ipaddress import ip_address
 
 import pytest
 
+from provd.domain.baremetal.identity import Identity
 from provd.domain.lifecycle import State
 from provd.store import hosts
-from provd.store.cluster import nodes
+from provd.store.cluster import node_machines, nodes
 from provd.store.database import now
 from web.page_lab import host_in, html
 
@@ -27,14 +28,16 @@ async def installed(parts, state):
 
 async def pin(parts, name, address):
     node = nodes.KnownNode(name=name, address=address, fingerprint="AA", seen_at=now())
+    machine = node_machines.NodeMachine(name=name, machine=Identity())
+    await parts.store.write(lambda db: node_machines.put(db, machine))
     await parts.store.write(lambda db: nodes.remember(db, [node]))
     await parts.store.write(lambda db: nodes.pin_host_keys(db, name, [f"{PINNED} root@pve\n"]))
 
 
 async def test_the_keys_of_an_installation_replace_an_older_pin(parts):
     await installed(parts, State.READY)
-    await pin(parts, "pve1", "192.0.2.7")
-    assert await entries(parts) == [f"pve1,pve1.home.arpa,192.0.2.7 {REPORTED}"]
+    await pin(parts, "pve1", "10.9.0.7")
+    assert await entries(parts) == [f"pve1,pve1.home.arpa,192.0.2.7,10.9.0.7 {REPORTED}"]
 
 
 async def test_an_imported_node_has_its_pinned_keys(parts):
@@ -53,3 +56,9 @@ async def test_an_unfinished_installation_is_left_out(parts, state):
 async def test_the_name_of_a_node_is_no_pattern(parts, name):
     await pin(parts, name, "192.0.2.7")
     assert await entries(parts) == [f"192.0.2.7 {PINNED}"]
+
+
+async def test_a_node_that_has_left_is_left_out(parts):
+    await pin(parts, "pve1", "192.0.2.7")
+    await parts.store.write(lambda db: node_machines.forget(db, "pve1"))
+    assert await entries(parts) == []

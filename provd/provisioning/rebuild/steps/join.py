@@ -73,8 +73,8 @@ async def _confirm(context: Context) -> str:
         await context.report(
             Event.HOST_MACHINE_NEW,
             f"waiting for confirmation of this machine: {identity.undecided.described}. Confirm it on "
-            "the dashboard, or with `provd machine confirm`. A rebuild with `trust_first_machine` does "
-            "not wait here",
+            f"the dashboard, or with `provd machine confirm {identity.undecided.key}`. A rebuild with "
+            "`trust_first_machine` does not wait here",
         )
     remaining = (context.services.keys.expiry(context) or now()) - JOIN_TIME - now()
     with trio.move_on_after(max(0.0, remaining.total_seconds())):
