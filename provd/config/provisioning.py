@@ -169,7 +169,7 @@ class PxeSection:
     its screen, and can learn its model.
     """
     loader_dir: Path = Path("/usr/lib/ipxe")
-    """The directory of the iPXE builds, as installed by Debian's package `ipxe`."""
+    """The directory of the iPXE builds. The default includes those that `provd setup` has unpacked."""
     loaders: Mapping[Architecture, Annotated[str, parse_file_name]] = MappingProxyType({})
     """File names in `loader_dir` that replace the default build, by architecture."""
 

@@ -217,7 +217,7 @@ def check_loaders(config: Config) -> Iterable[Check]:
     check = "loaders"
     if not config.pxe.enabled:
         return [ok(check, NOT_USED)]
-    advice = "Run `apt install ipxe`, or correct pxe.loader_dir and pxe.loaders."
+    advice = "Correct pxe.loader_dir and pxe.loaders. For missing default builds, run `provd setup` as root."
     try:
         loaders = load_loaders(config.pxe.loader_dir, config.pxe.loaders)
     except ConfigError as exc:
@@ -225,9 +225,10 @@ def check_loaders(config: Config) -> Iterable[Check]:
     if not loaders.usual:
         return [blocked(check, f"No iPXE build in {config.pxe.loader_dir}.", advice=advice)]
     names = ", ".join(f"{loader.name} for {kind}" for kind, loader in loaders.usual.items())
+    replace = "If a machine does not boot, put a build from ipxe.org into pxe.loader_dir, and restart provd."
     return [
         ok(check, f"Available: {names}."),
-        *(warning(check, f"{problem}.", advice=advice) for problem in loaders.problems()),
+        *(warning(check, f"{problem}.", advice=replace) for problem in loaders.problems()),
     ]
 
 

@@ -18,7 +18,7 @@ TOO_OLD: Mapping[Kind, timedelta] = {
 WOULD_NOT = "provd has no backup on another machine"
 NEEDED_OFFLINE = (
     "The recovery key, and a backup that you can reach while the guests are off",
-    f"A laptop or Raspberry Pi with provd {__version__} or later, if this provd runs on a node",
+    f"A laptop or 64-bit Raspberry Pi with provd {__version__} or later, if this provd runs on a node",
     "A free address in the network of the nodes for that machine, because DHCP may be gone",
     "A USB stick with the installer of the Proxmox VE release that the nodes run",
 )

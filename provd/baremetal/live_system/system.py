@@ -62,7 +62,7 @@ def build_system() -> LiveSystem:
     if busybox is None or libraries(busybox):
         busybox = UNPACKED_BUSYBOX
     if not busybox.exists():
-        return LiveSystem(b"", "install busybox-static, then restart provd")
+        return LiveSystem(b"", "run `provd setup` as root to get busybox-static, then restart provd")
     if is_for_other_processor(busybox):
         return LiveSystem(b"", f"{busybox} does not run on the hosts: run provd on an x86-64 machine")
     tools = find_tools()

@@ -12,7 +12,22 @@ from login_shells import LOGIN_SHELLS
 from provd.proxmox.ssh.shell import shell
 
 PRINT = r"""printf '%s\0' "$@" """
-ODD_WORDS = ("", "\\", "\\\\", "\\'", "''", "a\\\nb", "=ls", "%self", "~", "*", "{a,b}", "$(id)", "!!", "ä\t#")
+ODD_WORDS = (
+    "",
+    "\\",
+    "\\\\",
+    "\\'",
+    "''",
+    "a\\\nb",
+    "=ls",
+    "%self",
+    "~",
+    "*",
+    "{a,b}",
+    "$(id)",
+    "!!",
+    "ä\t#",
+)
 
 pytestmark = pytest.mark.parametrize("login_shell", LOGIN_SHELLS)
 

@@ -229,7 +229,7 @@ class Loaders:
             return ()
         return (
             f"no iPXE build for {' and '.join(missing)} in {self.directory}. These machines cannot boot "
-            "from the network. Install the Debian package ipxe or set pxe.loader_dir",
+            "from the network. Run `provd setup` as root for the Debian package ipxe, or set pxe.loader_dir",
         )
 
     def _old_build_warnings(self) -> Iterator[str]:
