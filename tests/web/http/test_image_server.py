@@ -437,7 +437,13 @@ async def test_a_file_that_is_not_in_memory_is_read_from_disk(site: Site, tmp_pa
 def test_a_file_that_was_just_read_is_in_the_page_cache() -> None:
     """A file of this checkout, because /tmp may be a tmpfs, which cannot tell."""
     with open(__file__, "rb") as file:
-        assert in_page_cache(file.fileno(), 0, len(file.read()))
+        size = len(file.read())
+        try:
+            os.preadv(file.fileno(), [bytearray(1)], 0, os.RWF_NOWAIT)
+            can_tell = True
+        except OSError:  # as on the overlay file system of a container
+            can_tell = False
+        assert in_page_cache(file.fileno(), 0, size) == can_tell
 
 
 async def test_a_slow_client_gets_the_whole_file(site: Site, mock_clock: MockClock) -> None:
