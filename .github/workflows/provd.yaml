@@ -118,4 +118,4 @@ jobs:
           TOKEN: ${{ secrets.REGISTRY_TOKEN || github.token }}
         run: deploy/container/publish "$BUILT"
       - if: always()
-        run: docker image rm --force "$BUILT"
+        run: docker image rm "$BUILT" || true

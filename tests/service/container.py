@@ -76,8 +76,9 @@ def cached(name: str, build: Callable[[Path], None]) -> Path:
     return done
 
 
-def debian(release: str) -> Path:
-    packages = PACKAGES + MORE_PACKAGES[release]
+def debian(release: str, packages: str = "") -> Path:
+    """A root file system with these packages, or with those that provd needs."""
+    packages = packages or PACKAGES + MORE_PACKAGES[release]
 
     def build(new: Path) -> None:
         options = (
@@ -161,6 +162,8 @@ class Container:
     """Read-only directories of this computer, and their paths in the machine."""
     options: Sequence[str] = ()
     """More options for systemd-nspawn."""
+    network: str = "--private-network"
+    """The option of systemd-nspawn that chooses its network."""
     name: str = field(factory=lambda: f"provd-test-{os.getpid()}-{next(NUMBERS)}")
     leader: int = 0
     """The process ID of its systemd. 0: the machine is off."""
@@ -173,7 +176,7 @@ class Container:
             self._nspawn = subprocess.Popen(
                 [
                     *self._start_nspawn(),
-                    *("--quiet", "--boot", "--notify-ready=yes", "--private-network", "--register=no"),
+                    *("--quiet", "--boot", "--notify-ready=yes", self.network, "--register=no"),
                     *("--console=read-only", f"--machine={self.name}"),
                     "--system-call-filter=adjtimex clock_adjtime",  # as in a virtual machine
                     f"--directory={self.root}",
