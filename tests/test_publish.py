@@ -11,7 +11,7 @@ from deploy.lab.machine.root_directory import write_file
 
 CHECKOUT = Path(__file__).parents[1]
 JOBS = yaml.safe_load((CHECKOUT / ".github/workflows/provd.yaml").read_text())["jobs"]
-LATEST = "git.example.org/homelab/provd:latest"
+IMAGE = "git.example.org/homelab/provd"
 DOCKER = """#!/bin/sh
 case $1 in
     "$FAILS") exit 1 ;;
@@ -48,7 +48,8 @@ def publish(tmp_path):
         variables["GITHUB_SHA"] = git(f"rev-parse {commit}").strip()
         command = [CHECKOUT / "deploy/container/publish", "built"]
         done = subprocess.run(command, cwd=tmp_path, env=environ | variables, capture_output=True, text=True)
-        return done, (tmp_path / "pushed").read_text().split()
+        pushed = (tmp_path / "pushed").read_text()
+        return done, pushed.replace(variables["GITHUB_SHA"][:7], "COMMIT").split()
 
     return run
 
@@ -64,7 +65,7 @@ def publish(tmp_path):
 )
 def test_main_becomes_latest_in_the_registry_of_the_server(publish, server, variable, registry):
     _, pushed = publish(GITHUB_SERVER_URL=server, REGISTRY=variable)
-    assert pushed == [f"{registry}/homelab/provd:latest"]
+    assert pushed == [f"{registry}/homelab/provd:{tag}" for tag in ("sha-COMMIT", "latest")]
 
 
 def test_a_release_gets_only_its_version(publish):
@@ -75,7 +76,7 @@ def test_a_release_gets_only_its_version(publish):
 @pytest.mark.parametrize(
     ("variables", "expected"),
     [
-        ({"PUBLISHED": "main~2"}, [LATEST]),
+        ({"PUBLISHED": "main~2"}, [f"{IMAGE}:sha-COMMIT", f"{IMAGE}:latest"]),
         ({"PUBLISHED": "main"}, []),
         ({"PUBLISHED": ""}, []),
         ({"FAILS": "pull"}, []),
@@ -106,7 +107,7 @@ def test_a_failure_says_what_to_do(publish, variables, advice):
 
 @pytest.mark.parametrize("job", ["image", "package"])
 def test_all_tests_pass_before_anything_is_published(job):
-    assert JOBS[job]["needs"] == ["test", "components"]
+    assert JOBS[job]["needs"] == ["test", "components", "actionlint"]
     assert "if" not in JOBS[job]  # Gitea hands a job with a condition to the runner after a failure too.
 
 
@@ -114,3 +115,7 @@ def test_a_runner_without_privileges_can_publish():
     assert JOBS["test"]["container"]["options"] == "--init"
     assert "if" not in JOBS["components"]
     assert JOBS["components"]["steps"][-1]["if"] == "vars.PRIVILEGED_TESTS != 'false'"
+
+
+def test_concurrency_has_the_form_that_every_gitea_reads():
+    assert list(JOBS["image"]["concurrency"]) == ["group"]

@@ -70,7 +70,7 @@ jobs:
       - run: deploy/test --soak ${{ matrix.part }}
 
   package:
-    needs: [test, components]
+    needs: [test, components, actionlint]
     runs-on: ubuntu-latest
     container: debian:13
     permissions:
@@ -95,12 +95,13 @@ jobs:
           for package in dist/*.deb; do gitea -F "attachment=@$package" "$releases/$id/assets"; done
 
   image:
-    needs: [test, components]
+    needs: [test, components, actionlint]
     runs-on: ubuntu-latest
     permissions:
       contents: read
       packages: write
-    concurrency: image-${{ github.event_name }}-${{ github.ref }}
+    concurrency:  # Gitea 1.24 ignores the whole workflow if this is only a string.
+      group: image-${{ github.event_name }}-${{ github.ref }}
     env:
       # Several runs can share one Docker engine.
       BUILT: localhost/provd:run-${{ github.run_id }}

@@ -4,7 +4,7 @@
 services:
   provd:
     image: ${PROVD_IMAGE?write PROVD_IMAGE=REGISTRY/OWNER/provd:latest into the file .env beside compose.yaml}
-    # Only for a checkout, whose .env leaves the name empty.
+    # Only for a checkout, whose .env leaves the name empty. Elsewhere, a missing Dockerfile means that the pull has failed.
     build:
       context: ../..
       dockerfile: deploy/container/Dockerfile

@@ -89,7 +89,9 @@ def test_the_volume_of_0_8_0_is_found_from_a_checkout_and_from_another_directory
     assert "on-the-nas" in compose(engine, IN_CHECKOUT, "exec provd ls /copies")
 
     copy_compose_file(engine, f"PROVD_IMAGE={IMAGE}\nCOMPOSE_PROJECT_NAME=container\n")
+    engine.shell(f"cd {IN_CHECKOUT}; cp -a config compose.override.yaml {ALONE}")
     start(engine, ALONE)
+    assert "on-the-nas" in compose(engine, ALONE, "exec provd ls /copies")
     assert "kept" in compose(engine, ALONE, "exec provd ls /var/lib/provd")
     assert engine.shell("docker ps --format '{{.Image}}'").split() == [IMAGE]
 
@@ -130,6 +132,18 @@ async def install_and_upgrade(engine: Engine, lab: VmLab) -> None:
     assert running_commit(engine) == second
     assert (await lab.until_over(operation))["outcome"] == "done"
     assert (await lab.host(host))["state"] == "ready"
+
+    roll_back(engine, first)
+    assert running_commit(engine) == first
+    assert (await lab.host(host))["state"] == "ready"
+
+
+def roll_back(engine: Engine, commit: str) -> None:
+    compose(engine, ALONE, "exec provd provd backup /var/lib/provd/older.db")
+    write_file(engine.file(f"{ALONE}/.env"), f"PROVD_IMAGE={IMAGE.replace('latest', f'sha-{commit[:7]}')}\n")
+    compose(engine, ALONE, "stop")
+    compose(engine, ALONE, "run --rm provd restore /var/lib/provd/older.db")
+    start(engine, ALONE)
 
 
 @needs_rack
