@@ -142,7 +142,7 @@ def roll_back(engine: Engine, commit: str) -> None:
     compose(engine, ALONE, "exec provd provd backup /var/lib/provd/older.db")
     write_file(engine.file(f"{ALONE}/.env"), f"PROVD_IMAGE={IMAGE.replace('latest', f'sha-{commit[:7]}')}\n")
     compose(engine, ALONE, "stop")
-    compose(engine, ALONE, "run --rm provd restore /var/lib/provd/older.db")
+    compose(engine, ALONE, "run --rm provd restore --yes /var/lib/provd/older.db")
     start(engine, ALONE)
 
 

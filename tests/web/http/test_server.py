@@ -150,10 +150,10 @@ def test_an_invalid_address_is_a_config_error(address: str) -> None:
 
 
 def test_ipv6_in_brackets() -> None:
-    """The address is IPv4's loopback, because a container of Docker before 26 has no ::1."""
+    """As in a URL."""
     if not socket.has_ipv6:
         pytest.skip("no IPv6 here")
-    with listen("[::ffff:127.0.0.1]:0") as sock:
+    with listen("[::1]:0") as sock:
         assert sock.family == socket.AF_INET6
 
 
