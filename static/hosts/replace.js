@@ -30,6 +30,7 @@ export function wireReplace(id) {
   const dialog = byId("replace-dialog");
   const path = `/api/hosts/${id}/replace`;
   const form = () => byId("replace-form");
+  const blank = form().cloneNode(true);
   let checks = 0;
   let hasOwnCards = false;
   let hasOwnWay = false;
@@ -75,6 +76,9 @@ export function wireReplace(id) {
 
   byId("main").addEventListener("click", async ({ target }) => {
     if (target.closest("[data-opens=replace-dialog]")) {
+      // No consent outlasts the dialog: a reset would bring back the ticks of an earlier answer.
+      form().replaceWith(blank.cloneNode(true));
+      byId("replace-title").focus();
       hasOwnWay = false;
       showWay();
       await check({ keep_root_password: true });

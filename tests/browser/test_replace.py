@@ -54,3 +54,25 @@ def test_a_discovered_machine_replaces_one_of_two_nodes(tmp_path, visit, screens
         assert lab.until(host, "pxe_ready")["mac"] == new.mac
         compare(page)
         assert BACKUP in lab.world.rows("SELECT replacement FROM replacements")[0][0]
+
+
+def test_each_opening_takes_the_tick_from_the_present_answer(tmp_path, visit):
+    with open_homelab(tmp_path / "lab", trusted=True) as lab:
+        lab.start()
+        old = lab.world.member_machine(2)
+        host = lab.do(lab.world.register_member, old)
+        lab.do(lab.world.power_on_member, old)
+        lab.call("POST", "/api/cluster")
+        lab.do(lab.world.power_off, old)
+        lab.call("POST", "/api/cluster")
+        page = visit(lab, motion="reduce")
+        open_page(page, f"/hosts/{host['id']}")
+        body = {}
+        # provd then answers as it does with or without the confirmation of a rescue.
+        page.route("**/replace?dry_run=true", lambda route: route.continue_(post_data=body))
+        for is_confirmed in (True, False, True):
+            body["old_system_is_off"] = is_confirmed
+            page.get_by_role("button", name="Replace…").click()
+            expect(page.locator("#replace-verdict")).not_to_have_text("Checking…")
+            expect(page.locator("#replace-off")).to_be_checked(checked=is_confirmed)
+            page.get_by_role("dialog").get_by_role("button", name="Back").click()

@@ -36,22 +36,26 @@ def _is_clock_set_back(operation: Operation) -> bool:
     return now() < operation.started_at - timedelta(seconds=CLOCK_SKEW_SECONDS)
 
 
-async def outlasts_rescue(store: Store, admin: ClusterAdmin, host: Host, node: str, uptime: float) -> bool:
-    """Whether the owner has confirmed for a recent rescue that the node is off, and it was silent ever since.
+async def lasting_rescue(
+    store: Store, admin: ClusterAdmin, host: Host, node: str, uptime: float
+) -> Operation | None:
+    """Return the recent rescue for which the owner has confirmed that the node is off, if that still counts.
 
-    provd must have watched it all the time, and the cluster must have an older last heartbeat of it.
+    provd must have run ever since without an answer from the node. The cluster's last heartbeat of it must be
+    older too, which shows that it has not rejoined while provd reached no node. Neither detects a node that
+    runs without a network, so the owner has to see the confirmation again.
     """
     rescue = store.read(partial(_confirmed_rescue, host=host))
     if rescue is None or not is_recent(rescue):
-        return False
+        return None
     seconds = (now() - rescue.started_at).total_seconds()
     if uptime < seconds:
-        return False
+        return None
     try:
         age = await read_heartbeat_age(partial(admin.run, avoid=node), node)
     except (ClusterFailed, SshFailed):
-        return False
-    return age is not None and age >= int(seconds)
+        return None
+    return rescue if age is not None and age >= int(seconds) else None
 
 
 def _confirmed_rescue(db: Db, host: Host) -> Operation | None:

@@ -17,7 +17,7 @@ from provd.domain.guests.newest_copy import may_have_newer_data
 from provd.domain.guests.recovery_options import GuestRecovery, Place, RecoveryOption
 from provd.domain.hosts import Host, HostId
 from provd.domain.lifecycle import State
-from provd.domain.operations import Kind
+from provd.domain.operations import Kind, Operation
 from provd.domain.provisioning.restore import Restore
 from provd.host_os.restore import network
 from provd.parts import Parts
@@ -220,15 +220,14 @@ def _candidates(db: Db, host: Host) -> Mapping[str, tuple[str, HostId | None]]:
     return machines
 
 
-async def _opens_confirmed(parts: Parts, facts: ReplacementFacts) -> bool:
-    """Whether the dialog opens with the rescue's tick that the node is off. The start must still send it."""
+async def _confirming_rescue(parts: Parts, facts: ReplacementFacts, body: ReplaceRequest) -> Operation | None:
+    """Return the rescue whose tick that the node is off the dialog shows. The start must still send it."""
     is_answered = "old_system_is_off" in (await request.get_json(silent=True) or {})
-    if is_answered or facts.life.answers or facts.life.power is PowerState.ON:
-        return False
+    is_unticked = is_answered and not body.old_system_is_off
+    if is_unticked or facts.life.answers or facts.life.power is PowerState.ON:
+        return None
     uptime = time.monotonic() - parts.started
-    return await confirmation.outlasts_rescue(
-        parts.store, parts.proxmox.admin, facts.host, facts.node, uptime
-    )
+    return await confirmation.lasting_rescue(parts.store, parts.proxmox.admin, facts.host, facts.node, uptime)
 
 
 def blueprint(parts: Parts) -> Blueprint:
@@ -254,7 +253,8 @@ def blueprint(parts: Parts) -> Blueprint:
             operation = await parts.recovery.replace_starter.start(host_id, body, g.actor)
             return Accepted(operation_view(operation), f"/api/operations/{operation.id}")
         report, facts = await parts.recovery.replace_starter.check(host_id, body)
-        if wants_fragment() and await _opens_confirmed(parts, facts):
+        confirmed = await _confirming_rescue(parts, facts, body) if wants_fragment() else None
+        if confirmed is not None and not body.old_system_is_off:
             body = evolve(body, old_system_is_off=True)
             report, facts = await parts.recovery.replace_starter.check(host_id, body)
         view = replacement_view(parts, report, facts)
@@ -266,6 +266,7 @@ def blueprint(parts: Parts) -> Blueprint:
             name=facts.name,
             now=rfc3339(report.at),
             asked=body if facts.move is None else facts.request,
+            confirmed=confirmed,
             needs_stick=any(map(blocks_pxe_boot, report.checks)),
             machines=parts.store.read(lambda db: _candidates(db, facts.host)),
             server_types=list(parts.server_types.current),

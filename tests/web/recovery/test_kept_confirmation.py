@@ -58,5 +58,5 @@ async def test_any_doubt_ends_the_confirmation(tmp_path, monkeypatch, doubt):
                 change.note(signs_of_life.new_record(rescue))
 
         await parts.fleet.change(record)
-        lasts = await confirmation.outlasts_rescue(parts.store, Mock(), host, "pve3", case["uptime"])
-        assert lasts == (not doubt)
+        lasting = await confirmation.lasting_rescue(parts.store, Mock(), host, "pve3", case["uptime"])
+        assert (lasting is not None) == (not doubt)
