@@ -335,11 +335,28 @@ async def test_the_dialog_of_the_replacement_keeps_the_confirmation_of_the_rescu
 
         async def is_ticked(**body):
             form = await world.client.post(f"{path}?dry_run=true", json=body, headers={"X-Fragment": "1"})
-            return 'name="old_system_is_off" checked' in form.raise_for_status().text
+            has_tick = 'name="old_system_is_off" checked' in form.raise_for_status().text
+            assert ("root confirmed this for the rescue (<time" in form.text) == has_tick
+            return has_tick
 
         await world.when(lambda: world.host(host), lambda seen: seen["health"]["silent_since"])
         assert not await is_ticked()
         await terminal.run(f"host rescue pve1 {OFF} {GO}")
         assert await is_ticked()
+        assert await is_ticked(old_system_is_off=True)
         assert not await is_ticked(old_system_is_off=False)
         await world.call("POST", path, {}, expect=409)
+
+
+async def test_a_lost_guest_keeps_the_warning_about_its_surviving_disk(tmp_path):
+    disk = "        scsi0: nas:101/vm-101-disk-0.qcow2,size=8G\n"
+    disks = "        scsi0: local-lvm:vm-101-disk-1,size=8G\n" + disk.replace("scsi0", "scsi1")
+    async with after_death(tmp_path, case_with(tmp_path, (disk, disks), ("all 1", "vmid 100"))) as terminal:
+        _, said = await terminal.run(f"{RECOVER} {OFF} {GO} --abandon-guest 101")
+        result = said.split("1. Get the guests running")[0]  # Standard output comes first.
+        plan = said.split("2. Bring the node back")[1]
+        assert "These disks may be left: scsi1" in plan
+        assert "These disks may be left: scsi1" in result
+        assert "all guests that could be saved" in result
+        _, later = await terminal.run(f"{RECOVER} {GO}")
+        assert "pve1 is online. Lost: VM 101 (app)." in later

@@ -23,6 +23,7 @@ from provd.cli.provisioning.new_machine import choose_discovered
 from provd.cli.provisioning.restore_preview import untested_option
 from provd.cli.recovery import failback, guest_choices, guests, replace, rescue
 from provd.cli.words import guest_label, title_of
+from provd.domain.guests.recovery_options import DISKS_LEFT
 from provd.system import clock
 
 RESET_SECONDS = 240
@@ -432,7 +433,7 @@ class Recovery:
         lost = {guest["vmid"] for guest in report["guests"] if guest_choices.is_lost(guest)}
         shown = [
             guest | {"message": "It is lost."}
-            if guest["fate"] == "lost" and guest["vmid"] in self._explained
+            if guest["fate"] == "lost" and self._is_explained(guest)
             else guest
             for guest in report["guests"]
         ]
@@ -441,6 +442,10 @@ class Recovery:
         )
         self._explained = lost
         self._promised = {guest["vmid"] for guest in report["guests"]} - lost
+
+    def _is_explained(self, guest: Json) -> bool:
+        """Whether a lost guest's message can be left out: this run has shown it, and no disk may be left."""
+        return guest["vmid"] in self._explained and DISKS_LEFT not in guest["message"]
 
     def _ask_way(self) -> bool:
         """Ask how the node comes back, and for the machine if it is another. Returns False for "not now"."""
@@ -542,7 +547,7 @@ class Recovery:
             task for task in tasks["guests"] if task["fate"] == "lost" and task["vmid"] not in self._promised
         ]
         if unexplained := [
-            task for task in tasks["guests"] if task not in lost or task["vmid"] not in self._explained
+            task for task in tasks["guests"] if task not in lost or not self._is_explained(task)
         ]:
             guests.print_tasks(tasks | {"guests": unexplained}, self.name, "table")
         if any(guest_choices.is_elsewhere(task, self.name) for task in tasks["guests"]):
@@ -565,7 +570,9 @@ class Recovery:
             raise Failed(f"{self.name} is online, but without {missing}. The lines above say why.")
         if needed:
             vmids = " --dismiss ".join(str(task["vmid"]) for task in needed)
-            click.echo(f"{self.name} is back, with all guests that could be saved. Lost: {missing}.")
+            is_as_planned = all(task["vmid"] in self._explained for task in needed)
+            result = "is back, with all guests that could be saved" if is_as_planned else "is online"
+            click.echo(f"{self.name} {result}. Lost: {missing}.")
             click.echo(f"To accept that: provd host guests {self.name} --dismiss {vmids}")
         if attention == "leftovers":
             raise Failed(f"{self.name} is online, but not finished. See: provd host unfinished {self.name}")

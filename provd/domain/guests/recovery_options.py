@@ -50,6 +50,8 @@ GONE = frozenset({Place.SYSTEM_DISK, Place.ABSENT, Place.HALF_WRITTEN})
 
 HA_HAS_GIVEN_UP = ("recovery", "error", "disabled", "ignored")
 
+DISKS_LEFT = "These disks may be left"
+"""Begins the warning in a guest's message that the command line must never shorten."""
 RESTORE_BY_HAND = "`provd manual restore-guest`"
 ADD_OTHER_NODES = "Under Datacenter > Storage in Proxmox VE, edit {}, and add the other nodes."
 
@@ -436,7 +438,7 @@ def _how_to_keep(guest: GuestCondition) -> str:
     if not (left := ", ".join(f"{volume.key} ({volume.name})" for volume in volumes)):
         return ""
     return (
-        f"These disks may be left: {left}. Do not restore over this guest in Proxmox VE or remove it, "
+        f"{DISKS_LEFT}: {left}. Do not restore over this guest in Proxmox VE or remove it, "
         f"because that would delete them ({RESTORE_BY_HAND})."
     )
 
