@@ -81,7 +81,7 @@ credentials:
   # Default: the systemd credential cluster-password.
   #cluster_password_file: cluster-password
   # An API token to read the cluster's state: USER@REALM!ID=SECRET in a file with mode 0600, or the systemd
-  # credential cluster-token. It needs the role PVEAuditor (Sys.Audit and VM.Audit) on /.
+  # credential cluster-token. The token and its user both need the role PVEAuditor on /.
   #cluster_token_file: cluster-token
   # An SSH key for provd (ssh-keygen -t ed25519 -N '' -f cluster-key) whose public key is in the cluster's
   # /etc/pve/priv/authorized_keys, or the systemd credential cluster-ssh-key. With it provd can put nodes into

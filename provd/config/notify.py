@@ -23,7 +23,9 @@ class NotifyTarget:
     webhook: Annotated[Secret, webhook_url] | None = None
     """The URL of a program that gets JSON, instead of `url`. It may contain a token."""
     secret: Secret | None = None
-    """The key that signs requests to `webhook`."""
+    """The key that signs requests to `webhook`. A webhook requires it: here, in `secret_file`, or as the
+    systemd credential `notify-NAME`.
+    """
     secret_file: Path | None = None
     """A file that has this key instead."""
     events: tuple[Topic, ...] = tuple(Topic)

@@ -236,8 +236,8 @@ class CredentialsSection:
     After `provd cluster connect`, you need none of the three cluster files.
     """
     cluster_token_file: Path | None = None
-    """A file with an API token, `USER@REALM!ID=SECRET`, that has Sys.Audit and VM.Audit on `/`. None: the
-    systemd credential `cluster-token`.
+    """A file with an API token, `USER@REALM!ID=SECRET`. The token and its user both need the role
+    PVEAuditor on `/`. None: the systemd credential `cluster-token`.
     """
     cluster_ssh_key_file: Path | None = None
     """A file with a private ed25519 key that the nodes accept for root. None: the systemd credential
@@ -264,19 +264,23 @@ class InstallSection:
     """Defaults for hosts and server types that do not set these."""
 
     domain: Domain = "home.arpa"
-    """The DNS domain after the host name."""
+    """The DNS domain after the host name. A node keeps its old one instead."""
     country: Country = "us"
     """The country code for the installer, in two letters."""
     keyboard: Keyboard = "en-us"
     """The keyboard layout of the console, like `de`."""
     timezone: Timezone = "UTC"
-    """The time zone, like `Europe/Vienna`."""
+    """The time zone, like `Europe/Vienna`. A node keeps its old one instead."""
     mailto: Mailto = "root@localhost"
     """The address that gets root's mail."""
     filesystem: Filesystem = "ext4"
-    """The file system of the system disk: `ext4`, `xfs`, `zfs` or `btrfs`."""
+    """The file system of the system disk: `ext4`, `xfs`, `zfs` or `btrfs`. A node keeps its old one instead,
+    if provd can repeat its layout.
+    """
     raid: Raid | None = None
-    """The RAID level for zfs and btrfs: `raid0`, `raid1` or `raid10`; for zfs also `raidz-1` to `raidz-3`."""
+    """The RAID level for zfs and btrfs: `raid0`, `raid1` or `raid10`; for zfs also `raidz-1` to `raidz-3`.
+    A node keeps its old one instead, if provd can repeat its layout.
+    """
 
 
 @define(kw_only=True)
@@ -347,7 +351,8 @@ class Config:
     deadlines: Deadlines = field(factory=Deadlines)
     identity: NewMachines = NewMachines.CONFIRM
     """With `confirm`, an unknown machine joins the cluster only after you have confirmed it or registered its
-    serial number. Otherwise it joins at once, which is only safe in a closed lab.
+    serial number, unless the operation was started with `trust_first_machine`. With the other value, it
+    always joins at once, which is only safe in a closed lab.
     """
     source: Annotated[Path, NOT_A_KEY] = Path()
     certificate_fingerprint: Annotated[str, NOT_A_KEY] = ""

@@ -72,7 +72,8 @@ class ServerType:
     """The name of the type in the dashboard."""
     boot_disk: Disk
     """The disk to erase and install on: a name like `/dev/nvme0n1`, a serial number, a link in
-    `/dev/disk/by-id`, or a rule like `smallest nvme`.
+    `/dev/disk/by-id`, or a rule like `smallest nvme`. If a node keeps the layout of its old system RAID, all
+    disks of that RAID are erased instead.
     """
     management_nic: Annotated[str, install_plan.parse_nic_name] | None = None
     """Optional. Default: the NIC that has the node's static address now, or else the one that boots."""
@@ -86,7 +87,9 @@ class ServerType:
     installer_arguments: tuple[KernelArgument, ...] = ()
     """For the kernel of the installer and the live system. Proxmox VE also keeps them in the new system."""
     disks: tuple[Disk, ...] = ()
-    """All disks of a RAID, including the boot disk. Empty: only the boot disk."""
+    """All disks of a RAID, including the boot disk. Empty: all disks of a node's old system RAID are erased
+    if it keeps that layout, and otherwise only the boot disk.
+    """
     filesystem: Filesystem | None = None
     """Overrides `install.filesystem`."""
     raid: Raid | None = None

@@ -294,7 +294,9 @@ class Event(StrEnum):
     RESTART_STARTED = "restart.started"
     """An operation that reboots a node has begun."""
     HA_DISARMED = "ha.disarmed"
-    """HA resets no node during a reboot that costs quorum. Its guests keep running."""
+    """HA resets no node during a reboot that costs quorum. Its guests keep running. Also sent if provd
+    could not arm HA again.
+    """
     HA_ARMED = "ha.armed"
     """HA protects its guests again after that reboot."""
     MAINTENANCE_REQUESTED = "maintenance.requested"
@@ -316,7 +318,7 @@ class Event(StrEnum):
     MAINTENANCE_PROGRESS = "maintenance.progress"
     """HA services that are still on the node."""
     MAINTENANCE_DRAINED = "maintenance.drained"
-    """The guests that can leave the node have left it."""
+    """HA has moved the services that it can move off the node. Other guests may still have to migrate."""
     GUEST_MOVES = "guest.moves"
     """A step of a guest's migration, rescue or return, or a change of its old volumes."""
     GUEST_STAYS = "guest.stays"

@@ -121,7 +121,7 @@ def default_of(kind, field):
     default = field.default
     if default is attrs.NOTHING:
         return "" if field.name == "public_url" else "**required**"  # The settings fill in that URL.
-    if isinstance(default, attrs.Factory | Mapping | tuple) or default in (None, ""):
+    if isinstance(default, attrs.Factory | Mapping | tuple | Profile) or default in (None, ""):
         return ""
     if kind is Deadlines:
         return f"`{duration(default)}`"
@@ -169,7 +169,10 @@ async def keys(_):
     )
     yield table(header, keys_of(Config))
     yield "### Keys of a server type"
-    yield "The installer chooses the values of `lvm`, `zfs` and `btrfs` that you leave out."
+    yield (
+        "For values of `lvm`, `zfs` and `btrfs` that you leave out, a node keeps those of its old layout. "
+        "The installer chooses the rest. If you set any value of `lvm`, none of its old ones is kept."
+    )
     yield table(header, keys_of(ServerType))
     yield "### Keys of a profile"
     yield "These go below [`profile`](profile.md), in a server type or in the options of a host."
