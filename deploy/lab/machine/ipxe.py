@@ -382,7 +382,7 @@ async def _chain(words: list[str], machine: _Machine) -> None:
 
 
 async def _download(words: list[str], machine: _Machine, *, is_kernel: bool) -> None:
-    if words[:1] == ["--name"]:
+    if words[:1] in (["--name"], ["--timeout"]):
         words = words[2:]
     if not words:
         raise _CommandFailed("usage: a URL is missing")
@@ -438,5 +438,6 @@ COMMANDS: Mapping[str, Callable[[list[str], _Machine], Awaitable[None] | None]] 
     "sanboot": _sanboot,
     "kernel": _kernel,
     "initrd": _initrd,
+    "imgfetch": _initrd,
     "boot": _boot,
 }

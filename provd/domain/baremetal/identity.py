@@ -38,6 +38,8 @@ _PLACEHOLDER_SERIALS = frozenset(
 )
 """Texts that mainboards report in place of a serial number, as `_plain` returns them."""
 _PLACEHOLDER_NAMES = _PLACEHOLDER_SERIALS | {"", "oem", "systemmanufacturer"}
+_GARBLED = re.compile(r"%[89A-F][0-9A-F]|\ufffd")
+"""What is left of a byte that is not text. iPXE sends 0xFF, as in unset DMI fields, as `%FFFFFFFF`."""
 LONGEST_MODEL = 48
 _DIGITS = "0123456789" * 2
 
@@ -64,9 +66,11 @@ def real_serials(texts: Iterable[str]) -> tuple[str, ...]:
 
 
 def model_name(manufacturer: str, product: str) -> str:
-    """Join the untrusted names that a machine reports to one short line, without placeholders."""
+    """Join the untrusted names that a machine reports to one short line, except meaningless ones."""
     manufacturer, product = (
-        "" if _plain(text) in _PLACEHOLDER_NAMES else one_line(" ".join(text.split()), LONGEST_MODEL)
+        ""
+        if _plain(text) in _PLACEHOLDER_NAMES or _GARBLED.search(text)
+        else one_line(" ".join(text.split()), LONGEST_MODEL)
         for text in (manufacturer, product)
     )
     is_repeated = product.lower().startswith(manufacturer.lower())

@@ -134,11 +134,13 @@ echo provd: {hostname} boots from its local disk
 {boot_disk}\
 """
 
-# The menu shows the machine's data, because it covers all earlier output.
+# The menu shows the machine's data, because it covers all earlier output. Only autoexec.ipxe sends the model
+# with the first request, so the script requests itself again with it. It waits one second at most.
 UNKNOWN = """\
 #!ipxe
 # provd: {mac} is not registered
 imgfree
+imgfetch --timeout 1000 {report} ||
 menu provd: this machine is not registered
 item --gap -- MAC address  {mac}
 item --gap -- Product      ${{manufacturer}} ${{product}}
@@ -157,13 +159,11 @@ echo provd: {mac} boots from its local disk
 {boot_disk}\
 """
 
-MENU_SECONDS = 15
+MENU_SECONDS = 14
 
 # iPXE from 2019 decodes %26 to &, which truncates values that contain an &.
-_HELLO = (
-    "{base_url}/ipxe/{hyphened}/hello?uuid=${{uuid}}&serial=${{serial:uristring}}"
-    "&product=${{product:uristring}}&manufacturer=${{manufacturer:uristring}}"
-)
+_MODEL = "product=${product:uristring}&manufacturer=${manufacturer:uristring}"
+_HELLO = "hello?uuid=${uuid}&serial=${serial:uristring}&" + _MODEL
 
 GREETING = """\
 #!ipxe
@@ -275,10 +275,12 @@ def unknown_script(*, mac: Mac, base_url: str) -> str:
     The script then boots the local disk. Raises `Invalid` for a URL that is unsafe in an iPXE script.
     """
     hyphened = mac.text.replace(":", "-")
+    url = f"{_safe_url(base_url)}/ipxe/{hyphened}"
     return UNKNOWN.format(
         mac=mac,
         milliseconds=1000 * MENU_SECONDS,
-        hello=_HELLO.format(base_url=_safe_url(base_url), hyphened=hyphened),
+        report=f"{url}?{_MODEL}",
+        hello=f"{url}/{_HELLO}",
         boot_disk=_boot_disk(LocalBoot.EXIT),
     )
 

@@ -182,7 +182,7 @@ async def test_the_menu_can_list_the_machine() -> None:
     asked, fetch = book(listed_script(MAC))
     run = await run_script(UNKNOWN, base=ROOT, settings=MACHINE, fetch=fetch, picks="hello")
     assert run.outcome == BootsLocalDisk("exit 1")
-    (url,) = asked
+    (url,) = asked[1:]
     assert url.startswith(f"{ROOT}/ipxe/52-54-00-12-34-56/hello?")
     assert parse_qs(urlsplit(url).query, strict_parsing=True) == {
         "uuid": ["5e1f0000-0000-4000-8000-000000000001"],

@@ -6,6 +6,7 @@ The kernel and the disk that iPXE starts only print a message on the serial cons
 
 import re
 import shutil
+import socket
 import subprocess
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
@@ -280,7 +281,7 @@ async def test_boots_the_local_disk(tmp_path: Path, local_boot: LocalBoot) -> No
 
 
 async def test_the_menu_boots_the_local_disk_after_a_timeout(tmp_path: Path) -> None:
-    """It shows the machine's hardware and sends no request."""
+    """It shows the machine's hardware and reports its model."""
     script = scripts.unknown_script(mac=MAC, base_url="http://base.invalid")
     patient = f"--timeout {1000 * scripts.MENU_SECONDS} "
     assert patient in script
@@ -288,7 +289,17 @@ async def test_the_menu_boots_the_local_disk_after_a_timeout(tmp_path: Path) -> 
         await screen.until(f"{MAC} boots from its local disk", "DISK")
         for word in (str(MAC), "A & B Box #1/2 50%", "S 1", UUID, "List this machine in provd"):
             assert screen.shows(word)
-        assert web.asked == [SCRIPT]
+        (report,) = map(urlsplit, web.asked[1:])
+        assert report.path == SCRIPT
+        assert parse_qs(report.query)["product"] == ["Box #1/2 50%"]
+
+
+async def test_the_menu_boots_the_local_disk_if_its_report_gets_no_answer(tmp_path: Path) -> None:
+    with socket.create_server(("127.0.0.1", 0)) as silent:
+        script = scripts.unknown_script(mac=MAC, base_url=f"http://10.0.2.2:{silent.getsockname()[1]}")
+        script = script.replace(f"--timeout {1000 * scripts.MENU_SECONDS} ", "--timeout 100 ")
+        async with machine(tmp_path, script, {}) as (screen, _):
+            await screen.until(f"{MAC} boots from its local disk", "DISK")
 
 
 async def test_the_menu_lists_the_machine(tmp_path: Path) -> None:
@@ -299,7 +310,7 @@ async def test_the_menu_lists_the_machine(tmp_path: Path) -> None:
         await screen.until("List this machine in provd")
         await screen.press(b"\x1b[B\r")
         await screen.until("is now listed in provd", "DISK")
-        (hello,) = web.asked[1:]
+        (hello,) = web.asked[2:]
         query = parse_qs(urlsplit(hello).query)
         assert query["manufacturer"][0] in ("A ", "A & B")  # the iPXE of 2019 sends %26 as &
         assert (query["uuid"], query["serial"], query["product"]) == ([UUID], ["S 1"], ["Box #1/2 50%"])
