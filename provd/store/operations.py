@@ -200,6 +200,17 @@ def installed_hosts(db: Db) -> set[str]:
     return {row["hostname"] for row in rows}
 
 
+def has_only_failed_installations(db: Db, host_id: HostId) -> bool:
+    """Whether the host's first installation was tried, and no attempt or retry of its join has succeeded."""
+    row = db.execute(
+        """SELECT max(is_first_installation)
+                  AND min((is_first_installation OR kind = 'rejoin') AND outcome IS NOT 'done')
+             FROM operations WHERE host_id = ? AND kind IN ('rebuild', 'rejoin', 'replacement')""",
+        (host_id,),
+    ).fetchone()
+    return bool(row[0])
+
+
 def last_failed(db: Db) -> Operation | None:
     row = db.execute(f"{_OPERATION} WHERE outcome = 'failed' ORDER BY id DESC LIMIT 1").fetchone()
     return _operation_from_row(row) if row is not None else None

@@ -248,6 +248,14 @@ async def test_a_standalone_host_may_be_a_member_until_the_cluster_answers(tmp_p
         assert (await lab.rebuild(host, force="alone"))[0] == 202
 
 
+async def test_the_retry_of_a_first_installation_is_no_rebuild(lab: World) -> None:
+    host = await lab.register("pve9")
+    _, started = await lab.rebuild(host)
+    await lab.post(f"/api/operations/{started['id']}/cancel", {})
+    assert lab.parts.fleet.host(host.id).state is State.FAILED
+    assert (await lab.observe(host))["first_installation"]
+
+
 async def test_a_busy_host(lab: World) -> None:
     """A preflight reports it too, and changes nothing."""
     host = await lab.register("pve9")
@@ -257,7 +265,7 @@ async def test_a_busy_host(lab: World) -> None:
     assert f"installation {started['id']}" in of(view, "host")["message"]
     status, problem = await lab.rebuild(host, force="pve9")
     assert status == 409
-    assert f"rebuild {started['id']}" in problem["detail"]
+    assert f"installation {started['id']}" in problem["detail"]
 
 
 @pytest.mark.parametrize(

@@ -77,14 +77,14 @@ MILESTONES: Mapping[State, Milestone] = {
     State.FIRST_BOOT: Milestone(
         title="First boot",
         next=State.JOINING,
-        expected="provd to set it up over SSH and start the join",
+        expected="provd to set it up over SSH",
         check="Check that provd can reach the host's SSH port.",
         left=("The new system of {host} is running.",),
     ),
     State.JOINING: Milestone(
         title="Join the cluster",
         next=State.READY,
-        expected="the cluster to accept the host",
+        expected="the host to become ready",
         check="Check `pvecm status` and `journalctl -u corosync` on the host, and that the nodes reach each "
         "other on UDP 5405 to 5412. Another change to the cluster during the join also causes this.",
         left=("The new system of {host} is running.",),

@@ -255,6 +255,7 @@ class Preflight:
             network_confirmed=self._config.network_confirmed,
             accepted_boot_doubts=boot_consents.of(db, host),
             has_network_booted=hosts.has_network_booted(db, host.mac),
+            has_only_failed_installations=operations.has_only_failed_installations(db, host_id),
             booted_nics=hosts.booted_nics(db),
             hardware=report.hardware if report is not None else None,
             others=tuple(_as_other_host(other) for other in hosts.everyone(db) if other.id != host_id),

@@ -182,6 +182,7 @@ class Facts(StopFacts):
     profile: Profile = NO_PROFILE
     image: str | ExternalInstaller | None
     """The release to be installed, e.g. `9.2-1`. None: there is no image."""
+    has_only_failed_installations: bool = False
     image_is_new: bool = False
     """Whether provd has never installed the image successfully."""
     image_refuted_by: int | None = None
@@ -280,7 +281,9 @@ class Facts(StopFacts):
     @property
     def is_first_installation(self) -> bool:
         """Whether provd knows no earlier system of the host."""
-        return self.host.state is State.REGISTERED and self.member is None and self.host.layout is None
+        is_retry = self.host.state is State.FAILED and self.has_only_failed_installations
+        is_new = self.host.state is State.REGISTERED or is_retry
+        return is_new and self.member is None and self.host.layout is None
 
     @property
     def disks(self) -> tuple[Disk, ...] | None:
