@@ -8,6 +8,7 @@ from collections.abc import Iterable, Mapping
 from provd.domain.hosts import HostId, OperationId
 from provd.domain.steps import UnfinishedStep
 from provd.store.database import Db
+from provd.store.guests import known_guests
 from provd.store.updates import version_lags
 
 RETURN_GUESTS = "return_guests"
@@ -196,7 +197,10 @@ def mark_guests_unfinished(db: Db, host_id: HostId, step: str, names: Iterable[s
     db.executemany(
         "INSERT OR IGNORE INTO owed_guests VALUES (?, ?, ?)", [(host_id, step, name) for name in names]
     )
-    if listed := ", ".join(unfinished_guests(db, host_id, step)):
+    if pending := unfinished_guests(db, host_id, step):
+        listed = ", ".join(
+            known_guests.label(db, int(name)) if name.isdecimal() else name for name in pending
+        )
         put(db, host_id, step, f"{_GUEST_MESSAGES[step]}: {listed}.")
 
 

@@ -42,7 +42,8 @@ async def test_a_running_operation_keeps_the_settings_that_it_will_restore(parts
 
 
 def test_the_refusal_of_a_disk_names_each_copy():
-    [refusal] = _lost_copies(host(), [103, 104], [TANK])
+    [refusal] = _lost_copies(host(), {103: "VM 103 (db)", 104: "CT 104"}, [TANK])
+    assert "the volumes of VM 103 (db) and the volumes of CT 104" in refusal
     assert re.findall(r"--dismiss (\w+)", refusal) == ["replication_103", "replication_104"]
 
 

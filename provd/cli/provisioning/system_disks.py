@@ -44,8 +44,8 @@ def disks(
         by_key = {disk["key"]: disk for disk in view["disks"]}
         if unknown := [key for key in (*keys, *erase_too, *keep) if key not in by_key]:
             raise WrongUse(f"No disk has the key {unknown[0]}. Keys: {', '.join(by_key) or 'none'}")
-        guests = ", ".join(map(str, view.get("guests", ())))
-        also = guests and f", with whatever they hold of the guests {guests}"
+        guests = ", ".join(view.get("guest_labels") or (f"guest {vmid}" for vmid in view.get("guests", ())))
+        also = guests and f", with whatever they hold of {guests}"
         if keep:
             click.echo(f"The new system may not boot beside {', '.join(keep)}. {view['question']}.", err=True)
         elif not erase_too and view.get("in_the_way") and set(keys) == set(view["planned"]):

@@ -17,6 +17,7 @@ from provd.cli.output import (
     print_json,
 )
 from provd.cli.words import guest_label
+from provd.domain.text.wording import capitalized
 
 
 @click.command("return")
@@ -44,14 +45,15 @@ def return_guests(
         raise WrongUse("--stay returns no guest, so use it without --only and --dry-run")
     path = f"/api/hosts/{client.host(host)['id']}/return"
     if stay:
-        confirm(
-            f"provd will no longer offer to return {', '.join(map(str, stay))}, or to attach what was left "
-            "behind. No other guest returns now. Continue?",
+        labels = _labels(client, stay)
+        confirm_plan(
+            f"provd will no longer offer to return {', '.join(labels.values())}, or to attach what was left "
+            "behind. No other guest returns now.",
             yes,
         )
         for vmid in stay:
             client.request("DELETE", f"{path}/{vmid}")
-            click.echo(f"Guest {vmid} stays as it is.", err=True)
+            click.echo(f"{capitalized(labels[vmid])} stays as it is.", err=True)
         return
     plan = client.post(f"{path}?dry_run=true", {"guests": only})
     only_shows = dry_run or not plan["guests"]
@@ -66,6 +68,16 @@ def return_guests(
         )
     elif not all(guest["can_return"] for guest in plan["guests"]):
         raise Failed("Not all guests can return")
+
+
+def _labels(client: Client, vmids: Iterable[int]) -> dict[int, str]:
+    """Return the labels of these guests from the last check of the cluster, so that no node has to answer."""
+    nodes = (host for host in client.get("/api/hosts")["hosts"] if host["health"])
+    systems = (client.get(f"/api/hosts/{node['id']}/system")["system"] for node in nodes)
+    known = {
+        guest["vmid"]: guest_label(guest) for system in systems if system for guest in system["guests"] or ()
+    }
+    return {vmid: known.get(vmid, f"guest {vmid}") for vmid in vmids}
 
 
 @click.command()
@@ -104,9 +116,8 @@ def volumes(
         return
     if give_up:
         click.echo("This frees no space. To delete a renamed volume, add --delete.", err=True)
-        confirm(
-            "provd will no longer offer the old data, and a rebuild or replication may erase it. Continue?",
-            yes,
+        confirm_plan(
+            "provd will no longer offer the old data, and a rebuild or replication may erase it.", yes
         )
         client.post(f"{path}/give-up", {"volumes": give_up})
         click.echo("Nothing was deleted. To free the space, see `provd manual old-volumes`.", err=True)

@@ -8,7 +8,7 @@ from provd.cli.errors import Failed, WrongUse
 from provd.cli.operations import finish
 from provd.cli.output import (
     can_ask,
-    confirm,
+    confirm_plan,
     host_argument,
     operation_options,
     output_option,
@@ -107,7 +107,7 @@ def guests(
         return
     if restore or from_replica:
         click.echo("\n".join(task_line(tasks[vmid]) for vmid in (*restore, *from_replica)), err=True)
-        confirm("These guests continue from the state of their backup or replica. Continue?", yes)
+        confirm_plan("These guests continue from the state of their backup or replica.", yes)
     asks = any(tasks[vmid]["needs_word"] for vmid in from_replica) and can_ask(yes)
     if asks and not old_system_is_off:
         old_system_is_off = click.confirm("Is the old system off, and does it stay off?", err=True)

@@ -1,7 +1,7 @@
 """What a rescued guest has left on its node, and what the owner orders for it."""
 
 import re
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from datetime import datetime
 
 from attrs import evolve, frozen
@@ -47,10 +47,10 @@ class PendingUndo:
     """They are shut down while their storage server restarts."""
     job: RemovedJob | None = None
 
-    def __str__(self) -> str:
-        """Return a sentence that lists what an unfinished failback has not undone."""
+    def describe(self, label: Callable[[int], str]) -> str:
+        """Return a sentence that lists what an unfinished failback has not undone. `label` names a guest."""
         parts = [f"HA ignores {sid}" for sid, _ in self.services]
-        parts += [f"guest {vmid} may be off" for vmid in self.clients]
+        parts += [f"{label(vmid)} may be off" for vmid in self.clients]
         parts += [f"the replication job {self.job.id} is removed"] if self.job else []
         return f"A return has not ended: {', '.join(parts)}."
 

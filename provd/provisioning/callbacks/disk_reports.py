@@ -4,7 +4,7 @@ The live system (its `tasks/inspect.sh`) repeats its inspection until it is clea
 relay sends the installer's own list. If provd would have to guess, it asks an operator.
 """
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from datetime import timedelta
 from functools import partial
 from uuid import uuid4
@@ -30,7 +30,7 @@ from provd.provisioning.callbacks.active_host import ActiveHost
 from provd.store import hosts, operations, unfinished_steps
 from provd.store.baremetal import disk_selections, hardware, identities
 from provd.store.database import Db
-from provd.store.guests import final_backup
+from provd.store.guests import final_backup, known_guests
 from provd.store.host_changes import Change, Fleet
 from provd.store.recovery import failback
 from provd.system.rate_limit import RateLimit
@@ -167,7 +167,10 @@ class DiskReports:
         paused = self.fleet.store.read(unfinished_steps.guests_with_paused_replication)
         vmids = sorted(vmid for name, vmid in paused if name == active.host.hostname)
         old = self.fleet.store.read(lambda db: failback.old_volumes(db, active.host.id))
-        waiting = sorted(self.fleet.store.read(lambda db: final_backup.of(db, active.host.id)))
+        labels = self.fleet.store.read(lambda db: {vmid: known_guests.label(db, vmid) for vmid in vmids})
+        waiting = self.fleet.store.read(
+            lambda db: known_guests.labels(db, final_backup.of(db, active.host.id))
+        )
         attempts = self.fleet.store.read(
             lambda db: disk_selections.of_failed_installations(db, active.host.id)
         )
@@ -186,7 +189,7 @@ class DiskReports:
             ]
             erased = [disk for disk in after.added_to(before) if disk not in own]
             if losses := [
-                *_lost_copies(active.host, vmids, erased),
+                *_lost_copies(active.host, labels, erased),
                 *_lost_old_volumes(active.host, old, before.with_old_data(erased)),
                 *_lost_final_backups(waiting, before.with_old_data(erased)),
             ]:
@@ -282,17 +285,17 @@ def _missing_card(plan: InstallPlan | str, info: LiveInfo) -> str:
     )
 
 
-def _lost_copies(host: Host, vmids: Sequence[int], erased: Sequence[Disk]) -> Iterator[str]:
-    """Yield an objection if a disk in `erased` may hold a protected replica of one of the guests `vmids`.
+def _lost_copies(host: Host, labels: Mapping[int, str], erased: Sequence[Disk]) -> Iterator[str]:
+    """Yield an objection if a disk in `erased` may hold a protected replica of one of the guests in `labels`.
 
     The preflight checks have not seen these disks.
     """
-    if vmids and (disks := [disk for disk in erased if may_have_zfs(disk.contents)]):
-        copies = " and ".join(f"the volumes of guest {vmid}" for vmid in vmids)
+    if labels and (disks := [disk for disk in erased if may_have_zfs(disk.contents)]):
+        copies = " and ".join(f"the volumes of {label}" for label in labels.values())
         commands = " and ".join(
             f"`provd host unfinished {host.hostname} "
             f"--dismiss {unfinished_steps.paused_replication_step(vmid)}`"
-            for vmid in vmids
+            for vmid in labels
         )
         yield (
             f"this data is protected, and may be on {_listed(disks)}: {copies}. It can have newer data. "
@@ -314,16 +317,16 @@ def _lost_old_volumes(host: Host, old: Sequence[Spare], erased: Sequence[Disk]) 
         )
 
 
-def _lost_final_backups(vmids: Sequence[int], erased: Sequence[Disk]) -> Iterator[str]:
-    """Yield an objection if a disk in `erased` may hold the final backups or volumes of the guests `vmids`.
+def _lost_final_backups(guests: str, erased: Sequence[Disk]) -> Iterator[str]:
+    """Yield an objection if a disk in `erased` may hold the final backups or volumes of `guests`.
 
     These guests need nothing on the old system disk.
     """
     disks = [disk for disk in erased if not installer_pools(disk.contents)]
-    if vmids and disks:
+    if guests and disks:
         yield (
             f"{_listed(disks)} may have the final backups or volumes of these guests: "
-            f"{', '.join(map(str, vmids))}. Keep that disk, or cancel and name it when you start again"
+            f"{guests}. Keep that disk, or cancel and name it when you start again"
         )
 
 

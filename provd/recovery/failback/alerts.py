@@ -2,6 +2,7 @@
 
 from collections.abc import Collection, Iterator
 from datetime import timedelta
+from functools import partial
 
 from provd.domain.hosts import HostId
 from provd.domain.recovery.failback import PendingUndo
@@ -9,6 +10,7 @@ from provd.domain.text.wording import counted
 from provd.monitoring.health.alerts import Alert, Finding, Unseen, host_action
 from provd.store import hosts, operations
 from provd.store.database import Db
+from provd.store.guests import known_guests
 from provd.store.recovery import failback
 
 _TO_ACT = timedelta(hours=1)
@@ -25,7 +27,8 @@ def of_rescued(db: Db, host_ids: Collection[HostId], online: Collection[str]) ->
             yield from (Unseen(name=alert, subject=name) for alert in ("return", "old_volumes"))
             continue
         if guests:
-            pending = [str(guest.owed) for guest in guests.values() if guest.owed != PendingUndo()]
+            label = partial(known_guests.label, db)
+            pending = [guest.owed.describe(label) for guest in guests.values() if guest.owed != PendingUndo()]
             message = f"{name} is back, and waits for the return of {counted(len(guests), 'rescued guest')}."
             yield Alert(
                 name="return",

@@ -1,6 +1,7 @@
 """Applies the owner's choices about rescued guests and their old volumes."""
 
 from collections.abc import Collection, Sequence
+from functools import partial
 
 from provd.baremetal.protection import Protection
 from provd.cluster.rescued_guests.observe import HomeObservation
@@ -59,7 +60,8 @@ def let_stay(change: Change, host_id: HostId, vmid: int, by: str) -> None:
         raise NotFound(f"guest {vmid} does not wait for a return to {name}")
     failback.release(change.db, host_id, guest)
     lines = "".join(f"; it stays without {key}: {value}" for key, value in guest.left)
-    pending = f". {guest.owed}" if guest.owed != PendingUndo() else ""
+    label = partial(known_guests.label, change.db)
+    pending = f". {guest.owed.describe(label)}" if guest.owed != PendingUndo() else ""
     message = f"{by} lets the rescued {guest.label} stay as it is{lines}{pending}"
     change.note(NewActivity(event=Event.HOST_CONFIGURED, message=message, host_id=host_id))
 

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
+from functools import partial
 
 from attrs import evolve
 
@@ -23,7 +24,7 @@ from provd.recovery.failback.execute import GuestFailback
 from provd.recovery.failback.options import FailbackOptions
 from provd.recovery.failback.suspend import GuestSuspension
 from provd.store.database import Db
-from provd.store.guests import guest_progress, infrastructure_guests
+from provd.store.guests import guest_progress, infrastructure_guests, known_guests
 from provd.store.host_changes import Change
 from provd.store.recovery import failback
 
@@ -177,10 +178,9 @@ async def _undo(context: Context) -> None:
 
 def _explain(context: Context, reason: Reason) -> Reason:
     """Add to a failure's reason what is still suspended, and the command that resumes it."""
-    if not (
-        pending := [str(record.owed) for record in _records(context).values() if record.owed != PendingUndo()]
-    ):
+    if not (owed := [record.owed for record in _records(context).values() if record.owed != PendingUndo()]):
         return reason
+    pending = context.store.read(lambda db: [undo.describe(partial(known_guests.label, db)) for undo in owed])
     advice = f"To put that right: `provd host return {context.host.hostname}`."
     return evolve(reason, evidence=[*reason.evidence, *pending], advice=[*reason.advice, advice])
 

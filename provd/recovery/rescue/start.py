@@ -83,9 +83,9 @@ class Rescues:
             order for order in moved if order.action is not GuestAction.RESCUE and order.vmid in planned
         ):
             if order.action is not planned[order.vmid].action:
+                label = next(guest.label for guest in plan.guests if guest.vmid == order.vmid)
                 raise Conflict(
-                    f"guest {order.vmid} gets to {order.target} "
-                    f"with “{planned[order.vmid].action}” or “rescue”"
+                    f"{label} gets to {order.target} with “{planned[order.vmid].action}” or “rescue”"
                 )
             planned[order.vmid] = evolve(
                 planned[order.vmid], start=order.start or order.action is not GuestAction.RESTORE

@@ -13,6 +13,7 @@ from provd.parts import Parts
 from provd.store import operations
 from provd.store.baremetal import disk_selections
 from provd.store.cluster import safeguards
+from provd.store.guests import known_guests
 from provd.web.http.endpoints import endpoint
 from provd.web.provisioning.wipe import DisksRequest
 
@@ -51,6 +52,8 @@ class SystemDisksView(TypedDict):
     """The keys of the disks that the live system has yet to erase, because they were in the way."""
     guests: Sequence[int]
     """During a question: the IDs of the guests that have stayed on the host, on one of its disks."""
+    guest_labels: Sequence[str]
+    """The same guests as Proxmox VE names them."""
 
 
 def blueprint(parts: Parts) -> Blueprint:
@@ -105,6 +108,9 @@ def system_disks_view(parts: Parts, operation_id: OperationId) -> SystemDisksVie
         "planned": [key(disk) for disk in selection.targets(selection.latest)] if obstacles else [],
         "erase_too": [key(disk) for disk in selection.pending],
         "guests": sorted(stayed),
+        "guest_labels": parts.store.read(
+            lambda db: [known_guests.label(db, vmid) for vmid in sorted(stayed)]
+        ),
     }
 
 

@@ -162,7 +162,8 @@ def _volume_view(spare: Spare, planner: Planner, *, is_spare: bool) -> OldVolume
         and bool(observation.home.has(old.name))
     )
     message = _comparison(spare, observation, in_use)
-    if can_use and (clients := ", ".join(map(str, planner.clients(guest.vmid)))):
+    if can_use and (vmids := planner.clients(guest.vmid)):
+        clients = ", ".join(observation.configs[vmid].label for vmid in vmids)
         message += f" A change also restarts the guests that use its storage: {clients}."
     if is_spare and stored is not None and stored.node != observation.home.node:
         paused, home = observation.view.paused.get(guest.vmid), observation.home.node

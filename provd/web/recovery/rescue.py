@@ -1,7 +1,6 @@
 """The rescue of a dead node's guests: plan, dialog and start."""
 
 from collections.abc import Mapping, Sequence
-from datetime import datetime
 from typing import Annotated, TypedDict
 
 from quart import Blueprint, Response, g, request
@@ -125,7 +124,7 @@ def rescue_view(plan: RescuePlan) -> RescueView:
         "verdict": Result.BLOCKED if plan.is_blocked else unless_blocked,
         "message": _conclusion(plan),
         "checks": [preflight_check_view(check) for check in plan.checks],
-        "guests": [_guest_view(guest, plan.at) for guest in plan.guests],
+        "guests": [_guest_view(guest, plan) for guest in plan.guests],
         "needs_word": plan.needs_word,
         "needs_lower_votes": plan.lowers_votes,
         "old_data": [
@@ -181,27 +180,28 @@ def _conclusion(plan: RescuePlan) -> str:
     return " ".join(filter(None, sentences)) or f"No guest of {plan.node} is left to rescue."
 
 
-def _summary(guest: PlannedGuest, at: datetime) -> str:
+def _summary(guest: PlannedGuest, plan: RescuePlan) -> str:
     """Return a guest's planned rescue in a few words (target, source, data age), or why it is not rescued."""
     if guest.verdict in _STAYS:
         return _STAYS[guest.verdict]
     words = [f"to {guest.target}"]
     words.append("with its own disks" if guest.source is Source.SHARED else f"from a {guest.source}")
     if guest.data_at is not None:
-        words.append(f"{age(guest.data_at, at)} old")
+        words.append(f"{age(guest.data_at, plan.at)} old")
     if guest.after:
-        words.append(f"after {' and '.join(map(str, guest.after))}")
+        labels = {other.vmid: other.label for other in plan.guests}
+        words.append("after " + " and ".join(labels.get(vmid, f"guest {vmid}") for vmid in guest.after))
     return ", ".join(words if guest.starts else [*words, "stays off"])
 
 
-def _guest_view(guest: PlannedGuest, at: datetime) -> PlannedGuestView:
+def _guest_view(guest: PlannedGuest, plan: RescuePlan) -> PlannedGuestView:
     """Return the API view of one guest in a rescue plan."""
     return {
         "vmid": guest.vmid,
         "name": guest.name,
         "label": guest.label,
         "verdict": guest.verdict,
-        "summary": _summary(guest, at),
+        "summary": _summary(guest, plan),
         "message": guest.message,
         "advice": guest.advice,
         "source": guest.source,

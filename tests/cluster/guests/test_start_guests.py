@@ -60,7 +60,7 @@ async def test_only_guests_that_did_not_start_and_were_not_given_up_stay_owed(co
     assert str(caught.value) == (
         "VM 101 was not started, because pve1 lacks nas:vm-101-disk-0; VM 666 did not start: no such device"
     )
-    assert context.leftovers() == {"start_guests": "These guests still have to start: 101, 666."}
+    assert context.leftovers() == {"start_guests": "These guests still have to start: guest 101, guest 666."}
     assert (running(context), "VM 102 was not started" in context.log()) == ([100], True)
 
 

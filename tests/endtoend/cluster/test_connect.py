@@ -1,6 +1,7 @@
 """From a provd without a cluster to a new member."""
 
 import json
+import re
 import sqlite3
 from contextlib import closing
 
@@ -329,6 +330,6 @@ async def test_a_disconnection_names_the_temporary_changes_that_stay(unconnected
         db.execute("INSERT INTO temporary_options VALUES (100, 'mp0', 'backup', '0', '1')")
     await world.start()
     said = (await provd("cluster", "disconnect", "--yes", config=world.lab.configuration)).err
-    assert "VM 100 to pve3 stays paused" in said
-    assert "Guest 100 may still have backup=0 in mp0" in said
+    assert "guest 100 to pve3 stays paused" in said
+    assert re.search(r"(Guest|CT) 100( \(\w+\))? may still have backup=0 in mp0", said)
     assert world.rows("SELECT * FROM temporary_options") == []

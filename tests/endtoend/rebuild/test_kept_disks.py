@@ -137,10 +137,11 @@ async def test_the_question_names_the_guests_that_have_stayed(tmp_path):
             state.guests.append(
                 Guest(vmid=100, node="pve3", status="stopped", config={"scsi0": "tank:vm-100-disk-0"})
             )
+        await world.call("POST", "/api/cluster")
         body = {"force": "pve3", "force_only": ["boot", "disks"], "disks": ["S6B0NX0001", "S6B0NX0003"]}
         operation = await world.call("POST", f"/api/hosts/{host['id']}/rebuild", body, expect=202)
         await world.reported(operation, Event.DISKS_UNDECIDED)
-        assert "of the guests 100" in (await answer(world, operation, "--erase-too", THIRD)).err
+        assert "they hold of VM 100" in (await answer(world, operation, "--erase-too", THIRD)).err
 
 
 async def test_a_failure_before_the_installation_names_the_disk_that_is_erased_already(world):

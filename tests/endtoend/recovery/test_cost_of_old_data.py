@@ -182,7 +182,7 @@ async def test_an_order_to_keep_old_data_fails_if_the_guest_is_back_on_its_node(
     async with replicated(tmp_path) as lab:
         order = {"guests": [], "keep_old_data": [100]}
         ended = await lab.world.until_over(await lab.world.call("POST", f"{HOST}/guests", order, expect=202))
-        assert "has not kept the old data of guest 100" in ended["cause"]
+        assert re.search(r"has not kept the old data of (guest|VM|CT) 100\b", ended["cause"])
 
 
 async def test_a_second_replica_stays_in_use_although_it_is_newer(tmp_path):

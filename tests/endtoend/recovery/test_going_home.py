@@ -169,7 +169,16 @@ async def test_the_advice_of_a_failed_return_works(tmp_path):
         assert not list(world.cluster.pve.glob("nodes/*/*/*.rescued-from-*"))
         assert (await run(re.search("`(pct set 106 .*?)` on pve1", str(failed))[1])).exit_status == 0
         stay = re.search("`provd (host return pve3 --stay) ID`", str(failed))[1].split()
-        assert (await provd(*stay, "107", "-y", config=world.lab.configuration)).status == 0
+        await world.call(
+            "POST",
+            "/api/hosts",
+            {"mac": "02:00:00:00:00:01", "server_type": "nuc", "hostname": "pve1"},
+            expect=201,
+        )
+        await world.call("POST", "/api/cluster")
+        stayed = await provd(*stay, "107", "-y", config=world.lab.configuration)
+        assert stayed.status == 0
+        assert "will no longer offer to return CT 107" in stayed.err
         over = await world.until_over(await world.call("POST", f"{HOST}/return", {}, expect=202))
         assert over["outcome"] == "done", over
         assert [guest(world, vmid).node for vmid in (106, 107)] == ["pve3", "pve1"]
