@@ -1,7 +1,6 @@
 """The parts of the running daemon, one object for each package. `wiring.py` builds them."""
 
-import time
-
+import trio
 from attrs import field, frozen
 
 from provd.admin.parts import AdminParts
@@ -37,5 +36,5 @@ class Parts(CoreParts):
     recovery: RecoveryParts
     rehearsal_starter: RehearsalStarter
     loop_delay: LoopDelay = field(factory=LoopDelay)
-    started: float = field(factory=time.monotonic)
-    """When the daemon was started, on the monotonic clock."""
+    started: float = field(factory=trio.current_time)
+    """When the daemon was started, on Trio's clock."""

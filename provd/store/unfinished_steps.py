@@ -4,6 +4,7 @@ A step saves an unfinished step before it changes anything, so that no crash can
 """
 
 from collections.abc import Iterable, Mapping
+from functools import partial
 
 from provd.domain.hosts import HostId, OperationId
 from provd.domain.steps import UnfinishedStep
@@ -218,8 +219,9 @@ def unfinished_guests(db: Db, host_id: HostId, step: str) -> list[str]:
 
 def _describe_guests(db: Db, host_id: HostId) -> None:
     """Write where the host's guests are into the step `RETURN_GUESTS`, or resolve it if none is away."""
+    label = partial(known_guests.label, db)
     places = ", ".join(
-        f"{row['vmid']} on {row['node']}" if row["node"] else f"possibly {row['vmid']}"
+        f"{label(row['vmid'])} on {row['node']}" if row["node"] else f"possibly {label(row['vmid'])}"
         for row in db.execute("SELECT * FROM guests_away WHERE host_id = ? ORDER BY vmid", (host_id,))
     )
     if places:

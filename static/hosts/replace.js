@@ -8,6 +8,8 @@ import { byId, setText } from "../common/view.js";
 import { forgetOnto, loadSheet, onto, showLoginProblem, wireOnto } from "./onto.js";
 
 const byStick = () => byId("replace-stick").checked;
+// provd decides for each request whether the confirmation of this rescue still counts.
+const confirmingRescue = (form) => form.querySelector("[data-rescue]:checked")?.dataset.rescue;
 
 function requestOf(form) {
   const data = new FormData(form);
@@ -22,6 +24,7 @@ function requestOf(form) {
     accept_untested: data.getAll("accept_untested"),
     keep_root_password: form.elements.keep_root_password?.checked ?? true,
     ...Object.fromEntries(["old_system_is_off", "all_nodes_are_off", "lower_expected_votes", "start_restored"].map((name) => [name, data.has(name)])),
+    ...(confirmingRescue(form) && { old_system_is_off: undefined }),
     ...(byStick() && { onto: onto(), mac: undefined, serial: undefined, server_type: undefined, disks: [] }),
   };
 }
@@ -123,7 +126,8 @@ export function wireReplace(id) {
     if (byStick() && !onto()) throw new Problem(0, "Confirm the installed system first.");
     const force = byId("replace-confirm").dataset.overrides.split(",").filter(Boolean);
     const snapshot = Number(form().dataset.snapshot) || undefined;
-    const operation = await post(path, { ...requestOf(form()), force, snapshot });
+    const rescue = confirmingRescue(form());
+    const operation = await post(rescue ? `${path}?rescue=${rescue}` : path, { ...requestOf(form()), force, snapshot });
     location.assign(`/ops/${operation.id}`);
   });
 }

@@ -327,7 +327,8 @@ async def test_the_restore_of_an_old_backup_names_the_storage_that_provd_could_n
         await owner.type_at("pve1", "pct start 100")
 
 
-async def test_the_dialog_of_the_replacement_keeps_the_confirmation_of_the_rescue(tmp_path):
+@pytest.mark.parametrize("is_restarted", [False, True])
+async def test_the_dialog_of_the_replacement_keeps_the_confirmation_of_the_rescue(tmp_path, is_restarted):
     async with after_death(tmp_path, CONTROL) as terminal:
         world = terminal.site.world
         host = await terminal.read("host show pve1")
@@ -343,9 +344,12 @@ async def test_the_dialog_of_the_replacement_keeps_the_confirmation_of_the_rescu
         assert not await is_ticked()
         await terminal.run(f"host rescue pve1 {OFF} {GO}")
         assert await is_ticked()
-        assert await is_ticked(old_system_is_off=True)
         assert not await is_ticked(old_system_is_off=False)
         await world.call("POST", path, {}, expect=409)
+        await world.call("POST", f"{path}?rescue=2", {}, expect=409)
+        if is_restarted:
+            await world.restart_killed()
+        await world.call("POST", f"{path}?rescue=1", {}, expect=409 if is_restarted else 202)
 
 
 async def test_a_lost_guest_keeps_the_warning_about_its_surviving_disk(tmp_path):

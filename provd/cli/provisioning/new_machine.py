@@ -48,22 +48,31 @@ def unregistered_mac(client: Client, text: str) -> Mac | None:
     return None if any(host["mac"] == str(mac) for host in client.hosts()) else mac
 
 
+def _types_for_new_hosts(client: Client) -> dict[str, str]:
+    """Return the names of the server types by key, without the one that provd adds for imported nodes."""
+    listed = client.get("/api/server-types")
+    return {
+        entry["key"]: entry["display_name"]
+        for entry in listed["server_types"]
+        if entry["key"] != listed.get("placeholder")
+    }
+
+
 def only_server_type(client: Client) -> str:
     """Return the key of the only server type. Raises `WrongUse` if there is none, or several."""
-    types: list[str] = [entry["key"] for entry in client.get("/api/server-types")["server_types"]]
+    types = list(_types_for_new_hosts(client))
     if len(types) != 1:
         raise WrongUse(f"Choose a server type with --type: {', '.join(types) or 'none is defined yet'}")
     return types[0]
 
 
 def _default_type(client: Client) -> str:
-    types = client.get("/api/server-types")["server_types"]
-    return "default" if any(entry["key"] == "default" for entry in types) else only_server_type(client)
+    return "default" if "default" in _types_for_new_hosts(client) else only_server_type(client)
 
 
 def ask_server_type(client: Client, host: str) -> str | None:
     """Ask for the server type of an unregistered machine, if there are several and none is the default."""
-    types = {entry["key"]: entry["display_name"] for entry in client.get("/api/server-types")["server_types"]}
+    types = _types_for_new_hosts(client)
     if len(types) < 2 or "default" in types or not unregistered_mac(client, host):
         return None
     return choose("Which server type is it?", {key: f"{name} ({key})" for key, name in types.items()})

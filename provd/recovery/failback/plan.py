@@ -46,6 +46,7 @@ class PlannedFailback:
     is_unrestored: bool = False
     """Whether the guest's restore never happened, and its own volumes have survived."""
     restarts: bool = False
+    client_labels: tuple[str, ...] = ()
     clients: tuple[int, ...] = ()
     """The running guests on its storage, which are shut down while it restarts."""
 
@@ -68,7 +69,7 @@ class PlannedFailback:
         if self.restarts:
             yield "It restarts."
         if self.clients:
-            yield f"The guests on its storage are off meanwhile: {listed(list(map(str, self.clients)))}."
+            yield f"The guests on its storage are off meanwhile: {listed(self.client_labels)}."
         yield from (f"The old {name} first gets a name with a date." for name in self.renamed)
         yield from (f"{key} first moves to {storage}." for key, storage in self.way.hops.items())
         yield from (f"Its volumes on {old} go to {new}." for old, new in self.way.mapped.items())
@@ -264,7 +265,8 @@ class Planner:
                 f"provd runs in guest {self.own}, which uses its storage: move the disks of that guest first"
             )
             return evolve(plan, obstacle=why)
-        return evolve(plan, restarts=True, clients=clients)
+        labels = tuple(self.observation.configs[vmid].label for vmid in clients)
+        return evolve(plan, restarts=True, clients=clients, client_labels=labels)
 
     def clients(self, vmid: int) -> tuple[int, ...]:
         """Return the IDs of the running guests with a volume that this guest serves, directly or indirectly.

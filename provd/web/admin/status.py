@@ -1,6 +1,5 @@
 """The state of provd itself, for `provd status`, monitoring and health checks."""
 
-import time
 from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
 from typing import TypedDict
@@ -126,7 +125,7 @@ def status_view(parts: Parts) -> StatusView:
     states = Counter(host.state for host in parts.store.read_cached(hosts.everyone))
     return {
         "version": __version__,
-        "uptime_seconds": int(time.monotonic() - parts.started),
+        "uptime_seconds": int(trio.current_time() - parts.started),
         "result": checks[0].result if checks else Result.OK,
         "problems": [check_view(check) for check in checks],
         "hosts": {state: states[state] for state in State},

@@ -13,6 +13,7 @@ from provd.domain.hosts import HostId, HostOptions, Mac
 from provd.domain.operations import Kind, Operation
 from provd.parts import Parts
 from provd.provisioning.hosts.register import HostDefinition
+from provd.provisioning.hosts.server_type import is_placeholder
 from provd.provisioning.preflight.run import BlockedByChecks
 from provd.provisioning.preflight.view import PreflightView, preflight_check_view, report_view
 from provd.provisioning.rebuild.start import RebuildRequest, options_of
@@ -84,6 +85,8 @@ class ServerTypeList(TypedDict):
     server_types: Sequence[ServerTypeView]
     problem: str | None
     """The error in server-types.yaml, while the previous types stay in use."""
+    placeholder: str | None
+    """The key of the type that provd has added for imported nodes which no other type fits."""
 
 
 class Removal(StrEnum):
@@ -326,6 +329,9 @@ def blueprint(parts: Parts) -> Blueprint:
         return {
             "server_types": [server_type_view(server_type) for server_type in known],
             "problem": parts.server_types.problem,
+            "placeholder": next(
+                (entry.key for entry in known if is_placeholder(parts.server_types, entry.key)), None
+            ),
         }
 
     return api

@@ -1,9 +1,9 @@
 """The replacement of a dead node: checks, dialog and start."""
 
-import time
 from collections.abc import Mapping, Sequence
 from typing import Annotated, TypedDict
 
+import trio
 from attrs import evolve
 from quart import Blueprint, Response, g, request
 
@@ -13,6 +13,7 @@ from provd.domain.baremetal.power import PowerState
 from provd.domain.checks import Result
 from provd.domain.cluster.untested import Untested
 from provd.domain.disks.recognition import stable_name
+from provd.domain.errors import Conflict
 from provd.domain.guests.newest_copy import may_have_newer_data
 from provd.domain.guests.recovery_options import GuestRecovery, Place, RecoveryOption
 from provd.domain.hosts import Host, HostId
@@ -220,13 +221,12 @@ def _candidates(db: Db, host: Host) -> Mapping[str, tuple[str, HostId | None]]:
     return machines
 
 
-async def _confirming_rescue(parts: Parts, facts: ReplacementFacts, body: ReplaceRequest) -> Operation | None:
-    """Return the rescue whose tick that the node is off the dialog shows. The start must still send it."""
+async def _confirming_rescue(parts: Parts, facts: ReplacementFacts) -> Operation | None:
+    """Return the rescue whose confirmation that the node is off counts, unless the request has an answer."""
     is_answered = "old_system_is_off" in (await request.get_json(silent=True) or {})
-    is_unticked = is_answered and not body.old_system_is_off
-    if is_unticked or facts.life.answers or facts.life.power is PowerState.ON:
+    if is_answered or facts.life.answers or facts.life.power is PowerState.ON:
         return None
-    uptime = time.monotonic() - parts.started
+    uptime = trio.current_time() - parts.started
     return await confirmation.lasting_rescue(parts.store, parts.proxmox.admin, facts.host, facts.node, uptime)
 
 
@@ -243,6 +243,9 @@ def blueprint(parts: Parts) -> Blueprint:
         dry_run: Annotated[
             bool, "Only check, and show the proposed network cards and the fate of each guest."
         ] = False,
+        rescue: Annotated[
+            int | None, "For the start: take `old_system_is_off` from this rescue, if that still counts."
+        ] = None,
     ) -> Accepted[OperationView] | ReplacementView | Response:
         """Replace a dead cluster node with a new disk or another machine, from its configuration backup.
 
@@ -250,11 +253,19 @@ def blueprint(parts: Parts) -> Blueprint:
         """
         await check_password(parts, host_id, body.cluster_password)
         if not dry_run:
+            if rescue is not None:
+                _, facts = await parts.recovery.replace_starter.check(host_id, body)
+                confirmed = await _confirming_rescue(parts, facts)
+                if confirmed is None or confirmed.id != rescue:
+                    raise Conflict(
+                        f"{facts.name} may have run since. Check again, and confirm that it is off"
+                    )
+                body = evolve(body, old_system_is_off=True)
             operation = await parts.recovery.replace_starter.start(host_id, body, g.actor)
             return Accepted(operation_view(operation), f"/api/operations/{operation.id}")
         report, facts = await parts.recovery.replace_starter.check(host_id, body)
-        confirmed = await _confirming_rescue(parts, facts, body) if wants_fragment() else None
-        if confirmed is not None and not body.old_system_is_off:
+        confirmed = await _confirming_rescue(parts, facts) if wants_fragment() else None
+        if confirmed is not None:
             body = evolve(body, old_system_is_off=True)
             report, facts = await parts.recovery.replace_starter.check(host_id, body)
         view = replacement_view(parts, report, facts)

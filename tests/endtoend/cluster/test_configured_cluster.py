@@ -116,3 +116,5 @@ async def test_a_node_gets_the_only_server_type_if_it_has_that_card(named, card,
     await named.power_on_member(named.member_machine(2))
     await named.call("POST", "/api/cluster/connection", {"password": named.password}, expect=201)
     assert (await hosts_of(named))["pve2"]["server_type"] == expected
+    registered = await provd("host", "register", "02:00:00:00:01:1e", config=named.lab.configuration)
+    assert registered.status == 0, registered.err

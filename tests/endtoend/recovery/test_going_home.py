@@ -100,7 +100,7 @@ async def test_guests_return_and_both_copies_stay_until_the_owner_chooses(tmp_pa
         plan = await world.call("POST", f"{HOST}/return?dry_run=true", {})
         assert "Mount the same share there on pve3" in str(plan)
         films[0].mkdir()
-        assert "off meanwhile: 104" in await follow(f"{command} --dry-run")
+        assert "off meanwhile: VM 104" in await follow(f"{command} --dry-run")
         assert 'id="open-return"' in (await world.client.get("/hosts/1")).text
 
         async with held([three.root], "pct", "shutdown*") as reached:

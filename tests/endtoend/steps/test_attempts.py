@@ -35,7 +35,7 @@ async def test_a_repair_brings_back_the_guests_of_a_failed_rebuild(tmp_path):
             ]
         before = world.cluster.read().guests
         over = await world.until_over(await world.rebuild(host, drain=True, restart_guests=True))
-        left = f"Its guests are on other nodes: 100 on {world.cluster.read().guests[0].node}."
+        left = f"Its guests are on other nodes: VM 100 (guest100) on {world.cluster.read().guests[0].node}."
         assert over["evidence"] == [left]
         assert (await world.host(host))["attention"] == "leftovers"
         assert left in (await run("leftovers", "pve3")).out

@@ -69,7 +69,7 @@ async def test_a_data_disk_is_refused_while_a_guest_sits_out(store):
     await fleet.change(
         lambda it: final_backup.put(it.db, operation.host_id, BackedUpGuest(vmid=102, kind="lxc"))
     )
-    with pytest.raises(Conflict, match="guests: 102"):
+    with pytest.raises(Conflict, match="guests: guest 102"):
         await reports.select(operation.id, "pve3", [DATA.serial], "a test")
     await reports.select(operation.id, "pve3", [system.serial], "a test")
     assert store.read(lambda db: disk_selections.find(db, operation.id)).erased == (system,)
