@@ -4,6 +4,7 @@ import errno
 import json
 import os
 import socket
+import time
 from collections.abc import Iterator, Mapping
 from contextlib import AbstractContextManager, contextmanager
 from difflib import get_close_matches
@@ -17,7 +18,7 @@ import click
 from provd.cli.errors import Blocked, Failed, NotAccepted, Unanswered, Unreachable, WrongUse
 from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import capitalized
-from provd.system.installation import start_command
+from provd.system.installation import in_daemons_container, start_command
 from provd.system.local_socket import SERVICE, socket_path
 from provd.system.small_files import LARGEST_CERTIFICATES, read_file
 
@@ -28,6 +29,8 @@ Json = dict[str, Any]
 
 STREAM_SECONDS = 30.0
 """The default read timeout of a stream. provd sends a heartbeat every 10 seconds."""
+START_SECONDS = 60.0
+"""How long a command waits for a daemon that is starting."""
 INVALID = (400, 422)
 """The HTTP status codes that mean wrong arguments."""
 DEFAULT_CONFIG = Path("/etc/provd/provisioning.yaml")
@@ -119,6 +122,16 @@ class Client:
         """
         if self.login is not None:
             return False
+        # `docker compose up -d` returns before provd listens. A command that used the database itself
+        # meanwhile would keep provd from starting.
+        deadline = time.monotonic() + (START_SECONDS if in_daemons_container() else 0)
+        while not self._is_listening():
+            if time.monotonic() >= deadline:
+                return True
+            time.sleep(0.1)
+        return False
+
+    def _is_listening(self) -> bool:
         with socket.socket(socket.AF_UNIX, socket.SOCK_STREAM) as probe:
             problem = probe.connect_ex(str(self.socket))
         if problem in (errno.EACCES, errno.EPERM):
@@ -126,7 +139,7 @@ class Client:
                 f"Permission denied for {self.socket}. Use sudo, or join the group provd: "
                 "sudo usermod -aG provd $USER, then log out and in again"
             )
-        return problem != 0
+        return problem == 0
 
     @cached_property
     def _http(self) -> "Server":

@@ -2,11 +2,19 @@
 
 import os
 import shutil
+from pathlib import Path
+
+FIRST_PROCESS = Path("/proc/1/cmdline")
 
 
 def in_docker() -> bool:
     """Whether this is provd's container image. It has no systemd, and nothing can be installed in it."""
     return "PROVD_CONTAINER" in os.environ
+
+
+def in_daemons_container() -> bool:
+    """Whether this container runs `provd serve`, and so ends with it. `docker compose run` starts another."""
+    return in_docker() and b"serve" in FIRST_PROCESS.read_bytes().split(b"\0")
 
 
 def own_command(arguments: str) -> str:

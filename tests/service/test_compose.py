@@ -103,7 +103,8 @@ def set_up(engine: Engine) -> str:
     assert f"https://{SERVER}:{HTTP_PORT}/sign-in?token=" in compose(engine, ALONE, "logs")
     write_file(engine.file(f"{ALONE}/config/provisioning.yaml"), yaml.safe_dump(PROVISIONING))
     write_server_types(engine.file(f"{ALONE}/config"))
-    start(engine, ALONE, "--force-recreate")
+    compose(engine, ALONE, "up -d --force-recreate")
+    compose(engine, ALONE, "exec provd provd settings show")  # It waits for the start.
     build_iso(engine.file("/srv/proxmox.iso"), default_cache())
     compose(engine, ALONE, "run --rm -v /srv/proxmox.iso:/proxmox.iso:ro provd image import /proxmox.iso")
     created = compose(engine, ALONE, "exec provd provd token create test --role admin")

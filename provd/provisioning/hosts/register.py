@@ -144,7 +144,7 @@ class HostRegistry:
         if server_type is None:
             known = ", ".join(sorted(self._server_types.current)) or "none"
             raise Invalid(
-                f"server type {key!r} not found in server-types.yaml; it has {known}", "server_type"
+                f"server type {key!r} not found in server-types.yaml. Known types: {known}", "server_type"
             )
         return server_type
 
