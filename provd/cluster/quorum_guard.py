@@ -92,7 +92,7 @@ async def guard_quorum(
     except ClusterFailed as exc:
         error = exc
     else:
-        message = f"{other} keeps its quorum without {hostname}, also if provd stops"
+        message = f"{other} keeps its quorum without {hostname} for now, also if provd stops"
         await context.report(Event.CLUSTER_EXPECTED_VOTES, message)
         return
     if await admin.uses_ha(context.password, avoid=hostname):

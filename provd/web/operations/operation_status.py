@@ -60,6 +60,7 @@ def progress(parts: Parts, operation: Operation) -> dict[str, Any]:
     is_open = newer is None and not operation.active and not (result and result.is_final)
     return {
         "result": result,
+        "has_new_host_keys": operation.kind in BUILDS and operation.outcome is Outcome.DONE,
         "installer": installer,
         "leftovers": unfinished_steps_view(parts, host) if host is not None and newer is None else None,
         "guest_tasks": guest_tasks_view(parts, host) if host and is_open else None,

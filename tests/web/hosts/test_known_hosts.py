@@ -62,3 +62,9 @@ async def test_a_node_that_has_left_is_left_out(parts):
     await pin(parts, "pve1", "192.0.2.7")
     await parts.store.write(lambda db: node_machines.forget(db, "pve1"))
     assert await entries(parts) == []
+
+
+@pytest.mark.parametrize(("state", "is_linked"), [(State.READY, True), (State.FAILED, False)])
+async def test_the_result_of_an_installation_links_the_keys(parts, state, is_linked):
+    await installed(parts, state)
+    assert ("/api/hosts/known-hosts" in await html(parts, "/ops/1")) == is_linked
