@@ -79,12 +79,12 @@ def test_each_opening_takes_the_tick_from_the_present_answer(tmp_path, visit):
 
         def as_after_a_rescue(route):
             response = route.fetch(post_data={"old_system_is_off": True})
-            box = 'id="replace-still-off" data-rescue="1"'
+            box = 'id="replace-off-kept" data-rescue="1"'
             route.fulfill(response=response, body=response.text().replace('id="replace-off"', box))
 
         page.unroute_all()
         page.route("**/replace?dry_run=true", as_after_a_rescue, times=1)
         page.get_by_role("button", name="Replace…").click()
-        expect(page.locator("#replace-still-off")).to_be_checked()
+        expect(page.locator("#replace-off-kept")).to_be_checked()
         page.locator("#replace-again").click()
         expect(page.locator("#replace-off")).not_to_be_checked()

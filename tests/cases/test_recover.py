@@ -3,8 +3,10 @@
 import re
 from contextlib import asynccontextmanager
 from pathlib import Path
+from unittest.mock import AsyncMock
 
 import pytest
+from attrs import evolve
 
 from cases.building import build_case, without_cds
 from cases.case_file import read_case
@@ -13,6 +15,8 @@ from cases.test_cases import running
 from deploy.lab.cluster import contents, shadow
 from homelabs.judge import Judge, doubles
 from homelabs.owner import Owner
+from provd.domain.baremetal.power import PowerState
+from provd.recovery.replace.facts import ReplaceRequest
 
 FOLDER = Path(__file__).parent
 CONTROL = read_case(FOLDER / "control.yaml")
@@ -327,8 +331,10 @@ async def test_the_restore_of_an_old_backup_names_the_storage_that_provd_could_n
         await owner.type_at("pve1", "pct start 100")
 
 
-@pytest.mark.parametrize("is_restarted", [False, True])
-async def test_the_dialog_of_the_replacement_keeps_the_confirmation_of_the_rescue(tmp_path, is_restarted):
+@pytest.mark.parametrize("doubt", ["", "restart", "sign of life"])
+async def test_the_dialog_of_the_replacement_keeps_the_confirmation_of_the_rescue(
+    tmp_path, monkeypatch, doubt
+):
     async with after_death(tmp_path, CONTROL) as terminal:
         world = terminal.site.world
         host = await terminal.read("host show pve1")
@@ -347,9 +353,16 @@ async def test_the_dialog_of_the_replacement_keeps_the_confirmation_of_the_rescu
         assert not await is_ticked(old_system_is_off=False)
         await world.call("POST", path, {}, expect=409)
         await world.call("POST", f"{path}?rescue=2", {}, expect=409)
-        if is_restarted:
+        if doubt == "restart":
             await world.restart_killed()
-        await world.call("POST", f"{path}?rescue=1", {}, expect=409 if is_restarted else 202)
+        elif doubt:
+            starter = world.daemon.parts.recovery.replace_starter
+            report, facts = await starter.check(host["id"], ReplaceRequest())
+            is_on = evolve(facts, life=evolve(facts.life, power=PowerState.ON))
+            with monkeypatch.context() as patch:
+                patch.setattr(type(starter), "check", AsyncMock(return_value=(report, is_on)))
+                assert not await is_ticked()
+        await world.call("POST", f"{path}?rescue=1", {}, expect=409 if doubt else 202)
 
 
 async def test_a_lost_guest_keeps_the_warning_about_its_surviving_disk(tmp_path):

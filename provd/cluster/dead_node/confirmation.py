@@ -20,6 +20,7 @@ from provd.store import operations
 from provd.store.cluster import signs_of_life
 from provd.store.database import Db, Store, now
 from provd.store.guests import guest_orders
+from provd.store.host_changes import Change
 from provd.store.monitoring import node_readings
 
 RESUMES_WITHIN = timedelta(hours=12)
@@ -56,6 +57,13 @@ async def lasting_rescue(
     except (ClusterFailed, SshFailed):
         return None
     return rescue if age is not None and age >= int(seconds) else None
+
+
+def end_after_rescue(change: Change, host: Host) -> None:
+    """Record a sign of life for the host's finished rescue, so that its confirmation never counts again."""
+    rescue = _confirmed_rescue(change.db, host)
+    if rescue is not None and not rescue.active:
+        change.note(signs_of_life.new_record(rescue))
 
 
 def _confirmed_rescue(db: Db, host: Host) -> Operation | None:

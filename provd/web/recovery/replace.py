@@ -223,8 +223,11 @@ def _candidates(db: Db, host: Host) -> Mapping[str, tuple[str, HostId | None]]:
 
 async def _confirming_rescue(parts: Parts, facts: ReplacementFacts) -> Operation | None:
     """Return the rescue whose confirmation that the node is off counts, unless the request has an answer."""
+    if facts.life.answers or facts.life.power is PowerState.ON:
+        await parts.fleet.change(lambda change: confirmation.end_after_rescue(change, facts.host))
+        return None
     is_answered = "old_system_is_off" in (await request.get_json(silent=True) or {})
-    if is_answered or facts.life.answers or facts.life.power is PowerState.ON:
+    if is_answered or facts.move is not None:
         return None
     uptime = trio.current_time() - parts.started
     return await confirmation.lasting_rescue(parts.store, parts.proxmox.admin, facts.host, facts.node, uptime)
@@ -277,6 +280,7 @@ def blueprint(parts: Parts) -> Blueprint:
             name=facts.name,
             now=rfc3339(report.at),
             asked=body if facts.move is None else facts.request,
+            sent=body,
             confirmed=confirmed,
             needs_stick=any(map(blocks_pxe_boot, report.checks)),
             machines=parts.store.read(lambda db: _candidates(db, facts.host)),

@@ -26,5 +26,6 @@ def test_a_prepared_move_leads_to_a_replacement_without_questions(tmp_path, visi
         open_page(page, f"/hosts/{host['id']}")
         screenshots.observe(page, "move-prepared")
         page.locator("#move-on").click()
-        expect(page.locator("#replace-off")).to_be_checked()
+        expect(page.locator("#replace-off-implied")).to_be_checked()
+        expect(page.locator("#replace-off-implied")).to_be_disabled()
         expect(page.locator("#replace-dialog [data-check=move]")).to_be_visible()
