@@ -7,7 +7,7 @@ target. No check of this module can be forced: the owner discards a copy by enab
 
 from collections.abc import Collection, Mapping, Sequence
 
-from attrs import evolve, frozen
+from attrs import evolve, field, frozen
 
 from provd.cluster.drain.placement import Way
 from provd.cluster.drain.plan import is_endangered, plan_guests
@@ -35,8 +35,8 @@ class Copy:
     """The command with which the owner discards it."""
     volume: OldVolume | None = None
     """The old volume, if a rescued guest has left the copy."""
-    label: str = ""
-    """The guest as people read it, if the cluster lists it."""
+    label: str = field(default="", eq=False)
+    """The guest as people read it, if the cluster lists it. It is the same copy with or without it."""
 
 
 def replicas_of_disabled_jobs(jobs: Collection[ReplicationJob], away: Away) -> list[Copy]:
