@@ -9,7 +9,8 @@ import pytest
 
 from provd.cli.recovery.rescue import rescue
 from provd.domain.checks import impossible
-from provd.domain.recovery.rescue import Loss, PlannedGuest, RescuePlan, RescueRequest, Source, Verdict
+from provd.domain.guests.data_sources import Source
+from provd.domain.recovery.rescue import Loss, PlannedGuest, RescuePlan, RescueRequest, Verdict
 from provd.web.recovery.rescue import rescue_view
 
 AT = datetime(2026, 5, 1, tzinfo=UTC)

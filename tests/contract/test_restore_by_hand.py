@@ -8,7 +8,8 @@ from contract.backends import ROOT
 from contract.scratch import SIZE
 from provd.admin.manual.pages import text_of
 from provd.cluster.dead_node.detaching import detach_command
-from provd.domain.guests.recovery_options import GuestCondition, Place, VolumeCondition, recovery_of
+from provd.domain.guests.condition import GuestCondition, Place, VolumeCondition
+from provd.domain.guests.recovery_options import recovery_of
 
 
 def advised_page(kind, lost, kept, at):

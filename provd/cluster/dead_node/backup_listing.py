@@ -7,7 +7,7 @@ from attrs import evolve
 
 from provd.cluster.dead_node.query import GuestQuery
 from provd.cluster.storage.location import backups_in
-from provd.domain.guests.recovery_options import Place
+from provd.domain.guests.condition import Place
 from provd.proxmox.read import backups, guests
 from provd.proxmox.read.guests import StorageDefinition, StoredGuest
 from provd.proxmox.read.probe import NoAnswer, each

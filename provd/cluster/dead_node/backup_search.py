@@ -12,12 +12,7 @@ from provd.cluster.dead_node.backup_listing import is_local, list_backups, nodes
 from provd.cluster.dead_node.query import GuestQuery
 from provd.cluster.guests.restore_volumes.slots import backup_of
 from provd.cluster.storage.location import backups_in
-from provd.domain.guests.recovery_options import (
-    Backup,
-    GuestCondition,
-    Place,
-    split_volumes,
-)
+from provd.domain.guests.condition import Backup, GuestCondition, Place, split_volumes
 from provd.proxmox.read import backups
 from provd.proxmox.read.guests import StoredGuest
 from provd.proxmox.read.probe import NoAnswer, each

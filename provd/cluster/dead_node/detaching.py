@@ -5,7 +5,8 @@ import shlex
 from attrs import evolve
 
 from provd.cluster.dead_node.boot_disk import boot_disk
-from provd.domain.guests.recovery_options import GuestRecovery, Place
+from provd.domain.guests.condition import Place
+from provd.domain.guests.recovery_options import GuestRecovery
 from provd.proxmox.read.guest_config import is_true
 from provd.proxmox.read.guests import StoredGuest
 

@@ -12,8 +12,8 @@ from provd.domain.baremetal.hardware import Disk
 from provd.domain.cluster.cluster import Node
 from provd.domain.disks.contents import RUNNING_SYSTEM, installer_pools
 from provd.domain.disks.recognition import find_again, stable_name
+from provd.domain.guests.condition import Place
 from provd.domain.guests.infrastructure_guests import Servers
-from provd.domain.guests.recovery_options import Place
 from provd.domain.hosts import Host
 from provd.host_os.config_backup.diff_versions import machine_of
 from provd.host_os.config_backup.saved_system import Settings

@@ -6,7 +6,7 @@ from attrs import evolve
 
 from provd.cluster.dead_node.query import GuestQuery
 from provd.cluster.guests.restore_volumes.capacity import RestoreCandidate, usable
-from provd.domain.guests.recovery_options import GuestCondition, MissingRoom, split_volumes
+from provd.domain.guests.condition import GuestCondition, MissingRoom, split_volumes
 from provd.proxmox.read.guests import StoredGuest
 from provd.proxmox.read.probe import Probe, each
 from provd.proxmox.read.resources import read_free_space

@@ -21,17 +21,10 @@ from provd.cluster.dead_node.missing_paths import missing_paths
 from provd.cluster.dead_node.query import GuestQuery
 from provd.domain.cluster.storage_content import takes_disks_of
 from provd.domain.errors import ClusterFailed
+from provd.domain.guests.condition import GONE, GuestCondition, Place, Replica, VolumeCondition
 from provd.domain.guests.final_backup import BackedUpGuest
 from provd.domain.guests.infrastructure_guests import Service
-from provd.domain.guests.recovery_options import (
-    GONE,
-    GuestCondition,
-    GuestRecovery,
-    Place,
-    Replica,
-    VolumeCondition,
-    recovery_of,
-)
+from provd.domain.guests.recovery_options import GuestRecovery, recovery_of
 from provd.domain.text.untrusted_json import one_line
 from provd.host_os.restore.mounts import unescape
 from provd.proxmox.read import guests as guest_reader

@@ -7,8 +7,8 @@ from attrs import Factory, evolve, frozen
 from provd.cluster.storage.layout import ClusterLayout
 from provd.cluster.storage.location import locate
 from provd.domain.cluster.cluster import Guest
+from provd.domain.guests.condition import GuestCondition, Place
 from provd.domain.guests.infrastructure_guests import HOLD_DATA, Proof, Role, Server, Servers
-from provd.domain.guests.recovery_options import GuestCondition, Place
 from provd.host_os.config_backup.saved_system import Settings
 from provd.host_os.restore.services import of_settings
 from provd.proxmox.read import guests as guest_reader

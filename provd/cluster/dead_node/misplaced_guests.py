@@ -4,7 +4,8 @@ import shlex
 
 from attrs import evolve
 
-from provd.domain.guests.recovery_options import GuestRecovery, Place
+from provd.domain.guests.condition import Place
+from provd.domain.guests.recovery_options import GuestRecovery
 from provd.proxmox.read.guests import StoredGuest
 from provd.proxmox.read.probe import ClusterView
 

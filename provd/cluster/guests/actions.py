@@ -24,16 +24,11 @@ from provd.cluster.rescued_guests.record import record_rescue, restore_record
 from provd.domain.activity import Event, Level
 from provd.domain.cluster.cluster import HaService
 from provd.domain.errors import ClusterFailed, SshFailed
+from provd.domain.guests.condition import Backup, Place, Replica, split_volumes
+from provd.domain.guests.data_sources import rank_sources
 from provd.domain.guests.guest_orders import GuestAction, GuestOrder
 from provd.domain.guests.guest_progress import GuestProgress, GuestStage
-from provd.domain.guests.newest_copy import better_replica
-from provd.domain.guests.recovery_options import (
-    Backup,
-    Place,
-    Replica,
-    in_older_backups,
-    split_volumes,
-)
+from provd.domain.guests.recovery_options import in_older_backups
 from provd.domain.text.untrusted_json import one_line
 from provd.operations.context import Context
 from provd.proxmox.read import guests
@@ -283,9 +278,10 @@ class GuestActions:
         """
         context, order, guest = self.context, self.order, observed.found.guest
         parts = split_volumes(guest, elsewhere=True)
-        if (replica := better_replica(guest, order.without)) is not None:
+        # The plan may not have been able to read the backup, which can turn out to be missing, or older.
+        if guest.replica is not None and rank_sources(guest, without=order.without).replica_supersedes_backup:
             raise ClusterFailed(
-                f"provd has found no usable backup that is newer than its replica on {replica.node}. "
+                f"provd has found no usable backup that is newer than its replica on {guest.replica.node}. "
                 f"{observed.found.message} "
                 f"The plan of `provd host rescue {context.host.hostname}` now offers the best "
                 "backup or replica"

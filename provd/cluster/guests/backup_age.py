@@ -2,8 +2,8 @@
 
 from provd.domain.activity import Event, Level
 from provd.domain.errors import ClusterFailed
-from provd.domain.guests.newest_copy import has_old_backup, may_have_newer_data
-from provd.domain.guests.recovery_options import Backup, GuestCondition
+from provd.domain.guests.condition import Backup, GuestCondition
+from provd.domain.guests.data_sources import Source, rank_sources
 from provd.domain.operations import Kind
 from provd.domain.text.wording import listed
 from provd.operations.context import Context
@@ -20,8 +20,9 @@ def require_planned_age(context: Context, guest: GuestCondition, backup: Backup)
     past = context.store.read(lambda db: replace.current(db, context.host_id))
     if past is None or context.operation.kind is Kind.GUESTS:
         return
+    doubts = rank_sources(guest).doubts_against_restore(now())
     for shown in (restore.shown for restore in past.restores if restore.vmid == guest.vmid):
-        if shown is None and not guest.is_backup_chosen and may_have_newer_data(guest, now()):
+        if shown is None and not guest.is_backup_chosen and doubts:
             raise ClusterFailed(
                 f"it may have newer data than {backup.volume}, which the plan has not shown. Check the "
                 f"storages with `pvesm status`. Then `provd host guests {context.host.hostname}` shows "
@@ -38,7 +39,8 @@ def require_planned_age(context: Context, guest: GuestCondition, backup: Backup)
 
 async def warn_of_unread_storages(context: Context, guest: GuestCondition) -> None:
     """Warn of an old backup that no order names, if provd could not look everywhere for a newer one."""
-    if guest.unsearched and not guest.is_backup_chosen and has_old_backup(guest, now()):
+    backup = rank_sources(guest).of(Source.BACKUP)
+    if guest.unsearched and not guest.is_backup_chosen and backup is not None and backup.is_old(now()):
         message = (
             f"{guest.label} may have a newer backup or replica on {listed(guest.unsearched)}, "
             "where provd could not look. Check that before its backups are pruned"

@@ -7,7 +7,7 @@ from provd.cluster.ok_to_stop.gate import Gate
 from provd.domain.activity import Event
 from provd.domain.cluster.cluster import HaService
 from provd.domain.errors import ClusterFailed
-from provd.domain.guests.recovery_options import HA_HAS_GIVEN_UP
+from provd.domain.guests.condition import HA_HAS_GIVEN_UP
 from provd.domain.text.wording import duration
 from provd.operations.context import Context
 from provd.proxmox.read import guests

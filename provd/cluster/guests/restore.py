@@ -12,7 +12,7 @@ from provd.cluster.guests.restore_volumes import commands, recipe
 from provd.cluster.guests.restore_volumes.capacity import RestoreCandidate
 from provd.cluster.guests.restore_volumes.sizes import is_subvolume
 from provd.domain.errors import ClusterFailed, SshFailed
-from provd.domain.guests.recovery_options import Backup
+from provd.domain.guests.condition import Backup
 from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import size
 from provd.proxmox.read import guests

@@ -15,6 +15,7 @@ from provd.cluster.guests.run_orders import carry_out
 from provd.cluster.guests.task_list import is_settled, known_guests, record
 from provd.domain.activity import Event, Level
 from provd.domain.errors import ClusterFailed
+from provd.domain.guests.data_sources import awaited_servers
 from provd.domain.guests.final_backup import BackedUpGuest
 from provd.domain.guests.guest_orders import GuestAction, GuestOrder
 from provd.domain.guests.recovery_options import GuestRecovery
@@ -108,7 +109,7 @@ def needed_guests(recovery: GuestRecovery) -> tuple[int, ...]:
     A guest that has a backup within reach does not fail with a server that may have a newer one.
     """
     if recovery.backup is None:
-        return recovery.guest.waits_for
+        return awaited_servers(recovery.guest)
     return tuple(
         server.vmid for server in recovery.guest.disks_wait_for if server.vmid != recovery.guest.vmid
     )

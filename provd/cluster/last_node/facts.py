@@ -13,16 +13,9 @@ from provd.domain.baremetal.power import PowerState
 from provd.domain.checks import Check, blocked, impossible, ok, warning
 from provd.domain.cluster.config_backup import ConfigBackup
 from provd.domain.errors import ProfileFailed, StoreError, StoreUnavailable
+from provd.domain.guests.condition import GONE, GuestCondition, Place, VolumeCondition
 from provd.domain.guests.infrastructure_guests import Servers
-from provd.domain.guests.recovery_options import (
-    GONE,
-    GuestCondition,
-    GuestRecovery,
-    Place,
-    RecoveryOption,
-    VolumeCondition,
-    recovery_of,
-)
+from provd.domain.guests.recovery_options import GuestRecovery, RecoveryOption, recovery_of
 from provd.domain.hosts import Host
 from provd.domain.recovery.last_node import Revival
 from provd.domain.text.untrusted_json import one_line

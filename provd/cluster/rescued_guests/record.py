@@ -7,7 +7,7 @@ from attrs import evolve
 
 from provd.cluster.rescued_guests.devices import is_same_guest
 from provd.cluster.rescued_guests.observe import HomeObservation
-from provd.domain.guests.recovery_options import GONE, GuestCondition, Place
+from provd.domain.guests.condition import GONE, GuestCondition, Place
 from provd.domain.hosts import HostId
 from provd.domain.recovery.failback import OldVolume, PendingUndo, RescuedGuest
 from provd.proxmox.read.guests import StoredGuest

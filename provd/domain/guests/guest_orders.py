@@ -6,8 +6,9 @@ from enum import StrEnum
 
 from attrs import field, frozen
 
-from provd.domain.guests.newest_copy import is_backup_doubtful, is_replica_doubtful
-from provd.domain.guests.recovery_options import GuestCondition, GuestRecovery, RecoveryOption
+from provd.domain.guests.condition import GuestCondition
+from provd.domain.guests.data_sources import Source, awaited_servers, rank_sources
+from provd.domain.guests.recovery_options import GuestRecovery, RecoveryOption
 from provd.domain.text.wording import guest_label
 
 
@@ -18,6 +19,13 @@ class GuestAction(StrEnum):
     RESTORE = "restore"
     RESCUE = "rescue"
     """Bring it up on another node. The plan of a rescue turns this into one of the other actions."""
+
+
+ACTION_FOR = {
+    Source.SHARED: GuestAction.START,
+    Source.REPLICA: GuestAction.REPLICA,
+    Source.BACKUP: GuestAction.RESTORE,
+}
 
 
 @frozen(kw_only=True)
@@ -76,6 +84,13 @@ class Finding:
     replica_lacks: tuple[str, ...] = ()
     doubtful_actions: tuple[GuestAction, ...] = ()
     """Those that may not give it its newest data, because a better disk or copy exists or was not read."""
+    doubts: str = ""
+    """Why they may not, in sentences."""
+    best_action: GuestAction | None = None
+    """The action for its best source without doubts."""
+    reason: str = ""
+    """A sentence on the rank of that source, if it is a backup or replica."""
+    has_disks_left: bool = False
     is_start_blocked: bool = False
     """It has its disks, and `message` says what the owner has to do before a start."""
     kind: str = ""
@@ -118,7 +133,6 @@ def finding_of(recovery: GuestRecovery) -> Finding:
     """Summarize a guest's recovery option as the stored finding, with the actions that are possible now."""
     guest, replica = recovery.guest, recovery.replica
     backup = recovery.backup if guest.is_node_online else None
-    doubts = {GuestAction.REPLICA: is_replica_doubtful(guest), GuestAction.RESTORE: is_backup_doubtful(guest)}
     is_in_place = guest.is_whole and guest.is_node_online and not guest.is_template
     possible = {
         GuestAction.START: is_in_place and not guest.start_obstacles,
@@ -126,6 +140,9 @@ def finding_of(recovery: GuestRecovery) -> Finding:
         GuestAction.RESTORE: backup is not None,
         GuestAction.RESCUE: not guest.is_node_online and not guest.has_moved and _may_have_source(guest),
     }
+    offered = [source for source in rank_sources(guest).sources if possible[ACTION_FOR[source.kind]]]
+    doubtful = {ACTION_FOR[source.kind] for source in offered if source.doubts}
+    best = next((source for source in offered if not source.doubts), None)
     return Finding(
         kind=guest.kind,
         name=guest.name,
@@ -139,9 +156,11 @@ def finding_of(recovery: GuestRecovery) -> Finding:
         backup_lacks=guest.backup_lacks if backup else (),
         replica=replica.node if replica else "",
         replica_lacks=guest.replica_lacks if replica else (),
-        doubtful_actions=tuple(
-            action for action, is_doubtful in doubts.items() if is_doubtful and possible[action]
-        ),
+        doubtful_actions=tuple(action for action in GuestAction if action in doubtful),
+        doubts=" ".join(dict.fromkeys(doubt.value for source in offered for doubt in source.doubts)),
+        best_action=ACTION_FOR[best.kind] if best else None,
+        reason=f"Its {best.kind} {best.reason.value}." if best and best.kind is not Source.SHARED else "",
+        has_disks_left=bool(guest.disks_left),
         is_start_blocked=is_in_place and bool(guest.start_obstacles),
     )
 
@@ -154,7 +173,9 @@ def _may_have_source(guest: GuestCondition) -> bool:
     has_disk = guest.is_whole or any(
         volume.is_found and not volume.key.startswith("mp") for volume in guest.volumes
     )
-    return not guest.is_unfinished and bool(has_disk or guest.replica or guest.backup or guest.waits_for)
+    return not guest.is_unfinished and bool(
+        has_disk or guest.replica or guest.backup or awaited_servers(guest)
+    )
 
 
 def is_open(recovery: GuestRecovery, task: GuestTask | None) -> bool:

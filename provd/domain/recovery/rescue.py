@@ -7,7 +7,8 @@ from enum import StrEnum
 from attrs import field, frozen
 
 from provd.domain.checks import Check
-from provd.domain.guests.guest_orders import GuestAction, GuestOrder, GuestOrders
+from provd.domain.guests.data_sources import Source
+from provd.domain.guests.guest_orders import ACTION_FOR, GuestOrder, GuestOrders
 from provd.domain.text.wording import guest_label
 
 
@@ -51,20 +52,6 @@ class RescueRequest:
     def choice(self, vmid: int) -> GuestChoice:
         """Return the owner's choices for this guest, or the defaults if there are none."""
         return next((guest for guest in self.guests if guest.vmid == vmid), GuestChoice(vmid=vmid))
-
-
-class Source(StrEnum):
-    SHARED = "shared"
-    """Its own disks: on shared storage, or where an earlier rescue has put them."""
-    REPLICA = "replica"
-    BACKUP = "backup"
-
-
-_ACTIONS = {
-    Source.SHARED: GuestAction.START,
-    Source.REPLICA: GuestAction.REPLICA,
-    Source.BACKUP: GuestAction.RESTORE,
-}
 
 
 class Verdict(StrEnum):
@@ -210,7 +197,7 @@ class RescuePlan:
         guests = tuple(
             GuestOrder(
                 vmid=guest.vmid,
-                action=_ACTIONS[guest.source],
+                action=ACTION_FOR[guest.source],
                 backup=guest.backup,
                 start=guest.starts,
                 without=tuple(loss.key for loss in guest.losses),

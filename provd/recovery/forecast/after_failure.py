@@ -13,7 +13,7 @@ from provd.cluster.dead_node.guests import Located, RecoveryReader
 from provd.cluster.storage.layout import ClusterLayout
 from provd.cluster.storage.location import Location, backups_in
 from provd.cluster.storage.survival import Loss, Survival, survives
-from provd.domain.guests.recovery_options import Place
+from provd.domain.guests.condition import Place
 from provd.domain.recovery.forecast.expendable import EXCLUDE_PATH
 from provd.domain.recovery.forecast.result import Failure, GuestForecast, Origin, VolumeForecast, Way
 from provd.proxmox.read.backups import ListedBackup

@@ -7,7 +7,7 @@ from attrs import evolve, frozen
 
 from provd.cluster.dead_node.backup_listing import list_backups
 from provd.cluster.storage.location import backups_in
-from provd.domain.guests.recovery_options import Place
+from provd.domain.guests.condition import Place
 from provd.domain.recovery.forecast.result import (
     BackupPlace,
     Cause,

@@ -11,15 +11,8 @@ from attrs import Factory, evolve, frozen
 from provd.cluster.dead_node.backup_listing import list_backups
 from provd.cluster.dead_node.backup_search import read_ahead
 from provd.cluster.dead_node.boot_disk import boot_disk
-from provd.domain.guests.newest_copy import better_replica
-from provd.domain.guests.recovery_options import (
-    Backup,
-    GuestCondition,
-    MissingRoom,
-    Place,
-    Replica,
-    VolumeCondition,
-)
+from provd.domain.guests.condition import Backup, GuestCondition, MissingRoom, Place, Replica, VolumeCondition
+from provd.domain.guests.data_sources import Source, rank_sources
 from provd.domain.recovery.forecast.result import (
     Cause,
     Failure,
@@ -30,7 +23,7 @@ from provd.domain.recovery.forecast.result import (
     Way,
 )
 from provd.domain.recovery.forecast.steps import shared_id_advice
-from provd.domain.recovery.rescue import Loss, PlannedGuest, Source, Verdict
+from provd.domain.recovery.rescue import Loss, PlannedGuest, Verdict
 from provd.domain.text.wording import listed
 from provd.proxmox.read.guest_config import is_runtime_path, is_true
 from provd.proxmox.read.guests import StoredGuest, needed_paths
@@ -77,7 +70,8 @@ class RecoverySimulation:
             row = after_ha(row, guest)
             if row.target and row.after:
                 guest = (await moment.recovery(stored, row.backup)).guest
-                if row.source is Source.BACKUP and better_replica(guest, [loss.key for loss in row.losses]):
+                ranking = rank_sources(guest, without=[loss.key for loss in row.losses])
+                if row.source is Source.BACKUP and ranking.replica_supersedes_backup:
                     refused.append(stored)
                     if not is_last:
                         continue

@@ -5,7 +5,7 @@ from collections.abc import Sequence
 
 from attrs import evolve
 
-from provd.domain.guests.recovery_options import Replica
+from provd.domain.guests.condition import Replica
 from provd.domain.recovery.forecast.expendable import EXCLUDE_PATH
 from provd.domain.recovery.forecast.result import Cause, Failure, Origin, Reason, VolumeForecast
 from provd.proxmox.read.backup_jobs import read_jobs

@@ -3,7 +3,8 @@
 from collections.abc import Iterator, Mapping
 
 from provd.domain.checks import Check, Result
-from provd.domain.guests.recovery_options import ADD_OTHER_NODES, MissingRoom
+from provd.domain.guests.condition import MissingRoom
+from provd.domain.guests.recovery_options import ADD_OTHER_NODES
 from provd.domain.recovery.forecast.result import Effect, GuestForecast, Severity, Way
 from provd.domain.recovery.paused_replication import MAY_STAY_OFF, PausedReplication
 from provd.domain.recovery.rescue import PlannedGuest, RescuePlan
@@ -13,7 +14,7 @@ from provd.recovery.forecast.assume_dead import AssumedDeath
 from provd.recovery.replace.checks import QUORUM, run_replacement_checks
 from provd.recovery.replace.facts import ReplacementFacts
 from provd.recovery.rescue.facts import RescueFacts
-from provd.recovery.rescue.sources import copies
+from provd.recovery.rescue.sources import reachable_sources
 
 _PASSING = frozenset({"ha", "host", "provd"})
 """The checks that the forecast ignores.
@@ -152,7 +153,7 @@ def unplaced_guests(facts: RescueFacts, plan: RescuePlan) -> list[PlannedGuest]:
     """Return the plan rows of the guests that have a copy, but that no other node takes."""
     coming = [row.vmid for row in plan.guests if row.target]
     unplaced = (affected for affected in facts.guests if affected.vmid not in coming)
-    with_copy = {affected.vmid for affected in unplaced if copies(facts, affected, coming, coming)}
+    with_copy = {affected.vmid for affected in unplaced if reachable_sources(facts, affected, coming, coming)}
     return [row for row in plan.guests if row.vmid in with_copy]
 
 

@@ -9,7 +9,7 @@ from collections import Counter
 from attrs import Factory, frozen
 
 from provd.cluster.guests.restore_volumes import sizes
-from provd.domain.guests.recovery_options import MissingRoom
+from provd.domain.guests.condition import MissingRoom
 from provd.domain.recovery.rescue import PlannedGuest
 from provd.domain.text.wording import listed, size
 from provd.proxmox.read.guests import StoredGuest, read_logical_sizes

@@ -5,9 +5,10 @@ from functools import cached_property
 
 from attrs import Factory, frozen
 
+from provd.domain.guests.condition import GONE, Place
 from provd.domain.guests.final_backup import BackedUpGuest
 from provd.domain.guests.infrastructure_guests import Proof, Role, Servers
-from provd.domain.guests.recovery_options import GONE, GuestRecovery, Place, RecoveryOption
+from provd.domain.guests.recovery_options import GuestRecovery, RecoveryOption
 from provd.recovery.forecast.not_backed_up import has_no_data
 
 

@@ -9,6 +9,7 @@ from provd.domain.baremetal.identity import HostIdentity
 from provd.domain.cluster.cluster import Node, Survey
 from provd.domain.cluster.config_backup import Membership
 from provd.domain.errors import Conflict, Invalid
+from provd.domain.guests.data_sources import awaited_servers
 from provd.domain.hosts import HostId
 from provd.domain.operations import Kind, Operation, Safeguards
 from provd.domain.recovery.replace import GuestRestore, NewMachine, Replacement, ShownBackup
@@ -160,7 +161,9 @@ def _restores(facts: ReplacementFacts, stopped: Collection[int]) -> Sequence[Gue
             raise Invalid(f"provd does not restore {guest.guest.label}. {guest.message}", "restore_guests")
         # A server that is down, or a data disk of the node, can have a newer one. Without a name, a guest
         # with a final backup would get that one, even if it is gone.
-        is_open = guest.guest.waits_for or (guest.guest.unsearched and vmid not in facts.backed_up_guests)
+        is_open = awaited_servers(guest.guest) or (
+            guest.guest.unsearched and vmid not in facts.backed_up_guests
+        )
         backup = guest.backup.volume if guest.backup is not None and not is_open else ""
         shown = ShownBackup(newest.volume, int(newest.at.timestamp())) if (newest := guest.backup) else None
         was_off = guest.guest.is_off_on_purpose(stopped) and not facts.request.start_restored

@@ -8,15 +8,16 @@ from provd.cluster.guests.restore_volumes.capacity import RestoreCandidate
 from provd.cluster.guests.restore_volumes.sizes import planned_space
 from provd.cluster.guests.restore_volumes.slots import is_cloud_init
 from provd.domain.cluster.storage_content import takes_disks_of
+from provd.domain.guests.condition import Backup, MissingRoom, Place
+from provd.domain.guests.data_sources import Source
 from provd.domain.guests.migration import NewVolume
-from provd.domain.guests.recovery_options import Backup, MissingRoom, Place
-from provd.domain.recovery.rescue import GuestChoice, Loss, Source
+from provd.domain.recovery.rescue import GuestChoice, Loss
 from provd.domain.text.untrusted_json import one_line
 from provd.proxmox.read.guest_config import Volume
 from provd.proxmox.read.guests import StoredGuest
 from provd.recovery.rescue import missing_devices
 from provd.recovery.rescue.facts import AffectedGuest, RescueFacts
-from provd.recovery.rescue.sources import Copy
+from provd.recovery.rescue.sources import ReachableSource
 
 _CREATE_NO_VOLUMES = ("iscsi", "iscsidirect", "esxi")
 
@@ -25,18 +26,18 @@ _CREATE_NO_VOLUMES = ("iscsi", "iscsidirect", "esxi")
 class Option:
     """One way to rescue a guest onto a node: the copy it uses, what it loses, and its new volumes."""
 
-    copy: Copy
+    copy: ReachableSource
     losses: tuple[Loss, ...]
     needs_consent: bool
     volumes: Sequence[NewVolume]
     drawbacks: tuple[float, ...]
-    """The sort key, where lower is better. Complete data counts most, then recent data, then devices."""
+    """The sort key, where lower is better: that of the source on this node, then the missing devices."""
 
 
 def best_option(
     facts: RescueFacts,
     affected: AffectedGuest,
-    copies: Sequence[Copy],
+    copies: Sequence[ReachableSource],
     choice: GuestChoice,
     node: str,
     *,
@@ -85,17 +86,19 @@ def _with_servers_back(facts: RescueFacts, affected: AffectedGuest, node: str) -
     return evolve(facts, offers=offers, present=facts.present | shares)
 
 
-def _refusal(facts: RescueFacts, affected: AffectedGuest, copy: Copy, choice: GuestChoice, node: str) -> str:
+def _refusal(
+    facts: RescueFacts, affected: AffectedGuest, copy: ReachableSource, choice: GuestChoice, node: str
+) -> str:
     """Return why `node` cannot read this copy or hold the guest's disks, or an empty string if it can."""
     if copy.nodes is not None and node not in copy.nodes:
-        return f"{node} cannot read its {copy.source}"
+        return f"{node} cannot read its {copy.data.kind}"
     for disk in affected.stored.disks:
-        if disk.key in copy.restored:
+        if disk.key in copy.data.restored:
             if not (names := _storages(facts, affected, disk, node)):
                 return f"{node} has no storage for the disks of such a guest"
             if (chosen := choice.storages.get(disk.key)) and chosen not in names:
                 return f"{node} cannot restore {disk.key} to “{one_line(chosen)}”"
-        elif disk.storage and disk.key not in copy.lacks and not facts.is_active(node, disk.storage):
+        elif disk.storage and disk.key not in copy.data.lacks and not facts.is_active(node, disk.storage):
             return f"the storage {disk.storage} is not active on {node}"
     return ""
 
@@ -103,7 +106,7 @@ def _refusal(facts: RescueFacts, affected: AffectedGuest, copy: Copy, choice: Gu
 def _option(
     facts: RescueFacts,
     affected: AffectedGuest,
-    copy: Copy,
+    copy: ReachableSource,
     choice: GuestChoice,
     node: str,
     devices: Sequence[Loss],
@@ -126,41 +129,53 @@ def _option(
         reasons.setdefault(loss.key, []).append(one_line(loss.reason))
     ejected = missing_devices.idle_images(affected.stored) if reasons else set()
     unaccepted = reasons.keys() - choice.without - ejected
-    age = (facts.at - copy.at).total_seconds() if copy.at is not None else 0
+    lost = [loss.key for loss in data if loss.key in unaccepted]
     restored = sorted(
-        (disk for disk in affected.stored.disks if disk.key in copy.restored), key=lambda disk: -disk.size
+        (disk for disk in affected.stored.disks if disk.key in copy.data.restored),
+        key=lambda disk: -disk.size,
     )
     return Option(
         copy=copy,
         losses=tuple(Loss(key, ", and ".join(each), key not in ejected) for key, each in reasons.items()),
         needs_consent=bool(unaccepted),
         volumes=[_new_volume(facts, affected, copy, disk, choice, node) for disk in restored],
-        drawbacks=(sum(loss.key in unaccepted for loss in data), max(age, 0), len(unaccepted), len(reasons)),
+        drawbacks=(*copy.data.sort_key(lost), len(unaccepted), len(reasons)),
     )
 
 
-def _lost_data(facts: RescueFacts, affected: AffectedGuest, copy: Copy, node: str) -> Iterator[Loss]:
+def _lost_data(
+    facts: RescueFacts, affected: AffectedGuest, copy: ReachableSource, node: str
+) -> Iterator[Loss]:
     """Yield each volume or bind mount that the guest would lose if it came up on `node` from `copy`."""
     for volume in affected.guest.volumes:
-        if volume.key in copy.lacks and volume.is_path and (share := facts.share_of(volume.name)):
+        if volume.key in copy.data.lacks and volume.is_path and (share := facts.share_of(volume.name)):
             advice = f"mount {share.source} at {share.mount_point} on {node} too"
             yield Loss(volume.key, f"{volume.name} is on a share: {advice}")
-        elif volume.key in copy.lacks and volume.is_in_memory:
+        elif volume.key in copy.data.lacks and volume.is_in_memory:
             yield Loss(
                 volume.key, f"{volume.name} was in the memory of {facts.node}, and has no data to lose"
             )
-        elif volume.key in copy.lacks:
+        elif volume.key in copy.data.lacks:
             where = "is not on its storage" if volume.place is Place.ABSENT else f"stays on {facts.node}"
-            held = "" if copy.source is Source.SHARED else f", and is not in its {copy.source}"
+            held = "" if copy.data.kind is Source.SHARED else f", and is not in its {copy.data.kind}"
             yield Loss(volume.key, f"{volume.name} {where}{held}")
-        elif volume.is_path and volume.key not in copy.restored and (node, volume.name) not in facts.present:
+        elif (
+            volume.is_path
+            and volume.key not in copy.data.restored
+            and (node, volume.name) not in facts.present
+        ):
             yield Loss(volume.key, f"{volume.name} is no shared directory on {node}")
     if affected.task is not None and affected.guest.has_moved:
         yield from (Loss(key, "an earlier attempt has left it behind") for key in affected.task.came_without)
 
 
 def _new_volume(
-    facts: RescueFacts, affected: AffectedGuest, copy: Copy, disk: Volume, choice: GuestChoice, node: str
+    facts: RescueFacts,
+    affected: AffectedGuest,
+    copy: ReachableSource,
+    disk: Volume,
+    choice: GuestChoice,
+    node: str,
 ) -> NewVolume:
     """Describe a disk to restore: the storages on `node` that could take it, and its size on each.
 
@@ -179,7 +194,7 @@ def _new_volume(
     sizes = dict.fromkeys(names, disk.size)
     if affected.guest.kind == "lxc":
         sizes = {
-            name: planned_space(disk, affected.guest.backup, facts.storages[name], copy.restored)
+            name: planned_space(disk, affected.guest.backup, facts.storages[name], copy.data.restored)
             for name in names
         }
     return NewVolume(disk.key, sizes, thin=list(filter(is_thin, names)))

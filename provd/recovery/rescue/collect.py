@@ -20,7 +20,7 @@ from provd.cluster.guests.restore_volumes.capacity import usable
 from provd.cluster.ok_to_stop.unavailable import Away
 from provd.cluster.old_volumes.risky_jobs import find_reversed_jobs
 from provd.domain.errors import ClusterFailed
-from provd.domain.guests.recovery_options import Place
+from provd.domain.guests.condition import Place
 from provd.domain.health import Reading
 from provd.domain.hosts import Host
 from provd.domain.recovery.rescue import RescueRequest

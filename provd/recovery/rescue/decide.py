@@ -12,17 +12,16 @@ from provd.cluster.drain.placement import Placement, Way
 from provd.domain.checks import Check, impossible, warning
 from provd.domain.cluster.cluster import Cluster, Guest
 from provd.domain.errors import Invalid
+from provd.domain.guests.condition import GuestCondition
+from provd.domain.guests.data_sources import Source, awaited_servers, rank_sources
 from provd.domain.guests.infrastructure_guests import Proof, Role
 from provd.domain.guests.migration import Affinity, Migration, Needs
-from provd.domain.guests.newest_copy import better_replica
-from provd.domain.guests.recovery_options import GuestCondition
 from provd.domain.recovery.forecast.words import forecast_hint
 from provd.domain.recovery.rescue import (
     GuestChoice,
     PlannedGuest,
     RescuePlan,
     RescueRequest,
-    Source,
     Verdict,
     real_losses,
 )
@@ -33,7 +32,7 @@ from provd.recovery.rescue.candidates import Option, best_option
 from provd.recovery.rescue.facts import AffectedGuest, RescueFacts
 from provd.recovery.rescue.old_data import old_data_checks, old_data_of
 from provd.recovery.rescue.quorum import quorum_for_rescue
-from provd.recovery.rescue.sources import Copy, copies
+from provd.recovery.rescue.sources import ReachableSource, reachable_sources
 
 
 def decide(facts: RescueFacts, request: RescueRequest) -> RescuePlan:
@@ -257,7 +256,9 @@ def _candidates(
     candidates: dict[int, _Candidate] = {}
     wanted = [guest for guest in facts.guests if guest.vmid not in request.leave_out]
     waiting = {
-        guest.vmid: guest.guest.waits_for for guest in wanted if not guest.was_off or not guest.guest.backup
+        guest.vmid: awaited_servers(guest.guest)
+        for guest in wanted
+        if not guest.was_off or not guest.guest.backup
     }
 
     def add(group: Sequence[AffectedGuest]) -> bool:
@@ -298,13 +299,20 @@ def _candidate(
     if choice.backup and not affected.guest.is_whole:
         sources = [
             evolve(source, backup=choice.backup)
-            for source in copies(facts, affected, coming, whole)
-            if source.source is Source.BACKUP
+            for source in reachable_sources(facts, affected, coming, whole)
+            if source.data.kind is Source.BACKUP
         ]
     elif request.only_chosen and choice.target:
         sources = _confirmed_copies(facts, affected, choice, coming, whole)
     else:
-        sources = copies(facts, affected, coming, whole, takes_old_replica=affected.vmid in from_replica)
+        sources = reachable_sources(
+            facts,
+            affected,
+            coming,
+            whole,
+            without=choice.without,
+            takes_old_replica=affected.vmid in from_replica,
+        )
     if not sources:
         return None
     starts_for = tuple(
@@ -333,24 +341,33 @@ def _confirmed_copies(
     choice: GuestChoice,
     coming: Collection[int],
     whole: Collection[int],
-) -> list[Copy]:
+) -> list[ReachableSource]:
     """Return the sources of a guest whose confirmed plan names no backup. None has older data than it showed.
 
     With storages, the plan has shown a backup that could not be read yet. The replica cannot stand in for it,
     but a backup can if its server has come up meanwhile. Otherwise no backup takes the place of newer data.
     """
     guest = affected.guest
-    is_found_now = bool(choice.storages) and not guest.unsearched and better_replica(guest) is None
+    is_superseded = rank_sources(guest).replica_supersedes_backup
+    is_found_now = bool(choice.storages) and not guest.unsearched and not is_superseded
 
-    def usable(servers: Collection[int]) -> list[Copy]:
+    def usable(servers: Collection[int]) -> list[ReachableSource]:
         return [
             copy
-            for copy in copies(facts, affected, coming, servers, takes_old_replica=not choice.storages)
-            if (is_found_now or not copy.backup) and not (choice.storages and copy.source is Source.REPLICA)
+            for copy in reachable_sources(
+                facts,
+                affected,
+                coming,
+                servers,
+                without=choice.without,
+                takes_old_replica=not choice.storages,
+            )
+            if (is_found_now or not copy.backup)
+            and not (choice.storages and copy.data.kind is Source.REPLICA)
         ]
 
     sources = usable(whole)
-    return sources if any(set(copy.lacks) <= set(choice.without) for copy in sources) else usable(coming)
+    return sources if any(set(copy.data.lacks) <= set(choice.without) for copy in sources) else usable(coming)
 
 
 def _place(facts: RescueFacts, candidates: Mapping[int, _Candidate]) -> Sequence[Placement]:

@@ -7,17 +7,12 @@ from attrs import evolve
 from provd.cluster.drain.placement import Placement
 from provd.cluster.guests.move_config import STALE_LOCKS
 from provd.cluster.guests.restore_volumes.sizes import is_subvolume, stays_subvolume
+from provd.domain.guests.condition import GuestCondition, Place
+from provd.domain.guests.data_sources import Doubt, Source
 from provd.domain.guests.infrastructure_guests import HOLD_DATA, Proof
-from provd.domain.guests.recovery_options import RESTORE_BY_HAND, GuestCondition, Place, in_older_backups
+from provd.domain.guests.recovery_options import RESTORE_BY_HAND, in_older_backups
 from provd.domain.recovery.paused_replication import MAY_STAY_OFF
-from provd.domain.recovery.rescue import (
-    BackupChoice,
-    PlannedGuest,
-    RescueRequest,
-    Source,
-    Verdict,
-    real_losses,
-)
+from provd.domain.recovery.rescue import BackupChoice, PlannedGuest, RescueRequest, Verdict, real_losses
 from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import listed
 from provd.recovery.rescue.candidates import Option, is_detour, missing_room
@@ -145,9 +140,9 @@ def placed(
         )
     return evolve(
         _row(affected, verdict, " ".join(notes)),
-        source=copy.source,
+        source=copy.data.kind,
         target=place.target,
-        data_at=copy.at,
+        data_at=copy.data.at,
         backup=copy.backup,
         losses=option.losses,
         storages=dict(place.storages),
@@ -178,7 +173,7 @@ def _about_copy(
     guest, copy, storages = affected.guest, option.copy, dict(place.storages)
     lost = {loss.key for loss in option.losses}
     yield from in_older_backups({key: backup for key, backup in guest.older.items() if key in lost})
-    if copy.source is Source.SHARED:
+    if copy.data.kind is Source.SHARED:
         return
     if copy.is_chosen_later:
         yield "provd looks for its backup when that can be read. If there is none, the guest stays."
@@ -186,7 +181,7 @@ def _about_copy(
         yield f"provd could not look for a newer backup or replica on {listed(guest.unsearched)}."
     if guest.passed_over and not copy.is_chosen_later:
         yield f"provd does not use {'; '.join(guest.passed_over)}. {guest.backup_advice}".strip()
-    if guest.replica is not None and copy.at is not None and guest.replica.at > copy.at:
+    if guest.replica is not None and Doubt.NEWER_REPLICA in copy.data.doubts:
         lacks = f", which lacks {listed(guest.replica_lacks)}" if guest.replica_lacks else ""
         yield f"{guest.replica.node} has a newer replica{lacks}."
     for disk in affected.stored.disks:

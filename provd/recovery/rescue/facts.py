@@ -9,9 +9,10 @@ from provd.cluster.dead_node.power_check import SignsOfLife
 from provd.cluster.storage.layout import ClusterLayout
 from provd.cluster.storage.location import locate_path
 from provd.domain.cluster.cluster import Cluster
+from provd.domain.guests.condition import GuestCondition
 from provd.domain.guests.guest_orders import GuestTask
 from provd.domain.guests.infrastructure_guests import Servers
-from provd.domain.guests.recovery_options import GuestCondition, GuestRecovery
+from provd.domain.guests.recovery_options import GuestRecovery
 from provd.proxmox.read.backups import ListedBackup
 from provd.proxmox.read.guests import StorageDefinition, StoredGuest
 from provd.proxmox.read.resources import Offers

@@ -4,8 +4,9 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 
 from provd.domain.checks import Check, warning
+from provd.domain.guests.data_sources import Source
 from provd.domain.recovery.paused_replication import RESERVE_PERCENT
-from provd.domain.recovery.rescue import OldData, PlannedGuest, RescueRequest, Source, Verdict
+from provd.domain.recovery.rescue import OldData, PlannedGuest, RescueRequest, Verdict
 from provd.domain.text.wording import listed, size
 from provd.recovery.rescue.facts import AffectedGuest, RescueFacts
 

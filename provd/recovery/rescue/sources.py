@@ -1,116 +1,93 @@
-"""The copies from which a guest of a dead node can come, wherever it then runs."""
+"""Which nodes can read each source of a guest's data, and which servers must run first."""
 
-from collections.abc import Collection, Iterator, Sequence
-from datetime import datetime
+from collections.abc import Collection, Sequence
 
 from attrs import evolve, frozen
 
 from provd.cluster.dead_node.boot_disk import boot_disk
+from provd.domain.guests.condition import GuestCondition, Place
+from provd.domain.guests.data_sources import RankedSource, RescueTerms, Source, rank_sources
 from provd.domain.guests.infrastructure_guests import Server
-from provd.domain.guests.newest_copy import FRESH
-from provd.domain.guests.recovery_options import Backup, GuestCondition, Place, split_volumes
-from provd.domain.recovery.rescue import Source
 from provd.proxmox.read.guest_config import is_true
 from provd.proxmox.read.guests import StoredGuest
 from provd.recovery.rescue.facts import AffectedGuest, RescueFacts
 
 
 @frozen(kw_only=True)
-class Copy:
-    """A source of a guest's data for a rescue: shared storage, a replica or a backup."""
+class ReachableSource:
+    """A source of a guest's data, with the nodes that can read it and the servers that it needs."""
 
-    source: Source
-    at: datetime | None = None
+    data: RankedSource
     backup: str = ""
-    restored: Sequence[str] = ()
-    """The keys of the volumes that are restored from the backup."""
-    lacks: Sequence[str] = ()
-    """The keys of the volumes that this copy does not have."""
     nodes: Collection[str] | None = None
-    """The nodes that can read the copy. None means all that have the storages of the guest's disks."""
+    """None means all that have the storages of the guest's disks."""
     after: tuple[int, ...] = ()
     """The IDs of the servers that must run first."""
 
     @property
     def is_chosen_later(self) -> bool:
-        """Whether this stands for a backup that provd can only pick once its server is back."""
-        return self.source is Source.BACKUP and not self.backup
+        """Whether this is an awaited backup that the owner has not named."""
+        return self.data.is_awaited and not self.backup
 
 
-def copies(
+def reachable_sources(
     facts: RescueFacts,
     affected: AffectedGuest,
     coming: Collection[int],
     whole: Collection[int],
     *,
+    without: Collection[str] = (),
     takes_old_replica: bool = False,
-) -> list[Copy]:
-    """Return the sources from which the guest can be rescued with its boot disk.
+) -> list[ReachableSource]:
+    """Return the sources from which the guest can be rescued, the best first.
 
-    The servers in `coming` run before it, and those in `whole` have all their disks and devices. Backups on a
-    server that is still down count only if no reachable copy is good enough. With `takes_old_replica`, a
-    replica's age does not count.
+    The servers in `coming` run before it, and those in `whole` have all their disks and devices. With
+    `takes_old_replica`, a replica's age does not count.
     """
-    guest, after = affected.guest, _awaited(affected.guest.disks_wait_for, coming)
-    if guest.is_unfinished or (
-        not after and any(volume.place is Place.UNREACHABLE for volume in guest.volumes)
-    ):
+    guest = affected.guest
+    after = _awaited(guest.disks_wait_for, coming)
+    is_cut_off = not after and any(volume.place is Place.UNREACHABLE for volume in guest.volumes)
+    if guest.is_unfinished or is_cut_off:
         return []
     volumes = [
         evolve(volume, place=Place.SHARED) if volume.place is Place.UNREACHABLE else volume
         for volume in guest.volumes
     ]
-    guest = evolve(guest, volumes=volumes)
-    found = [
-        copy
-        for copy in _reachable_copies(facts, affected, guest)
-        if boot_disk(affected.stored) not in copy.lacks
-    ]
-    if not any(_is_enough(facts, affected, copy, takes_old_replica) for copy in found):
-        later = _awaited_backups(facts, affected, guest, whole if found else coming)
-        found += [copy for copy in later if boot_disk(affected.stored) not in copy.lacks]
-    return [evolve(copy, after=tuple(sorted({*after, *copy.after}))) for copy in found]
-
-
-def _reachable_copies(facts: RescueFacts, affected: AffectedGuest, guest: GuestCondition) -> Iterator[Copy]:
-    """Yield the sources that need no backup server to return: shared disks, a replica and a backup."""
-    yield Copy(source=Source.SHARED, lacks=[volume.key for volume in guest.volumes if not volume.is_found])
-    if (replica := guest.replica) is not None:
-        yield Copy(source=Source.REPLICA, at=replica.at, lacks=guest.replica_lacks, nodes=[replica.node])
-    if (backup := guest.backup) is not None and not guest.restore_obstacle:
-        holders = {listed.node for listed in affected.backups if listed.volume == backup.volume} - {""}
-        nodes = holders or [
-            node for node in facts.survivors if facts.is_active(node, backup.volume.partition(":")[0])
-        ]
-        yield from (evolve(copy, at=backup.at, backup=backup.volume) for copy in _restore(guest, nodes))
-
-
-def _is_enough(facts: RescueFacts, affected: AffectedGuest, copy: Copy, takes_old_replica: bool) -> bool:
-    """Whether this copy is recent and complete enough not to wait for a backup server that is down.
-
-    Data that no backup has, like a bind mount, is no reason to pass over a recent copy.
-    """
-    guest = affected.guest
-    # A guest that is still on its node has no backup from after the failure, however late the rescue starts.
-    at = facts.at if guest.has_moved else facts.down_since or facts.at
-    is_fresh = copy.at is None or at - copy.at < FRESH
-    if copy.source is Source.BACKUP and copy.at is not None:
-        return bool(guest.serves) or is_fresh
-    # HA moves a guest to its replica before the server is back.
-    is_as_good = (is_fresh or takes_old_replica or guest.is_managed_by_ha) and set(copy.lacks).isdisjoint(
-        backed_up(affected.stored)
+    terms = RescueTerms(
+        # A guest that is still on its node has no backup from after the failure, however late the rescue is.
+        failed_at=facts.at if guest.has_moved else facts.down_since or facts.at,
+        boot_disk=boot_disk(affected.stored),
+        backed_up=frozenset(backed_up(affected.stored)),
+        takes_old_replica=takes_old_replica,
     )
-    return is_as_good or (bool(guest.serves) and copy.source is Source.REPLICA)
+    ranked = rank_sources(evolve(guest, volumes=volumes), without=without, rescue=terms).sources
+    # A server that lacks a disk may lack its backups, so only a guest without another source waits for it.
+    servers = coming if all(data.is_awaited for data in ranked) else whole
+    found = (
+        _behind_servers(facts, guest, data, servers) if data.is_awaited else _readable(facts, affected, data)
+        for data in ranked
+    )
+    return [evolve(source, after=tuple(sorted({*after, *source.after}))) for source in found if source]
 
 
-def _awaited_backups(
-    facts: RescueFacts, affected: AffectedGuest, guest: GuestCondition, coming: Collection[int]
-) -> Iterator[Copy]:
-    """Yield a placeholder for a backup on a storage whose server is among the `coming` guests.
+def _readable(facts: RescueFacts, affected: AffectedGuest, data: RankedSource) -> ReachableSource:
+    """Add to a source that needs no backup server the nodes that can read it."""
+    if data.kind is Source.REPLICA and (replica := affected.guest.replica) is not None:
+        return ReachableSource(data=data, nodes=[replica.node])
+    if data.kind is Source.BACKUP and (backup := affected.guest.backup) is not None:
+        holders = {listed.node for listed in affected.backups if listed.volume == backup.volume} - {""}
+        storage = backup.volume.partition(":")[0]
+        nodes = holders or [node for node in facts.survivors if facts.is_active(node, storage)]
+        return ReachableSource(data=data, backup=backup.volume, nodes=nodes)
+    return ReachableSource(data=data)
 
-    Nobody can open this backup yet, so the configuration tells which volumes it should have.
-    """
-    storages, after = [], set[int]()
+
+def _behind_servers(
+    facts: RescueFacts, guest: GuestCondition, data: RankedSource, coming: Collection[int]
+) -> ReachableSource | None:
+    """Add to an awaited backup its servers and nodes. Returns None unless the `coming` guests serve one."""
+    storages = []
+    after = set[int]()
     for storage in guest.unsearched:
         needed = {
             server.vmid
@@ -121,23 +98,10 @@ def _awaited_backups(
         ):
             storages.append(storage)
             after.update(awaited)
-    if storages:
-        expected = Backup("", facts.at, frozenset(backed_up(affected.stored)))
-        nodes = [
-            node
-            for node in facts.survivors
-            if any(facts.is_configured(node, storage) for storage in storages)
-        ]
-        yield from (
-            evolve(copy, after=tuple(after)) for copy in _restore(evolve(guest, backup=expected), nodes)
-        )
-
-
-def _restore(guest: GuestCondition, nodes: Collection[str]) -> Iterator[Copy]:
-    """Yield the guest's backup as a source for `nodes`, if it restores a volume and none is in doubt."""
-    work = split_volumes(guest, elsewhere=True)
-    if work.restored and not work.doubtful:
-        yield Copy(source=Source.BACKUP, restored=work.restored, lacks=work.lacking, nodes=nodes)
+    nodes = [
+        node for node in facts.survivors if any(facts.is_configured(node, storage) for storage in storages)
+    ]
+    return ReachableSource(data=data, nodes=nodes, after=tuple(after)) if storages else None
 
 
 def _awaited(servers: Sequence[Server], coming: Collection[int]) -> list[int]:

@@ -7,10 +7,11 @@ from attrs import evolve, field, frozen
 
 from provd.cluster.dead_node.is_dead import OLD_SYSTEM
 from provd.domain.checks import Check
+from provd.domain.guests.data_sources import Source
 from provd.domain.guests.last_guests import LastGuest
 from provd.domain.recovery.forecast import words
 from provd.domain.recovery.forecast.result import Failure, GuestForecast, NodeForecast, Origin, Way
-from provd.domain.recovery.rescue import PlannedGuest, RescuePlan, Source, Verdict, real_losses
+from provd.domain.recovery.rescue import PlannedGuest, RescuePlan, Verdict, real_losses
 from provd.domain.text.wording import age, listed
 from provd.recovery.replace.checks import QUORUM
 

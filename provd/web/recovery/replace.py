@@ -14,8 +14,9 @@ from provd.domain.checks import Result
 from provd.domain.cluster.untested import Untested
 from provd.domain.disks.recognition import stable_name
 from provd.domain.errors import Conflict
-from provd.domain.guests.newest_copy import may_have_newer_data
-from provd.domain.guests.recovery_options import GuestRecovery, Place, RecoveryOption
+from provd.domain.guests.condition import Place
+from provd.domain.guests.data_sources import rank_sources
+from provd.domain.guests.recovery_options import GuestRecovery, RecoveryOption
 from provd.domain.hosts import Host, HostId
 from provd.domain.lifecycle import State
 from provd.domain.operations import Kind, Operation
@@ -184,7 +185,7 @@ def _guest_recovery_view(facts: ReplacementFacts, recovery: GuestRecovery) -> Gu
         "backup": recovery.backup.volume if recovery.backup is not None else None,
         "restorable": facts.outlook.can_restore(recovery) and not final,
         "had_no_backup": recovery.had_no_backup,
-        "may_have_newer_data": may_have_newer_data(guest, now()),
+        "may_have_newer_data": bool(rank_sources(guest).doubts_against_restore(now())),
         "replica": recovery.replica.node if recovery.replica is not None else None,
         "only_on_old_system": facts.outlook.only_on_old_system(recovery),
         "partly_saved": facts.outlook.is_partly_saved(recovery),

@@ -6,8 +6,9 @@ from typing import Annotated, TypedDict
 from quart import Blueprint, Response, g, request
 
 from provd.domain.checks import Result
+from provd.domain.guests.data_sources import Source
 from provd.domain.hosts import HostId
-from provd.domain.recovery.rescue import PlannedGuest, RescuePlan, RescueRequest, Source, Verdict
+from provd.domain.recovery.rescue import PlannedGuest, RescuePlan, RescueRequest, Verdict
 from provd.domain.text.labels import check_words
 from provd.domain.text.wording import age, counted, listed
 from provd.parts import Parts

@@ -13,18 +13,18 @@ from provd.cluster.dead_node.guests import RecoveryReader, read_recoveries
 from provd.cluster.dead_node.lost_storages import Outage
 from provd.domain.cluster.cluster import Guest, HaService, ReplicationJob
 from provd.domain.errors import SshFailed
-from provd.domain.guests.guest_orders import finding_of
-from provd.domain.guests.infrastructure_guests import Candidate, Correction, Role, Servers, Service
-from provd.domain.guests.newest_copy import better_replica, may_have_newer_data
-from provd.domain.guests.recovery_options import (
+from provd.domain.guests.condition import (
     Backup,
     GuestCondition,
     Place,
     Replica,
     VolumeCondition,
-    recovery_of,
     split_volumes,
 )
+from provd.domain.guests.data_sources import rank_sources
+from provd.domain.guests.guest_orders import finding_of
+from provd.domain.guests.infrastructure_guests import Candidate, Correction, Role, Servers, Service
+from provd.domain.guests.recovery_options import recovery_of
 from provd.proxmox.read import probe
 from provd.proxmox.read.probe import ClusterView
 from provisioning.preflight.test_checks import SURVEY, cluster
@@ -213,6 +213,10 @@ async def test_a_restore_is_doubtful_while_another_backup_storage_cannot_be_read
     found = await lab.recovery(VM)
     finding = finding_of(evolve(found, guest=evolve(found.guest, is_node_online=True)))
     assert ("restore" in finding.actions, "restore" in finding.doubtful_actions) == (True, has_unread_storage)
+
+
+def may_have_newer_data(guest, at):
+    return bool(rank_sources(guest).doubts_against_restore(at))
 
 
 def condition(place, first=None, *, replica=None, backup=None, **more):
@@ -563,4 +567,5 @@ async def test_an_older_backup_does_not_beat_the_replica_with_a_disk_that_is_dro
     lab.backup(700, f"{SAVED}{second}#qmdump#map:scsi1:drive-scsi1:local-lvm:raw:\n")
     lab.replicate("fast/data/vm-100-disk-0")
     guest = (await lab.recovery(VM.replace("local-lvm", "fast") + second)).guest
-    assert (better_replica(guest), better_replica(guest, ["scsi1"]).node) == (None, "pve2")
+    assert not rank_sources(guest).replica_supersedes_backup
+    assert rank_sources(guest, without=["scsi1"]).replica_supersedes_backup

@@ -11,8 +11,8 @@ from cluster.dead_node.test_guests import lab as lab
 from operations.step_lab import context_on
 from provd.cluster.guests.backup_age import require_planned_age, warn_of_unread_storages
 from provd.domain.errors import ClusterFailed
+from provd.domain.guests.condition import Backup, GuestCondition
 from provd.domain.guests.guest_orders import finding_of
-from provd.domain.guests.recovery_options import Backup, GuestCondition
 from provd.domain.operations import Kind
 from provd.domain.recovery.replace import GuestRestore, Replacement, ShownBackup
 from provd.store.database import now

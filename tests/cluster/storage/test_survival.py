@@ -10,8 +10,8 @@ from provd.cluster.storage.survival import Loss, Survival, survives
 from provd.domain.baremetal.hardware import Disk
 from provd.domain.baremetal.identity import Identity
 from provd.domain.disks.contents import LVM, RUNNING_SYSTEM, ZFS, Content
+from provd.domain.guests.condition import Place
 from provd.domain.guests.infrastructure_guests import Candidate, Correction, Role, Servers, Service
-from provd.domain.guests.recovery_options import Place
 from provd.host_os.config_backup.diff_versions import with_machine
 from provd.host_os.config_backup.saved_system import Settings
 from provd.host_os.config_backup.tar import Entry

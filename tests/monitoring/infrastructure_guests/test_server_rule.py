@@ -14,6 +14,7 @@ from fake_root import FakeRoot
 from provd.cluster.infrastructure_guests.wait import wait_until_answers, why_unreachable
 from provd.domain.cluster.cluster import Guest, Storage
 from provd.domain.errors import ClusterFailed, SshFailed
+from provd.domain.guests.data_sources import awaited_servers
 from provd.domain.guests.infrastructure_guests import Candidate, Correction, Role, Server, Servers, Service
 from provd.monitoring.infrastructure_guests.probe import read_addresses, read_services
 from provd.monitoring.infrastructure_guests.recorder import merge_services
@@ -126,7 +127,7 @@ async def test_a_storage_that_has_died_with_its_guest_is_not_asked(lab):
     saved, stored, server = await lab.fates(
         "rootfs: local-lvm:a\n", "rootfs: its:b\n", f"{CARD}rootfs: local-lvm:c\nmp0: tank:d\n", kind="lxc"
     )
-    assert [one.guest.waits_for for one in (saved, stored, server)] == [(102,), (102,), ()]
+    assert [awaited_servers(one.guest) for one in (saved, stored, server)] == [(102,), (102,), ()]
     assert [len(one.guest.disks_wait_for) for one in (saved, stored)] == [0, 1]
     assert (saved.guest.holds_own_backup, server.guest.holds_own_backup) == (False, True)
     assert "CT 102" in saved.message

@@ -17,8 +17,9 @@ from provd.domain.baremetal.identity import Identity
 from provd.domain.cluster.cluster import Storage
 from provd.domain.disks.contents import RUNNING_SYSTEM, ZFS, Content
 from provd.domain.errors import CannotInstall, ClusterFailed
+from provd.domain.guests.condition import GuestCondition, Place
 from provd.domain.guests.infrastructure_guests import Role
-from provd.domain.guests.recovery_options import GuestCondition, Place, recovery_of
+from provd.domain.guests.recovery_options import recovery_of
 from provd.domain.provisioning.layout import Layout
 from provd.host_os.config_backup.diff_versions import with_machine
 from provd.host_os.config_backup.saved_system import Settings

@@ -12,8 +12,9 @@ from provd.domain.baremetal.power import PowerState
 from provd.domain.cluster.cluster import HaService
 from provd.domain.disks.contents import RUNNING_SYSTEM, ZFS, Content
 from provd.domain.disks.selection import DiskList
+from provd.domain.guests.condition import GuestCondition, Place, VolumeCondition
 from provd.domain.guests.infrastructure_guests import Servers
-from provd.domain.guests.recovery_options import GuestCondition, Place, VolumeCondition, recovery_of
+from provd.domain.guests.recovery_options import recovery_of
 from provd.domain.hosts import Mac
 from provd.domain.provisioning.boot_mode import BootMode
 from provd.host_os.config_backup.diff_versions import with_machine

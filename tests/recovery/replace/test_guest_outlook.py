@@ -6,9 +6,10 @@ from datetime import timedelta
 import pytest
 from attrs import evolve
 
+from provd.domain.guests.condition import Backup, GuestCondition, Place, VolumeCondition
 from provd.domain.guests.final_backup import BackedUpGuest
 from provd.domain.guests.infrastructure_guests import Candidate, Proof, Role, Server, Servers
-from provd.domain.guests.recovery_options import Backup, GuestCondition, Place, VolumeCondition, recovery_of
+from provd.domain.guests.recovery_options import recovery_of
 from provd.domain.recovery.failback import OldVolume, RescuedGuest
 from provd.recovery.replace import guest_checks
 from provisioning.preflight.test_checks import GOOD

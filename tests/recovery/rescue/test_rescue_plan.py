@@ -13,17 +13,11 @@ from provd.cluster.dead_node.disks import DeadNode
 from provd.cluster.dead_node.lost_storages import Outage
 from provd.cluster.dead_node.power_check import SignsOfLife
 from provd.domain.errors import Invalid
+from provd.domain.guests.condition import Backup, GuestCondition, Place, Replica, VolumeCondition
 from provd.domain.guests.guest_orders import GuestTask, finding_of
 from provd.domain.guests.infrastructure_guests import Candidate, Role, Servers, Service
 from provd.domain.guests.migration import Affinity, Capacity, Migrations, Processor
-from provd.domain.guests.recovery_options import (
-    Backup,
-    GuestCondition,
-    Place,
-    Replica,
-    VolumeCondition,
-    recovery_of,
-)
+from provd.domain.guests.recovery_options import recovery_of
 from provd.domain.recovery.rescue import GuestChoice, RescueRequest
 from provd.proxmox.read.backups import ListedBackup
 from provd.proxmox.read.guest_config import GuestConfig

@@ -6,10 +6,11 @@ import pytest
 from attrs import evolve
 
 from provd.domain.checks import impossible
+from provd.domain.guests.data_sources import Source
 from provd.domain.guests.last_guests import LastGuest
 from provd.domain.health import Contact, Reading
 from provd.domain.lifecycle import State
-from provd.domain.recovery.rescue import Loss, PlannedGuest, RescuePlan, RescueRequest, Source, Verdict
+from provd.domain.recovery.rescue import Loss, PlannedGuest, RescuePlan, RescueRequest, Verdict
 from provd.domain.roles import Role
 from provd.recovery.rescue.decide import decide
 from provd.store.monitoring import node_readings

@@ -9,7 +9,7 @@ from provd.cluster.guests.restore_volumes import recipe as recipes
 from provd.cluster.guests.restore_volumes.recipe import Allocation, Recipe
 from provd.cluster.guests.restore_volumes.sizes import MIB, most_data
 from provd.domain.cluster.storage_content import takes_disks_of
-from provd.domain.guests.recovery_options import Backup, MissingRoom
+from provd.domain.guests.condition import Backup, MissingRoom
 from provd.domain.text.wording import listed, size
 from provd.proxmox.read.guests import StorageDefinition, StoredGuest
 

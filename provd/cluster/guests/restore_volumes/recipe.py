@@ -15,7 +15,7 @@ from attrs import evolve, field, frozen
 from provd.cluster.guests.restore_volumes import sizes
 from provd.cluster.guests.restore_volumes.slots import is_cloud_init
 from provd.domain.errors import ClusterFailed
-from provd.domain.guests.recovery_options import Backup, SavedVolume
+from provd.domain.guests.condition import Backup, SavedVolume
 from provd.proxmox.read.guest_config import Volume, is_true
 from provd.proxmox.read.guests import StorageDefinition, StoredGuest
 

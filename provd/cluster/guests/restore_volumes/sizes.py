@@ -7,7 +7,7 @@ fit uncompressed into an ext4 image.
 import re
 from collections.abc import Collection
 
-from provd.domain.guests.recovery_options import Backup
+from provd.domain.guests.condition import Backup
 from provd.proxmox.read.guest_config import Volume
 from provd.proxmox.read.guests import StorageDefinition
 

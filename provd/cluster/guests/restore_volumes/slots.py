@@ -3,7 +3,7 @@
 import re
 from collections.abc import Callable, Mapping
 
-from provd.domain.guests.recovery_options import Backup, SavedVolume
+from provd.domain.guests.condition import Backup, SavedVolume
 from provd.proxmox.read.backups import BackupContent, ListedBackup
 from provd.proxmox.read.guest_config import GuestConfig, Volume
 from provd.proxmox.read.guests import StoredGuest
