@@ -14,7 +14,7 @@ from homelabs.trial import findings_in
 from timeouts import TIMEOUT
 
 
-@pytest.mark.parametrize("seed", chosen_seeds("3,19,21"))
+@pytest.mark.parametrize("seed", chosen_seeds("3,19,21,2082"))
 async def test_the_forecast_comes_true(tmp_path, seed):
     with trio.fail_after(3 * TIMEOUT):
         assert await findings_in(tmp_path, draw(seed)) == []

@@ -54,6 +54,8 @@ class SimulatedRecoveryReader(RecoveryReader):
     way: Way
     known: Mapping[int, GuestForecast]
     """What has become of the guests so far."""
+    opens_older_backups: bool = False
+    """The owner also takes data from an older backup of a server, if its newest one lacks that volume."""
 
     @classmethod
     def at(cls, death: AssumedDeath, failure: Failure, way: Way, known: Mapping[int, GuestForecast]) -> Self:
@@ -217,6 +219,10 @@ class SimulatedRecoveryReader(RecoveryReader):
             return RemainingData(Origin.NOTHING)
         if self.way is Way.BY_HAND and volume.survives and volume.data_at:
             return RemainingData(Origin.DATA_DISK)
+        if self.opens_older_backups and volume.origin is Origin.NOTHING:
+            for listed in self.opened:
+                if listed.volume == volume.older_backup:
+                    return RemainingData(Origin.BACKUP, listed.at)
         return RemainingData(volume.origin, volume.data_at)
 
     def _may_stop(self, storage: StorageDefinition | None, location: Location) -> bool:

@@ -3,7 +3,7 @@
 A real plan leaves open what it can only read when a server or the node is back. Today all of that answers.
 """
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Awaitable, Callable, Iterator, Sequence
 from functools import partial
 
 from attrs import Factory, evolve, frozen
@@ -13,6 +13,7 @@ from provd.cluster.dead_node.backup_search import read_ahead
 from provd.cluster.dead_node.boot_disk import boot_disk
 from provd.domain.guests.condition import Backup, GuestCondition, MissingRoom, Place, Replica, VolumeCondition
 from provd.domain.guests.data_sources import Source, rank_sources
+from provd.domain.guests.recovery_options import in_older_backups
 from provd.domain.recovery.forecast.result import (
     Cause,
     Failure,
@@ -92,23 +93,33 @@ class RecoverySimulation:
     async def follow_replacement(self) -> None:
         """Record what the node's replacement, and then manual recovery, would improve for each guest.
 
-        It repeats while servers come back, because each can bring more copies within reach. At the end, it
-        adds older backups and marks uncertain losses.
+        At the end, it adds what only older backups have, and marks uncertain losses.
         """
-        for way in (Way.REPLACEMENT, Way.BY_HAND):
-            while waiting := [
-                guest for guest in self.death.affected_guests.values() if self._could_gain(guest, way)
-            ]:
-                moment = self.moment(way)
-                await read_ahead(moment, waiting)
-                found = await each(partial(self._after_replacement, moment), waiting)
-                gained = [result for result in found if self._keep_if_better(result)]
-                if not any(moment.servers.of_guest(result.vmid) for result in gained):
-                    break
-        end = self.moment(Way.BY_HAND)
-        for complete in (_with_older_backups, _with_doubts):
-            for result in await each(partial(complete, end), self.known.values()):
-                self.known[result.vmid] = result
+        await self._follow_stage(Way.REPLACEMENT)
+        await self._follow_stage(Way.BY_HAND)
+        await self._complete(_with_older_backups)
+        servers = (guest for guest in self.known.values() if self.death.today.servers.of_guest(guest.vmid))
+        if any(volume.older_backup for server in servers for volume in server.volumes):
+            await self._follow_stage(Way.BY_HAND, opens_older_backups=True)
+        await self._complete(_with_doubts)
+
+    async def _follow_stage(self, way: Way, *, opens_older_backups: bool = False) -> None:
+        """Record what a stage improves. It repeats while servers come back, which can have more copies."""
+        while waiting := [
+            guest for guest in self.death.affected_guests.values() if self._could_gain(guest, way)
+        ]:
+            moment = evolve(self.moment(way), opens_older_backups=opens_older_backups)
+            await read_ahead(moment, waiting)
+            found = await each(partial(self._after_replacement, moment), waiting)
+            gained = [result for result in found if self._keep_if_better(result)]
+            if not any(moment.servers.of_guest(result.vmid) for result in gained):
+                break
+
+    async def _complete(
+        self, add: Callable[[SimulatedRecoveryReader, GuestForecast], Awaitable[GuestForecast]]
+    ) -> None:
+        for result in await each(partial(add, self.moment(Way.BY_HAND)), self.known.values()):
+            self.known[result.vmid] = result
 
     async def missing_room(self) -> dict[int, MissingRoom]:
         """Return, by guest ID, the storage space that the restore in its best recovery would lack."""
@@ -439,8 +450,11 @@ def _assumptions(moment: SimulatedRecoveryReader, places: Sequence[str], node: s
     for place in places:
         name = place.partition(":")[0]
         if (server := moment.server_of(place, node)) is not None:
-            keys = listed([holder.key for holder in moment.holders(server, place)])
+            holders = moment.holders(server, place)
+            keys = listed([holder.key for holder in holders])
             yield f"provd assumes that {server.label} keeps {name} in {keys}."
+            older = {holder.key: holder.older_backup for holder in holders if holder.older_backup}
+            yield from in_older_backups(older)
         elif moment.death.is_server_of(place, node):
             yield f"provd assumes that {moment.node} keeps {name} on its own disks."
 
