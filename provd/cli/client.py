@@ -15,7 +15,7 @@ from urllib.parse import quote, urlencode
 
 import click
 
-from provd.cli.errors import Blocked, Failed, NotAccepted, Unanswered, Unreachable, WrongUse
+from provd.cli.errors import Blocked, Failed, Missing, NotAccepted, Unanswered, Unreachable, WrongUse
 from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import capitalized
 from provd.system.installation import in_daemons_container, start_command
@@ -277,7 +277,7 @@ def error_of_response(status: int, content_type: str, body: bytes) -> click.Clic
         return WrongUse(detail, document.get("errors", ()), document.get("field"))
     if "field" in document:
         return Unanswered(detail, document["field"], capitalized(document.get("cause", detail)))
-    return Failed(detail)
+    return Missing(detail) if status == 404 else Failed(detail)
 
 
 def _target(path: str, query: dict[str, object]) -> str:

@@ -16,6 +16,10 @@ class Failed(click.ClickException):
     exit_code = 1
 
 
+class Missing(Failed):
+    """provd does not have the route or the object of the request."""
+
+
 class Unanswered(Failed):
     """provd needs one more field in the request. `field` names it, and `cause` says why."""
 

@@ -140,10 +140,15 @@ class ClusterMonitor:
         """The message of the last report's first blocking check. Empty if there is none."""
         return self.last.worst.message if self.last is not None and self.last.worst is not None else ""
 
+    @property
+    def cluster(self) -> Cluster | None:
+        """The cluster at the last check, if it has answered."""
+        survey = self.last.survey if self.last is not None else None
+        return survey.cluster if survey is not None else None
+
     def has_online(self, name: str) -> bool:
         """Whether the cluster had an online node with this name at the last check."""
-        survey = self.last.survey if self.last is not None else None
-        node = survey.cluster.node(name) if survey is not None and survey.cluster is not None else None
+        node = self.cluster.node(name) if self.cluster is not None else None
         return node is not None and node.online
 
     async def serve(self) -> None:

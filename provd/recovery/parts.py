@@ -3,6 +3,7 @@
 from attrs import frozen
 
 from provd.admin.parts import AdminParts
+from provd.cluster.guests.task_list import TaskList
 from provd.cluster.parts import ClusterParts
 from provd.host_os.parts import HostOsParts
 from provd.monitoring.parts import MonitoringParts
@@ -28,6 +29,7 @@ class RecoveryParts:
     forecaster: Forecaster
     forecasts: Forecasts
     rescues: Rescues
+    task_list: TaskList
     replace_starter: ReplaceStarter
     move_starter: MoveStarter
     ready_marker: ReadyMarker
@@ -65,6 +67,7 @@ class RecoveryParts:
                 observe=forecaster.observe,
             ),
             rescues=Rescues(fleet, rescue_reader, operations),
+            task_list=TaskList(fleet, host_os.system_reader),
             replace_starter=ReplaceStarter(
                 fleet=fleet, reader=replacement_reader, passwords=proxmox.passwords, operations=operations
             ),

@@ -45,8 +45,7 @@ _TO_FINISH = timedelta(hours=1)
 
 def online_nodes(parts: Parts) -> set[str]:
     """Return the lower-case names of the nodes that were online at the last check of the cluster."""
-    last = parts.monitoring.cluster_monitor.last
-    cluster = last.survey.cluster if last is not None and last.survey is not None else None
+    cluster = parts.monitoring.cluster_monitor.cluster
     return {node.name.lower() for node in cluster.nodes if node.online} if cluster is not None else set()
 
 

@@ -20,10 +20,12 @@ function requestOf(form) {
     cluster_password: data.get("cluster_password") || undefined,
     cards: cards.length ? Object.fromEntries(cards.filter(([, mac]) => mac.trim()).map(([name, mac]) => [name.slice(5), mac])) : undefined,
     disks: data.getAll("disks").join(" ").match(/[^\s,]+/g) ?? [],
-    restore_guests: data.getAll("restore_guests").map(Number),
+    // Without this list, a check ticks the guests that provd recommends.
+    restore_guests: form.elements.restore_guests && data.getAll("restore_guests").map(Number),
     accept_untested: data.getAll("accept_untested"),
+    start_as_before: form.elements.start_as_before?.checked ?? true,
     keep_root_password: form.elements.keep_root_password?.checked ?? true,
-    ...Object.fromEntries(["old_system_is_off", "all_nodes_are_off", "lower_expected_votes", "start_restored"].map((name) => [name, data.has(name)])),
+    ...Object.fromEntries(["old_system_is_off", "all_nodes_are_off", "lower_expected_votes"].map((name) => [name, data.has(name)])),
     ...(confirmingRescue(form) && { old_system_is_off: undefined }),
     ...(byStick() && { onto: onto(), mac: undefined, serial: undefined, server_type: undefined, disks: [] }),
   };
@@ -84,7 +86,7 @@ export function wireReplace(id) {
       byId("replace-title").focus();
       hasOwnWay = false;
       showWay();
-      await check({ keep_root_password: true });
+      await check({ keep_root_password: true, start_as_before: true });
       if (!hasOwnWay && "needsStick" in form().dataset) {
         byId("replace-stick").checked = true;
         showWay();

@@ -42,7 +42,7 @@ def test_a_discovered_machine_replaces_one_of_two_nodes(tmp_path, visit, screens
         go = dialog.get_by_role("button", name="Erase and replace")
         dialog.get_by_label("Machine", exact=True).select_option(new.mac)
         expect(dialog.get_by_label("enp2s0")).to_have_value(new.mac)
-        dialog.get_by_label("Restore VM 102 (photos) from this backup").check()
+        expect(dialog.get_by_label("Restore VM 102 (photos) from this backup")).to_be_checked()
         dialog.get_by_label("is off, and stays off").check()
         expect(dialog.get_by_role("status")).to_contain_text("(quorum)")
         expect(go).to_be_disabled()

@@ -94,7 +94,7 @@ def guests(
             tasks[vmid] = tasks[vmid] | {"backup": backup, "backup_lacks": [], "message": message}
     # The daemon accepts the start of an unlisted guest if that runs already.
     orders = [
-        guest_order(tasks[vmid], action, vmid in start, accept_missing)
+        _guest_order(tasks[vmid], action, vmid in start, accept_missing)
         if vmid in tasks
         else {"vmid": vmid, "action": action}
         for vmid, action in actions.items()
@@ -116,22 +116,16 @@ def guests(
     )
 
 
-def lacking(task: Json, action: str, *, start: bool) -> list[str]:
-    """Return the volumes without whose data a guest would start after this action."""
-    lacks: list[str] = {
-        "start": task["came_without"],
-        "replica": task["replica_lacks"],
-        "restore": task["backup_lacks"] if start else [],
-    }[action]
-    return lacks
-
-
-def guest_order(task: Json, action: str, start: bool, accept_missing: bool) -> Json:
+def _guest_order(task: Json, action: str, start: bool, accept_missing: bool) -> Json:
     """Return the request entry that starts a guest, starts its replica, or restores its backup.
 
     Raises `Failed` if the guest would start without some of its data, unless `accept_missing` is set.
     """
-    lacks = lacking(task, action, start=start)
+    lacks = {
+        "start": task["came_without"],
+        "replica": task["replica_lacks"],
+        "restore": task["backup_lacks"] if start else [],
+    }[action]
     if lacks and not accept_missing:
         raise Failed(
             f"{guest_label(task)} would start without the data of {', '.join(lacks)}. "
@@ -145,7 +139,8 @@ def task_line(task: Json) -> str:
     """Return one line about an affected guest: ID, name, message, and the data that it came back without."""
     lost = ", ".join(task["came_without"])
     came = f" It came back without the data of {lost}." if lost else ""
-    return f"{guest_label(task)}: {task['message']}{came}"
+    warning = f" {task['warning']}" if task.get("warning") else ""
+    return f"{guest_label(task)}: {task['message']}{came}{warning}"
 
 
 def print_tasks(listed: Json, hostname: str, output: str) -> None:

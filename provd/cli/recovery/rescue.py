@@ -2,7 +2,7 @@
 
 import re
 import shutil
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
 import click
 
@@ -125,7 +125,7 @@ def rescue(
     if dry_run and output == "json":
         print_json(plan)
     else:
-        print_guests(plan, verbose, err=not dry_run)
+        print_guests(plan["guests"], verbose, err=not dry_run)
     require_possible(plan, body | asked, verbose)
     if dry_run:
         return
@@ -219,10 +219,10 @@ def _left_behind(plan: Json, *, accepts: bool) -> Iterator[str]:
         yield f"Not rescued without your consent: {names}. To accept the losses, use --accept-missing."
 
 
-def print_guests(plan: Json, verbose: bool, *, err: bool) -> None:
+def print_guests(guests: Sequence[Json], verbose: bool, *, err: bool) -> None:
     """Print each guest of a rescue plan with its summary and details."""
     width = min(shutil.get_terminal_size().columns, WIDEST) - 2
-    for guest in plan["guests"]:
+    for guest in guests:
         summary = click.style(guest["summary"], fg=_COLOURS.get(guest["verdict"]))
         click.echo(f"{click.style(guest_label(guest), bold=True)}: {summary}", err=err)
         for line in filter(None, _details(guest, verbose)):

@@ -35,7 +35,6 @@ class RecoveryOption(StrEnum):
     LOST = "lost"
 
 
-DISKS_LEFT = "These disks may be left"
 RESTORE_BY_HAND = "`provd manual restore-guest`"
 ADD_OTHER_NODES = "Under Datacenter > Storage in Proxmox VE, edit {}, and add the other nodes."
 

@@ -1,14 +1,17 @@
 """Which guests a replacement brings back, and in which order the servers among them start."""
 
 from collections.abc import Collection, Mapping, Sequence
+from datetime import datetime
 from functools import cached_property
 
 from attrs import Factory, frozen
 
 from provd.domain.guests.condition import GONE, Place
+from provd.domain.guests.data_sources import rank_sources
 from provd.domain.guests.final_backup import BackedUpGuest
 from provd.domain.guests.infrastructure_guests import Proof, Role, Servers
 from provd.domain.guests.recovery_options import GuestRecovery, RecoveryOption
+from provd.domain.recovery.forecast.expendable import Mark
 from provd.recovery.forecast.not_backed_up import has_no_data
 
 
@@ -46,6 +49,18 @@ class GuestOutlook:
         """
         return self._has_source(found, self.could_start)
 
+    def recommended(self, now: datetime) -> tuple[int, ...]:
+        """Return the guests that provd can restore, except those for which another source may be better."""
+        return tuple(
+            found.guest.vmid
+            for found in self.fates
+            if self.can_restore(found)
+            and not self.final_backup(found)
+            and not found.had_no_backup
+            and (found.backup or not found.replica)
+            and not rank_sources(found.guest).doubts_against_restore(now)
+        )
+
     def final_backup(self, found: GuestRecovery) -> str:
         """Return the name of the guest's final backup, or "" if none exists or the guest has moved."""
         backed_up_guest = self.backed_up_guests.get(found.guest.vmid)
@@ -69,6 +84,16 @@ class GuestOutlook:
         has_copy = found.backup or found.replica or found.seen_in_backup
         needs_no_copy = found.guest.runs or (has_its_disks(found) and not _attached_without_copy(found))
         return bool(self.only_on_old_system(found) and (has_copy or needs_no_copy))
+
+    def is_lost(self, found: GuestRecovery) -> bool:
+        """Whether provd knows of nothing outside the old system with which the guest could come back."""
+        has_no_copy = bool(self.only_on_old_system(found)) and not self.is_partly_saved(found)
+        return has_no_copy or found.fate is RecoveryOption.LOST
+
+    def leaves_needed_data(self, found: GuestRecovery, marks: Collection[Mark]) -> bool:
+        """Whether only the old system has data of the guest that is not marked as expendable."""
+        expendable = {mark.key for mark in marks if mark.vmid == found.guest.vmid}
+        return "" not in expendable and not expendable.issuperset(self.only_on_old_system(found))
 
     def restores(self, found: GuestRecovery) -> bool:
         """Whether this request restores the guest: it is chosen, and a backup is or may come within reach."""

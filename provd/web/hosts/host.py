@@ -36,7 +36,7 @@ from provd.web.operations.unfinished_steps import unfinished_steps_view
 from provd.web.provisioning.boot_progress import trail_view
 from provd.web.provisioning.remove import ends_replacement, removal_warnings
 from provd.web.provisioning.wipe import certificates
-from provd.web.recovery.dead_node import cost_of, outage_of
+from provd.web.recovery.dead_node import cost_of, next_step_of, outage_of
 from provd.web.recovery.failback import return_card
 from provd.web.recovery.guests import guest_tasks_view
 from provd.web.recovery.move import move_view
@@ -83,6 +83,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         note = read(lambda db: note_of(db, host))
         is_reason = any(note in reason.message for reason in late.reasons)
         system = running_system(parts, host)
+        outage = outage_of(parts, host, facts.running)
         return page.draw(
             **rebuild_dialog(parts, host),
             machines=undecided_machines(parts, host.id),
@@ -91,7 +92,8 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             leftovers=unfinished_steps_view(parts, host),
             going_home=return_card(parts, host),
             guest_tasks=guest_tasks_view(parts, host),
-            outage=outage_of(parts, host, facts.running),
+            outage=outage,
+            next_step=next_step_of(parts, host, outage),
             cost=cost_of(parts, host),
             forgets=removal_warnings(parts, host),
             ends_replacement=ends_replacement(parts, host),

@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 from datetime import datetime
 
-from attrs import frozen
+from attrs import evolve, frozen
 
 from provd.domain.health import Contact
 from provd.domain.hosts import Host
@@ -11,8 +11,11 @@ from provd.domain.operations import Kind, Operation
 from provd.domain.recovery.forecast import words
 from provd.domain.recovery.forecast.gaps import risk_of
 from provd.domain.recovery.forecast.result import NodeForecast, Severity
+from provd.domain.recovery.rescue import RescuePlan
 from provd.domain.text.wording import counted
 from provd.parts import Parts
+from provd.recovery.next_step.decide import NextStep, NextStepRequest, Presence, needs_rescue, next_step
+from provd.status.recovery import recovery_facts
 from provd.store.database import now
 from provd.web.recovery.dead_node_rows import Row, stored_rows
 
@@ -79,6 +82,27 @@ def outage_of(parts: Parts, host: Host, running: Operation | None) -> Outage | N
         rows=stored_rows(reading.guests, forecast, now()),
         forecast_at=forecast.at if forecast is not None and forecast.scenarios else None,
     )
+
+
+def next_step_of(parts: Parts, host: Host, outage: Outage | None) -> NextStep | None:
+    """Return the next step of the node's recovery as far as provd knows. None if it is in no recovery."""
+    facts = recovery_facts(parts, host)
+    if outage is not None:  # The health checks notice an outage before the check of the cluster does.
+        facts = evolve(
+            facts,
+            presence=Presence.OFFLINE if outage.is_confirmed else Presence.SILENT,
+            has_other_nodes=not outage.is_only_node,
+            needs_rescue=not outage.is_rescued,
+        )
+    elif facts.presence is not Presence.ONLINE or not (facts.open_tasks or facts.rescued):
+        return None
+    return next_step(facts, NextStepRequest(accept_missing=True))
+
+
+def next_step_with(parts: Parts, host: Host, plan: RescuePlan) -> NextStep:
+    """Return the next step for an offline node whose rescue provd has just planned."""
+    facts = evolve(recovery_facts(parts, host), presence=Presence.OFFLINE, needs_rescue=needs_rescue(plan))
+    return next_step(facts, NextStepRequest())
 
 
 def cost_of(parts: Parts, host: Host) -> Cost | None:

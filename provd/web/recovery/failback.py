@@ -93,12 +93,12 @@ def return_card(parts: Parts, host: Host) -> dict[str, object]:
     return {"guests": len(guests), "names": names, "volumes": len(spares)}
 
 
-async def _plan_failback(parts: Parts, host: Host, vmids: Sequence[int]) -> ReturnView:
+async def plan_failback(parts: Parts, host: Host, vmids: Sequence[int]) -> ReturnView:
     """Query the node, save the observation, and return the failback plan for these guests and old volumes.
 
     Raises `Conflict` if the host is busy or cannot be queried.
     """
-    read, admin = parts.store.read, parts.recovery.replace_starter.reader.old_system.admin
+    read, admin = parts.store.read, parts.proxmox.admin
     if host.id not in read(failback.hosts):
         return {"guests": [], "volumes": []}
 
@@ -214,7 +214,7 @@ def add_routes(api: Blueprint, parts: Parts) -> None:
             operation = await parts.operations.start(host_id, Kind.HOMECOMING, g.actor, options)
             return Accepted(operation_view(operation), f"/api/operations/{operation.id}")
         host = parts.fleet.host(host_id)
-        view = await _plan_failback(
+        view = await plan_failback(
             parts, host, parts.store.read(lambda db: resolve_orders(db, host, body)).guests
         )
         return (

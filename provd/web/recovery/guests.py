@@ -1,15 +1,16 @@
 """The API for the guests of a dead node that still need attention, and the actions for them."""
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from typing import Annotated, TypedDict
 
 from quart import Blueprint, g
 
-from provd.cluster.guests.task_list import TaskList
 from provd.domain.guests.guest_orders import GuestAction, GuestOrders, GuestTask
 from provd.domain.guests.recovery_options import RecoveryOption
 from provd.domain.hosts import Host, HostId
 from provd.parts import Parts
+from provd.recovery.next_step.guests import recommended_order, why_not_recommended
+from provd.status.recovery import guests_with_old_volumes
 from provd.store import operations
 from provd.store.guests import guest_orders
 from provd.web.http.endpoints import Accepted, endpoint
@@ -38,6 +39,14 @@ class GuestTaskView(TypedDict):
     replica_lacks: Sequence[str]
     doubtful_actions: Sequence[GuestAction]
     """Those that may not give it its newest data, because another backup is better or could not be read."""
+    recommended: GuestAction | None
+    """The action for its best data. null: you have to decide, or there is nothing to do."""
+    reason: str
+    """Why provd recommends that backup or replica."""
+    warning: str
+    """What to check first, for example because newer data may exist."""
+    has_disks_left: bool
+    """Some of its disks may have survived."""
     came_without: Sequence[str]
     """These volumes are empty or detached, because the copy from which it came back lacked them."""
     needs_word: bool
@@ -54,16 +63,19 @@ class GuestTaskList(TypedDict):
 
 def guest_tasks_view(parts: Parts, host: Host) -> GuestTaskList:
     """Return the guests of a dead or replaced node that need attention, and whether it is offline or busy."""
+    tasks = parts.store.read(lambda db: guest_orders.of(db, host.id))
+    with_old_volumes = parts.store.read(lambda db: guests_with_old_volumes(db, host)) if tasks else ()
     return {
-        "guests": [_task_view(task) for task in parts.store.read(lambda db: guest_orders.of(db, host.id))],
+        "guests": [task_view(task, host.hostname, with_old_volumes) for task in tasks],
         "offline": is_offline_node(parts, host),
         "busy": parts.store.read(lambda db: operations.busy(db, host)),
     }
 
 
-def _task_view(task: GuestTask) -> GuestTaskView:
+def task_view(task: GuestTask, node: str, with_old_volumes: Collection[int]) -> GuestTaskView:
     """Return the API view of a guest that needs attention, with its recovery options."""
     finding = task.finding
+    order = recommended_order(task, node, with_old_volumes)
     return {
         "vmid": task.vmid,
         "name": finding.name,
@@ -80,6 +92,10 @@ def _task_view(task: GuestTask) -> GuestTaskView:
         "replica": finding.replica or None,
         "replica_lacks": finding.replica_lacks,
         "doubtful_actions": finding.doubtful_actions,
+        "recommended": order.action if order else None,
+        "reason": finding.reason if order else "",
+        "warning": why_not_recommended(task, node, with_old_volumes),
+        "has_disks_left": finding.has_disks_left,
         "came_without": task.came_without,
         "needs_word": bool(finding.replica) and not finding.is_node_online,
     }
@@ -87,17 +103,13 @@ def _task_view(task: GuestTask) -> GuestTaskView:
 
 def is_offline_node(parts: Parts, host: Host) -> bool:
     """Whether the cluster listed the host as an offline node at its last check."""
-    last = parts.monitoring.cluster_monitor.last
-    cluster = last.survey.cluster if last is not None and last.survey is not None else None
+    cluster = parts.monitoring.cluster_monitor.cluster
     node = cluster.node(host.hostname) if cluster is not None else None
     return node is not None and not node.online
 
 
 def add_routes(api: Blueprint, parts: Parts) -> None:
     """Add the API routes that list, check, recover and dismiss the guests of a dead node."""
-
-    def tasks() -> TaskList:
-        return TaskList(parts.fleet, parts.recovery.replace_starter.reader.old_system)
 
     @api.get("/hosts/<id:host_id>/guests")
     @endpoint
@@ -111,7 +123,7 @@ def add_routes(api: Blueprint, parts: Parts) -> None:
         host_id: HostId, *, listed_only: Annotated[bool, "Add no guests of an offline node."] = False
     ) -> GuestTaskList:
         """Look at the cluster again. Guests that run or were deleted leave the list."""
-        await tasks().refresh(host_id, adds=not listed_only)
+        await parts.recovery.task_list.refresh(host_id, adds=not listed_only)
         return guest_tasks_view(parts, parts.fleet.host(host_id))
 
     @api.post("/hosts/<id:host_id>/guests")
@@ -125,4 +137,4 @@ def add_routes(api: Blueprint, parts: Parts) -> None:
     @endpoint
     async def dismiss_guest_task(host_id: HostId, vmid: int) -> None:
         """Take a guest off the list. Changes nothing in the cluster."""
-        await tasks().dismiss(host_id, vmid, g.actor)
+        await parts.recovery.task_list.dismiss(host_id, vmid, g.actor)

@@ -21,6 +21,7 @@ from provd.domain.hosts import Host, HostId
 from provd.domain.lifecycle import State
 from provd.domain.operations import Kind, Operation
 from provd.domain.provisioning.restore import Restore
+from provd.domain.recovery.forecast.expendable import Mark
 from provd.host_os.restore import network
 from provd.parts import Parts
 from provd.provisioning.manual_install.sheet.offer import blocks_pxe_boot
@@ -44,7 +45,7 @@ from provd.store.host_os import config_backup
 from provd.web.hosts.host_views import check_password
 from provd.web.http.endpoints import Accepted, endpoint
 from provd.web.json_views import OperationView, Time, operation_view, rfc3339
-from provd.web.recovery import failback, rescue
+from provd.web.recovery import failback, next_step, rescue
 from provd.web.recovery import guests as guest_tasks
 from provd.web.rendering import fragment, wants_fragment
 
@@ -83,12 +84,20 @@ class GuestFateView(TypedDict):
     """The last forecast saw no backup of it that would survive."""
     may_have_newer_data: bool
     """Its replica is newer than `backup`, or `backup` is old and provd cannot read all backup storages."""
+    warning: str
+    """Why it may have newer data."""
     replica: str | None
     """The node on which provd can start it from a replica."""
     only_on_old_system: Sequence[str]
     """The keys of its volumes that may stay in the old system, and have no known backup or replica."""
     partly_saved: bool
     """It has such volumes, and can come back without them."""
+    lost: bool
+    """provd knows of nothing outside the old system with which it could come back."""
+    leaves_data: bool
+    """`only_on_old_system` has data that is not expendable, and a repaired old system could still rejoin."""
+    has_disks_left: bool
+    """Some of its disks may have survived."""
     volumes: Sequence[VolumeFateView]
 
 
@@ -114,6 +123,8 @@ class ReplacementView(TypedDict):
     new_disks: Mapping[str, str]
     """Its disks, by serial number."""
     guests: Sequence[GuestFateView]
+    recommended_guests: Sequence[int]
+    """The `restore_guests` that provd recommends: those whose backup is their best source."""
     needs_word: bool
     """No power driver reports the old system as off, so `old_system_is_off` is needed."""
     last_node: bool
@@ -131,6 +142,7 @@ def replacement_view(parts: Parts, report: PreflightReport, facts: ReplacementFa
     seen = facts.candidate.inspected if facts.candidate is not None else None
     disks = facts.new_disks or ()
     is_alive = facts.life.answers or (facts.member is not None and facts.member.online)
+    marks = parts.recovery.forecasts.marks()
     plan = parts.sequencer.plan(Kind.REPLACE, facts.newcomer.host, options_of(report, facts))
     return {
         "hostname": facts.name,
@@ -159,9 +171,8 @@ def replacement_view(parts: Parts, report: PreflightReport, facts: ReplacementFa
             for disk in disks
             if (serial := stable_name(disk, disks))
         },
-        "guests": []
-        if isinstance(facts.guests, str)
-        else [_guest_recovery_view(facts, guest) for guest in facts.guests],
+        "guests": [_guest_recovery_view(facts, guest, marks) for guest in facts.outlook.fates],
+        "recommended_guests": facts.outlook.recommended(report.at),
         "needs_word": not is_alive and facts.life.power is not PowerState.OFF and not facts.last_node,
         "last_node": facts.last_node is not None and not is_alive and not facts.last_node.running,
         "standalone": facts.last_node is not None and not facts.last_node.revival.cluster,
@@ -171,9 +182,13 @@ def replacement_view(parts: Parts, report: PreflightReport, facts: ReplacementFa
     }
 
 
-def _guest_recovery_view(facts: ReplacementFacts, recovery: GuestRecovery) -> GuestFateView:
+def _guest_recovery_view(
+    facts: ReplacementFacts, recovery: GuestRecovery, marks: Sequence[Mark]
+) -> GuestFateView:
     """Return the API view of how a guest and each of its volumes would come back in a replacement."""
     guest, final = recovery.guest, facts.outlook.final_backup(recovery)
+    doubts = rank_sources(guest).doubts_against_restore(now())
+    is_removed = facts.cluster is not None and facts.member is None
     return {
         "vmid": guest.vmid,
         "name": guest.name,
@@ -185,10 +200,14 @@ def _guest_recovery_view(facts: ReplacementFacts, recovery: GuestRecovery) -> Gu
         "backup": recovery.backup.volume if recovery.backup is not None else None,
         "restorable": facts.outlook.can_restore(recovery) and not final,
         "had_no_backup": recovery.had_no_backup,
-        "may_have_newer_data": bool(rank_sources(guest).doubts_against_restore(now())),
+        "may_have_newer_data": bool(doubts),
+        "warning": " ".join(doubt.value for doubt in doubts),
         "replica": recovery.replica.node if recovery.replica is not None else None,
         "only_on_old_system": facts.outlook.only_on_old_system(recovery),
         "partly_saved": facts.outlook.is_partly_saved(recovery),
+        "lost": facts.outlook.is_lost(recovery),
+        "leaves_data": not is_removed and facts.outlook.leaves_needed_data(recovery, marks),
+        "has_disks_left": bool(guest.disks_left),
         "volumes": [
             {
                 "key": volume.key,
@@ -234,6 +253,15 @@ async def _confirming_rescue(parts: Parts, facts: ReplacementFacts) -> Operation
     return await confirmation.lasting_rescue(parts.store, parts.proxmox.admin, facts.host, facts.node, uptime)
 
 
+async def _with_recommended_guests(
+    body: ReplaceRequest, report: PreflightReport, facts: ReplacementFacts
+) -> ReplaceRequest:
+    """Return the request of the dialog, with the recommended guests unless it has its own list."""
+    if "restore_guests" in (await request.get_json(silent=True) or {}):
+        return body
+    return evolve(body, restore_guests=facts.outlook.recommended(report.at))
+
+
 def blueprint(parts: Parts) -> Blueprint:
     """Return the API routes for a dead node: its replacement, guest tasks, rescue and failback."""
     api = Blueprint("replace", __name__, url_prefix="/api")
@@ -269,8 +297,11 @@ def blueprint(parts: Parts) -> Blueprint:
             return Accepted(operation_view(operation), f"/api/operations/{operation.id}")
         report, facts = await parts.recovery.replace_starter.check(host_id, body)
         confirmed = await _confirming_rescue(parts, facts) if wants_fragment() else None
+        preset = await _with_recommended_guests(body, report, facts) if wants_fragment() else body
         if confirmed is not None:
-            body = evolve(body, old_system_is_off=True)
+            preset = evolve(preset, old_system_is_off=True)
+        if preset != body:
+            body = preset
             report, facts = await parts.recovery.replace_starter.check(host_id, body)
         view = replacement_view(parts, report, facts)
         if not wants_fragment():
@@ -294,4 +325,5 @@ def blueprint(parts: Parts) -> Blueprint:
     guest_tasks.add_routes(api, parts)
     rescue.add_routes(api, parts)
     failback.add_routes(api, parts)
+    next_step.add_routes(api, parts)
     return api

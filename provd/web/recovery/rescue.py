@@ -15,6 +15,7 @@ from provd.parts import Parts
 from provd.provisioning.preflight.view import PreflightCheckView, preflight_check_view
 from provd.web.http.endpoints import Accepted, endpoint
 from provd.web.json_views import OperationView, Time, operation_view, rfc3339
+from provd.web.recovery.dead_node import next_step_with
 from provd.web.recovery.dead_node_rows import obstacles, planned_rows
 from provd.web.rendering import fragment, wants_fragment
 
@@ -221,7 +222,7 @@ def _guest_view(guest: PlannedGuest, plan: RescuePlan) -> PlannedGuestView:
     }
 
 
-def _as_rows(parts: Parts, plan: RescuePlan) -> Response:
+def _as_rows(parts: Parts, host_id: HostId, plan: RescuePlan) -> Response:
     """Render a rescue plan as the HTML table of guests on the page of the dead node."""
     report, blocking = parts.monitoring.node_watch.reports().get(plan.node.lower()), obstacles(plan)
     has_choices = any(
@@ -234,6 +235,7 @@ def _as_rows(parts: Parts, plan: RescuePlan) -> Response:
         vmids=[guest.vmid for guest in plan.guests],
         obstacles=[preflight_check_view(check) for check in blocking],
         is_idle=not (has_choices or plan.lowers_votes or plan.old_data or blocking),
+        next_step=next_step_with(parts, parts.fleet.host(host_id), plan),
     )
 
 
@@ -255,7 +257,7 @@ def add_routes(api: Blueprint, parts: Parts) -> None:
             return Accepted(operation_view(operation), f"/api/operations/{operation.id}")
         plan = await parts.recovery.rescues.plan(host_id, body)
         if request.headers.get("X-Fragment") == "rows":
-            return _as_rows(parts, plan)
+            return _as_rows(parts, host_id, plan)
         view = rescue_view(plan)
         if not wants_fragment():
             return view

@@ -11,6 +11,7 @@ from provd.domain.guests.final_backup import BackedUpGuest
 from provd.domain.guests.infrastructure_guests import Candidate, Proof, Role, Server, Servers
 from provd.domain.guests.recovery_options import recovery_of
 from provd.domain.recovery.failback import OldVolume, RescuedGuest
+from provd.domain.recovery.forecast.expendable import Mark
 from provd.recovery.replace import guest_checks
 from provisioning.preflight.test_checks import GOOD
 from recovery.replace.test_checks import dead
@@ -115,3 +116,18 @@ def test_a_rescued_guest_is_not_said_to_have_needed_no_restore():
 )
 def test_a_volume_is_only_on_the_old_system_unless_a_copy_is_known(found, keys):
     assert facts([found]).outlook.only_on_old_system(found) == keys
+
+
+def test_a_guest_that_may_have_newer_data_is_not_recommended():
+    old = evolve(BACKUP, at=GOOD.at - timedelta(days=9))
+    guests = [guest(100, backup=old), guest(101, backup=old, unsearched=["usb"]), guest(102)]
+    assert facts(guests).outlook.recommended(GOOD.at) == (100,)
+
+
+@pytest.mark.parametrize(
+    ("marked", "is_needed"), [([], True), ([""], False), (["mp0"], True), (["mp0", "rootfs"], False)]
+)
+def test_data_on_the_old_system_is_needed_unless_all_of_it_is_expendable(marked, is_needed):
+    lost = evolve(guest(100), other_losses=("mp0",))
+    marks = [Mark(vmid=100, name="", identity="", key=key, by="me", at=GOOD.at) for key in marked]
+    assert facts([lost]).outlook.leaves_needed_data(lost, marks) == is_needed

@@ -62,6 +62,7 @@ async def test_after_the_rescue_comes_the_replacement_unless_quorum_is_missing(p
     page = await show(parts, guests=(evolve(GUESTS[0], moved_to="pve1", runs_there=True),), quorate=quorate)
     assert "110 (wiki) It runs on pve1." in page.text
     assert [one for one in ("open-replace", "open-rescue") if page.by_id(one)["class"] == "primary"] == [main]
+    assert page.all("data-step") == [main.removeprefix("open-")]
     assert ("no-quorum" in page.all("id")) is not quorate
 
 

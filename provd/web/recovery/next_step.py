@@ -1,0 +1,112 @@
+"""The API for the next step of a node's recovery."""
+
+from collections.abc import Sequence
+from typing import TypedDict
+
+from attrs import evolve
+from quart import Blueprint
+
+from provd.domain.guests.guest_orders import GuestAction, GuestOrder
+from provd.domain.hosts import HostId
+from provd.domain.recovery.rescue import RescueRequest, Verdict
+from provd.parts import Parts
+from provd.recovery.next_step.decide import (
+    NextStepRequest,
+    Presence,
+    RecoveryStep,
+    failed_step,
+    needs_rescue,
+    next_step,
+)
+from provd.status.recovery import recovery_facts
+from provd.web.http.endpoints import endpoint
+from provd.web.json_views import OperationView, operation_view
+from provd.web.recovery.failback import ReturnView, plan_failback
+from provd.web.recovery.guests import GuestTaskView, task_view
+from provd.web.recovery.rescue import PlannedGuestView, rescue_view
+
+
+class RecommendedOrderView(TypedDict):
+    vmid: int
+    action: GuestAction
+    backup: str
+    start: bool
+    without: Sequence[str]
+
+
+class NextStepView(TypedDict):
+    step: RecoveryStep
+    """`rejoin`, `rescue`, `replace`, `guests`, `return` and `repair` each name a route of the host."""
+    message: str
+    presence: Presence
+    running: OperationView | None
+    """The operation for which the step `wait` waits."""
+    failed: OperationView | None
+    """The last step, if it has failed and that still matters."""
+    unrescuable: Sequence[PlannedGuestView]
+    """The guests that a rescue could not take."""
+    orders: Sequence[RecommendedOrderView]
+    """The `guests` of the request for the step `guests`."""
+    returning: Sequence[int]
+    """The `guests` of the request for the step `return`."""
+    guests: Sequence[GuestTaskView]
+    """The guests that are not back."""
+    failback: ReturnView
+    """The plan of a return. It is empty unless the node is online."""
+    has_unfinished_steps: bool
+
+
+async def _check(parts: Parts, host_id: HostId, request: NextStepRequest) -> NextStepView:
+    """Ask the cluster for what the decision needs, and return the next step."""
+    facts = recovery_facts(parts, parts.fleet.host(host_id))
+    failback: ReturnView = {"guests": [], "volumes": []}
+    unrescuable = []
+    if not next_step(facts, request).is_begun:
+        await parts.monitoring.node_watch.check_everything()
+        facts = recovery_facts(parts, parts.fleet.host(host_id))
+    found = next_step(facts, request)
+    if found.step is RecoveryStep.RESCUE:
+        plan = await parts.recovery.rescues.plan(host_id, RescueRequest())
+        facts = evolve(facts, needs_rescue=needs_rescue(plan))
+        unrescuable = [
+            guest for guest in rescue_view(plan)["guests"] if guest["verdict"] is Verdict.CANNOT_COME
+        ]
+    elif facts.presence is Presence.ONLINE and not found.is_begun:
+        await parts.recovery.task_list.refresh(host_id, adds=True)
+        host = parts.fleet.host(host_id)
+        failback = await plan_failback(parts, host, tuple(facts.rescued))
+        stuck = [guest["vmid"] for guest in failback["guests"] if not guest["can_return"]]
+        facts = evolve(recovery_facts(parts, host), cannot_return=stuck)
+    found = next_step(facts, request)
+    last = facts.last_operation
+    return {
+        "step": found.step,
+        "message": found.message,
+        "presence": facts.presence,
+        "running": operation_view(last) if last is not None and last.active else None,
+        "failed": operation_view(failed) if (failed := failed_step(facts)) else None,
+        "unrescuable": unrescuable,
+        "orders": [_order_view(order) for order in found.orders],
+        "returning": found.returning,
+        "guests": [task_view(task, facts.name, facts.with_old_volumes) for task in facts.open_tasks],
+        "failback": failback,
+        "has_unfinished_steps": facts.has_unfinished_steps,
+    }
+
+
+def _order_view(order: GuestOrder) -> RecommendedOrderView:
+    return {
+        "vmid": order.vmid,
+        "action": order.action,
+        "backup": order.backup,
+        "start": order.start,
+        "without": order.without,
+    }
+
+
+def add_routes(api: Blueprint, parts: Parts) -> None:
+    @api.post("/hosts/<id:host_id>/recovery/check")
+    @endpoint
+    async def check_next_step(host_id: HostId, body: NextStepRequest) -> NextStepView:
+        """Look at the cluster, and name the next step of a dead node's recovery. Starts nothing."""
+        return await _check(parts, host_id, body)
