@@ -10,11 +10,12 @@ from contextlib import AbstractContextManager, contextmanager
 from difflib import get_close_matches
 from functools import cached_property
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, TypeVar, overload
 from urllib.parse import quote, urlencode
 
 import click
 
+from provd.cli import views
 from provd.cli.errors import Blocked, Failed, Missing, NotAccepted, Unanswered, Unreachable, WrongUse
 from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import capitalized
@@ -26,6 +27,8 @@ if TYPE_CHECKING:
     from provd.system.command_http import Response, Server
 
 Json = dict[str, Any]
+"""The body of a request, or a file. Responses have the types in `views`."""
+View = TypeVar("View")
 
 STREAM_SECONDS = 30.0
 """The default read timeout of a stream. provd sends a heartbeat every 10 seconds."""
@@ -168,16 +171,32 @@ class Client:
 
     # --- requests ---
 
-    def get(self, path: str, /, **query: object) -> Any:
+    @overload
+    def get(self, path: str, /, *, returns: type[View], **query: object) -> View: ...
+    @overload
+    def get(self, path: str, /, **query: object) -> object: ...
+    def get(self, path: str, /, **query: Any) -> object:
         return self.request("GET", path, **query)
 
-    def post(self, path: str, body: object = None, **query: object) -> Any:
+    @overload
+    def post(self, path: str, body: object = None, *, returns: type[View], **query: object) -> View: ...
+    @overload
+    def post(self, path: str, body: object = None, **query: object) -> object: ...
+    def post(self, path: str, body: object = None, **query: Any) -> object:
         return self.request("POST", path, body, **query)
 
-    def request(self, method: str, path: str, body: object = None, /, **query: object) -> Any:
+    @overload
+    def request(
+        self, method: str, path: str, body: object = None, /, *, returns: type[View], **query: object
+    ) -> View: ...
+    @overload
+    def request(self, method: str, path: str, body: object = None, /, **query: object) -> object: ...
+    def request(
+        self, method: str, path: str, body: object = None, /, *, returns: object = None, **query: object
+    ) -> object:
         """Send a request with a JSON body, and return the JSON of the response, or None if it is empty.
 
-        Raises `Failed`, `WrongUse`, `Blocked` or `Unreachable`.
+        `returns` names its type in `views`. Raises `Failed`, `WrongUse`, `Blocked` or `Unreachable`.
         """
         sent = None if body is None else json.dumps(body, ensure_ascii=False).encode()
         headers = {} if body is None else {"Content-Type": "application/json"}
@@ -185,11 +204,11 @@ class Client:
             content = response.read()
         return json.loads(content) if content else None
 
-    def append(self, path: str, offset: int, data: bytes) -> Json:
+    def append(self, path: str, offset: int, data: bytes, *, returns: type[View]) -> View:
         """Send the chunk of an upload that begins at `offset`, and return the new state of the upload."""
         headers = {"Content-Type": "application/offset+octet-stream", "Upload-Offset": str(offset)}
         with self._send("PATCH", path, body=data, headers=headers) as response:
-            upload: Json = json.loads(response.read())
+            upload: View = json.loads(response.read())
         return upload
 
     def stream(
@@ -216,17 +235,17 @@ class Client:
 
     # --- hosts ---
 
-    def hosts(self) -> list[Json]:
+    def hosts(self) -> list[views.HostView]:
         """Return all registered hosts, from all pages of the list."""
-        hosts: list[Json] = []
+        hosts: list[views.HostView] = []
         path: str | None = "/api/hosts?limit=1000"
         while path:
-            page = self.get(path)
+            page = self.get(path, returns=views.HostList)
             hosts += page["hosts"]
             path = page["next"]
         return hosts
 
-    def host(self, name: str) -> Json:
+    def host(self, name: str) -> views.HostView:
         """Return the host with this name, MAC address or ID. Raises `Failed`, and suggests a similar name."""
         hosts = self.hosts()
         for host in hosts:

@@ -1,11 +1,13 @@
 """The confirmations that `--yes` does not give: asks for them at a terminal, or names their options."""
 
 from collections.abc import Iterable
-from typing import NamedTuple
+from typing import NamedTuple, cast
 
 import click
 
+from provd.cli import views
 from provd.cli.client import Json
+from provd.cli.confirmation import DryRun
 
 
 class Consent(NamedTuple):
@@ -39,17 +41,18 @@ lower_votes_option = click.option(
 )
 
 
-def open_consents(report: Json, body: Json) -> list[Consent]:
+def open_consents(report: DryRun, body: Json) -> list[Consent]:
     """Return the confirmations about a dead node that a dry run needs, and that its request lacks."""
     return [consent for consent in CONSENTS if report.get(consent.need) and not body.get(consent.field)]
 
 
-def _unaccepted(report: Json, body: Json) -> list[str]:
+def _unaccepted(report: DryRun, body: Json) -> list[str]:
     """Return the untested parts that a dry run needs, and that its request does not accept."""
-    return [part for part in report.get("untested", ()) if part not in body.get("accept_untested", ())]
+    untested = cast("views.ReplacementView", report).get("untested", ())
+    return [part for part in untested if part not in body.get("accept_untested", ())]
 
 
-def missing_options(report: Json, body: Json) -> list[str]:
+def missing_options(report: DryRun, body: Json) -> list[str]:
     """Return the options for all confirmations that a dry run needs, and that its request lacks."""
     options = [f"--{consent.field.replace('_', '-')}" for consent in open_consents(report, body)]
     return options + [f"--accept-untested {part}" for part in _unaccepted(report, body)]
@@ -61,7 +64,7 @@ def to_go_on(options: Iterable[str]) -> str:
     return f"\nTo go on, add: {named}" if named else ""
 
 
-def ask_consents(report: Json, body: Json) -> Json:
+def ask_consents(report: DryRun, body: Json) -> Json:
     """Ask for the confirmations that block a dry run, and return the request fields of those given."""
     blockers = [check for check in report["checks"] if check["result"] == "blocked"]
     messages = {check["name"]: check["message"] for check in blockers}

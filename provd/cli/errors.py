@@ -5,6 +5,8 @@ from typing import Any
 
 import click
 
+from provd.cli import views
+
 EXIT_CHANGES = 5
 """A dry run found changes."""
 EXIT_INTERRUPTED = 130
@@ -48,12 +50,14 @@ class Blocked(click.ClickException):
 
     exit_code = 3
 
-    def __init__(self, message: str, checks: Sequence[Mapping[str, Any]] = ()) -> None:
+    def __init__(self, message: str, checks: Sequence[views.CheckView] = ()) -> None:
         super().__init__(message)
         self.checks = checks
 
 
-def raise_if_blocked(reports: Sequence[Mapping[str, Any]]) -> None:
+def raise_if_blocked(
+    reports: Sequence[views.MemberCheckView | views.MoveCheckView | views.PreflightView],
+) -> None:
     """Raise `Blocked` if any of the preflight reports is blocked.
 
     The error has all checks of the first blocked host, and the additional blockers of the others.

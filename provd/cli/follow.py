@@ -2,13 +2,14 @@
 
 import json
 import time
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from datetime import datetime
 from itertools import chain
 
 import click
 
-from provd.cli.client import Client, Json
+from provd.cli import views
+from provd.cli.client import Client, View
 from provd.cli.errors import Failed, NotAccepted, Unreachable
 from provd.cli.words import title_of
 from provd.domain.text.wording import capitalized
@@ -20,7 +21,7 @@ RECONNECT_SECONDS = 300.0
 BATCH = 1000
 
 
-def follow(client: Client, operation_id: int, after: int = 0) -> Iterator[list[Json]]:
+def follow(client: Client, operation_id: int, after: int = 0) -> Iterator[Sequence[views.ActivityView]]:
     """Yield batches of an operation's log lines after the ID `after`, and new ones until it ends.
 
     It also yields an empty list after 10 seconds without a new line. If the connection is lost, it
@@ -37,7 +38,9 @@ def follow(client: Client, operation_id: int, after: int = 0) -> Iterator[list[J
                     if not has_news:
                         yield []
                         continue
-                    active = client.get(f"/api/operations/{operation_id}")["active"]
+                    active = client.get(f"/api/operations/{operation_id}", returns=views.OperationView)[
+                        "active"
+                    ]
                     while lines := log_after(client, operation_id, after):
                         after = lines[-1]["id"]
                         yield lines
@@ -52,25 +55,23 @@ def follow(client: Client, operation_id: int, after: int = 0) -> Iterator[list[J
         clock.sleep(RETRY_SECONDS)
 
 
-def reconnecting(client: Client, path: str) -> Json:
+def reconnecting(client: Client, path: str, *, returns: type[View]) -> View:
     """Return the response to a GET request, for which it waits as `follow` does if provd is restarting."""
     start = time.monotonic()
     while True:
         try:
-            found: Json = client.get(path)
-            return found
+            return client.get(path, returns=returns)
         except Unreachable as exc:
             if isinstance(exc, NotAccepted) or time.monotonic() - start > RECONNECT_SECONDS:
                 raise
         clock.sleep(RETRY_SECONDS)
 
 
-def log_after(client: Client, operation_id: int, after: int) -> list[Json]:
+def log_after(client: Client, operation_id: int, after: int) -> Sequence[views.ActivityView]:
     """Return the next batch of an operation's log lines after the ID `after`, oldest first."""
-    found: list[Json] = client.get("/api/activity", operation_id=operation_id, after=after, limit=BATCH)[
-        "activity"
-    ]
-    return found
+    return client.get(
+        "/api/activity", operation_id=operation_id, after=after, limit=BATCH, returns=views.ActivityList
+    )["activity"]
 
 
 def _events(lines: Iterable[str], operation_id: int) -> Iterator[bool]:
@@ -86,7 +87,7 @@ def _events(lines: Iterable[str], operation_id: int) -> Iterator[bool]:
             yield event == "reset"
 
 
-def print_lines(lines: Iterable[Json], *, err: bool = False) -> None:
+def print_lines(lines: Iterable[views.ActivityView], *, err: bool = False) -> None:
     """Print log lines with their local time. Warnings and errors are coloured."""
     colours = {"warning": "yellow", "error": "red"}
     for line in lines:
@@ -102,7 +103,7 @@ def epoch_seconds(at: str) -> float:
     return datetime.fromisoformat(at).timestamp()
 
 
-def check_outcome(operation: Json) -> None:
+def check_outcome(operation: views.OperationView) -> None:
     """Raise `Failed`, with the cause, evidence and advice, unless the operation succeeded."""
     if operation["outcome"] == "done":
         return

@@ -6,14 +6,14 @@ As root, they open files as the owner of the state directory, so that provd can 
 import os
 import pwd
 import sys
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import ExitStack, contextmanager
 from functools import partial
 from io import BufferedReader
 from pathlib import Path
 from shutil import copyfileobj
 from tempfile import TemporaryDirectory
-from typing import IO, Any, cast
+from typing import IO, TypedDict, cast
 
 import attrs
 import trio
@@ -27,6 +27,7 @@ from provd.admin.settings.layers import load_file, load_settings
 from provd.admin.settings.sealing import MASK
 from provd.baremetal.images.import_progress import Progress
 from provd.baremetal.images.library import ImageLibrary
+from provd.cli import views
 from provd.cli.admin.credential_files import check_credential_files
 from provd.config.provisioning import Config, describe
 from provd.daemon import lock_state_dir
@@ -52,7 +53,12 @@ from provd.web.http.tls import fingerprint_to_compare
 LARGEST_BACKUP = 16 << 30
 SQLITE_HEADER = b"SQLite format 3\0"
 
-Json = dict[str, Any]
+
+class DoctorResult(TypedDict):
+    """What the doctor reports with and without the daemon."""
+
+    healthy: bool | None
+    checks: Sequence[views.CheckView]
 
 
 def owner_of(directory: Path) -> pwd.struct_passwd | None:
@@ -122,7 +128,7 @@ def check_config(file: Path | None) -> tuple[str, list[Check]]:
     return f"{describe(config)}\n{names}", [check for check in checks if check.result is not Result.OK]
 
 
-def examine_network(file: Path | None, listening: float | None) -> Json:
+def examine_network(file: Path | None, listening: float | None) -> DoctorResult:
     """Run the doctor's checks without the daemon, and return the result as the API would.
 
     `listening` is how many seconds to wait for replies. With None, no packets are sent.
@@ -161,14 +167,14 @@ def fault_report(
     )
 
 
-def list_routers(file: Path | None) -> list[Json]:
+def list_routers(file: Path | None) -> Sequence[Mapping[str, str]]:
     """Return the PXE boot settings to enter in each known kind of router, without the daemon."""
     return [attrs.asdict(snippet) for snippet in router_snippets(load_settings(file, os.environ))]
 
 
 def import_image(
     file: Path | None, iso: Path, sha256: str | None, name: str | None, make_default: bool, progress: Progress
-) -> Json:
+) -> views.ImageView:
     """Import an installer ISO while the daemon is stopped, and return the image as the API would."""
     config = load_settings(file, os.environ)
     with open_state(config) as store:
@@ -184,10 +190,10 @@ def import_image(
             make_default=make_default,
             progress=progress,
         )
-        return dict(image_view(trio.run(work)))
+        return image_view(trio.run(work))
 
 
-def create_sign_in_link(file: Path | None, user: str, role: Role) -> Json:
+def create_sign_in_link(file: Path | None, user: str, role: Role) -> views.LinkView:
     """Create a sign-in link while the daemon is stopped.
 
     Returns its URL and the certificate's fingerprint.

@@ -2,7 +2,8 @@
 
 import click
 
-from provd.cli.client import Client, Json
+from provd.cli import views
+from provd.cli.client import Client
 from provd.cli.errors import EXIT_INTERRUPTED, Failed
 from provd.cli.follow import check_outcome, follow, log_after, print_lines
 from provd.cli.output import (
@@ -31,23 +32,24 @@ def operation() -> None:
     """
 
 
-def find(client: Client, wanted: str) -> Json:
+def find(client: Client, wanted: str) -> views.OperationView:
     """Return the operation with this number, or the latest one of the host with this name.
 
     The host may have been removed. Raises `Failed` if there is no such operation.
     """
     if wanted.isdigit():
-        by_number: Json = client.get(f"/api/operations/{wanted}")
-        return by_number
+        return client.get(f"/api/operations/{wanted}", returns=views.OperationView)
     try:
         host = client.host(wanted)
     except Failed:
-        recent: list[Json] = client.get("/api/operations", limit=1000)["operations"]
+        recent = client.get("/api/operations", limit=1000, returns=views.OperationList)["operations"]
         for operation in recent:
             if operation["host_id"] is None and operation["hostname"].lower() == wanted.lower():
                 return operation
         raise
-    latest: list[Json] = client.get("/api/operations", host_id=host["id"], limit=1)["operations"]
+    latest = client.get("/api/operations", host_id=host["id"], limit=1, returns=views.OperationList)[
+        "operations"
+    ]
     if not latest:
         raise Failed(f"{host['hostname']} has no operations")
     return latest[0]
@@ -59,7 +61,7 @@ def find(client: Client, wanted: str) -> Json:
 @click.pass_obj
 def list_operations(client: Client, everything: bool, output: str) -> None:
     """List running and paused operations."""
-    operations = client.get("/api/operations", limit=1000)["operations"]
+    operations = client.get("/api/operations", limit=1000, returns=views.OperationList)["operations"]
     operations = [operation for operation in operations if everything or operation["active"]]
     if output == "json":
         print_json(operations)
@@ -78,7 +80,7 @@ def list_operations(client: Client, everything: bool, output: str) -> None:
     print_table(("id", "kind", "host", "started", "by", "state"), rows, none="No operation is running")
 
 
-def state_of(operation: Json) -> str:
+def state_of(operation: views.OperationView) -> str:
     """Return an operation's state as text: paused with the reason, its outcome, or `running`."""
     return f"paused: {operation['paused']}" if operation["paused"] else operation["outcome"] or "running"
 
@@ -104,14 +106,14 @@ def show(client: Client, operation: str, output: str) -> None:
             "what to do": " ".join(found["advice"]),
         }
     )
-    progress = client.get(f"/api/operations/{found['id']}/progress")
+    progress = client.get(f"/api/operations/{found['id']}/progress", returns=views.ProgressView)
     for step in progress["steps"]:
         click.echo(f"  {step['place']:<8} {step['title']}")
     for guest in progress.get("guests", ()):  # An older daemon sends none.
         click.echo(f"    {guest_progress(guest)}")
     print_update_result(client, found)
     if found["kind"] == "selftest":
-        print_result(client.get(f"/api/selftests/{found['id']}"))
+        print_result(client.get(f"/api/selftests/{found['id']}", returns=views.SelftestView))
 
 
 @operation.command()
@@ -135,7 +137,7 @@ def log(client: Client, operation: str, follows: bool) -> None:
             print_lines(lines)
     except KeyboardInterrupt:
         raise click.exceptions.Exit(EXIT_INTERRUPTED) from None
-    check_outcome(client.get(f"/api/operations/{number}"))
+    check_outcome(client.get(f"/api/operations/{number}", returns=views.OperationView))
 
 
 @operation.command()
@@ -151,11 +153,11 @@ def cancel(client: Client, operations: tuple[str, ...], yes: bool, output: str) 
 
 def cancel_operation(client: Client, number: int, yes: bool, output: str) -> None:
     """Cancel an operation and print the result. If it is active, first show what is undone, and ask."""
-    if client.get(f"/api/operations/{number}")["outcome"] is None:
-        for sentence in client.get(f"/api/operations/{number}/progress")["undo"]:
+    if client.get(f"/api/operations/{number}", returns=views.OperationView)["outcome"] is None:
+        for sentence in client.get(f"/api/operations/{number}/progress", returns=views.ProgressView)["undo"]:
             click.echo(f"- {sentence}", err=True)
         confirm(f"Cancel operation {number}?", yes)
-    cancelled = client.post(f"/api/operations/{number}/cancel")
+    cancelled = client.post(f"/api/operations/{number}/cancel", returns=views.OperationView)
     if output == "json":
         print_json(cancelled)
     else:
@@ -183,7 +185,7 @@ def resume(
             print_dry_run(f"The state of {title_of(found)} is {state_of(found)}. {risk}", output)
             continue
         confirm(f"Continue {title_of(found)}? {risk}", yes)
-        resumed.append(client.post(f"/api/operations/{found['id']}/resume"))
+        resumed.append(client.post(f"/api/operations/{found['id']}/resume", returns=views.OperationView))
         if not waits:
             finish(client, resumed.pop(), False, output)
     for started in resumed:  # One may wait for another, so all run before the first is followed.
@@ -200,7 +202,7 @@ def password(client: Client, operation: str) -> None:
     client.post(f"/api/operations/{found['id']}/cluster-password", {"cluster_password": entered})
 
 
-def idle_host(client: Client, name: str) -> Json:
+def idle_host(client: Client, name: str) -> views.HostView:
     """Return a host for a dry run. Raises `Failed` if an operation runs on it, as a real start would."""
     host = client.host(name)
     if host["operation_id"] is not None:
@@ -209,7 +211,7 @@ def idle_host(client: Client, name: str) -> Json:
     return host
 
 
-def finish(client: Client, started: Json, waits: bool, output: str) -> None:
+def finish(client: Client, started: views.OperationView, waits: bool, output: str) -> None:
     """Report that an operation has started, or with `waits` follow it to its end and print the result.
 
     With `waits`, it raises `Failed` unless the operation succeeds.

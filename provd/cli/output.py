@@ -12,6 +12,7 @@ from typing import IO, Any, TypeVar
 import click
 from click.shell_completion import CompletionItem
 
+from provd.cli import views
 from provd.cli.client import Client
 from provd.cli.errors import WrongUse
 from provd.domain.text.labels import check_words
@@ -210,7 +211,7 @@ def minute(at: str | None) -> str:
 # --- checks ---------------------------------------------------------------------------------------
 
 
-def print_checks(checks: Iterable[Mapping[str, Any]], conclusion: str = "", *, err: bool = False) -> None:
+def print_checks(checks: Iterable[views.CheckView], conclusion: str = "", *, err: bool = False) -> None:
     """Print check results, such as those of preflight or doctor, and then `conclusion` if there is one."""
     width = min(shutil.get_terminal_size().columns, WIDEST)
     for line in check_lines(list(checks), width):
@@ -219,7 +220,7 @@ def print_checks(checks: Iterable[Mapping[str, Any]], conclusion: str = "", *, e
         click.echo(wrapped_text(conclusion, width, ""), err=err)
 
 
-def check_lines(checks: Sequence[Mapping[str, Any]], width: int) -> Iterator[str]:
+def check_lines(checks: Sequence[views.CheckView], width: int) -> Iterator[str]:
     """Yield the output lines of checks: symbol, name and message, then evidence and advice below."""
     name = max((len(check_words(check["name"])) for check in checks), default=0)
     indent = " " * (name + 4)

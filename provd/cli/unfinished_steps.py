@@ -4,6 +4,7 @@ from urllib.parse import quote
 
 import click
 
+from provd.cli import views
 from provd.cli.client import Client
 from provd.cli.errors import Failed, WrongUse
 from provd.cli.operations import finish, idle_host
@@ -28,13 +29,13 @@ def leftovers(client: Client, host: str, dismiss: str | None, output: str) -> No
     path = f"/api/hosts/{found['id']}/leftovers"
     if dismiss is not None:
         client.request("DELETE", f"{path}/{quote(dismiss, safe='')}")
-    unfinished = client.get(path)
+    unfinished = client.get(path, returns=views.LeftoverList)
     if output == "json":
         print_json(unfinished)
         return
     rows = [(step["step"], step["message"]) for step in unfinished["leftovers"]]
     none = unfinished["cannot_repair"] if found["operation_id"] else "No step is unfinished."
-    print_table(("step", "what is unfinished"), rows, none=none)
+    print_table(("step", "what is unfinished"), rows, none=none or "")
     if rows and unfinished.get("in_maintenance"):
         click.echo(
             f"It is in maintenance. To end it: provd host maintenance {found['hostname']} off", err=True
@@ -60,12 +61,12 @@ def repair(
     if mark_ready and dry_run:
         raise WrongUse("--mark-ready starts no operation, so use it without --dry-run")
     if mark_ready:
-        ready = client.post(f"{path}/ready", {})
+        ready = client.post(f"{path}/ready", {}, returns=views.HostView)
         if output == "json":
             print_json(ready)
         click.echo(f"{found['hostname']} is marked as ready", err=True)
     elif dry_run:
-        unfinished = client.get(f"{path}/leftovers")
+        unfinished = client.get(f"{path}/leftovers", returns=views.LeftoverList)
         if unfinished["cannot_repair"]:
             raise Failed(unfinished["cannot_repair"])
         steps = [f"- {step['message']}" for step in unfinished["leftovers"]]
@@ -73,4 +74,4 @@ def repair(
             steps.append("- Its rebuild has failed. provd verifies its old system, and marks it as ready.")
         print_dry_run("\n".join(["This resolves:", *steps]), output)
     else:
-        finish(client, client.post(f"{path}/repair", {}), waits, output)
+        finish(client, client.post(f"{path}/repair", {}, returns=views.OperationView), waits, output)

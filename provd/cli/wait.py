@@ -11,7 +11,8 @@ from rich.spinner import Spinner
 from rich.table import Table
 from rich.text import Text
 
-from provd.cli.client import Client, Json
+from provd.cli import views
+from provd.cli.client import Client
 from provd.cli.errors import EXIT_INTERRUPTED, Failed, Unreachable
 from provd.cli.follow import epoch_seconds, follow, print_lines
 from provd.cli.words import guest_progress, title_of
@@ -28,17 +29,17 @@ class Steps:
     Rich redraws it several times a second.
     """
 
-    def __init__(self, client: Client, operation: Json) -> None:
+    def __init__(self, client: Client, operation: views.OperationView) -> None:
         self._client = client
         self._spinner = Spinner("dots", style="cyan")
         self.operation = operation
-        self.steps: list[Json] = []
-        self.guests: list[Json] = []
+        self.steps: Sequence[views.StepView] = []
+        self.guests: Sequence[views.GuestProgressView] = []
         self.notes: list[str] = []
         self.warning = ""
         """The last warning in the log."""
 
-    def update(self, operation_id: int, lines: Sequence[Json] = ()) -> None:
+    def update(self, operation_id: int, lines: Sequence[views.ActivityView] = ()) -> None:
         """Fetch the operation's current state, steps, guests and notes from the API.
 
         `lines` are the new ones of its log.
@@ -46,8 +47,8 @@ class Steps:
         self.warning = next(
             (line["message"] for line in lines[::-1] if line["level"] == "warning"), self.warning
         )
-        self.operation = self._client.get(f"/api/operations/{operation_id}")
-        progress = self._client.get(f"/api/operations/{operation_id}/progress")
+        self.operation = self._client.get(f"/api/operations/{operation_id}", returns=views.OperationView)
+        progress = self._client.get(f"/api/operations/{operation_id}/progress", returns=views.ProgressView)
         self.steps = progress["steps"]
         self.guests = progress.get("guests", [])  # An older daemon sends none.
         self.notes = []
@@ -78,11 +79,11 @@ class Steps:
         return Group(grid, *guests, *(Text(note, "yellow") for note in self.notes))
 
 
-def notes(client: Client, operation: Json) -> list[str]:
+def notes(client: Client, operation: views.OperationView) -> list[str]:
     """Return lines that say what an active operation waits for, and what the user can do about it."""
     if not operation["active"] or operation["host_id"] is None:
         return []
-    host = client.get(f"/api/hosts/{operation['host_id']}")
+    host = client.get(f"/api/hosts/{operation['host_id']}", returns=views.HostView)
     match host["attention"]:
         case "machine":
             return ["Confirm that this is your machine: provd machine list"]
@@ -95,12 +96,12 @@ def notes(client: Client, operation: Json) -> list[str]:
         case "paused":
             return [f"Paused: {operation['paused']}. To continue: provd operation resume {operation['id']}"]
         case "late":
-            late = client.get(f"/api/hosts/{host['id']}/lateness")
+            late = client.get(f"/api/hosts/{host['id']}/lateness", returns=views.DelayView)
             return ["This takes longer than usual.", *(reason["message"] for reason in late["reasons"])]
     return [f"Waiting for {host['expected']}"] if host["expected"] else []
 
 
-def wait(client: Client, operation: Json) -> Json:
+def wait(client: Client, operation: views.OperationView) -> views.OperationView:
     """Show an operation's progress until it ends, and return its final state.
 
     Without a terminal, its log is shown instead of the steps. Ctrl-C ends the command, but not the operation.
@@ -119,8 +120,7 @@ def wait(client: Client, operation: Json) -> Json:
         else:
             for lines in follow(client, number):
                 print_lines(lines, err=True)
-        finished: Json = client.get(f"/api/operations/{number}")
-        return finished
+        return client.get(f"/api/operations/{number}", returns=views.OperationView)
     except KeyboardInterrupt:
         click.echo(
             f"\n{title} continues. To follow it: provd operation log -f {number}\n"

@@ -1,13 +1,24 @@
 """Formats states, kinds and health for people. JSON output keeps the names of the API."""
 
+from collections.abc import Iterable
+from typing import TypedDict
+
 import click
 
-from provd.cli.client import Json
+from provd.cli import views
 from provd.cli.output import age
 from provd.domain.text import wording
 from provd.domain.text.labels import state_words
 
 STATE_COLOURS = {"ready": "green", "failed": "red", "registered": None}
+
+
+class NamedGuest(TypedDict):
+    """What each view of a guest has."""
+
+    vmid: int
+    name: str
+    label: str
 
 
 def named_state(state: str) -> str:
@@ -20,7 +31,7 @@ def styled_state(state: str) -> str:
     return click.style(named_state(state), fg=STATE_COLOURS.get(state, "cyan"))
 
 
-def styled_health(node: Json | None) -> str:
+def styled_health(node: views.NodeHealthView | None) -> str:
     """Return a node's health as coloured text, like `offline for 5 min`.
 
     It is empty for a host that is no node.
@@ -37,7 +48,7 @@ def styled_health(node: Json | None) -> str:
     return click.style(f"{state_words(node['status'])}{lasts}", fg=colour)
 
 
-def attention_word(host: Json) -> str:
+def attention_word(host: views.HostView) -> str:
     """Return in a word or two why a host needs attention, or an empty text if it needs none."""
     node = host.get("health")
     if host["attention"] == "leftovers":
@@ -45,29 +56,29 @@ def attention_word(host: Json) -> str:
     return str(host["attention"] or (node["status"] if node and node["needs_attention"] else ""))
 
 
-def kind_of(operation: Json) -> str:
+def kind_of(operation: views.BuildView | views.OperationView | views.RenewalView) -> str:
     """Return the kind of an operation as people read it, such as `rebuild`."""
     from provd.domain.operations import kind_words  # Most commands start faster without it.
 
-    return str(operation.get("noun") or kind_words(operation["kind"]))
+    return str(operation.get("noun") or kind_words(operation.get("kind", "rebuild")))
 
 
-def title_of(operation: Json) -> str:
+def title_of(operation: views.OperationView) -> str:
     """Return an operation's title, like `rebuild 17 of pve1`."""
     return f"{kind_of(operation)} {operation['id']} of {operation['hostname']}"
 
 
-def guest_label(guest: Json) -> str:
+def guest_label(guest: NamedGuest) -> str:
     """Return a guest as Proxmox VE names it, like `VM 100 (web)`. An older daemon does not send its kind."""
     return str(guest.get("label") or wording.guest_label("", guest["vmid"], guest["name"]))
 
 
-def guests_of(report: Json, key: str) -> list[str]:
-    """Return the labels of the guests in one list of a report."""
-    return [report.get("labels", {}).get(guest, guest) for guest in report.get(key, ())]
+def guest_labels(report: views.PreflightView | views.RemovalView, guests: Iterable[str]) -> list[str]:
+    """Return the labels of these guests of a report."""
+    return [report.get("labels", {}).get(guest, guest) for guest in guests]
 
 
-def guest_progress(guest: Json) -> str:
+def guest_progress(guest: views.GuestProgressView) -> str:
     """Return one line about a guest in an operation, like `VM 100 (web) → pve1: restoring (40%)`."""
     target = f" → {guest['node']}" if guest["node"] else ""
     detail = f" ({guest['detail']})" if guest["detail"] else ""

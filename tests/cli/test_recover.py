@@ -41,7 +41,7 @@ def test_a_guest_is_tried_once_and_only_a_cancellation_stops_the_return(monkeypa
     offer = answer("guests", guests=[TASK], orders=[{"vmid": 100, "without": []}])
     post = Mock(side_effect=[offer, {"id": 7}, answer("return"), answer("none")])
     with pytest.raises(Failed) if outcome == "cancelled" else nullcontext():
-        recovery(Mock(post=post, get=lambda _: {"outcome": outcome})).run()
+        recovery(Mock(post=post, get=lambda *_, **__: {"outcome": outcome})).run()
     assert returns.called == (outcome == "failed")
     assert post.call_args.args[1].get("skip_guests") == ([100] if outcome == "failed" else None)
 
@@ -62,7 +62,7 @@ def test_an_older_daemon_leads_to_the_commands_that_it_has():
 def test_a_script_learns_of_a_failed_step_unless_it_tries_again(monkeypatch):
     monkeypatch.setattr(Recovery, "_conclude", concludes := Mock())
     failed = {"id": 7, "kind": "guests", "hostname": "pve1", "outcome": "failed", "cause": "a damaged backup"}
-    client = Mock(post=lambda *_: answer("none", failed=failed | {"evidence": [], "advice": []}))
+    client = Mock(post=lambda *_, **__: answer("none", failed=failed | {"evidence": [], "advice": []}))
     with pytest.raises(Failed, match="a damaged backup"):
         recovery(client).run()
     recovery(client, waits=True).run()
@@ -90,7 +90,7 @@ def test_a_confirmation_ends_when_the_node_was_online_meanwhile(monkeypatch, out
     )
     monkeypatch.setattr(replace, "show_replacement", shown := Mock())
     monkeypatch.setattr(replace, "start_replacement", starts)
-    run = recovery(Mock(get=lambda _: {"off_at": None}))
+    run = recovery(Mock(get=lambda *_, **__: {"off_at": None}))
     run.consents["old_system_is_off"] = True
     run._was_back()
     if outages == "AAB":

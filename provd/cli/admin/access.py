@@ -4,6 +4,7 @@ import re
 
 import click
 
+from provd.cli import views
 from provd.cli.client import Client
 from provd.cli.errors import Failed
 from provd.cli.output import age, minute, output_option, print_json, print_table
@@ -24,7 +25,7 @@ def sign_in(client: Client, user: str | None, role: str) -> None:
 
         link = create_sign_in_link(client.config_file, user or "", Role(role))
     else:
-        link = client.post("/api/sign-in-links", {"user": user, "role": role})
+        link = client.post("/api/sign-in-links", {"user": user, "role": role}, returns=views.LinkView)
     click.echo(link["url"])
     click.echo("The link works once, within 15 minutes.", err=True)
     if link["fingerprint"]:
@@ -32,7 +33,9 @@ def sign_in(client: Client, user: str | None, role: str) -> None:
             f"The browser warns about provd's certificate. Compare its SHA-256:\n{link['fingerprint']}",
             err=True,
         )
-    for problem in () if client.is_offline else client.get("/api/status")["problems"]:
+    for problem in (
+        () if client.is_offline else client.get("/api/status", returns=views.StatusView)["problems"]
+    ):
         if problem["name"] == "Public URL":
             click.echo(f"Warning: the link may not work. {problem['message']} {problem['advice']}", err=True)
 
@@ -47,7 +50,7 @@ def session() -> None:
 @click.pass_obj
 def list_sessions(client: Client, output: str) -> None:
     """List all sessions."""
-    sessions = client.get("/api/sessions")["sessions"]
+    sessions = client.get("/api/sessions", returns=views.SessionList)["sessions"]
     if output == "json":
         print_json(sessions)
         return
@@ -102,7 +105,11 @@ def parse_hours(_context: click.Context, _option: click.Parameter, text: str | N
 @click.pass_obj
 def create_token(client: Client, name: str, role: str, hours: int | None) -> None:
     """Create a token and print it. provd stores only a hash of it."""
-    click.echo(client.post("/api/tokens", {"name": name, "role": role, "hours": hours})["token"])
+    click.echo(
+        client.post("/api/tokens", {"name": name, "role": role, "hours": hours}, returns=views.NewTokenView)[
+            "token"
+        ]
+    )
 
 
 @token.command("list")
@@ -110,7 +117,7 @@ def create_token(client: Client, name: str, role: str, hours: int | None) -> Non
 @click.pass_obj
 def list_tokens(client: Client, output: str) -> None:
     """List all tokens."""
-    tokens = client.get("/api/tokens")["tokens"]
+    tokens = client.get("/api/tokens", returns=views.TokenList)["tokens"]
     if output == "json":
         print_json(tokens)
         return
@@ -135,7 +142,7 @@ def list_tokens(client: Client, output: str) -> None:
 @click.pass_obj
 def revoke_token(client: Client, name: str) -> None:
     """Revoke a token from its next request on."""
-    tokens = client.get("/api/tokens")["tokens"]
+    tokens = client.get("/api/tokens", returns=views.TokenList)["tokens"]
     wanted = next((token for token in tokens if token["name"] == name and token["state"] == "valid"), None)
     if wanted is None:
         raise Failed(f"There is no valid token {name}. See `provd token list`")

@@ -4,6 +4,7 @@ from urllib.parse import quote
 
 import click
 
+from provd.cli import views
 from provd.cli.admin.access import ROLE
 from provd.cli.client import Client
 from provd.cli.output import output_option, print_json, print_table
@@ -31,7 +32,7 @@ name_argument = click.argument("name", metavar="USER@REALM", callback=check_name
 @click.pass_obj
 def list_accounts(client: Client, output: str) -> None:
     """List the accounts with their roles."""
-    accounts = client.get("/api/accounts")["accounts"]
+    accounts = client.get("/api/accounts", returns=views.AccountList)["accounts"]
     if output == "json":
         print_json(accounts)
         return

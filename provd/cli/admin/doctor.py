@@ -6,6 +6,7 @@ from pathlib import Path
 
 import click
 
+from provd.cli import views
 from provd.cli.client import Client
 from provd.cli.errors import Blocked, Failed, Unreachable, WrongUse
 from provd.cli.output import confirm, output_option, print_checks, print_json, yes_option
@@ -47,7 +48,7 @@ def doctor(client: Client, router: str | None, no_probe: bool, listen: float, ou
 
         found = examine_network(client.config_file, None if no_probe else listen)
     else:
-        found = client.request("GET" if no_probe else "POST", "/api/doctor")
+        found = client.request("GET" if no_probe else "POST", "/api/doctor", returns=views.DoctorView)
     if output == "json":
         print_json(findings(found))
     elif found["checks"]:
@@ -68,7 +69,7 @@ def router_settings(client: Client, name: str) -> str:
 
         routers = list_routers(client.config_file)
     else:
-        routers = client.get("/api/doctor/routers")["routers"]
+        routers = client.get("/api/doctor/routers", returns=views.RouterList)["routers"]
     known = {router["key"]: router for router in routers}
     if name not in known:
         names = ", ".join(known) or "none, because provd's address on the LAN is unknown (pxe.interface)"

@@ -11,6 +11,7 @@ from urllib.parse import urlsplit
 
 import click
 
+from provd.cli import views
 from provd.cli.client import Client, Json, login_file
 from provd.cli.errors import Failed, Unreachable, WrongUse
 from provd.cli.output import confirm, yes_option
@@ -98,11 +99,15 @@ def ask_for_token(client: Client, url: str) -> str:
 
     Returns the token.
     """
-    wanted: Json = client.post("/api/logins", {"name": f"{getpass.getuser()}@{socket.gethostname()}"[:60]})
+    wanted = client.post(
+        "/api/logins",
+        {"name": f"{getpass.getuser()}@{socket.gethostname()}"[:60]},
+        returns=views.LoginSecretView,
+    )
     click.echo(f"Open {url}/access and allow the login with the code", err=True)
     click.echo(f"\n    {click.style(wanted['code'], bold=True)}\n", err=True)
     while True:
-        found = client.post("/api/logins/token", {"secret": wanted["secret"]})
+        found = client.post("/api/logins/token", {"secret": wanted["secret"]}, returns=views.PickUpView)
         if found["token"] is not None:
             return str(found["token"])
         clock.sleep(POLL_SECONDS)

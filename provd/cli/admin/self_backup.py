@@ -2,6 +2,7 @@
 
 import sys
 import time
+from collections.abc import Sequence
 from contextlib import redirect_stdout, suppress
 from pathlib import Path
 from typing import IO
@@ -9,6 +10,7 @@ from typing import IO
 import click
 
 from provd.admin.self_backup.key import parse_recovery_key
+from provd.cli import views
 from provd.cli.client import Client, Json
 from provd.cli.cluster.root_login import ask_login, login_options, retry_login
 from provd.cli.errors import Blocked, Failed, Unanswered, Unreachable, WrongUse
@@ -45,7 +47,7 @@ def recovery() -> None:
 @click.pass_obj
 def status(client: Client, output: str) -> None:
     """Show where the backups are. The exit code is 3 if there is a warning."""
-    show(client.get(PATH), output)
+    show(client.get(PATH, returns=views.RecoveryView), output)
 
 
 @recovery.command()
@@ -57,17 +59,17 @@ def on(client: Client, key_file: Path, new_key: bool) -> None:
 
     KEY_FILE can be - for stdout, which is the default in Docker. Otherwise it is provd-recovery-key.txt.
     """
-    if client.get(PATH)["on"] and not new_key:
+    if client.get(PATH, returns=views.RecoveryView)["on"] and not new_key:
         raise Failed("Backups are on already. If you have lost the key, use --new-key")
     if key_file != STDOUT and key_file.exists():
         raise Failed(f"{key_file} exists. Name another file for the key")
-    key = client.post(f"{PATH}/key")
+    key = client.post(f"{PATH}/key", returns=views.RecoveryKeyView)
     command = ["recovery", "on", *["--new-key"] * new_key]
     with writing(key_file, command, is_text=True, replaces=False) as file:
         file.write(key["file"].encode())
     click.echo(f"Wrote the recovery key to {describe_file(key_file)}. Keep it outside the cluster", err=True)
     with redirect_stdout(sys.stderr if key_file == STDOUT else sys.stdout):
-        show(client.request("PUT", PATH, {"recovery_key": key["recovery_key"]}))
+        show(client.request("PUT", PATH, {"recovery_key": key["recovery_key"]}, returns=views.RecoveryView))
 
 
 @recovery.command()
@@ -79,7 +81,7 @@ def off(client: Client, yes: bool) -> None:
         "Without backups, provd and the configuration backups of all nodes die with its machine. Continue?",
         yes,
     )
-    warn(client.request("DELETE", PATH)["left"])
+    warn(client.request("DELETE", PATH, returns=views.NotRemovedView)["left"])
     click.echo("Backups are off", err=True)
 
 
@@ -87,7 +89,7 @@ def off(client: Client, yes: bool) -> None:
 @click.pass_obj
 def copy(client: Client) -> None:
     """Make a backup now."""
-    show(client.post(f"{PATH}/copies"))
+    show(client.post(f"{PATH}/copies", returns=views.RecoveryView))
 
 
 @recovery.command()
@@ -95,13 +97,13 @@ def copy(client: Client) -> None:
 @click.pass_obj
 def keep(client: Client, yes: bool) -> None:
     """Go on with an older state, and discard the newer backups."""
-    if client.get(PATH)["outdated"]:
+    if client.get(PATH, returns=views.RecoveryView)["outdated"]:
         confirm(
             "The hosts, settings and configuration backups that only the newer backups have are "
             "lost. Continue?",
             yes,
         )
-    show(client.post(f"{PATH}/keep"))
+    show(client.post(f"{PATH}/keep", returns=views.RecoveryView))
 
 
 @recovery.command()
@@ -109,7 +111,7 @@ def keep(client: Client, yes: bool) -> None:
 @click.pass_obj
 def directory(client: Client, path: str) -> None:
     """Also write backups to PATH on provd's machine, such as the mount of a NAS. "" ends that."""
-    show(client.request("PUT", f"{PATH}/directory", {"directory": path}))
+    show(client.request("PUT", f"{PATH}/directory", {"directory": path}, returns=views.RecoveryView))
 
 
 @recovery.command()
@@ -152,7 +154,7 @@ def restore(
     while file is not None and ((piece := file.read(PIECE)) or not offset):
         if not piece:
             raise WrongUse(f"{file.name} is empty")
-        offset = client.append(f"{PATH}/upload", offset, piece)["offset"]
+        offset = client.append(f"{PATH}/upload", offset, piece, returns=views.CopyUploadView)["offset"]
     restore_from_backup(client, request, login)
 
 
@@ -163,13 +165,15 @@ def restore(
 @click.pass_obj
 def others(client: Client, remove: bool, with_copies: bool, yes: bool) -> None:
     """Look for what another provd has left in the cluster."""
-    found = client.post(f"{PATH}/others")
+    found = client.post(f"{PATH}/others", returns=views.RecoveryView)
     if not print_other_instances(found):
         click.echo("Found nothing of another provd", err=True)
     elif remove:
         lost = " Its backups are deleted for good." if with_copies else ""
         confirm(f"That provd loses its access.{lost} Continue?", yes)
-        left = client.request("DELETE", f"{PATH}/others", with_copies=str(with_copies).lower())["left"]
+        left = client.request(
+            "DELETE", f"{PATH}/others", with_copies=str(with_copies).lower(), returns=views.NotRemovedView
+        )["left"]
         warn(left)
         click.echo("Removed", err=True)
 
@@ -199,9 +203,9 @@ def restore_from_backup(client: Client, request: Json, login: Json) -> None:
     On a terminal, it offers to correct the login, and asks before this provd's own state is replaced.
     """
 
-    def send() -> Json:
+    def send() -> views.RestoredView:
         """Post the restore request with the current login."""
-        return dict(client.post(f"{PATH}/restore", {**request, "login": login or None}))
+        return client.post(f"{PATH}/restore", {**request, "login": login or None}, returns=views.RestoredView)
 
     try:
         done = retry_login(login, send)
@@ -223,14 +227,14 @@ def restore_from_backup(client: Client, request: Json, login: Json) -> None:
         click.echo("provd locks the former one out next. `provd recovery status` shows when it has", err=True)
 
 
-def _status(client: Client) -> Json | None:
+def _status(client: Client) -> views.RecoveryView | None:
     """Return the status of provd's own backups, or None while the daemon is unreachable."""
     with suppress(Unreachable):
-        return dict(client.get(PATH))
+        return client.get(PATH, returns=views.RecoveryView)
     return None
 
 
-def print_other_instances(found: Json) -> bool:
+def print_other_instances(found: views.ImportView | views.RecoveryView) -> bool:
     """Print the backups and the access that another provd has left in the cluster.
 
     Returns whether there are any.
@@ -242,7 +246,7 @@ def print_other_instances(found: Json) -> bool:
     return bool(found["other_copies"] or found["other_access"])
 
 
-def show(found: Json, output: str = "table") -> None:
+def show(found: views.RecoveryView, output: str = "table") -> None:
     """Print the status of provd's own backups: where they are and how old.
 
     Exits with 3 if there is a warning.
@@ -270,7 +274,7 @@ def show(found: Json, output: str = "table") -> None:
         raise click.exceptions.Exit(Blocked.exit_code)
 
 
-def warn(sentences: list[str]) -> None:
+def warn(sentences: Sequence[str]) -> None:
     """Print each sentence as a warning to stderr."""
     for sentence in sentences:
         click.secho(f"Warning: {sentence}", fg="yellow", err=True)

@@ -10,6 +10,7 @@ from urllib.parse import quote
 import click
 
 from provd.admin.settings.keys import HEARTBEAT_URL, LISTS, NOTIFY, PUBLIC_URL, is_named
+from provd.cli import views
 from provd.cli.client import Client, Json
 from provd.cli.errors import Failed, WrongUse
 from provd.cli.output import (
@@ -36,7 +37,7 @@ def settings() -> None:
 @click.pass_obj
 def show(client: Client, prefix: str, output: str) -> None:
     """List the settings, or those whose keys begin with PREFIX."""
-    view = client.get(API)
+    view = client.get(API, returns=views.SettingsView)
     found = [setting for setting in view["settings"] if setting["key"].startswith(prefix)]
     if output == "json":
         print_json(found)
@@ -95,7 +96,7 @@ def unset(client: Client, keys: tuple[str, ...]) -> None:
         unset_settings(client.config_file, keys)
         click.echo(done, err=True)
         return
-    for setting in client.get(API)["settings"]:
+    for setting in client.get(API, returns=views.SettingsView)["settings"]:
         if setting["key"] in keys and setting["file"]:
             click.echo(f"{setting['key']} is still set by {setting['file']}", err=True)
     _change(client, dict.fromkeys(keys), done)
@@ -126,21 +127,22 @@ def confirm_network(
     client: Client, interface: str | None, subnet: str | None, public_url: str | None, yes: bool
 ) -> None:
     """Start to answer PXE boot requests. provd proposes what is not given."""
-    view = client.get(API)
+    view = client.get(API, returns=views.SettingsView)
     current = {setting["key"]: setting for setting in view["settings"]}
     if file := current["pxe.enabled"]["file"]:
         raise Failed(f"PXE boot is set by {file}. Change it there")
     interface = interface or view["proposal"].get("pxe.interface")
-    own: Json = next((address for address in view["addresses"] if address["interface"] == interface), {})
-    chosen = {"interface": interface, "subnet": subnet or own.get("subnet"), "public_url": public_url}
+    own = next((address for address in view["addresses"] if address["interface"] == interface), None)
+    own_subnet = own["subnet"] if own else None
+    chosen = {"interface": interface, "subnet": subnet or own_subnet, "public_url": public_url}
     url = current[PUBLIC_URL]
-    has_moved = view.get("public_url_outdated") and chosen["subnet"] == own.get("subnet")
+    has_moved = view.get("public_url_outdated") and chosen["subnet"] == own_subnet
     if url["source"] == "default" or has_moved:
-        chosen["public_url"] = public_url or own.get("public_url")
+        chosen["public_url"] = public_url or (own["public_url"] if own else None)
     where = f"{chosen['subnet']} on {interface}, as {chosen['public_url'] or url['value']}"
     if chosen["subnet"]:  # Otherwise provd explains what is wrong.
         confirm(f"provd will answer PXE boot requests in {where}. Continue?", yes)
-    view = client.post(f"{API}/network", chosen)
+    view = client.post(f"{API}/network", chosen, returns=views.SettingsView)
     click.echo(f"Confirmed PXE boot in {where}", err=True)
     _report_pending(view)
 
@@ -170,7 +172,9 @@ def guide(client: Client, action: str) -> None:
     `provd status` then names the steps that you have put off, but not as problems. Updates and configuration
     backups need only a connected cluster.
     """
-    step = client.request("PUT", "/api/first-steps", {"guide": GUIDE[action]})["next"]
+    step = client.request("PUT", "/api/first-steps", {"guide": GUIDE[action]}, returns=views.FirstStepsView)[
+        "next"
+    ]
     click.echo(f"Next step: {step['title']}: {step['command']}" if step else "The guide has no next step")
 
 
@@ -185,12 +189,12 @@ def export(client: Client, file: str) -> None:
 
 def _change(client: Client, changes: Json, done: str) -> None:
     """Send changed settings to the daemon, then print `done` and the settings that are not in effect yet."""
-    view = client.request("PATCH", API, {"settings": changes})
+    view = client.request("PATCH", API, {"settings": changes}, returns=views.SettingsView)
     click.echo(done, err=True)
     _report_pending(view)
 
 
-def _report_pending(view: Json) -> None:
+def _report_pending(view: views.SettingsView) -> None:
     """Print the settings that are saved but not in effect yet, and what they wait for."""
     if view["pending"]:
         click.echo(f"Waiting for {view['waiting_for']}: {', '.join(view['pending'])}", err=True)

@@ -1,8 +1,11 @@
 """`provd machine`: machines that wait for your decision."""
 
+from collections.abc import Sequence
+
 import click
 
-from provd.cli.client import Client, Json
+from provd.cli import views
+from provd.cli.client import Client
 from provd.cli.errors import Failed
 from provd.cli.output import age, can_ask, output_option, print_json, print_table, yes_option
 from provd.cli.provisioning.new_machine import discovered_machines
@@ -18,13 +21,12 @@ def machine() -> None:
     """Find new machines, and confirm that a machine is yours."""
 
 
-def waiting_machines(client: Client) -> list[Json]:
+def waiting_machines(client: Client) -> Sequence[views.MachineView]:
     """Return the machines that wait for the user to confirm or dismiss them."""
-    machines: list[Json] = client.get("/api/machines")["machines"]
-    return machines
+    return client.get("/api/machines", returns=views.MachineList)["machines"]
 
 
-def _described(pending: Json) -> str:
+def _described(pending: views.MachineView) -> str:
     """Return the lines about a waiting machine: its host, its hardware, and what a confirmation does."""
     seen = pending["machine"]
     title = f"{click.style(pending['key'], bold=True)}  {pending['hostname']} ({pending['mac']})"

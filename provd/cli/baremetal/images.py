@@ -10,7 +10,8 @@ import click
 from attrs import frozen
 
 from provd.baremetal.images.import_progress import Progress
-from provd.cli.client import Client, Json
+from provd.cli import views
+from provd.cli.client import Client
 from provd.cli.errors import EXIT_INTERRUPTED, Failed, WrongUse
 from provd.cli.output import confirm, minute, output_option, print_json, print_table, yes_option
 from provd.domain.baremetal.processors import Processor
@@ -29,7 +30,7 @@ def image() -> None:
     """Download, import and manage installer images, and tools that hosts can boot once."""
 
 
-def _installed_here(image: Json) -> str:
+def _installed_here(image: views.ImageView) -> str:
     """Return whether an installation from this image has worked here: `yes`, `wrong result` or `not yet`."""
     if image.get("proven_by"):
         return "yes"
@@ -41,7 +42,7 @@ def _installed_here(image: Json) -> str:
 @click.pass_obj
 def list_images(client: Client, output: str) -> None:
     """List images, tools and problems with them."""
-    found = client.get("/api/images")
+    found = client.get("/api/images", returns=views.ImageList)
     if output == "json":
         print_json(found)
         return
@@ -109,7 +110,7 @@ def download(
                 iso["recommended"] or "",
                 iso["processor"],
             )
-            for iso in client.get("/api/images/mirror/isos")["isos"]
+            for iso in client.get("/api/images/mirror/isos", returns=views.MirrorView)["isos"]
             if product in (None, iso["product"]) and processor in (None, iso["processor"])
         ]
         print_table(
@@ -126,10 +127,12 @@ def download(
     wanted["url" if "/" in (what or "") else "release"] = what
     if "url" in wanted and not sha256:
         raise WrongUse("A URL needs --sha256, because provd verifies every file that it downloads")
-    job = client.post("/api/images/downloads", wanted)
+    job = client.post("/api/images/downloads", wanted, returns=views.JobView)
     click.echo(f"Downloading {job['subject']}", err=True)
     job = finish_job(client, job["id"], "Downloading")
-    is_default = job["image"] and client.get(f"/api/images/{job['image']}")["is_default"]
+    is_default = (
+        job["image"] and client.get(f"/api/images/{job['image']}", returns=views.ImageView)["is_default"]
+    )
     role = " as the default" if is_default else ""
     click.echo(f"{job['tool'] or job['image']} matches its SHA-256 and is imported{role}")
 
@@ -155,13 +158,14 @@ def import_image(
             imported = offline.import_image(client.config_file, file, sha256, name, make_default, progress)
     else:
         upload = upload_file(client, file, sha256, name)
+        assert upload["job_id"] is not None  # Its last chunk has started the import.
         job = finish_job(client, upload["job_id"], "Importing")
         if tool := job["tool"]:
             click.echo(f"Imported {tool}. To boot it: provd host boot-once HOST {tool}")
             return
-        imported = client.get(f"/api/images/{job['image']}")
+        imported = client.get(f"/api/images/{job['image']}", returns=views.ImageView)
         if make_default:
-            imported = client.post(f"/api/images/{imported['name']}/default")
+            imported = client.post(f"/api/images/{imported['name']}/default", returns=views.ImageView)
     click.echo(f"Imported {imported['name']}{' as the default' if imported['is_default'] else ''}")
     if not sha256:
         click.echo(
@@ -169,35 +173,36 @@ def import_image(
         )
 
 
-def upload_file(client: Client, file: Path, sha256: str | None, name: str | None) -> Json:
+def upload_file(client: Client, file: Path, sha256: str | None, name: str | None) -> views.UploadView:
     """Upload an image file in chunks, or its rest after an interruption, and return the finished upload."""
     length = file.stat().st_size
     wanted = {"name": file.name, "size": length, "sha256": sha256, "image_name": name}
-    uploads = client.get("/api/images/uploads")["uploads"]
+    uploads = client.get("/api/images/uploads", returns=views.UploadList)["uploads"]
     upload = next(
         (earlier for earlier in uploads if not earlier["complete"] and wanted.items() <= earlier.items()),
         None,
     )
-    upload = upload or client.post("/api/images/uploads", wanted)
+    upload = upload or client.post("/api/images/uploads", wanted, returns=views.UploadView)
     with file.open("rb") as source, progress_bar("Uploading") as progress:
         while not upload["complete"]:
             source.seek(upload["offset"])
             chunk = source.read(upload["largest_chunk"])
             if not chunk:
                 raise Failed(f"{file} became shorter during the upload")
-            upload = client.append(f"/api/images/uploads/{upload['id']}", upload["offset"], chunk)
+            upload = client.append(
+                f"/api/images/uploads/{upload['id']}", upload["offset"], chunk, returns=views.UploadView
+            )
             progress.at(upload["offset"], length)
     return upload
 
 
-def finish_job(client: Client, job_id: int, title: str) -> Json:
+def finish_job(client: Client, job_id: int, title: str) -> views.JobView:
     """Show a progress bar until a download, import or verification ends, and return the job.
 
     Raises `Failed` unless it succeeds.
     """
     with progress_bar(title) as progress:
-        job: Json
-        while (job := client.get(f"/api/images/jobs/{job_id}"))["state"] == "running":
+        while (job := client.get(f"/api/images/jobs/{job_id}", returns=views.JobView))["state"] == "running":
             progress.at(job["done"], job["total"])
             clock.sleep(POLL_SECONDS)
     if job["state"] != "done":
@@ -210,7 +215,7 @@ def finish_job(client: Client, job_id: int, title: str) -> Json:
 @click.pass_obj
 def verify(client: Client, name: str) -> None:
     """Verify the checksum of an image."""
-    finish_job(client, client.post(f"/api/images/{name}/verify")["id"], "Verifying")
+    finish_job(client, client.post(f"/api/images/{name}/verify", returns=views.JobView)["id"], "Verifying")
     click.echo(f"{name} is valid")
 
 

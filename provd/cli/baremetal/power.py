@@ -2,6 +2,7 @@
 
 import click
 
+from provd.cli import views
 from provd.cli.client import Client
 from provd.cli.errors import WrongUse
 from provd.cli.output import confirm, host_argument, minute, yes_option
@@ -24,13 +25,13 @@ def power(client: Client, action: str, host: str, yes: bool) -> None:
     action, host = word_and_host(ACTIONS, action, host)
     found = client.host(host)
     if action == "status":
-        for driver in client.get(f"/api/hosts/{found['id']}/power")["drivers"]:
+        for driver in client.get(f"/api/hosts/{found['id']}/power", returns=views.PowerView)["drivers"]:
             click.echo(driver["problem"] or f"{driver['name']}: {driver['state']}")
         return
     if action in ("off", "reset"):
         verb = "Switch off" if action == "off" else "Reset"
         confirm(f"{verb} {found['hostname']} now, without shutting down its system?", yes)
-    done = client.post(f"/api/hosts/{found['id']}/power", {"action": action})
+    done = client.post(f"/api/hosts/{found['id']}/power", {"action": action}, returns=views.PowerResultView)
     click.echo(f"{found['hostname']}: {done['message']}", err=True)
 
 
@@ -77,7 +78,7 @@ def boot_once(
         "minutes": minutes,
         "switch_on": switch_on,
     }
-    done = client.request("PUT", path, body)
+    done = client.request("PUT", path, body, returns=views.BootOnceResult)
     click.echo(f"{name} boots {program} at its next PXE boot, until {minute(done['until'])}", err=True)
     if done["power"]:
         click.echo(done["power"], err=True)

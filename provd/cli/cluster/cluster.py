@@ -1,7 +1,10 @@
 """`provd cluster`: the Proxmox VE cluster that hosts join."""
 
+from collections.abc import Sequence
+
 import click
 
+from provd.cli import views
 from provd.cli.client import Client, Json, chosen_fields
 from provd.cli.cluster.subscription import subscription_field, subscription_option
 from provd.cli.confirmation import losses, print_findings, print_summary, verbose_option
@@ -79,7 +82,7 @@ def create(
         _print_erasure(checked, output)
         return
     confirm_erasure(checked, f"Create the cluster {name}?", yes)
-    started = client.post("/api/cluster/create", request)["operations"]
+    started = client.post("/api/cluster/create", request, returns=views.NewClusterView)["operations"]
     if output == "json" and not waits:
         print_json(started)
         return
@@ -89,7 +92,7 @@ def create(
 
 def _convert_standalone_node(client: Client, name: str, dry_run: bool, yes: bool, output: str) -> None:
     """Make the connected standalone node a cluster of one, after a confirmation."""
-    found = client.post("/api/cluster")
+    found = client.post("/api/cluster", returns=views.ClusterView)
     if not found.get("standalone"):
         raise click.UsageError("Missing argument 'HOSTS...': provd has no standalone node that answers.")
     node = found["members"][0]["name"]
@@ -102,7 +105,7 @@ def _convert_standalone_node(client: Client, name: str, dry_run: bool, yes: bool
         print_dry_run(f"This creates the cluster {name}.", output)
         return
     confirm(f"Create the cluster {name}?", yes)
-    created = client.post("/api/cluster/connection/convert", {"name": name})
+    created = client.post("/api/cluster/connection/convert", {"name": name}, returns=views.ImportView)
     if output == "json":
         print_json(created)
     else:
@@ -157,7 +160,7 @@ def renew(
         _print_erasure(checked, output)
         return
     confirm_erasure(checked, "Rebuild them in this order?", yes)
-    finish_rollout(client, client.post(ROLLOUT, request), waits, output)
+    finish_rollout(client, client.post(ROLLOUT, request, returns=views.RenewalStatus), waits, output)
 
 
 @cluster.command("rollout")
@@ -180,7 +183,11 @@ def renewal(client: Client, action: str, host: str | None, waits: bool, yes: boo
     At a terminal, it asks before it resumes a rebuild.
     """
     left_out = client.host(host)["id"] if host is not None else None
-    if action == "resume" and can_ask(yes) and (names := hosts_to_erase(client.get(ROLLOUT), left_out)):
+    if (
+        action == "resume"
+        and can_ask(yes)
+        and (names := hosts_to_erase(client.get(ROLLOUT, returns=views.RenewalStatus), left_out))
+    ):
         confirm(f"This erases the system disks of {', '.join(names)}. Resume the rebuild?", yes)
     if left_out is not None:
         client.request("DELETE", f"{ROLLOUT}/hosts/{left_out}")
@@ -188,25 +195,25 @@ def renewal(client: Client, action: str, host: str | None, waits: bool, yes: boo
         client.post(f"{ROLLOUT}/{action}")
     elif action == "end":
         client.request("DELETE", ROLLOUT)
-    found = client.get(ROLLOUT)
+    found = client.get(ROLLOUT, returns=views.RenewalStatus)
     if waits and found["renewal"] is not None:
         finish_rollout(client, found, waits, output)
     else:
         print_rollout(found, output)
 
 
-def check_hosts(client: Client, path: str, request: Json, verbose: bool) -> Json:
+def check_hosts(client: Client, path: str, request: Json, verbose: bool) -> views.CheckedHosts:
     """Send a request that erases hosts as a dry run, print its findings, and return the response.
 
     Raises `Blocked` if a host is blocked.
     """
-    checked: Json = client.post(path, request, dry_run="true")
+    checked = client.post(path, request, dry_run="true", returns=views.CheckedHosts)
     raise_if_blocked(checked["hosts"])
     print_findings(checked["hosts"], verbose)
     return checked
 
 
-def _print_erasure(checked: Json, output: str) -> None:
+def _print_erasure(checked: views.CheckedHosts, output: str) -> None:
     """Print the result of a dry run that has checked several hosts."""
     if output == "json":
         print_json(checked["hosts"])
@@ -214,13 +221,13 @@ def _print_erasure(checked: Json, output: str) -> None:
         print_dry_run(_erasure(checked["hosts"]), output)
 
 
-def _erasure(reports: list[Json]) -> str:
+def _erasure(reports: Sequence[views.PreflightView]) -> str:
     """Return the sentence that names the disks to erase on these hosts."""
     disks = (f"{', '.join(report['disks']) or 'the disk'} of {report['hostname']}" for report in reports)
     return f"This erases {'; '.join(disks)}."
 
 
-def confirm_erasure(checked: Json, question: str, yes: bool) -> None:
+def confirm_erasure(checked: views.CheckedHosts, question: str, yes: bool) -> None:
     """Ask to confirm that the disks of the checked hosts are erased. With `yes`, only list them.
 
     If these hosts are the whole cluster, the user has to type its name.
@@ -241,7 +248,7 @@ def check(client: Client, output: str) -> None:
     It asks each node now, and shows whether nodes can be rebuilt safely. The exit code is 3 if a check found
     a problem.
     """
-    found = client.post("/api/cluster")
+    found = client.post("/api/cluster", returns=views.ClusterView)
     if output == "json":
         print_json(found)
     else:
@@ -271,7 +278,7 @@ def check(client: Client, output: str) -> None:
         raise click.exceptions.Exit(Blocked.exit_code)
 
 
-def _node_state(node: Json, *, is_frozen: bool) -> str:
+def _node_state(node: views.MemberView, *, is_frozen: bool) -> str:
     """Return a node's state for the table: online, offline, or unknown if `is_frozen`, and maintenance."""
     listed = "online" if node["online"] else click.style("offline", fg="red")
     return ("unknown" if is_frozen else listed) + (", maintenance" if node["maintenance"] else "")

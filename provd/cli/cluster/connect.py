@@ -1,11 +1,13 @@
 """`provd cluster connect`, `disconnect` and `import`."""
 
 import sys
+from collections.abc import Sequence
 
 import click
 
+from provd.cli import views
 from provd.cli.admin.self_backup import print_other_instances, read_key, restore_from_backup
-from provd.cli.client import Client, Json
+from provd.cli.client import Client
 from provd.cli.cluster.root_login import PATH, ask_login, login_options, retry_login
 from provd.cli.errors import Blocked, Unanswered
 from provd.cli.output import confirm, output_option, print_json, print_table, yes_option
@@ -36,7 +38,10 @@ def connect(
     _print_unattended()
     login = ask_login(client, address, fingerprint, password, second_factor)
     try:
-        imported = retry_login(login, lambda: client.post(PATH, {**login, "create_cluster": create_cluster}))
+        imported = retry_login(
+            login,
+            lambda: client.post(PATH, {**login, "create_cluster": create_cluster}, returns=views.ImportView),
+        )
     except Unanswered as exc:
         if not sys.stdin.isatty() or exc.field != "recovery_key":
             raise
@@ -80,15 +85,15 @@ def disconnect(client: Client, force: bool, yes: bool) -> None:
         "unless provisioning.yaml names the cluster.",
         err=True,
     )
-    shown = client.get(f"{PATH}/unfinished")["changes"]
+    shown = client.get(f"{PATH}/unfinished", returns=views.UnfinishedChangesView)["changes"]
     _warn(shown)
     confirm("Remove provd's access from the cluster?", yes)
-    left = client.request("DELETE", PATH, force=str(force).lower())["left"]
+    left = client.request("DELETE", PATH, force=str(force).lower(), returns=views.DisconnectedView)["left"]
     click.echo("Disconnected" + ("" if left else ". The cluster no longer accepts token and key"), err=True)
     _warn([sentence for sentence in left if sentence not in shown])
 
 
-def _warn(sentences: list[str]) -> None:
+def _warn(sentences: Sequence[str]) -> None:
     for sentence in sentences:
         click.secho(f"Warning: {sentence}", fg="yellow", err=True)
 
@@ -102,13 +107,13 @@ def import_members(client: Client, server_type: str | None, output: str) -> None
 
     Nothing is changed on them. The exit code is 3 if one could not be imported.
     """
-    imported = client.post("/api/cluster/import", {"server_type": server_type})
+    imported = client.post("/api/cluster/import", {"server_type": server_type}, returns=views.ImportView)
     print_nodes(imported, output)
     if any(node["host_id"] is None for node in imported["members"]):
         raise click.exceptions.Exit(Blocked.exit_code)
 
 
-def print_nodes(imported: Json, output: str) -> None:
+def print_nodes(imported: views.ImportView, output: str) -> None:
     """Print the result of a cluster import: each node with its host ID, or why it was not imported."""
     if output == "json":
         print_json(imported)

@@ -2,7 +2,8 @@
 
 import click
 
-from provd.cli.client import Client, Json
+from provd.cli import views
+from provd.cli.client import Client
 from provd.cli.output import output_option, print_json, print_table
 from provd.cli.words import guest_label
 
@@ -29,7 +30,7 @@ def list_servers(client: Client, output: str) -> None:
 
     `provd cluster check` looks again.
     """
-    print_servers(client.get(PATH), output)
+    print_servers(client.get(PATH, returns=views.ServerGuestList), output)
 
 
 @servers.command()
@@ -44,7 +45,7 @@ def add(client: Client, /, vmid: int, output: str, **chosen: str) -> None:
 
     ROLE is gateway, name_server, qdevice, storage or backup_server.
     """
-    print_servers(client.request("POST", f"{PATH}/{vmid}", chosen), output)
+    print_servers(client.request("POST", f"{PATH}/{vmid}", chosen, returns=views.ServerGuestList), output)
 
 
 @servers.command()
@@ -54,7 +55,12 @@ def add(client: Client, /, vmid: int, output: str, **chosen: str) -> None:
 @click.pass_obj
 def deny(client: Client, vmid: int, role: str, output: str) -> None:
     """Say that a guest does not have a listed role."""
-    print_servers(client.request("POST", f"{PATH}/{vmid}", {"role": role, "denied": True}), output)
+    print_servers(
+        client.request(
+            "POST", f"{PATH}/{vmid}", {"role": role, "denied": True}, returns=views.ServerGuestList
+        ),
+        output,
+    )
 
 
 @servers.command()
@@ -63,10 +69,10 @@ def deny(client: Client, vmid: int, role: str, output: str) -> None:
 @click.pass_obj
 def reset(client: Client, vmid: int, output: str) -> None:
     """Remove your corrections of a guest."""
-    print_servers(client.request("DELETE", f"{PATH}/{vmid}"), output)
+    print_servers(client.request("DELETE", f"{PATH}/{vmid}", returns=views.ServerGuestList), output)
 
 
-def print_servers(found: Json, output: str) -> None:
+def print_servers(found: views.ServerGuestList, output: str) -> None:
     """Print the infrastructure guests with their roles, and the roles that the user has denied."""
     if output == "json":
         print_json(found)
@@ -82,7 +88,7 @@ def print_servers(found: Json, output: str) -> None:
         for server in found["servers"]
     ]
     rows += [
-        (correction["vmid"], correction["role"], "", "", "denied by you")
+        (str(correction["vmid"]), correction["role"], "", "", "denied by you")
         for correction in found["corrections"]
         if correction["denied"]
     ]

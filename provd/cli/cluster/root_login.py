@@ -5,7 +5,8 @@ from collections.abc import Callable
 
 import click
 
-from provd.cli.client import Client, Json
+from provd.cli import views
+from provd.cli.client import Client, Json, View
 from provd.cli.errors import WrongUse
 from provd.cli.output import Command, password_option
 
@@ -33,7 +34,7 @@ def ask_login(
     password, it prompts for one.
     """
     if fingerprint is None:
-        found = client.post(f"{PATH}/fingerprint", {"address": address})
+        found = client.post(f"{PATH}/fingerprint", {"address": address}, returns=views.FingerprintView)
         address, fingerprint = found["address"], found["fingerprint"]
         if not found.get("known"):
             advice = "Compare it with the output of `pvenode cert info` on that node."
@@ -66,7 +67,7 @@ def confirm_fingerprint(address: str, fingerprint: str, advice: str) -> None:
     click.confirm(f"{shown} Is it the same?", abort=True, err=True)
 
 
-def retry_login(login: Json, send: Callable[[], Json]) -> Json:
+def retry_login(login: Json, send: Callable[[], View]) -> View:
     """Call `send`, whose request contains `login`, and return its response.
 
     On a terminal, it prompts after a wrong password or a missing second factor, updates `login`, and tries

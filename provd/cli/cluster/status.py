@@ -1,12 +1,17 @@
 """`provd cluster status`: the cluster as provd last saw it."""
 
+from collections.abc import Sequence
+from typing import TypedDict, cast
+
 import click
 
-from provd.cli.client import Client, Json
+from provd.cli import views
+from provd.cli.client import Client
 from provd.cli.errors import Blocked
 from provd.cli.monitoring.status import describe_rollout, explain_unknown_health, pending_words
 from provd.cli.output import age, output_option, print_checks, print_fields, print_json, print_table
 from provd.cli.words import styled_health
+from provd.domain.checks import Result
 
 CHECK_NOW = "`provd cluster check` checks it now."
 
@@ -34,27 +39,59 @@ def cluster_status(client: Client, output: str) -> None:
         raise click.exceptions.Exit(Blocked.exit_code)
 
 
-def read_status(client: Client) -> Json:
+class NodeStatus(views.NodeHealthView):
+    release: str | None
+    guests: Sequence[views.GuestView] | None
+    restart_due: bool | None
+    updates_checked_at: str | None
+
+
+class ClusterStatus(TypedDict):
+    """The JSON output of `provd cluster status`."""
+
+    known: bool
+    name: str | None
+    standalone: bool
+    healthy: bool
+    checked_at: str | None
+    checked_via: str | None
+    failure: str | None
+    outdated: bool
+    quorate: bool | None
+    votes: int | None
+    expected_votes: int | None
+    quorum: int | None
+    nodes: Sequence[NodeStatus]
+    rollout: views.RenewalView | None
+    attention: Sequence[views.ConcernView]
+    problems: Sequence[views.CheckView]
+
+
+def read_status(client: Client) -> ClusterStatus:
     """Combine the last cluster check and the health of the nodes into the result of `provd cluster status`.
 
     Unknown values are None.
     """
-    cluster, status = client.get("/api/cluster"), client.get("/api/status")
-    health = status.get("health", {"nodes": [], "attention": []})  # An older daemon sends none.
+    cluster, status = (
+        client.get("/api/cluster", returns=views.ClusterView),
+        client.get("/api/status", returns=views.StatusView),
+    )
+    health = status.get(
+        "health", {"nodes": [], "attention": [], "accepted": []}
+    )  # An older daemon sends none.
     watched = {node["node"]: node for node in health["nodes"]}
     listed = {node["name"].lower(): node for node in cluster["members"]}
     names = sorted({*watched, *listed} or {node["name"].lower() for node in cluster["remembered"]})
-    nodes = [_node_status(client, name, watched.get(name), listed.get(name, {})) for name in names]
+    nodes = [_node_status(client, name, watched.get(name), listed.get(name)) for name in names]
     problems = [check for check in cluster["checks"] if check["result"] == "blocked"]
     is_frozen = cluster.get("frozen", False)
     # The nodes are polled more often than the cluster is checked, so a change there outdates its votes.
     is_outdated = not is_frozen and any(
-        node["online"] != listed.get(name, {}).get("online", False) for name, node in watched.items()
+        node["online"] != (name in listed and listed[name]["online"]) for name, node in watched.items()
     )
     is_outdated |= bool(cluster["quorate"]) and any(
         alert["name"] == "quorum" for alert in health["attention"]
     )
-    votes = ("quorate", "votes", "expected_votes", "quorum")
     accepted = {(alert["name"], alert["subject"]) for alert in health.get("accepted", ())}
     # Pools that were never read do not count: scripts expect 0 without an SSH key, and right after a join.
     unhealthy = [
@@ -73,8 +110,10 @@ def read_status(client: Client) -> Json:
         "checked_via": cluster["asked"],
         "failure": cluster["failure"] or None,
         "outdated": is_outdated,
-        **{key: None if is_outdated else cluster[key] for key in votes},
-        **({"votes": None} if is_frozen else {}),
+        "quorate": None if is_outdated else cluster["quorate"],
+        "votes": None if is_outdated or is_frozen else cluster["votes"],
+        "expected_votes": None if is_outdated else cluster["expected_votes"],
+        "quorum": None if is_outdated else cluster["quorum"],
         "nodes": nodes,
         "rollout": status.get("renewal"),
         "attention": health["attention"],
@@ -82,12 +121,14 @@ def read_status(client: Client) -> Json:
     }
 
 
-def _node_status(client: Client, name: str, health: Json | None, listed: Json) -> Json:
+def _node_status(
+    client: Client, name: str, health: views.NodeHealthView | None, listed: views.MemberView | None
+) -> NodeStatus:
     """Return a node's entry of the status: its health, with its release, guests and update state added.
 
     `health` is None if provd has not checked the node. `listed` is its entry in the last cluster check.
     """
-    health = health or {
+    unchecked = {
         **dict.fromkeys(("host_id", "since", "online", "pending_updates", "settings_saved_at")),
         "node": name,
         "status": "unknown",
@@ -95,21 +136,22 @@ def _node_status(client: Client, name: str, health: Json | None, listed: Json) -
         "needs_attention": False,
         "needs_restart": False,
     }
-    system: Json = {}
-    pending: Json = {}
+    health = health or cast("views.NodeHealthView", unchecked)
+    system = None
+    pending = None
     if health["host_id"] is not None:
-        system = client.get(f"/api/hosts/{health['host_id']}/system")["system"] or {}
-        pending = client.get(f"/api/hosts/{health['host_id']}/updates")
+        system = client.get(f"/api/hosts/{health['host_id']}/system", returns=views.SystemStatus)["system"]
+        pending = client.get(f"/api/hosts/{health['host_id']}/updates", returns=views.PendingView)
     return {
         **health,
-        "release": listed.get("release"),
-        "guests": system.get("guests"),
-        "restart_due": pending.get("restart_due"),
-        "updates_checked_at": pending.get("checked_at"),
+        "release": listed["release"] if listed else None,
+        "guests": system["guests"] if system else None,
+        "restart_due": pending.get("restart_due") if pending else None,
+        "updates_checked_at": pending["checked_at"] if pending else None,
     }
 
 
-def _print_status(found: Json) -> None:
+def _print_status(found: ClusterStatus) -> None:
     """Print the cluster's status: a summary, the table of nodes, then alerts and problems, blockers first."""
     nodes = found["nodes"]
     via = f" via {found['checked_via']}" if found["checked_via"] else ""
@@ -138,7 +180,7 @@ def _print_status(found: Json) -> None:
         print_checks(sorted(checks, key=lambda check: check["result"] != "blocked"))
 
 
-def _quorum(found: Json) -> str:
+def _quorum(found: ClusterStatus) -> str:
     """Describe the quorum: yes or no with the votes, or unknown with the reason."""
     if found["quorate"] is False and found["votes"] is None:
         return click.style("no", fg="red")
@@ -154,7 +196,7 @@ def _quorum(found: Json) -> str:
     return f"{click.style('unknown', fg='yellow')}: {why}. {CHECK_NOW}"
 
 
-def _row(node: Json) -> tuple[str, ...]:
+def _row(node: NodeStatus) -> tuple[str, ...]:
     """Return a node's table row: name, health, release, guests, updates and configuration backup age."""
     guests = node["guests"]
     running = sum(guest["status"] == "running" for guest in guests or ())
@@ -172,7 +214,7 @@ def _row(node: Json) -> tuple[str, ...]:
     )
 
 
-def _as_check(alert: Json) -> Json:
+def _as_check(alert: views.ConcernView) -> views.CheckView:
     """Convert an alert to a check for `print_checks`.
 
     An urgent alert counts as blocked, others as warnings.
@@ -180,7 +222,7 @@ def _as_check(alert: Json) -> Json:
     action = alert["action"]
     return {
         "name": alert["name"],
-        "result": "blocked" if alert["urgent"] else "warning",
+        "result": Result.BLOCKED if alert["urgent"] else Result.WARNING,
         "message": alert["message"],
         "evidence": "",
         "advice": f"{alert['advice']} Run `{action['command']}`.".lstrip(),

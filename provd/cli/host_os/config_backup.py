@@ -2,6 +2,7 @@
 
 import click
 
+from provd.cli import views
 from provd.cli.client import Client
 from provd.cli.output import age, host_argument, minute, output_option, print_json, print_table
 from provd.domain.text.wording import listed
@@ -15,7 +16,11 @@ from provd.domain.text.wording import listed
 def snapshots(client: Client, host: str, take: bool, output: str) -> None:
     """List the configuration backups of a node, or make one now."""
     path = f"/api/hosts/{client.host(host)['id']}/snapshots"
-    found = client.post(path, {}) if take else client.get(path)
+    found = (
+        client.post(path, {}, returns=views.SavedSnapshotList)
+        if take
+        else client.get(path, returns=views.SavedSnapshotList)
+    )
     if output == "json":
         print_json(found)
         return

@@ -3,13 +3,15 @@
 import os
 import shlex
 import sys
+from collections.abc import Callable
 from datetime import date, datetime
 from pathlib import Path
 from typing import IO
 
 import click
 
-from provd.cli.client import Client, Json
+from provd.cli import views
+from provd.cli.client import Client, View
 from provd.cli.errors import Failed, Unreachable, WrongUse
 from provd.cli.output import (
     confirm,
@@ -74,34 +76,39 @@ def files(
     api = f"/api/hosts/{client.host(host)['id']}/files"
     wanted = f"/{escaped(unescaped(path or ''))}"
     source, against = (text and _resolve_source(client, api, text) for text in (source, against))
+
+    def show(found: View, print_text: Callable[[View], None]) -> None:
+        if output == "json":
+            print_json(found)
+        else:
+            print_text(found)
+
     if diff:
-        found, show = (
-            client.get(f"{api}/changes", path=wanted, source=source, against=against),
-            _print_changes,
+        changes = client.get(
+            f"{api}/changes", path=wanted, source=source, against=against, returns=views.SavedFileChanges
         )
+        show(changes, _print_changes)
     elif download:
-        found = client.get(api, path=wanted, source=source, limit=1)
+        found = client.get(api, path=wanted, source=source, limit=1, returns=views.SavedFileListing)
         file = _download(client, host, api, found, to or ".", yes)
         if file is None:
             _print_others(found)
-            return
-        found = {key: found[key] for key in ("source", "entry", "others")} | {"file": str(file)}
-        show = _print_saved
+        elif output == "json":
+            print_json({key: found[key] for key in ("source", "entry", "others")} | {"file": str(file)})
+        else:
+            _print_saved(found, file)
     elif path is None and source is None:
-        found, show = client.get(f"{api}/sources"), _print_sources
+        show(client.get(f"{api}/sources", returns=views.FileSourceList), _print_sources)
     else:
         try:
-            found, show = client.get(api, path=wanted, source=source, limit=1000), _print_listing
+            found = client.get(api, path=wanted, source=source, limit=1000, returns=views.SavedFileListing)
         except Failed as exc:
             if output == "json" or not _print_matches(client, api, host, wanted, source):
                 raise
             if "/" in (path or ""):  # A file of the same name may be quite another one.
                 raise
             raise click.exceptions.Exit(exc.exit_code) from exc  # For a script, the path itself is not there.
-    if output == "json":
-        print_json(found)
-    else:
-        show(found)
+        show(found, _print_listing)
 
 
 def _resolve_source(client: Client, api: str, text: str) -> str:
@@ -116,7 +123,7 @@ def _resolve_source(client: Client, api: str, text: str) -> str:
         day = date.fromisoformat(text)
     except ValueError:
         return text
-    for source in client.get(f"{api}/sources")["sources"]:
+    for source in client.get(f"{api}/sources", returns=views.FileSourceList)["sources"]:
         if (
             source["kind"] == "snapshot"
             and datetime.fromisoformat(source["taken_at"]).astimezone().date() <= day
@@ -125,26 +132,26 @@ def _resolve_source(client: Client, api: str, text: str) -> str:
     raise Failed(f"provd has no configuration backup of {day} or before")
 
 
-def _name(source: Json) -> str:
+def _name(source: views.FileSourceView) -> str:
     """Return the name by which users know an archive or configuration backup, such as `settings-12`."""
     return source_label(source["name"])
 
 
-def _origin(source: Json) -> str:
+def _origin(source: views.FileSourceView) -> str:
     """Return the name of an archive or configuration backup with the time at which it was made."""
     return f"{_name(source)} of {minute(source['taken_at'])}"
 
 
-def _source_row(source: Json) -> tuple[object, ...]:
+def _source_row(source: views.FileSourceView) -> tuple[object, ...]:
     """Return the table row of an archive or configuration backup. Only one that expires shows its size."""
     name, saved = _name(source), minute(source["taken_at"])
     operation = f"operation {source['operation_id']}" if source["operation_id"] else ""
     if not source["expires_at"]:
         return name, saved, operation, "", "", ""
-    return name, saved, operation, source["files"], size(source["size"]), minute(source["expires_at"])
+    return name, saved, operation, source["files"], size(source["size"] or 0), minute(source["expires_at"])
 
 
-def _print_sources(found: Json) -> None:
+def _print_sources(found: views.FileSourceList) -> None:
     """Print the table of a host's archives and configuration backups, and warn about damaged ones."""
     rows = [_source_row(source) for source in found["sources"]]
     print_table(
@@ -165,7 +172,7 @@ def _print_matches(client: Client, api: str, host: str, name: str, source: str |
     Returns whether there are any.
     """
     try:
-        found = client.get(f"{api}/search", name=name, source=source)
+        found = client.get(f"{api}/search", name=name, source=source, returns=views.FileMatchList)
     except Failed:  # There is no such source, or the daemon is older.
         return False
     rows = [
@@ -186,7 +193,7 @@ def _print_matches(client: Client, api: str, host: str, name: str, source: str |
     return True
 
 
-def _print_listing(found: Json) -> None:
+def _print_listing(found: views.SavedFileListing) -> None:
     """Print the entries of a saved folder, or a single file, like `ls -l`, and name their source."""
     is_folder = found["entry"]["type"] == "folder"
     rows = [
@@ -207,14 +214,14 @@ def _print_listing(found: Json) -> None:
     _print_others(found)
 
 
-def _print_saved(found: Json) -> None:
+def _print_saved(found: views.SavedFileListing, file: Path) -> None:
     """Print which path was downloaded to which file, and the other sources that have it."""
     what = f"{found['entry']['path']} from {_origin(found['source'])}"
-    click.echo(f"Saved {what} to {shlex.quote(found['file'])}", err=True)
+    click.echo(f"Saved {what} to {shlex.quote(str(file))}", err=True)
     _print_others(found)
 
 
-def _print_others(found: Json) -> None:
+def _print_others(found: views.SavedFileListing) -> None:
     """Print the other archives and configuration backups that have a version of the path."""
     for other in found["others"]:
         entry, name = other["entry"], _name(other["source"])
@@ -222,7 +229,7 @@ def _print_others(found: Json) -> None:
         click.echo(f"{_origin(other['source'])} has {what} ({size(entry['size'])}): --from {name}", err=True)
 
 
-def _print_changes(found: Json) -> None:
+def _print_changes(found: views.SavedFileChanges) -> None:
     """Print the diff between two saved versions of a file, or that there is no earlier version."""
     if found["against"] is None:
         click.echo(f"There is no version before {_origin(found['source'])} to compare with.", err=True)
@@ -232,7 +239,9 @@ def _print_changes(found: Json) -> None:
     click.echo(found["diff"], nl=False)
 
 
-def _download(client: Client, host: str, api: str, found: Json, to: str, yes: bool) -> Path | None:
+def _download(
+    client: Client, host: str, api: str, found: views.SavedFileListing, to: str, yes: bool
+) -> Path | None:
     """Download a saved file, or a folder as tar.gz, to `to`. Returns the local path, or None for stdout.
 
     It asks before it overwrites a file. The file gets its name only when it is complete.

@@ -1,7 +1,10 @@
 """`provd host edit`: changes the name, type, address or disks of a registered host."""
 
+from typing import cast
+
 import click
 
+from provd.cli import views
 from provd.cli.client import Client, Json
 from provd.cli.errors import WrongUse
 from provd.cli.output import host_argument, output_option, print_json
@@ -52,8 +55,8 @@ def edit(
         raise WrongUse("Name what to change, for example with --name or --address")
     found = client.host(host)
     if address:
-        body["address"] = (found["options"].get("address") or {}) | address
-    edited = client.post(f"/api/hosts/{found['id']}/edit", body)
+        body["address"] = cast("Json", found["options"].get("address") or {}) | address
+    edited = client.post(f"/api/hosts/{found['id']}/edit", body, returns=views.HostView)
     if output == "json":
         print_json(edited)
     else:

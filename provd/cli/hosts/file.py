@@ -8,7 +8,8 @@ from typing import IO
 
 import click
 
-from provd.cli.client import Client, Json
+from provd.cli import views
+from provd.cli.client import Client
 from provd.cli.errors import EXIT_CHANGES, Blocked, WrongUse
 from provd.cli.output import WIDEST, confirm, output_option, print_json, print_table, yes_option
 from provd.cli.output_file import FILE, STDOUT, writing
@@ -45,7 +46,7 @@ def apply(client: Client, file: IO[bytes], dry_run: bool, yes: bool, output: str
         raise ConfigError(f"{file.name}: has more than {MAX_ITEMS} hosts. Split it into several files")
     hosts = document.as_json(HostsFile)
     try:
-        plan = client.post("/api/hosts/apply", hosts, dry_run="true")
+        plan = client.post("/api/hosts/apply", hosts, dry_run="true", returns=views.PlanView)
     except WrongUse as exc:
         if not exc.errors:
             raise
@@ -67,7 +68,7 @@ def apply(client: Client, file: IO[bytes], dry_run: bool, yes: bool, output: str
     click.echo("Done. To install a host with its new settings: provd host rebuild NAME", err=True)
 
 
-def print_plan(plan: Json, file: str) -> None:
+def print_plan(plan: views.PlanView, file: str) -> None:
     """Print the changes that `provd apply` would make, and the hosts that are not in the file."""
     rows = [row for change in plan["changes"] for row in rows_of(change)]
     print_table(("host", "setting", "now", "new"), rows, none=f"All hosts are as defined in {file}")
@@ -75,7 +76,7 @@ def print_plan(plan: Json, file: str) -> None:
         click.echo(f"Not in the file, and not changed: {', '.join(plan['unlisted'])}", err=True)
 
 
-def rows_of(change: Json) -> Iterator[tuple[str, str, str, str]]:
+def rows_of(change: views.HostChangeView) -> Iterator[tuple[str, str, str, str]]:
     """Yield a table row for each changed setting of a host, with its old and new value.
 
     The name of the host is in the first row only.

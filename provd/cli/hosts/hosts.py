@@ -1,7 +1,10 @@
 """`provd host`: the registered machines."""
 
+from typing import cast
+
 import click
 
+from provd.cli import views
 from provd.cli.client import Client, Json, chosen_fields
 from provd.cli.errors import Failed
 from provd.cli.operations import cancel_operation, finish, idle_host
@@ -74,23 +77,24 @@ def show(client: Client, host: str, output: str) -> None:
         print_json(found)
         return
     system = running_system(client, found)
-    guests = system.get("guests")
+    guests = system["guests"] if system else None
+    static = cast("Json", found["options"].get("address") or {})
     print_fields(
         {
             "name": found["hostname"],
             "id": found["id"],
             "state": f"{styled_state(found['state'])} since {minute(found['state_since'])}",
-            "health": (found.get("health") or {}).get("message"),
+            "health": health["message"] if (health := found.get("health")) else None,
             "waiting for": found["expected"],
             "attention": found["attention"] and attention_word(found),
             "type": found["server_type"],
             "mac": found["mac"],
-            "address": system.get("address") or found["ip"],
-            "static address": (found["options"].get("address") or {}).get("cidr"),
-            "cluster": {True: "online", False: "offline", None: ""}[system.get("online")],
-            "release": system.get("release"),
+            "address": (system and system["address"]) or found["ip"],
+            "static address": static.get("cidr"),
+            "cluster": {True: "online", False: "offline", None: ""}[system["online"] if system else None],
+            "release": system and system["release"],
             "guests": "none" if guests == [] else ", ".join(map(described_guest, guests or ())),
-            "web interface": system.get("url"),
+            "web interface": system and system["url"],
             "memory": f"{found['memory_mib']} MiB" if found["memory_mib"] else "",
             "protected": found["protected"],
             "retry possible until": minute(found["retry_until"]) if found["retry_until"] else "",
@@ -110,18 +114,18 @@ def show(client: Client, host: str, output: str) -> None:
         print_table(("operation", "kind", "outcome", "started"), rows, none="")
 
 
-def running_system(client: Client, found: Json) -> Json:
+def running_system(client: Client, found: views.HostView) -> views.SystemView | None:
     """Return what provd knows about the system on a host, such as its address, release and guests.
 
-    The result is empty if provd knows none, or if the daemon is too old to tell.
+    The result is None if provd knows none, or if the daemon is too old to tell.
     """
     try:
-        return client.get(f"/api/hosts/{found['id']}/system")["system"] or {}
+        return client.get(f"/api/hosts/{found['id']}/system", returns=views.SystemStatus)["system"]
     except Failed:
-        return {}
+        return None
 
 
-def described_guest(guest: Json) -> str:
+def described_guest(guest: views.GuestView) -> str:
     """Return a guest with its status, like `VM 100 (web) running`."""
     return f"{guest_label(guest)} {guest['status']}"
 
@@ -132,7 +136,9 @@ def described_guest(guest: Json) -> str:
 @click.pass_obj
 def hardware(client: Client, host: str, output: str) -> None:
     """Show the hardware of a host, and what has changed."""
-    found = client.get(f"/api/hosts/{client.host(host)['id']}/hardware")["hardware"]
+    found = client.get(f"/api/hosts/{client.host(host)['id']}/hardware", returns=views.HardwareList)[
+        "hardware"
+    ]
     if output == "json":
         print_json(found)
         return
@@ -195,7 +201,9 @@ def add(
     server_type = server_type or only_server_type(client)
     body: Json = {"mac": mac, "server_type": server_type, "hostname": name, "serial": serial}
     body["options"] = chosen_fields({"product": product, "cluster": cluster})
-    added = client.post("/api/hosts", {key: value for key, value in body.items() if value})
+    added = client.post(
+        "/api/hosts", {key: value for key, value in body.items() if value}, returns=views.HostView
+    )
     if output == "json":
         print_json(added)
     else:
@@ -216,7 +224,7 @@ def adopt(client: Client, host: str, yes: bool) -> None:
 
     found = client.host(host)
     path = f"/api/hosts/{found['id']}"
-    present = client.get(f"{path}/present-options")
+    present = client.get(f"{path}/present-options", returns=views.PresentView)
     if present["options"] == found["options"]:
         click.echo(f"{found['hostname']} already has these options.")
         return
@@ -244,7 +252,12 @@ def apply_profile(client: Client, host: str, dry_run: bool, waits: bool, yes: bo
         name = idle_host(client, host)["hostname"]
         print_dry_run(f"This compares {name} with its profile, and changes what differs.", output)
         return
-    finish(client, client.post(f"/api/hosts/{client.host(host)['id']}/apply-profile", {}), waits, output)
+    finish(
+        client,
+        client.post(f"/api/hosts/{client.host(host)['id']}/apply-profile", {}, returns=views.OperationView),
+        waits,
+        output,
+    )
 
 
 @host.command()
@@ -264,7 +277,9 @@ def retry(
         print_dry_run(f"This joins {found['hostname']} to the cluster, and erases nothing.", output)
         return
     path = f"/api/hosts/{client.host(host)['id']}/rejoin"
-    finish(client, client.post(path, {"cluster_password": password}), waits, output)
+    finish(
+        client, client.post(path, {"cluster_password": password}, returns=views.OperationView), waits, output
+    )
 
 
 @host.command()

@@ -2,7 +2,8 @@
 
 import click
 
-from provd.cli.client import Client, Json
+from provd.cli import views
+from provd.cli.client import Client
 from provd.cli.output import age, output_option, print_json
 
 
@@ -16,7 +17,7 @@ def attention() -> None:
 @click.pass_obj
 def list_concerns(client: Client, output: str) -> None:
     """List the open and the accepted conditions, with their IDs."""
-    health = client.get("/api/health")
+    health = client.get("/api/health", returns=views.ClusterHealthView)
     alerts = [*health["attention"], *health.get("accepted", ())]
     if output == "json":
         print_json(alerts)
@@ -42,7 +43,7 @@ def reopen(client: Client, concern: str) -> None:
     click.echo(f"{concern} is no longer accepted", err=True)
 
 
-def _format_alert(alert: Json) -> str:
+def _format_alert(alert: views.ConcernView) -> str:
     """Format an alert in three lines: its ID and state, its message, and what to do.
 
     An older daemon sends neither IDs nor acceptances.

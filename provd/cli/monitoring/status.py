@@ -1,10 +1,12 @@
 """`provd status`: an overview of the daemon, the nodes, running operations and problems."""
 
+from collections.abc import Sequence
 from contextlib import suppress
 
 import click
 
-from provd.cli.client import Client, Json
+from provd.cli import views
+from provd.cli.client import Client
 from provd.cli.errors import Blocked, Failed
 from provd.cli.output import (
     age,
@@ -29,7 +31,7 @@ def status(client: Client, output: str) -> None:
 
     The exit code is 3 if something prevents provd from rebuilding hosts.
     """
-    found = client.get("/api/status")
+    found = client.get("/api/status", returns=views.StatusView)
     if output == "json":
         print_json(found)
     else:
@@ -39,14 +41,14 @@ def status(client: Client, output: str) -> None:
             hosts += f"; {offline} of them offline"
         attention = found.get("health", {}).get("attention", ())
         guide = first_steps(client)
-        step = None if any(alert["urgent"] for alert in attention) else guide.get("next")
+        step = guide["next"] if guide and not any(alert["urgent"] for alert in attention) else None
         print_fields(
             {
                 "provd": f"{found['version']} at {client.place}",
                 "running for": duration(found["uptime_seconds"]),
                 "hosts": hosts or "none yet",
                 "next step": f"{step['title']}: {step['command']}" if step else "",
-                "PXE boot": POSTPONED if guide.get("postponed") else "",
+                "PXE boot": POSTPONED if guide and guide.get("postponed") else "",
                 "forecast": _risks(forecast) if (forecast := found.get("forecast")) else "",
                 "accepted": ", ".join(alert["id"] for alert in found.get("health", {}).get("accepted", ())),
                 "rollout": describe_rollout(rollout) if (rollout := found.get("renewal")) else "",
@@ -74,7 +76,7 @@ def status(client: Client, output: str) -> None:
         raise click.exceptions.Exit(Blocked.exit_code)
 
 
-def explain_unknown_health(nodes: list[Json]) -> None:
+def explain_unknown_health(nodes: Sequence[views.NodeHealthView]) -> None:
     """Print a hint for online nodes whose health is unknown because their pools were never read.
 
     No alert explains this: they are new, or provd has no SSH key.
@@ -84,18 +86,18 @@ def explain_unknown_health(nodes: list[Json]) -> None:
         click.echo("\n" + UNREAD.format(", ".join(names)))
 
 
-def _risks(forecast: Json) -> str:
+def _risks(forecast: views.RecoverySummaryView) -> str:
     """Return the summary of the recovery forecast, with a hint if nodes are at risk or unchecked."""
     advice = ". See `provd recovery check`" if forecast["at_risk"] or forecast["unchecked"] else ""
     return f"{forecast['message']}{advice}"
 
 
-def _node_row(node: Json) -> tuple[str, ...]:
+def _node_row(node: views.NodeHealthView) -> tuple[str, ...]:
     """Return a node's table row: name, health, pending updates, and the age of its configuration backup."""
     return node["node"], styled_health(node), pending_words(node), age(node["settings_saved_at"])
 
 
-def pending_words(node: Json) -> str:
+def pending_words(node: views.NodeHealthView) -> str:
     """Describe a node's pending updates: number, any problem, a pinned kernel, and the need to reboot."""
     pending = node["pending_updates"]
     updates = "unknown" if pending is None else str(pending or "none")
@@ -109,15 +111,14 @@ def pending_words(node: Json) -> str:
     return f"{updates}, with a reboot" if node["needs_restart"] else updates
 
 
-def first_steps(client: Client) -> Json:
-    """Return the state of the setup guide, with its next step. It is empty if the daemon has no guide."""
+def first_steps(client: Client) -> views.FirstStepsView | None:
+    """Return the state of the setup guide, with its next step. It is None if the daemon has no guide."""
     with suppress(Failed):  # An older daemon has no such list.
-        guide: Json = client.get("/api/first-steps")
-        return guide
-    return {}
+        return client.get("/api/first-steps", returns=views.FirstStepsView)
+    return None
 
 
-def describe_rollout(renewal: Json) -> str:
+def describe_rollout(renewal: views.RenewalView) -> str:
     """Summarize a rollout, like `rebuild: pve1 done, pve2 running, pve3 waiting`, and why it is paused or
     waits.
     """

@@ -1,11 +1,12 @@
 """`provd host inspect` and `provd host install`: add a new machine."""
 
 import shlex
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from typing import Any
 
 import click
 
+from provd.cli import views
 from provd.cli.client import Client, Json, chosen_fields
 from provd.cli.cluster.subscription import subscription_field, subscription_option
 from provd.cli.consents import ask_consents, missing_options, to_go_on
@@ -68,8 +69,9 @@ def inspect(
     else:
         started = start_inspection(client, host, server_type)
         finish(client, started, True, "table")
+        assert started["host_id"] is not None
         host_id = started["host_id"]
-    found = client.get(f"/api/hosts/{host_id}/inspection")
+    found = client.get(f"/api/hosts/{host_id}/inspection", returns=views.InspectionView)
     if output == "json":
         print_json(found)
         return
@@ -78,7 +80,7 @@ def inspect(
         click.echo(_needs_ssd(found) or _proposed_command(found), err=True)
 
 
-def _needs_ssd(inspection: Json) -> str:
+def _needs_ssd(inspection: views.InspectionView) -> str:
     """Return what to do if the machine has only disks that the installer cannot use, or an empty text."""
     name, disks = inspection["hostname"], inspection["disks"]
     if not disks or not all(disk.get("unusable") for disk in disks):
@@ -89,7 +91,7 @@ def _needs_ssd(inspection: Json) -> str:
     )
 
 
-def _print_inspection(found: Json) -> None:
+def _print_inspection(found: views.InspectionView) -> None:
     """Print an inspected machine, with a table of its disks."""
     has_proposal = found["disks"] and not _needs_ssd(found)
     print_fields(
@@ -113,12 +115,14 @@ def _print_inspection(found: Json) -> None:
     print_table(("key", "disk", "contents", "proposed"), rows, none="The machine has reported no disk")
 
 
-def _proposed_command(inspection: Json) -> str:
+def _proposed_command(inspection: views.InspectionView) -> str:
     """Return a hint with the `provd host install` command for the disks that an inspection proposes."""
     proposal = inspection["proposal"]
     system, words = proposal["system"], ["provd", "host", "install", inspection["hostname"]]
     if proposal["reason"]:
-        words += ["--filesystem", system["filesystem"], *(["--raid", system["raid"]] * (system["count"] > 1))]
+        words += ["--filesystem", system["filesystem"]]
+        if system["raid"] and system["count"] > 1:
+            words += ["--raid", system["raid"]]
     for key in proposal["disks"] or ["KEY"] * system["count"]:
         words += ["--disk", key]
     start = f"{proposal['reason']} To install it as proposed" if proposal["reason"] else "To install it"
@@ -173,7 +177,7 @@ def install(
     if options["subscription"] is not None and not options["new_cluster"]:
         raise WrongUse("--subscription and --no-subscription need --new-cluster.")
     host = host or choose_discovered(client)
-    if dry_run and (last_inspection(client, host) or {}).get("outcome") != "done":
+    if dry_run and not ((last := last_inspection(client, host)) and last["outcome"] == "done"):
         if not unregistered_mac(client, host) and (known := client.host(host))["state"] == "ready":
             raise Failed(f"{known['hostname']} is in use. To install it again: provd host rebuild {host}")
         print_dry_run(f"This reads the disks of {host} at its next PXE boot. The checks need those.", output)
@@ -186,10 +190,10 @@ def install(
     disks = _choose_disks(found, options["keys"])
     request = _request(found, disks, options, force=force, yes=yes or dry_run)
     path = f"/api/hosts/{client.host(found['hostname'])['id']}/install"
-    report = client.post(path, request, dry_run="true")
+    report = client.post(path, request, dry_run="true", returns=views.InstallCheckView)
     if asks and (answers := _ask_network(report, request) | ask_consents(report, request)):
         request |= answers
-        report = client.post(path, request, dry_run="true")
+        report = client.post(path, request, dry_run="true", returns=views.InstallCheckView)
     if dry_run and output == "json":
         print_json(report)
     _show_checks(
@@ -211,7 +215,7 @@ def install(
         return
     confirm_plan(plan, yes)
     try:
-        started = client.post(path, request)
+        started = client.post(path, request, returns=views.OperationView)
     except Blocked as refusal:  # Its advice is that of a rebuild, and names the fields of the API.
         of_plan = {check["name"]: check for check in report["checks"] if check["result"] == "blocked"}
         checks = [of_plan.get(check["name"], check) for check in refusal.checks]
@@ -219,7 +223,7 @@ def install(
     finish(client, started, waits, output)
 
 
-def _blocked(request: Json, checks: Sequence[Mapping[str, Any]], way_on: str = "") -> Blocked:
+def _blocked(request: Json, checks: Sequence[views.CheckView], way_on: str = "") -> Blocked:
     """Return the refusal of an installation. Without another `way_on`, it names `--force` if that helps."""
     blockers = [check for check in checks if check["result"] == "blocked"]
     if not way_on and not request["new_cluster"] and all(check.get("overridable") for check in blockers):
@@ -227,7 +231,7 @@ def _blocked(request: Json, checks: Sequence[Mapping[str, Any]], way_on: str = "
     return Blocked(f"Blocked: {request['hostname']} cannot be installed like this.{way_on}", checks)
 
 
-def _ask_choices(inspection: Json, options: Json) -> Json:
+def _ask_choices(inspection: views.InspectionView, options: Json) -> Json:
     """Show an inspected machine, ask what the options leave open, and return the answers as options."""
     answers: Json = {}
     proposal = inspection["proposal"]
@@ -250,7 +254,14 @@ def _ask_choices(inspection: Json, options: Json) -> Json:
     return answers
 
 
-def _request(inspection: Json, disks: list[Json], options: Json, *, force: bool, yes: bool) -> Json:
+def _request(
+    inspection: views.InspectionView,
+    disks: Sequence[views.InspectedDiskView],
+    options: Json,
+    *,
+    force: bool,
+    yes: bool,
+) -> Json:
     """Return the request that installs an inspected machine on these disks."""
     address = chosen_fields({key: options[key] for key in ("cidr", "gateway", "dns")})
     request = {
@@ -269,12 +280,12 @@ def _request(inspection: Json, disks: list[Json], options: Json, *, force: bool,
     return request | chosen_fields({key: options[key] for key in ("accept_untested", "network_like")})
 
 
-def _proposed_network(report: Json, request: Json) -> Json | None:
+def _proposed_network(report: views.InstallCheckView, request: Json) -> views.NetworkProposalView | None:
     """Return the network that a dry run proposes, unless the request has it already."""
     return None if "network_like" in request else report.get("network")
 
 
-def _ask_network(report: Json, request: Json) -> Json:
+def _ask_network(report: views.InstallCheckView, request: Json) -> Json:
     """Ask whether the node gets the proposed network, and return the request field for that."""
     network = _proposed_network(report, request)
     if network and click.confirm(f"{network['message']} Use this network?", default=True, err=True):
@@ -282,7 +293,7 @@ def _ask_network(report: Json, request: Json) -> Json:
     return {}
 
 
-def _show_checks(report: Json, request: Json, *, daemon_decides: bool) -> None:
+def _show_checks(report: views.InstallCheckView, request: Json, *, daemon_decides: bool) -> None:
     """Print the checks of an installation, or raise `Blocked` with the options that are missing."""
     options, proposal = missing_options(report, request), ""
     if network := _proposed_network(report, request):
@@ -294,16 +305,16 @@ def _show_checks(report: Json, request: Json, *, daemon_decides: bool) -> None:
     # The daemon's refusal has the blockers.
     will_refuse = is_blocked and "force" not in request and not request["new_cluster"]
     print_checks([] if will_refuse else report["checks"], err=True)
-    if report.get("network") and not network:
-        click.echo(report["network"]["message"], err=True)
+    if (accepted := report.get("network")) and not network:
+        click.echo(accepted["message"], err=True)
 
 
-def _blank_keys(inspection: Json) -> list[str]:
+def _blank_keys(inspection: views.InspectionView) -> list[str]:
     """Return the keys of the preselected disks that are blank."""
     return [disk["key"] for disk in inspection["disks"] if disk["selected"] and disk["contents"] == []]
 
 
-def _choose_disks(inspection: Json, keys: Sequence[str]) -> list[Json]:
+def _choose_disks(inspection: views.InspectionView, keys: Sequence[str]) -> list[views.InspectedDiskView]:
     """Return the inspected disks with these keys, or without keys the preselected blank ones.
 
     A disk with data is only erased if it is named. Raises `WrongUse` if a key is unknown, or no disk is

@@ -2,6 +2,7 @@
 
 import click
 
+from provd.cli import views
 from provd.cli.client import Client, Json
 from provd.cli.cluster.root_login import retry_login
 from provd.cli.confirmation import print_findings, verbose_option
@@ -60,7 +61,9 @@ def join(
         raise WrongUse("Give --address, --gateway and --dns together")
     body: Json = {name: value for name, value in (*options.items(), ("address", address)) if value}
     body["onto"] = ask_manual_login(client, onto, fingerprint, password)
-    report = retry_login(body["onto"], lambda: client.post(PATH, body, dry_run="true"))
+    report = retry_login(
+        body["onto"], lambda: client.post(PATH, body, dry_run="true", returns=views.JoinView)
+    )
     if dry_run and output == "json":
         print_json(report)
     if report["verdict"] == "blocked" and not (force and report["overridable"]):
@@ -72,4 +75,4 @@ def join(
         return
     confirm_plan(report["plan"], yes)
     body["force"] = [check["name"] for check in report["checks"] if check["overridable"]] if force else []
-    finish(client, client.post(PATH, body), waits, output)
+    finish(client, client.post(PATH, body, returns=views.OperationView), waits, output)

@@ -5,6 +5,7 @@ import sys
 
 import click
 
+from provd.cli import views
 from provd.cli.client import Client, Json
 from provd.cli.cluster.root_login import ask_password, confirm_fingerprint
 from provd.cli.errors import WrongUse
@@ -37,14 +38,14 @@ def sheet(client: Client, host: str, snapshot: int | None, output: str) -> None:
     if snapshot is not None and not host:
         raise WrongUse("--saved-settings needs a HOST")
     place = f"/api/hosts/{client.host(host)['id']}" if host else "/api/fresh-system"
-    instructions = client.get(f"{place}/installer-sheet", snapshot=snapshot)
+    instructions = client.get(f"{place}/installer-sheet", snapshot=snapshot, returns=views.InstallerSheet)
     if output == "json":
         print_json(instructions)
     else:
         print_sheet(instructions)
 
 
-def print_sheet(found: Json) -> None:
+def print_sheet(found: views.InstallerSheet) -> None:
     """Print the instructions for a manual installation: which disks to keep, what to enter, and what to do
     next.
     """
@@ -78,7 +79,7 @@ def print_sheet(found: Json) -> None:
 
 def ask_installed_address(client: Client, place: str) -> str:
     """Print the installer sheet of the API path `place`, and ask for the address of the installed system."""
-    print_sheet(client.get(f"{place}/installer-sheet") | {"command": ""})
+    print_sheet(client.get(f"{place}/installer-sheet", returns=views.InstallerSheet) | {"command": ""})
     address: str = click.prompt("\nWhen it has started, enter its address", err=True)
     return address
 
@@ -92,7 +93,9 @@ def ask_manual_login(
     """
     if fingerprint is None:
         try:
-            found = client.post("/api/fresh-system/fingerprint", {"address": address})
+            found = client.post(
+                "/api/fresh-system/fingerprint", {"address": address}, returns=views.SystemFingerprintView
+            )
         except WrongUse as exc:
             command = f"provd host sheet {host}".strip()
             raise WrongUse(f"{exc.message}. To see how to install it, run `{command}`") from exc

@@ -2,7 +2,8 @@
 
 import click
 
-from provd.cli.client import Client, Json
+from provd.cli import views
+from provd.cli.client import Client
 from provd.cli.errors import Failed, WrongUse
 from provd.cli.operations import finish
 from provd.cli.output import age, choose
@@ -15,9 +16,13 @@ BOOT_SECONDS = 1800
 """How long to wait for the first PXE boot of a machine."""
 
 
-def discovered_machines(client: Client) -> list[Json]:
+def discovered_machines(client: Client) -> list[views.SightingView]:
     """Return the unregistered machines that have booted from the network, without the ignored ones."""
-    return [machine for machine in client.get("/api/sightings")["sightings"] if not machine["ignored"]]
+    return [
+        machine
+        for machine in client.get("/api/sightings", returns=views.SightingList)["sightings"]
+        if not machine["ignored"]
+    ]
 
 
 def choose_discovered(client: Client) -> str:
@@ -33,7 +38,7 @@ def choose_discovered(client: Client) -> str:
     raise Failed("No new machine has booted from the network. To find out why: provd doctor")
 
 
-def _described(machine: Json) -> str:
+def _described(machine: views.SightingView) -> str:
     model = machine.get("model") or machine["vendor"]
     details = [machine["mac"], model, machine["label"], f"seen {age(machine['last_seen'])}"]
     return ", ".join(filter(None, details))
@@ -50,7 +55,7 @@ def unregistered_mac(client: Client, text: str) -> Mac | None:
 
 def _types_for_new_hosts(client: Client) -> dict[str, str]:
     """Return the names of the server types by key, without the one that provd adds for imported nodes."""
-    listed = client.get("/api/server-types")
+    listed = client.get("/api/server-types", returns=views.ServerTypeList)
     return {
         entry["key"]: entry["display_name"]
         for entry in listed["server_types"]
@@ -78,42 +83,49 @@ def ask_server_type(client: Client, host: str) -> str | None:
     return choose("Which server type is it?", {key: f"{name} ({key})" for key, name in types.items()})
 
 
-def start_inspection(client: Client, host: str, server_type: str | None) -> Json:
+def start_inspection(client: Client, host: str, server_type: str | None) -> views.OperationView:
     """Start the inspection of a host, or of the machine with this MAC address, which is registered first."""
     mac = unregistered_mac(client, host)
-    if mac and any(seen["mac"] == str(mac) for seen in client.get("/api/sightings")["sightings"]):
+    if mac and any(
+        seen["mac"] == str(mac)
+        for seen in client.get("/api/sightings", returns=views.SightingList)["sightings"]
+    ):
         try:
-            started: Json = client.post(f"/api/sightings/{mac}/inspect", {"server_type": server_type})
+            started = client.post(
+                f"/api/sightings/{mac}/inspect", {"server_type": server_type}, returns=views.OperationView
+            )
         except WrongUse as exc:
             raise WrongUse(exc.message + ". Name it with --type" * (exc.field == "server_type")) from exc
     else:
-        started = client.post(f"/api/hosts/{client.host(host)['id']}/inspect")
+        started = client.post(f"/api/hosts/{client.host(host)['id']}/inspect", returns=views.OperationView)
     return started
 
 
-def last_inspection(client: Client, host: str) -> Json | None:
+def last_inspection(client: Client, host: str) -> views.InspectionView | None:
     """Return the inspection of a host if that is its last operation, and has not failed."""
     if unregistered_mac(client, host):
         return None
     path = f"/api/hosts/{client.host(host)['id']}/inspection"
     try:
-        found: Json = client.get(path)
+        found = client.get(path, returns=views.InspectionView)
     except Failed:
         return None
     return found if found["outcome"] in (None, "done") else None
 
 
-def inspected(client: Client, host: str, server_type: str | None) -> Json:
+def inspected(client: Client, host: str, server_type: str | None) -> views.InspectionView:
     """Return the result of a machine's inspection. It is registered and inspected first if needed."""
     found = last_inspection(client, host)
     if found is not None and found["outcome"] == "done":
         return found
     mac = unregistered_mac(client, host)
-    if mac and all(seen["mac"] != str(mac) for seen in client.get("/api/sightings")["sightings"]):
+    if mac and all(
+        seen["mac"] != str(mac)
+        for seen in client.get("/api/sightings", returns=views.SightingList)["sightings"]
+    ):
         client.post("/api/hosts", {"mac": str(mac), "server_type": server_type or _default_type(client)})
-    running = found and client.get(f"/api/operations/{found['operation_id']}")
+    running = found and client.get(f"/api/operations/{found['operation_id']}", returns=views.OperationView)
     started = running or start_inspection(client, host, server_type)
     click.echo("provd reads its disks first, and erases nothing. Boot it from the network.", err=True)
     finish(client, started, True, "table")
-    result: Json = client.get(f"/api/hosts/{started['host_id']}/inspection")
-    return result
+    return client.get(f"/api/hosts/{started['host_id']}/inspection", returns=views.InspectionView)

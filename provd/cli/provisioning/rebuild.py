@@ -6,6 +6,7 @@ from typing import Any, NoReturn
 
 import click
 
+from provd.cli import views
 from provd.cli.client import Client, Json, chosen_fields
 from provd.cli.confirmation import losses, print_findings, print_summary, verbose_option
 from provd.cli.consents import ask_consents, missing_options, to_go_on
@@ -35,7 +36,7 @@ from provd.cli.provisioning.restore_preview import (
     untested_option,
 )
 from provd.cli.provisioning.wipe import discarded_guests_clause
-from provd.cli.words import guests_of
+from provd.cli.words import guest_labels
 
 PLACES = {"same": "Same disk", "disk": "New disk", "machine": "New machine"}
 RESTORES = {
@@ -136,10 +137,10 @@ def rebuild(
     if options.pop("shut_down_guests"):
         raise WrongUse("--shut-down-guests is for --rehearse. A rebuild has --back-up-guests")
     name, path, body = found["hostname"], f"/api/hosts/{found['id']}/rebuild", _request(**options)
-    report = client.post(path, body, dry_run="true")
+    report = client.post(path, body, dry_run="true", returns=views.PreflightView)
     if lacks_password(report) and sys.stdin.isatty():
         body["cluster_password"] = click.prompt("Root password of the cluster", hide_input=True, err=True)
-        report = client.post(path, body, dry_run="true")
+        report = client.post(path, body, dry_run="true", returns=views.PreflightView)
     if can_ask(yes) and not dry_run and report["member"]:
         # These options are only for the same disk.
         is_same = force or any(options[key] for key in ("disks", "restore", "backup_storage"))
@@ -147,13 +148,17 @@ def rebuild(
             not (is_same or options["keep_root_password"] is False)
             and choose(f"Where do you install {name}?", PLACES) != "same"
         ):
-            migrating = client.post(path, body | {"drain": True}, dry_run="true") if report["guests"] else {}
-            _change_hardware(found, body | _ask_about_guests(migrating, body), verbose=verbose)
+            if report["guests"]:
+                migrating = client.post(
+                    path, body | {"drain": True}, dry_run="true", returns=views.PreflightView
+                )
+                body |= _ask_about_guests(migrating, body)
+            _change_hardware(found, body, verbose=verbose)
             return
         for ask in (partial(_ask_choices, options=options), _ask_about_guests, ask_consents):
             if answers := ask(report, body):
                 body |= answers
-                report = client.post(path, body, dry_run="true")
+                report = client.post(path, body, dry_run="true", returns=views.PreflightView)
     if dry_run and output == "json":
         print_json(report)
     if not _is_possible(report, body, force=force, yes=yes):
@@ -169,7 +174,8 @@ def rebuild(
         {title: [what_happens(report)], "Way back": way_back, **root_password(report), **losses([report])}
     )
     erased = ", ".join(report["disks"]) or "the disk"
-    plan = f"This erases {erased} of {name}{discarded_guests_clause(report)}."
+    discarded = discarded_guests_clause(report, guest_labels(report, report.get("guests", ())))
+    plan = f"This erases {erased} of {name}{discarded}."
     if dry_run:
         click.echo(f"{plan}\n{report['message']}", err=True)
         return
@@ -182,14 +188,19 @@ def rebuild(
         body["force_only"] = [check["name"] for check in report["checks"] if check["overridable"]] or ["none"]
         if "given_up" in report:  # An older daemon refuses the field.
             body["give_up"] = [guest["vmid"] for guest in report["given_up"]]
-    finish(client, client.post(path, {**body, "force": name if force else None}), waits, output)
+    finish(
+        client,
+        client.post(path, {**body, "force": name if force else None}, returns=views.OperationView),
+        waits,
+        output,
+    )
 
 
-def _change_hardware(host: Json, choices: Json, *, verbose: bool) -> None:
+def _change_hardware(host: views.HostView, choices: Json, *, verbose: bool) -> None:
     """Run the command that puts a node on a new disk or machine: `move` if it runs, and else `recover`."""
     from provd.cli.commands import find  # It loads this module.
 
-    is_down = (host["health"] or {}).get("status") == "offline"
+    is_down = host["health"] is not None and host["health"]["status"] == "offline"
     command = find("host recover" if is_down else "host move")
     words = [host["hostname"], "--wait", *["--verbose"] * verbose]
     if not is_down:
@@ -200,11 +211,11 @@ def _change_hardware(host: Json, choices: Json, *, verbose: bool) -> None:
         command.invoke(context)
 
 
-def _ask_choices(report: Json, body: Json, options: Json) -> Json:
+def _ask_choices(report: views.PreflightView, body: Json, options: Json) -> Json:
     """Ask whether the guests migrate and what comes back, and return the answers as request fields."""
     answers: Json = {}
     if report["guests"] and report.get("can_move_guests") and body["drain"] is None:
-        named = ", ".join(guests_of(report, "guests"))
+        named = ", ".join(guest_labels(report, report.get("guests", ())))
         answers["drain"] = click.confirm(f"Migrate its guests, and bring them back: {named}?", True, err=True)
     if report.get("forecast") and "restore" not in body:
         # Another value than that of scripts is the choice of a rebuild that is not complete.
@@ -213,45 +224,49 @@ def _ask_choices(report: Json, body: Json, options: Json) -> Json:
     return answers | ask_root_password(report, options)
 
 
-def _ask_about_guests(report: Json, body: Json) -> Json:
+def _ask_about_guests(report: views.PreflightView, body: Json) -> Json:
     """Ask for the restarts and backups that the guests need, and return the answers as request fields."""
     answers: Json = {}
     if _lacks_restarts(report, body):
-        named = ", ".join(guests_of(report, "restarting"))
+        named = ", ".join(guest_labels(report, report.get("restarting", ())))
         if click.confirm(f"These guests cannot migrate live: {named}. May they restart?", True, err=True):
             answers["restart_guests"] = True
     if _lacks_backups(report, body):
-        named = ", ".join(guests_of(report, "sitting_out")) or "none needs one"
+        named = ", ".join(guest_labels(report, report.get("sitting_out", ()))) or "none needs one"
         question = f"Guests that cannot migrate go through a backup, and are off meanwhile: {named}. Do that?"
         if click.confirm(question, default=bool(report.get("only_node")), err=True):
             answers["back_up_guests"] = True
     return answers
 
 
-def _lacks_backups(report: Json, body: Json) -> bool:
+def _lacks_backups(report: views.PreflightView, body: Json) -> bool:
     """Whether the rebuild needs `back_up_guests`, and the request does not have it."""
     return bool(report.get("sitting_out") or report.get("only_node")) and "back_up_guests" not in body
 
 
-def _lacks_restarts(report: Json, body: Json) -> bool:
+def _lacks_restarts(report: views.PreflightView, body: Json) -> bool:
     """Whether guests have to restart to migrate, and the request does not allow that."""
     return bool(report.get("restarting")) and "restart_guests" not in body
 
 
-def _is_possible(report: Json, body: Json, *, force: bool, yes: bool) -> bool:
+def _is_possible(report: views.PreflightView, body: Json, *, force: bool, yes: bool) -> bool:
     """Whether the rebuild passes its checks, or `--force` overrides those that block."""
     # As in the dialog, nobody is asked to discard a guest only because it may not restart.
     is_forced = force and report["overridable"] and (yes or not _lacks_restarts(report, body))
     return report["verdict"] != "blocked" or is_forced
 
 
-def _refuse(client: Client, path: str, report: Json, body: Json) -> NoReturn:
+def _refuse(client: Client, path: str, report: views.PreflightView, body: Json) -> NoReturn:
     """Raise `Blocked`, with all options that the rebuild lacks."""
     must_migrate = bool(report["guests"] and report.get("can_move_guests")) and not report["drain"]
     must_migrate &= body["drain"] is None and any(
         (check["name"], check["result"]) == ("guests", "blocked") for check in report["checks"]
     )
-    migrating = client.post(path, body | {"drain": True}, dry_run="true") if must_migrate else report
+    migrating = (
+        client.post(path, body | {"drain": True}, dry_run="true", returns=views.PreflightView)
+        if must_migrate
+        else report
+    )
     needs = {
         "--migrate-guests": must_migrate,
         "--restart-guests": _lacks_restarts(migrating, body),
@@ -266,12 +281,12 @@ def _refuse(client: Client, path: str, report: Json, body: Json) -> NoReturn:
     raise Blocked(report["message"] + advice + to_go_on(options), report["checks"])
 
 
-def lacks_password(report: Json) -> bool:
+def lacks_password(report: views.PreflightView) -> bool:
     """Whether the check `credentials` blocks the rebuild, so that the cluster's root password is needed."""
     return any(check["name"] == "credentials" and check["result"] == "blocked" for check in report["checks"])
 
 
-def what_happens(report: Json) -> str:
+def what_happens(report: views.PreflightView) -> str:
     """Return one sentence on what a rebuild does to the host: as the only node, as a node, or outside a
     cluster.
     """
@@ -292,7 +307,12 @@ def preflight(client: Client, /, host: str, output: str, **options: Any) -> None
 
     Its options mean the same as for a rebuild. The exit code is 3 if a check blocks the rebuild.
     """
-    report = client.post(f"/api/hosts/{client.host(host)['id']}/rebuild", _request(**options), dry_run="true")
+    report = client.post(
+        f"/api/hosts/{client.host(host)['id']}/rebuild",
+        _request(**options),
+        dry_run="true",
+        returns=views.PreflightView,
+    )
     if output == "json":
         print_json(report)
     else:

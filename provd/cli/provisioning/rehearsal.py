@@ -2,6 +2,7 @@
 
 import click
 
+from provd.cli import views
 from provd.cli.client import Client, Json, chosen_fields
 from provd.cli.confirmation import print_findings, print_summary
 from provd.cli.errors import Blocked, WrongUse
@@ -13,7 +14,7 @@ _FIELDS = ("restart_guests", "shut_down_guests", "disks", "trust_installer")
 
 def rehearse(
     client: Client,
-    host: Json,
+    host: views.HostView,
     options: Json,
     *,
     verbose: bool,
@@ -30,7 +31,7 @@ def rehearse(
     # Both options allow provd to shut down the guests that do not migrate.
     options = options | {"shut_down_guests": options["shut_down_guests"] or options["back_up_guests"]}
     path, body = f"/api/hosts/{host['id']}/rehearse", chosen_fields({key: options[key] for key in _FIELDS})
-    report = client.post(path, body, dry_run="true")
+    report = client.post(path, body, dry_run="true", returns=views.RehearsalCheckView)
     if dry_run and output == "json":
         print_json(report)
     if report["verdict"] == "blocked":
@@ -41,4 +42,4 @@ def rehearse(
         click.echo(report["message"], err=True)
         return
     confirm(f"Rehearse the rebuild of {host['hostname']}?", yes)
-    finish(client, client.post(path, body), waits, output)
+    finish(client, client.post(path, body, returns=views.OperationView), waits, output)

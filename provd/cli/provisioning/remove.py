@@ -1,8 +1,11 @@
 """The command that removes a host."""
 
+from typing import cast
+
 import click
 
-from provd.cli.client import Client, Json
+from provd.cli import views
+from provd.cli.client import Client
 from provd.cli.errors import Failed
 from provd.cli.operations import finish
 from provd.cli.output import (
@@ -14,7 +17,7 @@ from provd.cli.output import (
     print_dry_run,
 )
 from provd.cli.provisioning.wipe import describe_disk
-from provd.cli.words import guests_of
+from provd.cli.words import guest_labels
 
 
 @click.command()
@@ -45,10 +48,12 @@ def remove(
     found = client.host(host)
     checked = _check_removal(client, found, cluster, wipe, password)
     where = "provd, the cluster and the inventory" if cluster == "remove" else "provd"
-    known = client.get(f"/api/hosts/{found['id']}/wipe")["disks"] if wipe else []
+    known = (
+        client.get(f"/api/hosts/{found['id']}/wipe", returns=views.WipeChecksView)["disks"] if wipe else []
+    )
     disks = ", ".join(map(describe_disk, known)) or "the disks that you select when it has reported them"
     erasure = f", and erase {disks}" if wipe else ""
-    lost = ", ".join(guests_of(checked, "lost_guests"))
+    lost = ", ".join(guest_labels(checked, checked.get("lost_guests", ())))
     for sentence in (*checked["forgets"], *([f"These guests cannot migrate: {lost}."] if lost else [])):
         click.echo(sentence, err=True)
     if dry_run:
@@ -64,20 +69,24 @@ def remove(
         )
     body = {"cluster_password": password} if password else None
     query = {"cluster": cluster, "wipe": found["hostname"] if wipe else None}
-    operation = client.request("DELETE", f"/api/hosts/{found['id']}", body, **query)
+    operation = cast(
+        "views.OperationView | None", client.request("DELETE", f"/api/hosts/{found['id']}", body, **query)
+    )
     if operation is not None:
         finish(client, operation, waits, output)
     else:
         click.echo(f"Removed {found['hostname']}", err=True)
 
 
-def _check_removal(client: Client, host: Json, cluster: str | None, wipe: bool, password: str | None) -> Json:
+def _check_removal(
+    client: Client, host: views.HostView, cluster: str | None, wipe: bool, password: str | None
+) -> views.RemovalView:
     """Ask the daemon whether the host can be removed, and return what that would entail.
 
     Raises `Failed` if provd would refuse the removal, or if the host is a node and `--cluster` is missing.
     """
     request = {"keep": cluster != "remove", "wipe": wipe, "cluster_password": password}
-    checked: Json = client.post(f"/api/hosts/{host['id']}/removal-check", request)
+    checked = client.post(f"/api/hosts/{host['id']}/removal-check", request, returns=views.RemovalView)
     if checked["problem"]:
         raise Failed(checked["problem"])
     if checked["member"] and cluster is None:

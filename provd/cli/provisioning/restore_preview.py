@@ -1,10 +1,11 @@
 """The choice of what a rebuild restores, and the lists of what that means."""
 
-from collections.abc import Mapping
-from typing import Any
+from collections.abc import Mapping, Sequence
+from typing import Any, Literal
 
 import click
 
+from provd.cli import views
 from provd.domain.cluster.untested import Untested
 from provd.domain.provisioning.restore import Restore
 
@@ -28,7 +29,7 @@ keep_password_option = click.option(
     help="Whether root keeps its password. Default: ask; with --yes, it gets the one for new hosts.",
 )
 
-_LISTS = (
+_LISTS: Sequence[tuple[Literal["comes_back", "changes", "archived", "lost"], str, str]] = (
     ("comes_back", "Comes back", "green"),
     ("changes", "Changes", "yellow"),
     ("archived", "Is kept in the archive for 30 days, for download", "yellow"),
@@ -36,12 +37,12 @@ _LISTS = (
 )
 
 
-def print_restore_preview(report: Mapping[str, Any], *, err: bool = False) -> None:
+def print_restore_preview(report: views.PreflightView, *, err: bool = False) -> None:
     """Print a report's restore preview, if it has one: what comes back, changes, is archived and is lost."""
-    if not report.get("forecast"):
+    if not (forecast := report.get("forecast")):
         return
     for key, title, colour in _LISTS:
-        texts = [item["text"] for item in report["forecast"].get(key, ())]
+        texts = [item["text"] for item in forecast.get(key, ())]
         if key == "archived" and not texts:
             continue
         click.secho(f"{title}:", fg=colour, bold=True, err=err)
@@ -49,7 +50,9 @@ def print_restore_preview(report: Mapping[str, Any], *, err: bool = False) -> No
             click.echo(f"  {text}", err=err)
 
 
-def ask_root_password(report: Mapping[str, Any], options: Mapping[str, Any]) -> dict[str, bool]:
+def ask_root_password(
+    report: views.PreflightView | views.ReplacementView, options: Mapping[str, Any]
+) -> dict[str, bool]:
     """Ask whether root keeps its password, if that is possible and open. Returns the request field."""
     is_open = report.get("root_password", {}).get("can_keep") and options["keep_root_password"] is None
     if is_open and click.confirm(f"Keep the root password of {report['hostname']}?", default=True, err=True):
@@ -57,10 +60,10 @@ def ask_root_password(report: Mapping[str, Any], options: Mapping[str, Any]) -> 
     return {}
 
 
-def root_password(report: Mapping[str, Any]) -> dict[str, list[str]]:
+def root_password(report: views.PreflightView | views.ReplacementView) -> dict[str, list[str]]:
     """Return the section of a summary that says which password root gets. An older daemon does not say."""
-    password = report.get("root_password")
-    if not password:
+    if "root_password" not in report.keys():  # noqa: SIM118  For mypy, each daemon sends it.
         return {}
+    password = report["root_password"]
     offer = password["can_keep"] and not password["is_kept"]
     return {"Password": [password["message"] + " To keep the old one, use --keep-root-password." * offer]}

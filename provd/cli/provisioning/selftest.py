@@ -2,7 +2,8 @@
 
 import click
 
-from provd.cli.client import Client, Json
+from provd.cli import views
+from provd.cli.client import Client
 from provd.cli.errors import Blocked, WrongUse
 from provd.cli.follow import check_outcome
 from provd.cli.output import complete_host, confirm, output_option, print_checks, print_json, yes_option
@@ -49,7 +50,7 @@ def selftest(
             raise WrongUse("--destroy takes no other options")
         _destroy(client, output)
         return
-    checked = client.post(PATH, request, dry_run="true")
+    checked = client.post(PATH, request, dry_run="true", returns=views.SelftestCheckView)
     if dry_run and output == "json":
         print_json(checked)
     else:
@@ -58,10 +59,15 @@ def selftest(
         raise click.exceptions.Exit(Blocked.exit_code)
     if not dry_run:
         confirm("Start the test?", yes)
-        _finish(client, client.post(PATH, {**request, **checked["choice"]}), waits, output)
+        _finish(
+            client,
+            client.post(PATH, {**request, **checked["choice"]}, returns=views.OperationView),
+            waits,
+            output,
+        )
 
 
-def _finish(client: Client, operation: Json, waits: bool, output: str) -> None:
+def _finish(client: Client, operation: views.OperationView, waits: bool, output: str) -> None:
     """Report that a test installation has started, or with `waits` follow it and print its result.
 
     With `waits`, it raises `Failed` unless the test passes.
@@ -71,7 +77,7 @@ def _finish(client: Client, operation: Json, waits: bool, output: str) -> None:
         from provd.cli.wait import wait
 
         operation = wait(client, operation)
-    result = client.get(f"{PATH}/{number}")
+    result = client.get(f"{PATH}/{number}", returns=views.SelftestView)
     if output == "json":
         print_json({**operation, "selftest": result})
     elif not waits:
@@ -83,7 +89,7 @@ def _finish(client: Client, operation: Json, waits: bool, output: str) -> None:
         click.echo("The test has passed.", err=True)
 
 
-def print_result(result: Json) -> None:
+def print_result(result: views.SelftestView) -> None:
     """Print the result of a test installation: its setup, what it has proven and not, and the state of its
     VM.
     """
@@ -97,8 +103,15 @@ def print_result(result: Json) -> None:
 
 def _destroy(client: Client, output: str) -> None:
     """Destroy the virtual machines that finished test installations have kept, and print the results."""
-    kept = [test for test in client.get(PATH)["selftests"] if test["machine_exists"] and test["outcome"]]
-    results = [client.request("DELETE", f"{PATH}/{test['operation_id']}/machine") for test in kept]
+    kept = [
+        test
+        for test in client.get(PATH, returns=views.SelftestList)["selftests"]
+        if test["machine_exists"] and test["outcome"]
+    ]
+    results = [
+        client.request("DELETE", f"{PATH}/{test['operation_id']}/machine", returns=views.SelftestView)
+        for test in kept
+    ]
     if output == "json":
         print_json({"selftests": results})
     else:

@@ -2,7 +2,8 @@
 
 import click
 
-from provd.cli.client import Client, Json
+from provd.cli import views
+from provd.cli.client import Client
 from provd.cli.errors import WrongUse
 from provd.cli.operations import find
 from provd.cli.output import output_option, print_json, print_table, yes_option
@@ -36,9 +37,9 @@ def disks(
     """Show the disks of a rebuild, or select them if it asks."""
     found = find(client, operation)
     path = f"/api/operations/{found['id']}/system-disks"
-    view = client.get(path)
+    view = client.get(path, returns=views.SystemDisksView)
     if keys or erase_too or keep:
-        keys = keys or view.get("planned") or ()
+        keys = keys or tuple(view.get("planned") or ())
         if not keys:
             raise WrongUse("The rebuild has not asked about a disk that is in the way")
         by_key = {disk["key"]: disk for disk in view["disks"]}
@@ -55,7 +56,7 @@ def disks(
         body = {"hostname": found["hostname"], "disks": list(keys)}
         if erase_too or keep:  # An older daemon refuses the fields.
             body |= {"erase_too": list(erase_too), "keep": list(keep)}
-        view = client.post(path, body)
+        view = client.post(path, body, returns=views.SystemDisksView)
         if needs_restart:
             click.echo("Reboot the machine, unless the installation begins.", err=True)
     if output == "json":
@@ -82,7 +83,7 @@ def disks(
         click.echo(f"{capitalized(view['question'])}. To select: {command}", err=True)
 
 
-def contents(disk: Json) -> str:
+def contents(disk: views.InspectedDiskView) -> str:
     """Return what a disk holds as text: its contents, `blank` or `unknown`. It marks an unusable disk."""
     held = "unknown" if disk["contents"] is None else ", ".join(disk["contents"]) or "blank"
     return f"{held} ({disk['unusable']})" if disk.get("unusable") else held

@@ -1,7 +1,10 @@
 """`provd host erase` and `provd operation certificate`: erase disks, and show the proof."""
 
+from collections.abc import Sequence
+
 import click
 
+from provd.cli import views
 from provd.cli.client import Client, Json
 from provd.cli.errors import Blocked, Failed, WrongUse
 from provd.cli.operations import find, finish
@@ -18,7 +21,6 @@ from provd.cli.output import (
     print_json,
     print_table,
 )
-from provd.cli.words import guests_of
 from provd.domain.text.wording import size
 
 
@@ -56,17 +58,21 @@ def wipe(
     name, body = found["hostname"], {"hostname": found["hostname"]}
     if found["attention"] == "disks":
         path = f"/api/operations/{found['operation_id']}"
-        if not (chosen := choose_disks(client.get(f"{path}/certificate")["disks"], disks)):
+        if not (
+            chosen := choose_disks(
+                client.get(f"{path}/certificate", returns=views.CertificateView)["disks"], disks
+            )
+        ):
             raise WrongUse("All disks are kept. To erase one, select it with --disk")
         if dry_run:
             print_dry_run(_erasure(name, chosen), output)
             return
         confirm_disk_erasure(name, chosen, yes)
         client.post(f"{path}/disks", {**body, "disks": [disk["key"] for disk in chosen]})
-        finish(client, client.get(path), waits, output)
+        finish(client, client.get(path, returns=views.OperationView), waits, output)
         return
     path = f"/api/hosts/{found['id']}/wipe"
-    report = client.get(path)
+    report = client.get(path, returns=views.WipeChecksView)
     if report["blocked"] and not (force and report["overridable"]):
         advice = " To erase it anyway, use --force." if report["overridable"] else ""
         raise Blocked(report["message"] + advice, report["checks"])
@@ -76,13 +82,13 @@ def wipe(
         print_dry_run(_erasure(name, chosen, discarded_guests_clause(report)), output)
         return
     confirm_disk_erasure(name, chosen, yes, discarded_guests_clause(report))
-    request = {**body, "force": force, "cluster_password": password}
+    request: Json = {**body, "force": force, "cluster_password": password}
     if chosen:
         request["disks"] = [disk["key"] for disk in chosen]
-    finish(client, client.post(path, request), waits, output)
+    finish(client, client.post(path, request, returns=views.OperationView), waits, output)
 
 
-def choose_disks(known: list[Json], names: tuple[str, ...]) -> list[Json]:
+def choose_disks(known: Sequence[views.WipedDiskView], names: tuple[str, ...]) -> list[views.WipedDiskView]:
     """Return the disks to erase: those that `names` gives by key, serial number or device.
 
     Without `names`, these are all but USB drives and disks that were left out before. Raises `WrongUse` if a
@@ -102,12 +108,16 @@ def choose_disks(known: list[Json], names: tuple[str, ...]) -> list[Json]:
     return [disk for disk in present if disk in [by_name[name] for name in names]]
 
 
-def confirm_disk_erasure(hostname: str, disks: list[Json], yes: bool, also: str = "") -> None:
+def confirm_disk_erasure(
+    hostname: str, disks: Sequence[views.InspectedDiskView | views.WipedDiskView], yes: bool, also: str = ""
+) -> None:
     """Ask to confirm that these disks of a host are erased. `also` is added to the end of the sentence."""
     confirm_plan(_erasure(hostname, disks, also), yes)
 
 
-def _erasure(hostname: str, disks: list[Json], also: str = "") -> str:
+def _erasure(
+    hostname: str, disks: Sequence[views.InspectedDiskView | views.WipedDiskView], also: str = ""
+) -> str:
     """Return the sentence that names the disks to erase."""
     named = (
         ", ".join(describe_disk(disk) for disk in disks) or "those that you select when it has reported them"
@@ -115,7 +125,9 @@ def _erasure(hostname: str, disks: list[Json], also: str = "") -> str:
     return f"This erases disks of {hostname}: {named}{also}."
 
 
-def discarded_guests_clause(report: Json) -> str:
+def discarded_guests_clause(
+    report: views.PreflightView | views.WipeChecksView, guests: Sequence[str] = ()
+) -> str:
     """Return the end of a sentence that names the guests that are lost if the blockers are overridden.
 
     It is empty if there are none.
@@ -123,12 +135,10 @@ def discarded_guests_clause(report: Json) -> str:
     if named := ", ".join(guest["text"] for guest in report.get("given_up", ())):
         return f", and discards the guests {named}"
     is_blocked = any(check["name"] == "guests" and check["overridable"] for check in report["checks"])
-    return (
-        f", and discards its guests {', '.join(guests_of(report, 'guests'))}".rstrip() if is_blocked else ""
-    )
+    return f", and discards its guests {', '.join(guests)}".rstrip() if is_blocked else ""
 
 
-def describe_disk(disk: Json) -> str:
+def describe_disk(disk: views.InspectedDiskView | views.WipedDiskView) -> str:
     """Return a disk's device name, followed by its model, serial number, size and `USB`, as far as they
     apply.
     """
@@ -137,16 +147,18 @@ def describe_disk(disk: Json) -> str:
     return f"{disk['device']} ({about})" if about else disk["device"]
 
 
-def _certificate(client: Client, wanted: str) -> Json:
+def _certificate(client: Client, wanted: str) -> views.CertificateView:
     """Return the erasure certificate of an operation, given by its number or host. Raises `Failed`.
 
     An earlier certificate for that host name is only mentioned in the error: the disks may have new data
     since, or be those of another machine.
     """
     try:
-        found: Json = client.get(f"/api/operations/{find(client, wanted)['id']}/certificate")
+        found = client.get(
+            f"/api/operations/{find(client, wanted)['id']}/certificate", returns=views.CertificateView
+        )
     except Failed as exc:
-        for earlier in client.get("/api/certificates")["certificates"]:
+        for earlier in client.get("/api/certificates", returns=views.CertificateList)["certificates"]:
             if earlier["hostname"].lower() == wanted.lower():
                 raise Failed(
                     f"{exc.message.rstrip('.')}. The last certificate with this name is of "

@@ -4,7 +4,8 @@ from collections.abc import Iterable
 
 import click
 
-from provd.cli.client import Client, Json
+from provd.cli import views
+from provd.cli.client import Client
 from provd.cli.errors import Failed, WrongUse
 from provd.cli.operations import finish
 from provd.cli.output import (
@@ -55,7 +56,7 @@ def return_guests(
             client.request("DELETE", f"{path}/{vmid}")
             click.echo(f"{capitalized(labels[vmid])} stays as it is.", err=True)
         return
-    plan = client.post(f"{path}?dry_run=true", {"guests": only})
+    plan = client.post(f"{path}?dry_run=true", {"guests": only}, returns=views.ReturnView)
     only_shows = dry_run or not plan["guests"]
     if only_shows and output == "json":
         print_json(plan)
@@ -64,7 +65,12 @@ def return_guests(
     if not only_shows:
         confirm("Return these guests?", yes)
         finish(
-            client, client.post(path, {"guests": [guest["vmid"] for guest in plan["guests"]]}), waits, output
+            client,
+            client.post(
+                path, {"guests": [guest["vmid"] for guest in plan["guests"]]}, returns=views.OperationView
+            ),
+            waits,
+            output,
         )
     elif not all(guest["can_return"] for guest in plan["guests"]):
         raise Failed("Not all guests can return")
@@ -72,8 +78,10 @@ def return_guests(
 
 def _labels(client: Client, vmids: Iterable[int]) -> dict[int, str]:
     """Return the labels of these guests from the last check of the cluster, so that no node has to answer."""
-    nodes = (host for host in client.get("/api/hosts")["hosts"] if host["health"])
-    systems = (client.get(f"/api/hosts/{node['id']}/system")["system"] for node in nodes)
+    nodes = (host for host in client.get("/api/hosts", returns=views.HostList)["hosts"] if host["health"])
+    systems = (
+        client.get(f"/api/hosts/{node['id']}/system", returns=views.SystemStatus)["system"] for node in nodes
+    )
     known = {
         guest["vmid"]: guest_label(guest) for system in systems if system for guest in system["guests"] or ()
     }
@@ -122,7 +130,7 @@ def volumes(
         client.post(f"{path}/give-up", {"volumes": give_up})
         click.echo("Nothing was deleted. To free the space, see `provd manual old-volumes`.", err=True)
         return
-    old = client.post(f"{path}?dry_run=true", {"use_old": use_old})["volumes"]
+    old = client.post(f"{path}?dry_run=true", {"use_old": use_old}, returns=views.ReturnView)["volumes"]
     if use_old:
         click.echo(
             plan_lines(volume for volume in old if {volume["volume"], str(volume["vmid"])} & {*use_old}),
@@ -133,7 +141,7 @@ def volumes(
             print_dry_run(plan, output)
             return
         confirm_plan(plan, yes)
-        finish(client, client.post(path, {"use_old": use_old}), waits, output)
+        finish(client, client.post(path, {"use_old": use_old}, returns=views.OperationView), waits, output)
     elif output == "json":
         print_json({"volumes": old})
     elif not old:
@@ -150,8 +158,8 @@ def volumes(
 
 def _delete(client: Client, path: str, words: tuple[str, ...], yes: bool) -> None:
     """Show the old volumes that these names or guest IDs mean, ask, and delete exactly those."""
-    old = client.post(f"{path}?dry_run=true", {})["volumes"]
-    meant: dict[str, Json] = {}
+    old = client.post(f"{path}?dry_run=true", {}, returns=views.ReturnView)["volumes"]
+    meant: dict[str, views.OldVolumeView] = {}
     for word in words:
         if not (named := [volume for volume in old if word in (volume["volume"], str(volume["vmid"]))]):
             raise Failed(f"{word!r} names no old volume. Without options, this command lists them")
@@ -162,8 +170,9 @@ def _delete(client: Client, path: str, words: tuple[str, ...], yes: bool) -> Non
     click.echo("Deleted.", err=True)
 
 
-def plan_lines(rows: Iterable[Json]) -> str:
+def plan_lines(rows: Iterable[views.OldVolumeView | views.ReturningGuestView]) -> str:
     """Format guests or volumes, one per line: the volume's key if any, the guest, and the message."""
     return "\n".join(
-        " of ".join(filter(None, [row.get("key"), guest_label(row)])) + f": {row['message']}" for row in rows
+        " of ".join(filter(None, [str(row.get("key", "")), guest_label(row)])) + f": {row['message']}"
+        for row in rows
     )

@@ -10,7 +10,7 @@ from pathlib import Path
 import click
 import trio
 
-from provd.cli.client import Json
+from provd.cli import views
 from provd.cli.errors import WrongUse
 from provd.cli.output_file import STDOUT, writing
 from provd.domain.errors import NotFound, flatten_errors
@@ -22,7 +22,9 @@ from provd.web.recovery.forecast_views import forecast_view
 __all__ = ["INSTALLING_ADDS", "look_over_ssh"]
 
 
-def look_over_ssh(destination: str, host: str | None, html: Path | None, *, verbose: bool) -> Json:
+def look_over_ssh(
+    destination: str, host: str | None, html: Path | None, *, verbose: bool
+) -> views.RecoveryForecastView:
     """Take a first look, write its page to `html`, and return the forecast as the API has it."""
     if not destination or destination.startswith("-"):
         raise WrongUse("--ssh needs a login as ssh takes it, like root@pve1")
@@ -42,7 +44,7 @@ def look_over_ssh(destination: str, host: str | None, html: Path | None, *, verb
             file.write(render_page(look).encode())
     if html:
         click.echo(f"Wrote {html}", err=True)
-    found: Json = json.loads(json.dumps(forecast_view(look.forecasts, (), look.gaps)))
+    found: views.RecoveryForecastView = json.loads(json.dumps(forecast_view(look.forecasts, (), look.gaps)))
     return found
 
 

@@ -10,7 +10,8 @@ from typing import TypeVar
 import click
 from cattrs.preconf.json import make_converter
 
-from provd.cli.client import Client, Json
+from provd.cli import views
+from provd.cli.client import Client
 from provd.cli.errors import Blocked, Failed, WrongUse
 from provd.cli.output import (
     SYMBOLS,
@@ -107,11 +108,16 @@ def expendable(client: Client, vmid: int | None, volume: str | None, undo: bool,
     A mark changes no check of an operation.
     """
     if vmid is not None:
-        found = client.request("DELETE" if undo else "PUT", f"{PATH}/expendable/{vmid}", volume=volume)
+        found = client.request(
+            "DELETE" if undo else "PUT",
+            f"{PATH}/expendable/{vmid}",
+            volume=volume,
+            returns=views.RecoveryForecastView,
+        )
     elif undo:
         raise WrongUse("Name the guest whose mark you want to remove")
     else:
-        found = client.get(f"{PATH}/forecast")
+        found = client.get(f"{PATH}/forecast", returns=views.RecoveryForecastView)
     if output == "json":
         print_json({"expendable": found["expendable"]})
         return
@@ -127,15 +133,18 @@ def expendable(client: Client, vmid: int | None, volume: str | None, undo: bool,
     print_table(("guest", "expendable", "marked by", "at"), rows, none="Nothing is marked as expendable")
 
 
-def _ask_daemon(client: Client, host: str | None, *, last: bool, is_quiet: bool) -> Json:
+def _ask_daemon(
+    client: Client, host: str | None, *, last: bool, is_quiet: bool
+) -> views.RecoveryForecastView:
     """Return the daemon's forecast for all nodes or for `host`: a new one, or the `last` one."""
     name = _node_name(client, host) if host else None
     if not last and not is_quiet:
         click.echo("Looking at the nodes, their guests and the backups...", err=True)
-    found: Json = (
-        client.get(f"{PATH}/forecast", host=name) if last else client.post(f"{PATH}/check", {"host": name})
+    return (
+        client.get(f"{PATH}/forecast", host=name, returns=views.RecoveryForecastView)
+        if last
+        else client.post(f"{PATH}/check", {"host": name}, returns=views.RecoveryForecastView)
     )
-    return found
 
 
 def _node_name(client: Client, host: str) -> str:
@@ -143,11 +152,14 @@ def _node_name(client: Client, host: str) -> str:
 
     A node that was not imported is not a registered host.
     """
-    nodes = {node["node"].lower() for node in client.get(f"{PATH}/forecast")["nodes"]}
+    nodes = {
+        node["node"].lower()
+        for node in client.get(f"{PATH}/forecast", returns=views.RecoveryForecastView)["nodes"]
+    }
     return host if host.lower() in nodes else str(client.host(host)["hostname"])
 
 
-def _print_answer(node: NodeForecast, view: Json, *, with_age: bool) -> None:
+def _print_answer(node: NodeForecast, view: views.NodeForecastView, *, with_age: bool) -> None:
     """Print what would become of a node's guests after each kind of failure."""
     guests = {guest.vmid for scenario in node.scenarios for guest in scenario.guests}
     title = f"{node.node}: {wording.counted(guests, 'guest') if node.scenarios else 'unknown'}"
@@ -227,7 +239,7 @@ def _merged(node: NodeForecast, items: Callable[[Scenario], Collection[T]]) -> I
         yield item, "" if len(failures) == len(by_failure) else _PARTS[failures[0]]
 
 
-def _print_gaps(gaps: Sequence[Json]) -> None:
+def _print_gaps(gaps: Sequence[views.GapView]) -> None:
     """Print the gaps of the forecast as next steps, each with its advice and the commands that close it."""
     if gaps:
         click.secho("\nWhat to do", bold=True)

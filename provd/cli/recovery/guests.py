@@ -2,6 +2,7 @@
 
 import click
 
+from provd.cli import views
 from provd.cli.client import Client, Json
 from provd.cli.consents import old_system_option
 from provd.cli.errors import Failed, WrongUse
@@ -78,7 +79,11 @@ def guests(
     path = f"/api/hosts/{found['id']}/guests"
     for vmid in dismiss:
         client.request("DELETE", f"{path}/{vmid}")
-    listed = client.get(path) if found["operation_id"] or dismiss else client.post(f"{path}/check", {})
+    listed = (
+        client.get(path, returns=views.GuestTaskList)
+        if found["operation_id"] or dismiss
+        else client.post(f"{path}/check", {}, returns=views.GuestTaskList)
+    )
     actions = dict.fromkeys(start, "start") | dict.fromkeys(restore, "restore")
     actions |= dict.fromkeys(from_replica, "replica")
     if not actions:
@@ -112,11 +117,16 @@ def guests(
     if asks and not old_system_is_off:
         old_system_is_off = click.confirm("Is the old system off, and does it stay off?", err=True)
     finish(
-        client, client.post(path, {"guests": orders, "old_system_is_off": old_system_is_off}), waits, output
+        client,
+        client.post(
+            path, {"guests": orders, "old_system_is_off": old_system_is_off}, returns=views.OperationView
+        ),
+        waits,
+        output,
     )
 
 
-def _guest_order(task: Json, action: str, start: bool, accept_missing: bool) -> Json:
+def _guest_order(task: views.GuestTaskView, action: str, start: bool, accept_missing: bool) -> Json:
     """Return the request entry that starts a guest, starts its replica, or restores its backup.
 
     Raises `Failed` if the guest would start without some of its data, unless `accept_missing` is set.
@@ -135,7 +145,7 @@ def _guest_order(task: Json, action: str, start: bool, accept_missing: bool) -> 
     return {"vmid": task["vmid"], "action": action, "backup": backup or "", "start": start, "without": lacks}
 
 
-def task_line(task: Json) -> str:
+def task_line(task: views.GuestTaskView) -> str:
     """Return one line about an affected guest: ID, name, message, and the data that it came back without."""
     lost = ", ".join(task["came_without"])
     came = f" It came back without the data of {lost}." if lost else ""
@@ -143,7 +153,7 @@ def task_line(task: Json) -> str:
     return f"{guest_label(task)}: {task['message']}{came}{warning}"
 
 
-def print_tasks(listed: Json, hostname: str, output: str) -> None:
+def print_tasks(listed: views.GuestTaskList, hostname: str, output: str) -> None:
     """Print the affected guests of a host, each with the commands that start or restore it."""
     if output == "json":
         print_json(listed)

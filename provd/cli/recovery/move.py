@@ -2,7 +2,8 @@
 
 import click
 
-from provd.cli.client import Client, Json, chosen_fields
+from provd.cli import views
+from provd.cli.client import Client, chosen_fields
 from provd.cli.confirmation import losses, print_findings, print_summary, verbose_option
 from provd.cli.errors import WrongUse, raise_if_blocked
 from provd.cli.operations import finish
@@ -51,12 +52,12 @@ def move(
         raise WrongUse("--back takes neither --dry-run nor the options that prepare a move")
     path = f"/api/hosts/{client.host(host)['id']}/move"
     if back:
-        finish(client, client.request("DELETE", path), waits, output)
+        finish(client, client.request("DELETE", path, returns=views.OperationView), waits, output)
         return
-    if not body and not dry_run and (prepared := client.get(path))["off_at"]:
+    if not body and not dry_run and (prepared := client.get(path, returns=views.MoveView))["off_at"]:
         (print_json if output == "json" else _print_next)(prepared)
         return
-    report = client.post(path, body, dry_run="true")
+    report = client.post(path, body, dry_run="true", returns=views.MoveCheckView)
     if dry_run and output == "json":
         print_json(report)
     raise_if_blocked([report])
@@ -65,14 +66,14 @@ def move(
     if dry_run:
         return
     confirm_plan(f"This switches {report['hostname']} off.", yes)
-    finish(client, client.post(path, body), waits, output)
+    finish(client, client.post(path, body, returns=views.OperationView), waits, output)
     if waits:
-        _print_next(client.get(path))
+        _print_next(client.get(path, returns=views.MoveView))
     else:
         click.echo(f"When it has ended, this shows the next step: provd host move {host}", err=True)
 
 
-def _print_plan(report: Json) -> None:
+def _print_plan(report: views.MoveCheckView) -> None:
     """Print the summary of a move to new hardware: what happens, what stays on the old disk, and the way
     back.
     """
@@ -82,6 +83,6 @@ def _print_plan(report: Json) -> None:
     print_summary({"Move": [plan], **lists, "Erased": ["Nothing."], "Way back": [report["way_back"]]})
 
 
-def _print_next(prepared: Json) -> None:
+def _print_next(prepared: views.MoveView) -> None:
     """Print the next steps of a move that has been prepared."""
     print_summary({"Next": prepared["next_steps"]})

@@ -1,8 +1,11 @@
 """The dialogue of `provd host recover`, which takes each step that the daemon names."""
 
+from collections.abc import Sequence
+
 import click
 from attrs import define, field
 
+from provd.cli import views
 from provd.cli.client import Client, Json, chosen_fields
 from provd.cli.consents import (
     ask_consents,
@@ -106,14 +109,14 @@ class Recovery:
             raise Failed(answer["message"])
         self._conclude(answer)
 
-    def _next_step(self) -> Json:
+    def _next_step(self) -> views.NextStepView:
         body = {
             "skip": sorted(self._taken),
             "skip_guests": sorted(self._offered),
             "accept_missing": self._accepts_missing,
         }
         try:
-            answer: Json = self.client.post(f"{self.path}/recovery/check", body)
+            answer = self.client.post(f"{self.path}/recovery/check", body, returns=views.NextStepView)
         except Missing:
             self.client.get(self.path)  # The host may have been removed.
             raise Failed(
@@ -126,26 +129,30 @@ class Recovery:
             self._moved.pop(guest["vmid"], None)
         return answer
 
-    def _wait(self, answer: Json) -> None:
+    def _wait(self, answer: views.NextStepView) -> None:
         running = answer["running"]
         assert running is not None
         if self.dry_run or not self.waits:
             raise Failed(f"{self.name} is busy with {title_of(running)}. To wait for it, add --wait")
         self._follow(running)
 
-    def _rejoin(self, answer: Json) -> None:
+    def _rejoin(self, answer: views.NextStepView) -> None:
         click.echo(answer["message"], err=True)
         self._confirm("Try the join again?")
         password = None if self.onto else self.password
-        self._follow(self.client.post(f"{self.path}/rejoin", {"cluster_password": password}))
+        self._follow(
+            self.client.post(
+                f"{self.path}/rejoin", {"cluster_password": password}, returns=views.OperationView
+            )
+        )
 
     def _mention_way_back(self) -> None:
         """Say so if the node is only away after a failed PXE boot, and so needs no recovery."""
-        for step in self.client.get(f"{self.path}/leftovers")["leftovers"]:
+        for step in self.client.get(f"{self.path}/leftovers", returns=views.LeftoverList)["leftovers"]:
             if step["step"] == "return_old_system":
                 click.echo(f"{self.name} may not be dead. {step['message']}\n", err=True)
 
-    def _follow(self, started: Json) -> None:
+    def _follow(self, started: views.OperationView) -> None:
         """Wait for an operation, or end the command if it only starts the next step."""
         finish(self.client, started, self.waits, "table")
         if not self.waits:
@@ -161,15 +168,15 @@ class Recovery:
 
     def _outage_start(self) -> tuple[str | None, ...]:
         """Return since when the node is out of the cluster, and since when it does not answer at all."""
-        health = self.client.get(self.path)["health"] or {}
-        return health.get("since"), health.get("silent_since")
+        health = self.client.get(self.path, returns=views.HostView)["health"]
+        return (health["since"], health["silent_since"]) if health else (None, None)
 
     def _was_back(self) -> bool:
         """Whether the node has answered since the last look, which ends the owner's confirmations."""
         before, self._down_since = self._down_since, self._outage_start()
         return any(old not in (None, new) for old, new in zip(before, self._down_since, strict=True))
 
-    def _require_consents(self, answer: Json) -> None:
+    def _require_consents(self, answer: views.NextStepView) -> None:
         """In a script, raise one `Blocked` that names the confirmations of all steps that are missing."""
         if self.asks or self.dry_run:
             return
@@ -185,10 +192,10 @@ class Recovery:
                 [check for check in report["checks"] if check["name"] in checks],
             )
 
-    def _preview_replacement(self) -> Json:
+    def _preview_replacement(self) -> views.ReplacementView:
         return replace.check_replacement(self.client, f"{self.path}/replace", self.consents)
 
-    def _stranded(self, report: Json) -> list[Json]:
+    def _stranded(self, report: views.ReplacementView) -> list[views.GuestFateView]:
         """Return the guests whose data the replacement would leave in the old system, without consent."""
         return [
             guest
@@ -198,7 +205,7 @@ class Recovery:
             and not (self.accept_missing and guest["partly_saved"])
         ]
 
-    def _replacement_warning(self, report: Json) -> str:
+    def _replacement_warning(self, report: views.ReplacementView) -> str:
         """Return what the replacement makes final, and the guests for which --yes does not confirm it."""
         limit = "must then stay off the network" if report.get("standalone") else "cannot rejoin"
         warning = f"The replacement {replace.lockout(report)}. A repaired old system {limit}."
@@ -206,7 +213,7 @@ class Recovery:
             warning += f" {_only_data(stranded)} So --yes stops before the replacement."
         return warning
 
-    def _warn_of_stranded(self, report: Json) -> None:
+    def _warn_of_stranded(self, report: views.ReplacementView) -> None:
         """Name the guests that the replacement would strand. Raises `Blocked` if no question follows."""
         if not (stranded := self._stranded(report)):
             return
@@ -219,7 +226,7 @@ class Recovery:
             raise Blocked(f"{self._replacement_warning(report)} {advice}{to_go_on(options)}")
         click.secho(f"Warning: {_only_data(stranded)} {advice}", fg="yellow", err=True)
 
-    def _find_node(self, answer: Json) -> None:
+    def _find_node(self, answer: views.NextStepView) -> None:
         """At a terminal, ask whether all nodes are off, and otherwise wait for one."""
         if not self.asks or "all_nodes_are_off" in self.consents:
             return
@@ -233,7 +240,7 @@ class Recovery:
             clock.sleep(POLL_SECONDS)
         raise Failed("No node answers. Start one, and run this command again")
 
-    def _rescue(self, _answer: Json) -> None:
+    def _rescue(self, _answer: views.NextStepView) -> None:
         """Run the guests on the other nodes, as far as possible."""
         path, accepts = f"{self.path}/rescue", self._accepts_missing
         body: Json = {
@@ -254,7 +261,9 @@ class Recovery:
         if lossy := [
             guest["vmid"] for guest in rescue.with_verdict(plan, "needs_consent") if self._waits(guest)
         ]:
-            plan = self.client.post(path, body | asked | {"leave_out": lossy}, dry_run="true")
+            plan = self.client.post(
+                path, body | asked | {"leave_out": lossy}, dry_run="true", returns=views.RescueView
+            )
         left = [guest for guest in plan["guests"] if guest["verdict"] != "done"]
         rescue.print_guests(left, self.verbose, err=not self.dry_run)
         self._explained = {guest["vmid"] for guest in rescue.with_verdict(plan, "cannot_come")}
@@ -274,7 +283,7 @@ class Recovery:
             click.echo(f"To go on without a rescue: provd host replace {self.name}", err=True)
             raise
 
-    def _waits(self, guest: Json) -> bool:
+    def _waits(self, guest: views.PlannedGuestView) -> bool:
         """Whether a guest that a rescue could only take with losses waits for its node instead."""
         if self.accept_missing or not self.asks:
             return self.yes and not self.accept_missing
@@ -285,7 +294,7 @@ class Recovery:
         )
         return not click.confirm(question, err=True)
 
-    def _replace(self, answer: Json) -> None:
+    def _replace(self, answer: views.NextStepView) -> None:
         """Install the node again, with the guests that the daemon recommends."""
         self._taken |= WHILE_DOWN
         if unrescuable := answer["unrescuable"]:
@@ -326,13 +335,13 @@ class Recovery:
         replace.confirm_replacement(report, body, self.yes)
         if self._was_back():
             raise Blocked(f"{self.name} was online meanwhile. Switch it off, and run this command again.")
-        move = self.client.get(f"{self.path}/move")
+        move = self.client.get(f"{self.path}/move", returns=views.MoveView)
         if move["off_at"] is None:  # After a move, the replacement brings those back.
             away = (guest for guest in report["guests"] if guest["fate"] in ("recovered", "moved"))
             self._moved = {guest["vmid"]: guest_label(guest) for guest in away}
         self._follow(replace.start_replacement(self.client, path, report, body, force=False))
 
-    def _show_replacement(self, report: Json, body: Json) -> None:
+    def _show_replacement(self, report: views.ReplacementView, body: Json) -> None:
         """Print the plan of the replacement, without explaining a loss that the rescue has explained."""
         lost = {guest["vmid"] for guest in report["guests"] if guest["lost"]}
         shown = [
@@ -347,7 +356,7 @@ class Recovery:
         self._explained = lost
         self._promised = {guest["vmid"] for guest in report["guests"]} - lost
 
-    def _is_explained(self, guest: Json) -> bool:
+    def _is_explained(self, guest: views.GuestFateView | views.GuestTaskView) -> bool:
         """Whether a lost guest's message can be left out: this run has shown it, and no disk may be left."""
         return guest["vmid"] in self._explained and not guest["has_disks_left"]
 
@@ -360,7 +369,7 @@ class Recovery:
             self.onto = ask_installed_address(self.client, self.path)
         return way != "later"
 
-    def _restore_guests(self, answer: Json) -> None:
+    def _restore_guests(self, answer: views.NextStepView) -> None:
         """Start or restore guests. After a failure or a "no", the recovery goes on with the others."""
         tasks = {task["vmid"]: task for task in answer["guests"]}
         _heading("Bring back the other guests")
@@ -376,31 +385,45 @@ class Recovery:
             return
         self._try_orders(answer["orders"])
 
-    def _try_orders(self, orders: list[Json]) -> None:
+    def _try_orders(self, orders: Sequence[views.RecommendedOrderView]) -> None:
         """Run the orders for guests. A refusal or failure is only printed, but a cancellation is raised."""
         started = None
         try:
-            self._follow(started := self.client.post(f"{self.path}/guests", {"guests": orders}))
+            self._follow(
+                started := self.client.post(
+                    f"{self.path}/guests", {"guests": orders}, returns=views.OperationView
+                )
+            )
         except Failed as error:
-            if started and self.client.get(f"/api/operations/{started['id']}")["outcome"] != "failed":
+            if (
+                started
+                and self.client.get(f"/api/operations/{started['id']}", returns=views.OperationView)[
+                    "outcome"
+                ]
+                != "failed"
+            ):
                 raise
             error.show()
 
-    def _return_guests(self, answer: Json) -> None:
+    def _return_guests(self, answer: views.NextStepView) -> None:
         _heading("3. Return the guests")
         planned = [guest for guest in answer["failback"]["guests"] if guest["vmid"] in answer["returning"]]
         click.echo(failback.plan_lines(planned), err=True)
         self._confirm("Return these guests?")
-        self._follow(self.client.post(f"{self.path}/return", {"guests": answer["returning"]}))
+        self._follow(
+            self.client.post(
+                f"{self.path}/return", {"guests": answer["returning"]}, returns=views.OperationView
+            )
+        )
 
-    def _repair(self, _answer: Json) -> None:
+    def _repair(self, _answer: views.NextStepView) -> None:
         _heading("Finish what has stopped")
-        unfinished = self.client.get(f"{self.path}/leftovers")
+        unfinished = self.client.get(f"{self.path}/leftovers", returns=views.LeftoverList)
         click.echo("\n".join(step["message"] for step in unfinished["leftovers"]), err=True)
         self._confirm("Repeat these steps?")
-        self._follow(self.client.post(f"{self.path}/repair", {}))
+        self._follow(self.client.post(f"{self.path}/repair", {}, returns=views.OperationView))
 
-    def _conclude(self, answer: Json) -> None:
+    def _conclude(self, answer: views.NextStepView) -> None:
         """Print the result. Raises `Failed` if a guest is not back, or a step is unfinished.
 
         A loss that was known beforehand is no error, but has the same exit code.
@@ -420,7 +443,7 @@ class Recovery:
                 f"provd does not return guests that HA or you have moved: {', '.join(self._moved.values())}. "
                 "They follow their HA rules. To move one, press Migrate in Proxmox VE."
             )
-        forecast = self.client.get("/api/recovery/forecast")
+        forecast = self.client.get("/api/recovery/forecast", returns=views.RecoveryForecastView)
         expendable = {mark["vmid"] for mark in forecast["expendable"] if not mark["key"]}
         needed = [task for task in tasks if task["fate"] != "lost" or task["vmid"] not in expendable]
         missing = ", ".join(dict.fromkeys([*map(guest_label, needed), *map(guest_label, plan["guests"])]))
@@ -442,7 +465,7 @@ class Recovery:
             click.echo(answer["message"])
 
 
-def _only_data(stranded: list[Json]) -> str:
+def _only_data(stranded: Sequence[views.GuestFateView]) -> str:
     """Return the sentences that name the volumes which only the old system has, and what comes back."""
     volumes = (f"{', '.join(guest['only_on_old_system'])} of {guest_label(guest)}" for guest in stranded)
     text = f"provd knows of no backup or replica of this data in the old system: {'; '.join(volumes)}."

@@ -2,6 +2,7 @@
 
 import click
 
+from provd.cli import views
 from provd.cli.client import Client, Json, chosen_fields
 from provd.cli.cluster.root_login import retry_login
 from provd.cli.confirmation import losses, print_findings, print_summary, verbose_option
@@ -146,7 +147,11 @@ def replace(
         print_json(report)
     elif dry_run:
         if onto is None and not _is_running(report):  # Following the sheet erases its disk.
-            print_sheet(client.get(f"{place}/installer-sheet", snapshot=body.get("snapshot")))
+            print_sheet(
+                client.get(
+                    f"{place}/installer-sheet", snapshot=body.get("snapshot"), returns=views.InstallerSheet
+                )
+            )
             click.secho("\nThe plan, with the checks for a PXE boot:", bold=True)
         _print_plan(report, body, err=False)
     elif can_ask(yes) and (answers := ask_consents(report, body) | ask_root_password(report, options)):
@@ -177,18 +182,22 @@ def login_fields(
     return {"onto": ask_manual_login(client, onto, fingerprint, password, host)}
 
 
-def check_replacement(client: Client, path: str, body: Json) -> Json:
+def check_replacement(client: Client, path: str, body: Json) -> views.ReplacementView:
     """Return the dry run of a replacement. At a terminal, a wrong password in `body` is asked again."""
-    return retry_login(body.get("onto", {}), lambda: client.post(path, body, dry_run="true"))
+    return retry_login(
+        body.get("onto", {}), lambda: client.post(path, body, dry_run="true", returns=views.ReplacementView)
+    )
 
 
-def _is_running(report: Json) -> bool:
+def _is_running(report: views.ReplacementView) -> bool:
     """Whether the old system shows signs of life, so that no confirmation allows a replacement."""
     blocks = any((check["name"], check["result"]) == ("old system", "blocked") for check in report["checks"])
     return blocks and not report["needs_word"] and not report.get("last_node")
 
 
-def show_replacement(report: Json, body: Json, *, force: bool, verbose: bool, with_plan: bool) -> None:
+def show_replacement(
+    report: views.ReplacementView, body: Json, *, force: bool, verbose: bool, with_plan: bool
+) -> None:
     """Print the findings and the summary of a replacement. Raises `Blocked` or `WrongUse`.
 
     `with_plan` adds its network cards, disks and guests.
@@ -210,7 +219,7 @@ def show_replacement(report: Json, body: Json, *, force: bool, verbose: bool, wi
     )
 
 
-def confirm_replacement(report: Json, body: Json, yes: bool) -> None:
+def confirm_replacement(report: views.ReplacementView, body: Json, yes: bool) -> None:
     """Ask whether the replacement may lock the old system out, and erase or take over the new one."""
     erased = ", ".join(body.get("disks", ())) or "a blank disk, or one that you select later"
     target = f"takes over the system at {body['onto']['address']}" if "onto" in body else f"erases {erased}"
@@ -218,7 +227,7 @@ def confirm_replacement(report: Json, body: Json, yes: bool) -> None:
     confirm_plan(effects, yes)
 
 
-def lockout(report: Json) -> str:
+def lockout(report: views.ReplacementView) -> str:
     """Return what a replacement does to the old system, as a clause without a subject."""
     if report.get("standalone"):
         return f"gives the name and address of {report['hostname']} to a new system"
@@ -226,19 +235,20 @@ def lockout(report: Json) -> str:
     return f"{effect.format(report['hostname'])} its cluster"
 
 
-def start_replacement(client: Client, path: str, report: Json, body: Json, *, force: bool) -> Json:
+def start_replacement(
+    client: Client, path: str, report: views.ReplacementView, body: Json, *, force: bool
+) -> views.OperationView:
     """Start a replacement as it was shown."""
-    shown = {
+    shown: Json = {
         "snapshot": report["snapshot"],
         "force": [check["name"] for check in report["checks"] if check["overridable"]] if force else [],
     }
     if report["cards"]:
         shown["cards"] = {card["name"]: card["mac"] for card in report["cards"] if card["mac"]}
-    started: Json = client.post(path, body | shown)
-    return started
+    return client.post(path, body | shown, returns=views.OperationView)
 
 
-def _what_happens(report: Json, body: Json) -> str:
+def _what_happens(report: views.ReplacementView, body: Json) -> str:
     """Return one sentence on how the node is replaced, and which configuration backup it gets."""
     name, onto = report["hostname"], body.get("onto")
     what = f"The system at {onto['address']} becomes {name}" if onto else f"{name} is installed again"
@@ -249,7 +259,7 @@ def _what_happens(report: Json, body: Json) -> str:
     return f"{what}, with {saved}."
 
 
-def _plan(report: Json, body: Json) -> dict[str, list[str]]:
+def _plan(report: views.ReplacementView, body: Json) -> dict[str, list[str]]:
     """Return the sections of a replacement's plan: the NIC assignment, the disks, and what happens to each
     guest.
     """
@@ -263,7 +273,7 @@ def _plan(report: Json, body: Json) -> dict[str, list[str]]:
     return {"Network cards": nics, "Its disks": disks, "Guests": guests}
 
 
-def _restore_hint(guest: Json, body: Json) -> str:
+def _restore_hint(guest: views.GuestFateView, body: Json) -> str:
     """Return the sentence that says whether a guest is restored from a backup, or that `--restore-guest` can.
 
     It is empty if a restore is neither possible nor requested.
@@ -279,7 +289,7 @@ def _restore_hint(guest: Json, body: Json) -> str:
     return " provd restores it." if guest["backup"] else " provd restores it if it needs and has a backup."
 
 
-def _print_plan(report: Json, body: Json, *, err: bool) -> None:
+def _print_plan(report: views.ReplacementView, body: Json, *, err: bool) -> None:
     """Print the sections of a replacement's plan that are not empty: NICs, disks and guests."""
     for title, lines in _plan(report, body).items():
         if lines:

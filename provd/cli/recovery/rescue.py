@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 
 import click
 
+from provd.cli import views
 from provd.cli.client import Client, Json
 from provd.cli.confirmation import print_findings, verbose_option
 from provd.cli.consents import lower_votes_option, missing_options, old_system_option, open_consents, to_go_on
@@ -138,17 +139,17 @@ def rescue(
         raise Failed(behind)
 
 
-def plan_rescue(client: Client, path: str, body: Json, *, asks: bool) -> tuple[Json, Json]:
+def plan_rescue(client: Client, path: str, body: Json, *, asks: bool) -> tuple[views.RescueView, Json]:
     """Return the plan of a rescue, and the confirmations that it assumes.
 
     With `asks`, it assumes those that are missing, because the question of `start_rescue` asks for them.
     """
-    plan = client.post(path, body, dry_run="true")
+    plan = client.post(path, body, dry_run="true", returns=views.RescueView)
     asked = {consent.field: True for consent in open_consents(plan, body) if asks}
-    return client.post(path, body | asked, dry_run="true") if asked else plan, asked
+    return client.post(path, body | asked, dry_run="true", returns=views.RescueView) if asked else plan, asked
 
 
-def require_possible(plan: Json, body: Json, verbose: bool) -> None:
+def require_possible(plan: views.RescueView, body: Json, verbose: bool) -> None:
     """Print the findings and the conclusion of a rescue plan, or raise `Blocked`."""
     if plan["verdict"] == "blocked":
         raise Blocked(plan["message"] + to_go_on(missing_options(plan, body)), plan["checks"])
@@ -157,8 +158,8 @@ def require_possible(plan: Json, body: Json, verbose: bool) -> None:
 
 
 def start_rescue(
-    client: Client, path: str, plan: Json, asked: Json, *, accepts: bool, yes: bool
-) -> Json | None:
+    client: Client, path: str, plan: views.RescueView, asked: Json, *, accepts: bool, yes: bool
+) -> views.OperationView | None:
     """Confirm and start a rescue as it was shown. Returns None at once if it has nothing to do."""
     coming = with_verdict(plan, "comes", "needs_consent") if accepts else with_verdict(plan, "comes")
     staying = {guest["vmid"] for guest in with_verdict(plan, "needs_consent") if not accepts}
@@ -166,25 +167,24 @@ def start_rescue(
     if not (coming or has_old_data or plan["needs_lower_votes"]):
         return None
     confirm(_question(plan, coming, asks_word="old_system_is_off" in asked), yes)
-    started: Json = client.post(path, _request(plan, accepts=accepts))
-    return started
+    return client.post(path, _request(plan, accepts=accepts), returns=views.OperationView)
 
 
-def with_verdict(plan: Json, *verdicts: str) -> list[Json]:
+def with_verdict(plan: views.RescueView, *verdicts: str) -> list[views.PlannedGuestView]:
     """Return the guests of a rescue plan that have one of these verdicts."""
     return [guest for guest in plan["guests"] if guest["verdict"] in verdicts]
 
 
-def _request(plan: Json, *, accepts: bool) -> Json:
+def _request(plan: views.RescueView, *, accepts: bool) -> views.ConfirmationView:
     """Return the request that starts the rescue as it was shown.
 
     Without `accepts`, it consents to no loss of a disk or device.
     """
-    shown: Json = plan["confirmation"]
+    shown = plan["confirmation"]
     return shown if accepts else shown | {"guests": [guest | {"without": []} for guest in shown["guests"]]}
 
 
-def _question(plan: Json, coming: list[Json], *, asks_word: bool) -> str:
+def _question(plan: views.RescueView, coming: Sequence[views.PlannedGuestView], *, asks_word: bool) -> str:
     """Return the confirmation question of a rescue, with its effects and what each guest comes without.
 
     With `asks_word`, it also asks to confirm that the dead node is off and stays off.
@@ -210,7 +210,7 @@ def _question(plan: Json, coming: list[Json], *, asks_word: bool) -> str:
     return "\n".join([*sentences, risk, f"Is {plan['hostname']} off, does it stay off, and may provd begin?"])
 
 
-def _left_behind(plan: Json, *, accepts: bool) -> Iterator[str]:
+def _left_behind(plan: views.RescueView, *, accepts: bool) -> Iterator[str]:
     """Yield sentences on the guests that cannot be rescued, and those whose losses were not accepted."""
     if stuck := with_verdict(plan, "cannot_come"):
         yield f"Not rescued: {', '.join(map(guest_label, stuck))}. The plan above says why."
@@ -219,7 +219,7 @@ def _left_behind(plan: Json, *, accepts: bool) -> Iterator[str]:
         yield f"Not rescued without your consent: {names}. To accept the losses, use --accept-missing."
 
 
-def print_guests(guests: Sequence[Json], verbose: bool, *, err: bool) -> None:
+def print_guests(guests: Sequence[views.PlannedGuestView], verbose: bool, *, err: bool) -> None:
     """Print each guest of a rescue plan with its summary and details."""
     width = min(shutil.get_terminal_size().columns, WIDEST) - 2
     for guest in guests:
@@ -229,7 +229,7 @@ def print_guests(guests: Sequence[Json], verbose: bool, *, err: bool) -> None:
             click.echo(f"  {wrapped_text(line, width, '  ')}", err=err)
 
 
-def _details(guest: Json, verbose: bool) -> Iterator[str]:
+def _details(guest: views.PlannedGuestView, verbose: bool) -> Iterator[str]:
     """Yield the lines about one guest of a rescue plan: message, losses and advice. Some may be empty.
 
     With `verbose`, its possible targets and its backups follow.

@@ -2,7 +2,8 @@
 
 import click
 
-from provd.cli.client import Client, Json
+from provd.cli import views
+from provd.cli.client import Client
 from provd.cli.output import minute, output_option, print_json, wrapped_text
 
 WIDTH = 80
@@ -18,14 +19,14 @@ def sheet(client: Client, output: str) -> None:
     It has the addresses, the disks to keep, the places of all backups, and the steps in their order.
     It has no secret. Print it, or save it outside the cluster.
     """
-    found = client.get("/api/recovery/sheet")
+    found = client.get("/api/recovery/sheet", returns=views.RecoverySheet)
     if output == "json":
         print_json(found)
     else:
         print_recovery_sheet(found)
 
 
-def print_recovery_sheet(found: Json) -> None:
+def print_recovery_sheet(found: views.RecoverySheet) -> None:
     """Print the runbook for a dead node: addresses, warnings, steps, the nodes with their disks, and other
     lists.
     """
@@ -52,7 +53,7 @@ def print_recovery_sheet(found: Json) -> None:
             _print_wrapped("- ", line)
 
 
-def _print_node(node: Json) -> None:
+def _print_node(node: views.RecoverySheetNode) -> None:
     """Print a node's entry in the runbook: its address, the disks to keep, and data that has no backup."""
     _print_wrapped(f"{node['name']}: ", ", ".join([node["address"] or "address unknown", *node["details"]]))
     disks = ["{model}, serial {serial}, {size}: {holds}".format_map(disk) for disk in node["disks"]]

@@ -1,8 +1,11 @@
 """Shows what updates and reboots have changed."""
 
+from collections.abc import Sequence
+
 import click
 
-from provd.cli.client import Client, Json
+from provd.cli import views
+from provd.cli.client import Client
 from provd.cli.errors import Failed
 from provd.cli.output import minute, output_option, print_json, print_table
 
@@ -17,7 +20,9 @@ def history(client: Client, package: str, limit: int, output: str) -> None:
 
     Reboots, failed runs and skipped runs are listed too. `provd operation show` has the versions.
     """
-    found = client.get("/api/cluster/updates/history", package=package, limit=limit)
+    found = client.get(
+        "/api/cluster/updates/history", package=package, limit=limit, returns=views.UpdateHistoryView
+    )
     if output == "json":
         print_json(found)
         return
@@ -31,7 +36,7 @@ def history(client: Client, package: str, limit: int, output: str) -> None:
         click.echo("There are older runs. A higher --limit shows them.", err=True)
 
 
-def _print_runs(runs: list[Json]) -> None:
+def _print_runs(runs: Sequence[views.UpdateRunView]) -> None:
     """Print each past update or reboot run, with a line for each operation on a node."""
     if not runs:
         click.echo("provd has not updated or rebooted a node yet", err=True)
@@ -42,7 +47,7 @@ def _print_runs(runs: list[Json]) -> None:
             click.echo(f"  {operation['hostname']} (operation {operation['id']}): {attempt['summary']}")
 
 
-def _print_changes(attempts: list[Json], text: str) -> None:
+def _print_changes(attempts: Sequence[views.UpdateResultView], text: str) -> None:
     """Print a table of the package changes in these update attempts.
 
     `text` is the search term, for the message if there are none.
@@ -56,13 +61,13 @@ def _print_changes(attempts: list[Json], text: str) -> None:
             operation["id"],
         )
         for operation, packages in ((attempt["operation"], attempt["packages"]) for attempt in attempts)
-        for package in packages
+        for package in packages or ()
     ]
     none = f"No recorded update has changed a package with “{text}” in its name"
     print_table(("when", "host", "package", "change", "operation"), rows, none=none)
 
 
-def print_update_result(client: Client, operation: Json, *, err: bool = False) -> None:
+def print_update_result(client: Client, operation: views.OperationView, *, err: bool = False) -> None:
     """Print what a finished update or reboot has changed: packages, guests and kept configuration files.
 
     It prints nothing for other kinds of operations, and for one that is still active.
@@ -70,7 +75,7 @@ def print_update_result(client: Client, operation: Json, *, err: bool = False) -
     if operation["kind"] not in ("update", "restart") or operation["active"]:
         return
     try:
-        found = client.get(f"/api/operations/{operation['id']}/result")
+        found = client.get(f"/api/operations/{operation['id']}/result", returns=views.UpdateResultView)
     except Failed as exc:  # An older daemon has none. The exit code is about the operation.
         click.echo(f"The result cannot be shown: {exc}", err=True)
         return

@@ -2,7 +2,8 @@
 
 import click
 
-from provd.cli.client import Client, Json
+from provd.cli import views
+from provd.cli.client import Client
 from provd.cli.errors import EXIT_INTERRUPTED, Failed
 from provd.cli.follow import RETRY_SECONDS, check_outcome, reconnecting
 from provd.cli.output import minute, print_json, print_table
@@ -12,7 +13,7 @@ from provd.system import clock
 ROLLOUT = "/api/cluster/renewal"
 
 
-def print_rollout(found: Json, output: str) -> None:
+def print_rollout(found: views.RenewalStatus, output: str) -> None:
     """Print the current or last rollout: the state of each host, and why it is paused or waits."""
     rollout = found["renewal"]
     if output == "json":
@@ -21,7 +22,7 @@ def print_rollout(found: Json, output: str) -> None:
     if rollout is None:
         click.echo("provd has not updated, rebooted or rebuilt the cluster yet")
         return
-    click.echo(f"{kind_of({'kind': 'rebuild'} | rollout).capitalize()} of the cluster")
+    click.echo(f"{kind_of(rollout).capitalize()} of the cluster")
     rows = [(host["hostname"], host["state"], host["operation_id"] or "") for host in rollout["hosts"]]
     print_table(("host", "state", "operation"), rows, none="")
     for title, text in (
@@ -35,7 +36,7 @@ def print_rollout(found: Json, output: str) -> None:
             click.echo(f"{title}: {text}")
 
 
-def hosts_to_erase(found: Json, left_out: int | None) -> list[str]:
+def hosts_to_erase(found: views.RenewalStatus, left_out: int | None) -> list[str]:
     """Return the hosts that a paused rollout erases if it resumes without the host with the ID `left_out`."""
     rollout = found["renewal"]
     if (
@@ -52,7 +53,7 @@ def hosts_to_erase(found: Json, left_out: int | None) -> list[str]:
     ]
 
 
-def finish_rollout(client: Client, started: Json, waits: bool, output: str) -> None:
+def finish_rollout(client: Client, started: views.RenewalStatus, waits: bool, output: str) -> None:
     """Print a rollout that has started, or with `waits` follow it until it ends or pauses.
 
     With `waits`, it raises `Failed` unless each node has succeeded.
@@ -67,26 +68,34 @@ def finish_rollout(client: Client, started: Json, waits: bool, output: str) -> N
         click.echo("\nThe rollout continues. To pause it: provd cluster rollout pause", err=True)
         raise click.exceptions.Exit(EXIT_INTERRUPTED) from None
     print_rollout(found, output)
-    rollout = found["renewal"]
+    rollout = _rollout_of(found)
     for host in rollout["hosts"]:
         if host["state"] in ("failed", "cancelled") and host["operation_id"]:
-            check_outcome(client.get(f"/api/operations/{host['operation_id']}"))
+            check_outcome(client.get(f"/api/operations/{host['operation_id']}", returns=views.OperationView))
     if not rollout["ended_at"]:
         raise Failed(f"The rollout is paused: {rollout['paused']}. To continue: provd cluster rollout resume")
     done = {host["hostname"] for host in rollout["hosts"] if host["state"] == "done"}
-    if left := [host["hostname"] for host in started["renewal"]["hosts"] if host["hostname"] not in done]:
+    if left := [host["hostname"] for host in _rollout_of(started)["hosts"] if host["hostname"] not in done]:
         raise Failed(f"The rollout has ended without {', '.join(left)}")
 
 
-def _follow(client: Client, found: Json) -> Json:
+def _rollout_of(status: views.RenewalStatus) -> views.RenewalView:
+    if status["renewal"] is None:
+        raise Failed(
+            "provd no longer knows this rollout. For its operations, see: provd operation list --all"
+        )
+    return status["renewal"]
+
+
+def _follow(client: Client, found: views.RenewalStatus) -> views.RenewalStatus:
     """Show the operation of each node of a rollout, and return its state when it has ended or paused."""
     from provd.cli.wait import wait
 
-    start, reason = found["renewal"]["started_at"], None
-    while (rollout := found["renewal"])["started_at"] == start:
+    start, reason = _rollout_of(found)["started_at"], None
+    while (rollout := _rollout_of(found))["started_at"] == start:
         running = [host["operation_id"] for host in rollout["hosts"] if host["state"] == "running"]
         if running:
-            wait(client, reconnecting(client, f"/api/operations/{running[0]}"))
+            wait(client, reconnecting(client, f"/api/operations/{running[0]}", returns=views.OperationView))
         elif rollout["ended_at"] or rollout["paused"]:
             return found
         else:
@@ -94,5 +103,5 @@ def _follow(client: Client, found: Json) -> Json:
                 reason = rollout["waiting"]
                 click.echo(f"Waiting: {reason}", err=True)
             clock.sleep(RETRY_SECONDS)
-        found = reconnecting(client, ROLLOUT)
+        found = reconnecting(client, ROLLOUT, returns=views.RenewalStatus)
     raise Failed("Another rollout has started meanwhile. For the result, see: provd cluster history")

@@ -4,7 +4,8 @@ from datetime import datetime
 
 import click
 
-from provd.cli.client import Client, Json
+from provd.cli import views
+from provd.cli.client import Client
 from provd.cli.output import guests_option, minute, output_option, print_fields, print_json
 from provd.cli.updates.update import no_restart_option, shut_down_option
 
@@ -26,7 +27,7 @@ def schedule(context: click.Context) -> None:
 @click.pass_obj
 def show(client: Client, output: str) -> None:
     """Show the schedule, its next run and the last one."""
-    print_schedule(client.get(PATH), output)
+    print_schedule(client.get(PATH, returns=views.ScheduleStatus), output)
 
 
 @schedule.command("set")
@@ -45,7 +46,10 @@ def set_schedule(client: Client, /, no_restart: bool, output: str, **chosen: obj
     WEEK is every, or for one run a month first, second, third, fourth or last. The window opens on WEEKDAY.
     """
     given = {name: value for name, value in chosen.items() if value is not None}
-    print_schedule(client.request("PUT", PATH, {**given, "restart_hosts": not no_restart}), output)
+    print_schedule(
+        client.request("PUT", PATH, {**given, "restart_hosts": not no_restart}, returns=views.ScheduleStatus),
+        output,
+    )
 
 
 @schedule.command()
@@ -57,7 +61,7 @@ def off(client: Client, output: str) -> None:
     A run that has started continues: `provd cluster rollout end` ends it.
     """
     client.request("DELETE", PATH)
-    print_schedule(client.get(PATH), output)
+    print_schedule(client.get(PATH, returns=views.ScheduleStatus), output)
 
 
 @schedule.command()
@@ -65,10 +69,10 @@ def off(client: Client, output: str) -> None:
 @click.pass_obj
 def resume(client: Client, output: str) -> None:
     """Allow scheduled updates again after a failure."""
-    print_schedule(client.post(f"{PATH}/resume"), output)
+    print_schedule(client.post(f"{PATH}/resume", returns=views.ScheduleStatus), output)
 
 
-def print_schedule(found: Json, output: str) -> None:
+def print_schedule(found: views.ScheduleStatus, output: str) -> None:
     """Print the update schedule with its time zone, its next and last run, and why it is suspended."""
     if warning := found.get("warning"):
         click.secho(f"Warning: {warning}", fg="yellow", err=True)

@@ -4,6 +4,7 @@ from collections.abc import Sequence
 
 import click
 
+from provd.cli import views
 from provd.cli.client import Client, Json
 from provd.cli.confirmation import print_findings, print_summary, verbose_option
 from provd.cli.errors import raise_if_blocked
@@ -109,7 +110,7 @@ def _guest_fields(restart_guests: bool, shut_down_guests: bool) -> Json:
     return {"restart_guests": restart_guests} | ({"shut_down_guests": True} if shut_down_guests else {})
 
 
-def _ask_about_guests(reports: Sequence[Json], request: Json) -> Json:
+def _ask_about_guests(reports: Sequence[views.MemberCheckView], request: Json) -> Json:
     """Ask for the first permission that the guests block for, and return its request field if it is given."""
     blockers = [check for report in reports for check in report["checks"] if check["result"] == "blocked"]
     for field, (question, default) in GUEST_QUESTIONS.items():
@@ -122,24 +123,23 @@ def _ask_about_guests(reports: Sequence[Json], request: Json) -> Json:
 
 def _start_host(
     client: Client, verb: str, host: str, request: Json, dry_run: bool, verbose: bool, yes: bool, output: str
-) -> Json | None:
+) -> views.OperationView | None:
     """Check, confirm and start the update or reboot of one host. `verb` is `update` or `restart`.
 
     Returns the operation, or None for a dry run. Raises `Blocked`.
     """
     path = f"/api/hosts/{client.host(host)['id']}/{verb}"
-    report = client.post(path, request, dry_run="true")
+    report = client.post(path, request, dry_run="true", returns=views.MemberCheckView)
     while can_ask(yes) and not dry_run and (answer := _ask_about_guests([report], request)):
         request = request | answer
-        report = client.post(path, request, dry_run="true")
+        report = client.post(path, request, dry_run="true", returns=views.MemberCheckView)
     if dry_run and output == "json":
         print_json(report)
     show_plan(verb, [report], verbose)
     if dry_run:
         return None
     confirm(f"{kind_words(verb).capitalize()} {report['hostname']}?", yes)
-    started: Json = client.post(path, request)
-    return started
+    return client.post(path, request, returns=views.OperationView)
 
 
 @click.command("update")
@@ -217,16 +217,16 @@ def _start_cluster(
     verbose: bool,
     yes: bool,
     output: str,
-) -> Json | None:
+) -> views.RenewalStatus | None:
     """Check, confirm and start a rollout of updates or reboots, on `hosts` or else on all nodes.
 
     `verb` is `update` or `restart`. Returns the rollout, or None for a dry run. Raises `Blocked`.
     """
     path, request = f"/api/cluster/{verb}", {"hosts": [client.host(host)["id"] for host in hosts] or None}
-    reports = client.post(path, request | choices, dry_run="true")["hosts"]
+    reports = client.post(path, request | choices, dry_run="true", returns=views.MemberCheckList)["hosts"]
     while can_ask(yes) and not dry_run and (answer := _ask_about_guests(reports, choices)):
         choices = choices | answer
-        reports = client.post(path, request | choices, dry_run="true")["hosts"]
+        reports = client.post(path, request | choices, dry_run="true", returns=views.MemberCheckList)["hosts"]
     if dry_run and output == "json":
         print_json(reports)
     show_plan(verb, reports, verbose)
@@ -234,8 +234,7 @@ def _start_cluster(
         return None
     names = ", ".join(report["hostname"] for report in reports)
     confirm(f"{kind_words(verb).capitalize()} {names}, in this order?", yes)
-    started: Json = client.post(path, request | choices)
-    return started
+    return client.post(path, request | choices, returns=views.RenewalStatus)
 
 
 @click.command()
@@ -244,7 +243,9 @@ def _start_cluster(
 @click.pass_obj
 def updates(client: Client, refresh: bool, output: str) -> None:
     """List pending updates and due reboots. Installs nothing."""
-    found = (client.post if refresh else client.get)("/api/cluster/updates")["hosts"]
+    found = client.request("POST" if refresh else "GET", "/api/cluster/updates", returns=views.PendingList)[
+        "hosts"
+    ]
     if output == "json":
         print_json(found)
         return
@@ -296,10 +297,10 @@ def maintenance(
         )
         return
     if mode == "off":
-        finish(client, client.request("DELETE", path), waits, output)
+        finish(client, client.request("DELETE", path, returns=views.OperationView), waits, output)
         return
     request = {"restart_guests": restart_guests}
-    report = client.post(path, request, dry_run="true")
+    report = client.post(path, request, dry_run="true", returns=views.MemberCheckView)
     raise_if_blocked([report])
     print_checks([check for check in report["checks"] if check["result"] != "ok"], err=True)
     if dry_run:
@@ -307,10 +308,10 @@ def maintenance(
         return
     if any(check["name"] == "quorum" and check["result"] != "ok" for check in report["checks"]):
         confirm(f"Put {report['hostname']} into maintenance anyway?", yes)
-    finish(client, client.post(path, request), waits, output)
+    finish(client, client.post(path, request, returns=views.OperationView), waits, output)
 
 
-def show_plan(verb: str, reports: Sequence[Json], verbose: bool) -> None:
+def show_plan(verb: str, reports: Sequence[views.MemberCheckView], verbose: bool) -> None:
     """Print the findings of an update or reboot, and a summary for each node.
 
     Raises `Blocked` if one is blocked.

@@ -5,7 +5,6 @@ from collections import defaultdict
 from collections.abc import Mapping, Sequence
 from typing import Annotated, TypedDict
 
-import attrs
 from quart import Blueprint, Response, g
 
 from provd.domain.hosts import Host
@@ -21,10 +20,24 @@ class ExportView(TypedDict):
     hosts: Sequence[Annotated[Mapping[str, object], HostDefinition]]
 
 
+class FieldChangeView(TypedDict):
+    name: str
+    before: object
+    after: object
+
+
+class HostChangeView(TypedDict):
+    hostname: str
+    is_new: bool
+    fields: Sequence[FieldChangeView]
+    problem: str
+    """Why it is not possible."""
+
+
 class PlanView(TypedDict):
     plan: str
     """Send it with `apply` to get exactly these changes or none."""
-    changes: Sequence[Annotated[Mapping[str, object], HostChange]]
+    changes: Sequence[HostChangeView]
     unlisted: Sequence[str]
     """Registered hosts that are not in the file. They stay as they are."""
 
@@ -88,7 +101,7 @@ def plan_view(plan: Plan) -> PlanView:
     """Return the API view of the changes that applying a hosts file makes."""
     return {
         "plan": plan.id,
-        "changes": [attrs.asdict(change) for change in plan.changes],
+        "changes": [_change_view(change) for change in plan.changes],
         "unlisted": plan.unlisted,
     }
 
@@ -116,4 +129,15 @@ def ansible_inventory(found: Sequence[Host], ssh_port: int = 22) -> Inventory:
         "_meta": {"hostvars": variables},
         "all": {"children": ["ungrouped", *groups]},
         **{group: {"hosts": names} for group, names in groups.items()},
+    }
+
+
+def _change_view(change: HostChange) -> HostChangeView:
+    return {
+        "hostname": change.hostname,
+        "is_new": change.is_new,
+        "fields": [
+            {"name": field.name, "before": field.before, "after": field.after} for field in change.fields
+        ],
+        "problem": change.problem,
     }
