@@ -12,6 +12,7 @@ from attrs import evolve, frozen
 from provd.admin.settings.layers import load_file
 from provd.config.provisioning import Config
 from provd.domain.errors import ClusterFailed, NotFound, OutsideFailed, ProfileFailed
+from provd.domain.failures import NoAnswer
 from provd.domain.hosts import HostOptions, Mac
 from provd.domain.lifecycle import Fact
 from provd.domain.recovery.forecast.gaps import Gap, gaps_of
@@ -133,18 +134,18 @@ def _add_hosts(nodes: Nodes, change: Change) -> None:
         change.fact(host.id, Fact.IMPORTED, f"{node.name} is a node of the cluster")
 
 
-async def _read_layout(nodes: Nodes, node: str) -> Settings | str:
+async def _read_layout(nodes: Nodes, node: str) -> Settings | NoAnswer:
     """Return the disks, mounts and addresses of a node, or why they cannot be read."""
     try:
         with trio.fail_after(LAYOUT_SECONDS):
             return await read_layout(partial(nodes.run, node))
     except (OutsideFailed, trio.TooSlowError) as exc:
-        return f"its disks could not be read: {str(exc) or 'no response in time'}"
+        return NoAnswer(f"its disks could not be read: {str(exc) or 'no response in time'}")
 
 
-def _layout_of(layouts: Mapping[str, Settings | str], progress: Say, node: str) -> Settings:
+def _layout_of(layouts: Mapping[str, Settings | NoAnswer], progress: Say, node: str) -> Settings:
     """Return what was read of a node, whose forecast begins now. Raises `ProfileFailed` if that failed."""
-    if isinstance(layout := layouts.get(node, "it has only just come online"), str):
-        raise ProfileFailed(layout)
+    if isinstance(layout := layouts.get(node, NoAnswer("it has only just come online")), NoAnswer):
+        raise ProfileFailed(layout.reason)
     progress(f"Working out what would happen if {node} died")
     return layout

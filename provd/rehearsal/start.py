@@ -9,6 +9,7 @@ from provd.config.provisioning import Config
 from provd.domain.baremetal.rehearsal import Rehearsal
 from provd.domain.checks import Check, Result, impossible, ok, unknown, warning
 from provd.domain.disks.names import parse_disk
+from provd.domain.failures import NoAnswer
 from provd.domain.guests.infrastructure_guests import NETWORK
 from provd.domain.hosts import HostId
 from provd.domain.operations import Kind, Operation
@@ -140,10 +141,10 @@ def _way_back(facts: Facts) -> Check:
 
 
 def _of_machine(facts: Facts) -> Iterator[Check]:
-    if isinstance(facts.survey, str):
+    if isinstance(facts.survey, NoAnswer):
         advice = "Run `provd cluster check`. A rehearsal needs the access of `provd cluster connect`."
         yield unknown(
-            "cluster", f"provd could not read whether {facts.name} is a node.", facts.survey, advice
+            "cluster", f"provd could not read whether {facts.name} is a node.", facts.survey.reason, advice
         )
     elif facts.member is None and facts.host.ip is not None:
         message = f"{facts.name} is no node, so provd neither stops its guests nor sees its system come back."

@@ -7,6 +7,7 @@ from datetime import datetime, timedelta
 
 from attrs import evolve
 
+from provd.domain.failures import NoAnswer
 from provd.domain.text.wording import listed
 from provd.domain.updates.packages import Obstacle, Updates
 from provd.domain.updates.support import support_of
@@ -40,7 +41,7 @@ def update_alerts(reports: Collection[NodeReport]) -> Iterator[Finding]:
     for report in reports:
         if (last := report.updates) is None or last.hindered_for is None:
             continue
-        if isinstance(last.updates, str) or (obstacle := last.updates.obstacle) is None:
+        if isinstance(last.updates, NoAnswer) or (obstacle := last.updates.obstacle) is None:
             is_hidden = True
             continue
         nodes[obstacle][report.name] = last.updates

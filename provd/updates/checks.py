@@ -12,6 +12,7 @@ from provd.cluster.ok_to_stop.facts import Purpose, StopRequest
 from provd.cluster.ok_to_stop.quorum import regain_quorum, unexpected_restart, unread_maintenance
 from provd.domain.checks import Check, impossible, ok, unknown, warning
 from provd.domain.errors import ClusterFailed, SshFailed
+from provd.domain.failures import NoAnswer, NoPlan
 from provd.domain.hosts import HostId
 from provd.domain.operations import Guests
 from provd.domain.recovery.paused_replication import MAY_STAY_OFF
@@ -136,7 +137,7 @@ class NodeChecks:
             checked = _without_pin(checked)
         return (checked if checked.report.blockers else await self._add_reboot_checks(checked)).report
 
-    async def preview(self, host_id: HostId) -> GuestPlan | str:
+    async def preview(self, host_id: HostId) -> GuestPlan | NoPlan:
         """Return what a reboot for an update would do to the node's guests, or a text why that is unknown.
 
         It assumes that guests may be restarted and shut down, and changes nothing.
@@ -144,13 +145,17 @@ class NodeChecks:
         choice = GuestChoice(restart_guests=True, shut_down_guests=True)
         checked = _with_basic_checks(await self.preflight.collect_node(host_id), "updated", Updates(), choice)
         if checked.report.blockers:
-            return checked.report.blockers[0].message
+            return NoPlan(checked.report.blockers[0].message)
         stop_request = checked.restart(is_updated=True)
         facts = await self.preflight.stop_facts_reader.add_to(checked.facts, stop_request)
         if not facts.knows_guests:
-            return "The cluster did not list them."
-        unread = [part for part in (facts.migrations, facts.configs, facts.view) if isinstance(part, str)]
-        return f"provd could not read them: {unread[0]}." if unread else plan_guests(stop_request, facts)
+            return NoPlan("The cluster did not list them.")
+        unread = [
+            part for part in (facts.migrations, facts.configs, facts.view) if isinstance(part, NoAnswer)
+        ]
+        return (
+            NoPlan(f"provd could not read them: {unread[0]}.") if unread else plan_guests(stop_request, facts)
+        )
 
     async def start_maintenance(self, host_id: HostId, *, restart_guests: bool) -> CheckedNode:
         """Check whether the node can go into maintenance, with all its guests moved away.
@@ -285,9 +290,9 @@ def check_running_node(facts: Facts) -> Check:
     name = facts.name
     if facts.busy is not None:
         return impossible("member", f"{facts.busy}.")
-    if isinstance(facts.survey, str):
+    if isinstance(facts.survey, NoAnswer):
         return unknown(
-            "member", "provd could not ask the cluster.", facts.survey, "Run `provd cluster check`."
+            "member", "provd could not ask the cluster.", facts.survey.reason, "Run `provd cluster check`."
         )
     if facts.cluster is None or facts.member is None:
         return impossible("member", f"{name} is not in the cluster.")

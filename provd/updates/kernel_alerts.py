@@ -4,6 +4,7 @@ from collections.abc import Iterator, Mapping
 
 from attrs import evolve
 
+from provd.domain.failures import NoAnswer
 from provd.domain.hosts import Host
 from provd.domain.text.wording import counted, size
 from provd.domain.updates.kernels import Pin, oldest_first
@@ -43,7 +44,7 @@ def _findings(db: Db) -> Iterator[Finding]:
             continue
         last = pending.report_of(db, host.id)
         # An operation pins the running kernel during a trial.
-        if last is None or isinstance(last.updates, str) or state.operation is not None:
+        if last is None or isinstance(last.updates, NoAnswer) or state.operation is not None:
             yield from (Unseen(name=name, subject=host.hostname) for name in (PINNED, OLD))
             continue
         if (pin := last.updates.pin) is not None:

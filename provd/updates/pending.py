@@ -11,6 +11,7 @@ from attrs import evolve, field, frozen
 from provd.domain.background_jobs import BackgroundJob, Record
 from provd.domain.checks import Check
 from provd.domain.errors import ClusterFailed, SshFailed
+from provd.domain.failures import NoAnswer
 from provd.domain.hosts import Host
 from provd.domain.text.wording import duration
 from provd.domain.updates.packages import UpdateReport, Updates
@@ -95,7 +96,7 @@ class PendingUpdates:
         """
         return check_kernel(name, found, self.fleet.store.read(pending.failed_kernels), unattended=unattended)
 
-    async def ask(self, host: Host, *, refresh: bool = True) -> Updates | str:
+    async def ask(self, host: Host, *, refresh: bool = True) -> Updates | NoAnswer:
         """Read and store the node's pending updates. Return them, or the reason why it did not answer.
 
         With `refresh`, it downloads the package lists first, and counts as a run of the background job.
@@ -105,20 +106,20 @@ class PendingUpdates:
             await self.fleet.background_jobs.report(UPDATES, host.hostname, error=_error(updates))
         return updates
 
-    async def _ask(self, host: Host, *, refresh: bool) -> Updates | str:
+    async def _ask(self, host: Host, *, refresh: bool) -> Updates | NoAnswer:
         """Read the node's pending updates over SSH, store the report, and return them or why that failed.
 
         It also completes the open results of earlier updates. Without `refresh`, the stored report keeps the
         repository errors of the previous one.
         """
-        updates: Updates | str = f"no response within {duration(READ_SECONDS)}"
+        updates: Updates | NoAnswer = NoAnswer(f"no response within {duration(READ_SECONDS)}")
         with trio.move_on_after(READ_SECONDS):
             try:
                 async with self.admin.open_node(host.hostname) as session:
                     updates = parse_updates(await session.run(commands.read_command(refresh=refresh)))
                     await complete_results(self.fleet.store, host.id, session.run)
             except (ClusterFailed, SshFailed) as exc:
-                updates = str(exc)
+                updates = NoAnswer(str(exc))
         last, kept = self.last(host), updates
         if not refresh and isinstance(updates, Updates) and last and isinstance(last.updates, Updates):
             kept = evolve(updates, repository_errors=last.updates.repository_errors)
@@ -175,7 +176,7 @@ class PendingUpdates:
         """
         if (last := self.fleet.store.read_cached(_reports)[name]) is None:
             return not record.failures
-        return isinstance(last.updates, str) and abs(now() - last.at) >= AGAIN_AFTER_FAILURE
+        return isinstance(last.updates, NoAnswer) and abs(now() - last.at) >= AGAIN_AFTER_FAILURE
 
 
 def _reports(db: Db) -> dict[str, UpdateReport | None]:
@@ -183,8 +184,10 @@ def _reports(db: Db) -> dict[str, UpdateReport | None]:
     return {host.hostname: pending.report_of(db, host.id) for host in hosts.everyone(db)}
 
 
-def _error(updates: Updates | str) -> str:
+def _error(updates: Updates | NoAnswer) -> str:
     """Return why a node did not answer, or its repository and apt errors. Empty if there are none."""
     return (
-        updates if isinstance(updates, str) else "; ".join((*updates.repository_errors, *updates.apt_errors))
+        updates.reason
+        if isinstance(updates, NoAnswer)
+        else "; ".join((*updates.repository_errors, *updates.apt_errors))
     )

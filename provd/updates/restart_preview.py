@@ -8,6 +8,7 @@ from attrs import define, field, frozen
 
 from provd.cluster.drain.plan import GuestPlan
 from provd.domain.errors import NotFound
+from provd.domain.failures import NoPlan
 from provd.domain.hosts import HostId
 from provd.proxmox.read.cache import one_dry_run
 from provd.updates.pending import AT_ONCE
@@ -23,7 +24,7 @@ PLAN_SECONDS = 120.0
 class _Preview:
     """A cached plan or the text of its failure, with the situation that it was made for and its expiry."""
 
-    plan: GuestPlan | str
+    plan: GuestPlan | NoPlan
     situation: Hashable
     expires: float
 
@@ -35,14 +36,14 @@ class RestartPreviews:
     It asks nodes only while plans are wanted.
     """
 
-    plan: Callable[[HostId], Awaitable[GuestPlan | str]]
+    plan: Callable[[HostId], Awaitable[GuestPlan | NoPlan]]
     notify: Callable[[], None]
     """Is called whenever a plan has been made or has failed."""
     _known: dict[HostId, _Preview] = field(init=False, factory=dict)
     _wanted: dict[HostId, Hashable] = field(init=False, factory=dict)
     _wake: trio.Event = field(init=False, factory=trio.Event)
 
-    def want(self, host_ids: Iterable[HostId], situation: Hashable) -> Mapping[HostId, GuestPlan | str]:
+    def want(self, host_ids: Iterable[HostId], situation: Hashable) -> Mapping[HostId, GuestPlan | NoPlan]:
         """Return the cached plans of these hosts, and have the missing ones made in the background.
 
         A plan counts only for an equal `situation`, which stands for the state of the cluster. A text instead
@@ -76,12 +77,12 @@ class RestartPreviews:
         async with limit:
             if self._wanted.get(host_id) != situation or self._valid(host_id, situation):
                 return
-            plan: GuestPlan | str = "provd could not finish its check, and will try again."
+            plan: GuestPlan | NoPlan = NoPlan("provd could not finish its check, and will try again.")
             try:
                 with suppress(NotFound), trio.move_on_after(PLAN_SECONDS):  # It can be removed meanwhile.
                     plan = await self.plan(host_id)
             finally:
-                seconds = RETRY_SECONDS if isinstance(plan, str) else KEEP_SECONDS
+                seconds = RETRY_SECONDS if isinstance(plan, NoPlan) else KEEP_SECONDS
                 self._known[host_id] = _Preview(plan, situation, trio.current_time() + seconds)
                 self.notify()
 

@@ -7,6 +7,7 @@ from zoneinfo import ZoneInfo
 import pytest
 
 from provd.domain.cluster.cluster import Guest
+from provd.domain.failures import NoAnswer
 from provd.domain.updates.packages import Outlook, Package, Updates
 from provd.domain.updates.rollout import (
     Expire,
@@ -103,7 +104,7 @@ def test_no_member_starts_after_the_window(minutes, turns, paused, step):
         (Updates(packages=(Package("curl", "1", "2"),)), False),
         (Updates(repository_errors=("401",)), False),
         (Updates(apt_errors=("broken",)), False),
-        ("no response", False),
+        (NoAnswer("no response"), False),
         (None, False),
     ],
 )

@@ -8,6 +8,7 @@ from deploy.lab.machine.kernels import FIRST_KERNEL as OLD
 from deploy.lab.machine.kernels import NEW_KERNEL as NEW
 from host_os.apt.test_apt import node as node
 from host_os.apt.test_apt import read
+from provd.domain.failures import NoAnswer
 from provd.domain.health import Contact, Reading
 from provd.domain.lifecycle import State
 from provd.domain.updates.kernels import Kernel, Pin
@@ -75,7 +76,7 @@ async def test_a_pinned_node_is_not_up_to_date(parts):
     health = await (await get(parts, "/api/health")).get_json()
     assert "pinned_kernel" in [one["name"] for one in health["attention"]]
     assert "No updates, kernel pinned" in await html(parts, "/")
-    await report("no response")
+    await report(NoAnswer("no response"))
     assert Unseen(name="pinned_kernel", subject="pve1") in parts.store.read(kernel_findings)
 
 

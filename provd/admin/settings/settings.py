@@ -18,6 +18,7 @@ from provd.config.server_types import ServerType, ServerTypes
 from provd.config.yaml_types import typed
 from provd.domain.activity import Event, NewActivity
 from provd.domain.errors import Conflict, Invalid, Problem
+from provd.domain.failures import NoPlan
 from provd.domain.operations import TRAITS
 from provd.domain.provisioning.install_plan import InstallPlan
 from provd.domain.text.input_parser import EMPTY, InputErrors, show_path
@@ -294,7 +295,7 @@ class Settings:
                     f"the server type {host.server_type} is in use. Give {host.hostname} another one first"
                 )
             before, after = plan_or_reason(self._config, old, host), plan_or_reason(config, new, host)
-            if isinstance(after, str) and not isinstance(before, str):
+            if isinstance(after, NoPlan) and not isinstance(before, NoPlan):
                 raise Conflict(f"with these settings, {host.hostname} could not be installed: {after}")
             if (
                 isinstance(before, InstallPlan)

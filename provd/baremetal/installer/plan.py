@@ -6,6 +6,7 @@ from attrs import asdict, evolve
 from provd.config.provisioning import Config
 from provd.config.server_types import ServerType
 from provd.domain.errors import Invalid
+from provd.domain.failures import NoPlan
 from provd.domain.hosts import Host, Membership
 from provd.domain.provisioning import kernel_workarounds
 from provd.domain.provisioning.disk_options import options_key
@@ -86,17 +87,17 @@ def _reusable_layout(old: Layout, server_type: ServerType, host: Host) -> Layout
     return Layout(domain=old.domain, timezone=old.timezone)
 
 
-def plan_or_reason(config: Config, server_type: ServerType | None, host: Host) -> InstallPlan | str:
+def plan_or_reason(config: Config, server_type: ServerType | None, host: Host) -> InstallPlan | NoPlan:
     """Return the host's installation plan, or the reason why there is none.
 
     `server_type` is None if it was removed.
     """
     if server_type is None:
-        return f"server type {host.server_type!r} not found in server-types.yaml"
+        return NoPlan(f"server type {host.server_type!r} not found in server-types.yaml")
     try:
         return make_plan(config, server_type, host)
     except Invalid as exc:
-        return str(exc)
+        return NoPlan(str(exc))
 
 
 def _first(name: str, *layers: object) -> str:

@@ -7,10 +7,11 @@ from attrs import evolve
 
 from provd.cluster.dead_node.query import GuestQuery
 from provd.cluster.storage.location import backups_in
+from provd.domain.failures import NoAnswer
 from provd.domain.guests.condition import Place
 from provd.proxmox.read import backups, guests
 from provd.proxmox.read.guests import StorageDefinition, StoredGuest
-from provd.proxmox.read.probe import NoAnswer, each
+from provd.proxmox.read.probe import each
 
 _LOCAL = "/var/lib/vz"
 """The directory of the installer's storage `local`. On btrfs, that storage is disabled."""

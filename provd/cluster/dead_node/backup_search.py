@@ -12,10 +12,11 @@ from provd.cluster.dead_node.backup_listing import is_local, list_backups, nodes
 from provd.cluster.dead_node.query import GuestQuery
 from provd.cluster.guests.restore_volumes.slots import backup_of
 from provd.cluster.storage.location import backups_in
+from provd.domain.failures import NoAnswer
 from provd.domain.guests.condition import Backup, GuestCondition, Place, split_volumes
 from provd.proxmox.read import backups
 from provd.proxmox.read.guests import StoredGuest
-from provd.proxmox.read.probe import NoAnswer, each
+from provd.proxmox.read.probe import each
 
 BACKUPS_READ = 5
 """How many usable backups of a guest provd opens, and after how many unreadable ones it skips a storage."""

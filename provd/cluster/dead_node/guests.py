@@ -21,6 +21,7 @@ from provd.cluster.dead_node.missing_paths import missing_paths
 from provd.cluster.dead_node.query import GuestQuery
 from provd.domain.cluster.storage_content import takes_disks_of
 from provd.domain.errors import ClusterFailed
+from provd.domain.failures import NoAnswer
 from provd.domain.guests.condition import GONE, GuestCondition, Place, Replica, VolumeCondition
 from provd.domain.guests.final_backup import BackedUpGuest
 from provd.domain.guests.infrastructure_guests import Service
@@ -31,7 +32,7 @@ from provd.proxmox.read import guests as guest_reader
 from provd.proxmox.read import services
 from provd.proxmox.read.guest_config import Volume, is_runtime_path, is_true
 from provd.proxmox.read.guests import StorageDefinition, StoredGuest
-from provd.proxmox.read.probe import ClusterView, NoAnswer, Probe, RunOn, each
+from provd.proxmox.read.probe import ClusterView, Probe, RunOn, each
 
 Located = tuple[Place, str]
 """Where a volume is, and a note for the owner."""

@@ -3,11 +3,12 @@
 import re
 import shlex
 
+from provd.domain.failures import NoAnswer
 from provd.domain.text.untrusted_json import one_line
 from provd.proxmox.read import guests
 from provd.proxmox.read.guest_config import GuestConfig, is_runtime_path
 from provd.proxmox.read.guests import StoredGuest
-from provd.proxmox.read.probe import NoAnswer, Probe
+from provd.proxmox.read.probe import Probe
 
 
 async def missing_paths(probe: Probe, guest: StoredGuest) -> list[str]:

@@ -9,11 +9,12 @@ from provd.cluster.dead_node.disks import DeadNode
 from provd.cluster.dead_node.lost_storages import Outage
 from provd.cluster.storage.layout import ClusterLayout
 from provd.cluster.storage.location import Location, locate
+from provd.domain.failures import NoAnswer
 from provd.domain.guests.condition import Place
 from provd.domain.guests.infrastructure_guests import Servers
 from provd.proxmox.read import backups
 from provd.proxmox.read.guests import StorageDefinition, StoredGuest
-from provd.proxmox.read.probe import ClusterView, NoAnswer, Probe
+from provd.proxmox.read.probe import ClusterView, Probe
 
 LISTED_TOGETHER = 100
 """For how many guests one command lists the backups. Its output has a limit."""

@@ -10,6 +10,7 @@ from provd.cluster.ok_to_stop.data_locations import Places
 from provd.cluster.ok_to_stop.facts import Purpose, StopFacts, StopRequest
 from provd.cluster.ok_to_stop.replies import NodeView
 from provd.domain.cluster.cluster import Guest
+from provd.domain.failures import NoAnswer
 from provd.domain.guests.migration import Migration
 from provd.domain.operations import Guests
 from provd.domain.recovery.failback import OldVolume
@@ -81,9 +82,9 @@ def _plan(places: Places, here: Sequence[Guest], refusals: Refusals, *, after_ha
     The placement is repeated without the guests that turn out to stay, until no more of them do.
     """
     stop_request, facts, found = places.stop_request, places.facts, places.facts.migrations
-    if not facts.moves_guests(stop_request) or isinstance(found, str) or not facts.targets:
+    if not facts.moves_guests(stop_request) or isinstance(found, NoAnswer) or not facts.targets:
         staying = [guest for guest in here if _may_stay(places, guest)]
-        is_unread = isinstance(found, str) and facts.moves_guests(stop_request)
+        is_unread = isinstance(found, NoAnswer) and facts.moves_guests(stop_request)
         down = [
             guest
             for guest in here

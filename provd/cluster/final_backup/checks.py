@@ -9,6 +9,7 @@ from provd.cluster.ok_to_stop.facts import StopFacts, StopRequest
 from provd.cluster.ok_to_stop.replication import jobs_of
 from provd.domain.checks import Check, blocked, impossible, waiting, warning
 from provd.domain.cluster.cluster import Guest
+from provd.domain.failures import NoAnswer
 from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import listed, size
 from provd.proxmox.read.backups import why_id_is_refused
@@ -68,7 +69,7 @@ def _is_unread(stop_request: StopRequest, facts: StopFacts) -> bool:
 
     No override may discard a guest for which the owner has ordered a backup.
     """
-    if isinstance(facts.survey, str) or (facts.member is not None and not facts.knows_guests):
+    if isinstance(facts.survey, NoAnswer) or (facts.member is not None and not facts.knows_guests):
         return True
     plan = plan_guests(stop_request, facts)
     return bool(plan.left) or any(move.way is Way.STAYS for move in plan.moves)
@@ -104,7 +105,7 @@ def _backup_obstacles(plan: BackupPlan) -> Iterator[tuple[str, str]]:
     facts, rules = plan.places.facts, plan.places.facts.backup_rules
     if plan.storage not in plan.choices:
         yield _no_storage(plan)
-    if isinstance(rules, str):
+    if isinstance(rules, NoAnswer):
         yield f"provd could not read the options for backups: {rules}.", "Check again in a minute."
         return
     if rules.excludes_paths and any(guest.kind == "lxc" for guest in plan.backed_up):

@@ -14,6 +14,7 @@ from provd.cluster.dead_node.rescue_cache import RescueCache
 from provd.cluster.dead_node.saved_config import dead_node
 from provd.cluster.guests.task_list import record
 from provd.domain.errors import ClusterFailed
+from provd.domain.failures import NoAnswer
 from provd.domain.guests.guest_orders import GuestOrder
 from provd.domain.guests.recovery_options import GuestRecovery
 from provd.domain.text.wording import duration
@@ -21,7 +22,7 @@ from provd.host_os.config_backup.read_node import SystemReader
 from provd.operations.context import Context
 from provd.proxmox.read import guests as guest_reader
 from provd.proxmox.read.guests import Run, StoredGuest
-from provd.proxmox.read.probe import AT_ONCE, ClusterView, NoAnswer, Probe, run_on
+from provd.proxmox.read.probe import AT_ONCE, ClusterView, Probe, run_on
 from provd.system.ssh import Completed
 
 COMMAND_SECONDS = 600.0

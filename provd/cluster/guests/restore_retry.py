@@ -10,9 +10,10 @@ from provd.cluster.guests.restore_volumes.capacity import RestoreCandidate
 from provd.cluster.guests.restore_volumes.recipe import Recipe
 from provd.cluster.guests.restore_volumes.sizes import is_subvolume
 from provd.domain.errors import ClusterFailed
+from provd.domain.failures import NoAnswer
 from provd.proxmox.read import guests
 from provd.proxmox.read.guests import Run
-from provd.proxmox.read.probe import NoAnswer, Probe
+from provd.proxmox.read.probe import Probe
 
 MOST_ENLARGEMENTS = 4
 

@@ -13,6 +13,7 @@ from provd.domain.baremetal.identity import Identity
 from provd.domain.checks import Check, unknown
 from provd.domain.cluster.cluster import Cluster, Guest, Node, Survey
 from provd.domain.disks.contents import Content
+from provd.domain.failures import NoAnswer
 from provd.domain.guests.final_backup import FinalBackupPlan
 from provd.domain.guests.infrastructure_guests import Servers, Service
 from provd.domain.guests.migration import NO_GUESTS, Migrations
@@ -121,11 +122,11 @@ class BackupRules:
 class StopFacts:
     """All that provd has read about a node and its cluster to decide whether the node may stop.
 
-    A text in place of a value says why provd could not read it. `reader.py` fills in the defaults.
+    `reader.py` fills in the defaults.
     """
 
     name: str
-    survey: Survey | str | None
+    survey: Survey | NoAnswer | None
     """What the cluster's API reports. None if the host joins no cluster, or a new one."""
     credentials: Credentials
     away: Away = Factory(Away)
@@ -137,18 +138,18 @@ class StopFacts:
     """The hardware of the running node. None if provd could not log in to it."""
     contents: Mapping[str, Sequence[Content]] = MappingProxyType({})
     """What is on each disk of the node, by its device. Empty if that is unknown."""
-    migrations: Migrations | str = NO_GUESTS
+    migrations: Migrations | NoAnswer = NO_GUESTS
     """How the guests of the node can move. It is only read if provd moves them."""
-    votes: Votes | str | None = None
+    votes: Votes | NoAnswer | None = None
     """The votes as corosync counts them on another node. None without an SSH key, or without another node."""
-    configs: Mapping[int, GuestConfig] | str | None = None
+    configs: Mapping[int, GuestConfig] | NoAnswer | None = None
     """The configurations of all guests in the cluster. None without an SSH key."""
-    views: Mapping[str, NodeView | str] = MappingProxyType({})
+    views: Mapping[str, NodeView | NoAnswer] = MappingProxyType({})
     """What the nodes report, by name: this one if it runs, and those whose guests use directories."""
-    backup_room: Mapping[str, int | str] = MappingProxyType({})
+    backup_room: Mapping[str, int | NoAnswer] = MappingProxyType({})
     """The free bytes of the storages that can take final backups."""
-    backup_rules: BackupRules | str = "they were not needed"
-    fencing: Fencing | str | None = None
+    backup_rules: BackupRules | NoAnswer = Factory(lambda: NoAnswer("they were not needed"))
+    fencing: Fencing | NoAnswer | None = None
     """Whether HA is armed. It is only read for a reboot."""
     ceph: CephAnswer | None = None
     """The answer of Ceph. None if it was not asked, because the node does not run Ceph or did not answer."""
@@ -197,7 +198,7 @@ class StopFacts:
         return self.node_survey is not None and self.node_survey.guests is not None
 
     @property
-    def view(self) -> NodeView | str | None:
+    def view(self) -> NodeView | NoAnswer | None:
         """What the node itself has reported, why that could not be read, or None if it was not asked."""
         return self.views.get(self.member.name) if self.member is not None else None
 

@@ -20,6 +20,7 @@ from provd.domain.checks import Check
 from provd.domain.cluster.cluster import Guest
 from provd.domain.cluster.quorum import NO_VOTES, RequiredVotes, quorum_without
 from provd.domain.errors import ClusterFailed, DeadlinePassed
+from provd.domain.failures import NoAnswer
 from provd.domain.operations import Guests, Kind, Operation
 from provd.domain.text.wording import duration, listed
 from provd.proxmox.api.client import LoginRefused
@@ -318,7 +319,7 @@ class Gate:
             facts = await self._patient_reader.add_to(facts, stop_request)
             plan = plan_guests(stop_request, facts, refusals, after_ha=True)
             running = tasks.tasks(stop_request, facts)
-            unread = [reason for reason in (facts.configs, facts.view) if isinstance(reason, str)]
+            unread = [reason for reason in (facts.configs, facts.view) if isinstance(reason, NoAnswer)]
             if plan.left and (check := guests(stop_request, facts)) is not None:
                 raise ClusterFailed(check.message, evidence=[check.evidence], advice=[check.advice])
             if unread:

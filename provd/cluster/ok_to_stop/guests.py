@@ -10,6 +10,7 @@ from provd.cluster.ok_to_stop.data_locations import Places
 from provd.cluster.ok_to_stop.facts import Purpose, StopFacts, StopRequest
 from provd.domain.checks import Check, blocked, impossible, ok, unknown, waiting, warning
 from provd.domain.cluster.cluster import Guest
+from provd.domain.failures import NoAnswer
 from provd.domain.guests.final_backup import FinalBackupPlan
 from provd.domain.operations import Guests
 from provd.domain.recovery.paused_replication import MAY_STAY_OFF
@@ -43,7 +44,7 @@ def guests(stop_request: StopRequest, facts: StopFacts) -> Check | None:
     A check that blocks names the guests that an override discards. The others still move.
     """
     survey = facts.node_survey
-    if isinstance(facts.survey, str) or (survey is not None and survey.guests is None):
+    if isinstance(facts.survey, NoAnswer) or (survey is not None and survey.guests is None):
         return _unread(stop_request, facts)
     if survey is None or survey.guests is None:
         return None
@@ -115,7 +116,7 @@ def _unread(stop_request: StopRequest, facts: StopFacts) -> Check | None:
 
     None if all guests are discarded anyway, or if provd has never seen the host in the unreadable cluster.
     """
-    is_unread = isinstance(facts.survey, str)
+    is_unread = isinstance(facts.survey, NoAnswer)
     if stop_request.given_up is None or (is_unread and facts.last_guests is None):
         return None
     message = f"provd could not read the guests of {facts.name}."

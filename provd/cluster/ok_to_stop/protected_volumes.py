@@ -16,6 +16,7 @@ from provd.cluster.ok_to_stop.facts import Purpose, StopFacts, StopRequest
 from provd.cluster.ok_to_stop.unavailable import Away
 from provd.domain.checks import Check, impossible, ok
 from provd.domain.cluster.cluster import ReplicationJob, Survey
+from provd.domain.failures import NoAnswer
 from provd.domain.guests.migration import Affinity
 from provd.domain.recovery.failback import OldVolume
 from provd.domain.text.wording import listed
@@ -48,7 +49,7 @@ def replicas_of_disabled_jobs(jobs: Collection[ReplicationJob], away: Away) -> l
     return [Copy(job.guest, job.target, f"pvesr enable {job.id}") for job in kept]
 
 
-def copies_on(name: str, survey: Survey | str | None, away: Away) -> list[Copy]:
+def copies_on(name: str, survey: Survey | NoAnswer | None, away: Away) -> list[Copy]:
     """Return the protected copies on the node `name`: replicas of disabled or paused jobs, and old volumes.
 
     The old disks of a guest outlive its job, and provd's record also counts if the jobs are unknown.

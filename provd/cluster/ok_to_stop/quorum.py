@@ -8,6 +8,7 @@ from provd.cluster.ok_to_stop.voters import DependentVotes, dependent_votes
 from provd.domain.checks import Check, blocked, impossible, ok, unknown, waiting, warning
 from provd.domain.cluster.cluster import Cluster, Survey
 from provd.domain.cluster.quorum import Quorum, quorum_without
+from provd.domain.failures import NoAnswer
 from provd.domain.recovery.paused_replication import MAY_STAY_OFF
 from provd.domain.text.wording import listed
 from provd.proxmox.read.fencing import Fencing
@@ -298,9 +299,9 @@ def qdevice(stop_request: StopRequest, facts: StopFacts) -> Check | None:
         return None
     if "qdevice_votes" in survey.unseen:
         return facts.unreadable("qdevice", "provd could not check for a QDevice.", "qdevice_votes")
-    if isinstance(votes, str):
+    if isinstance(votes, NoAnswer):
         message = "provd could not ask corosync for its votes and its QDevice."
-        return unknown("qdevice", message, votes, "Run `provd cluster check`.")
+        return unknown("qdevice", message, votes.reason, "Run `provd cluster check`.")
     if not cluster.qdevice_votes:
         if votes is None or not votes.qdevice:
             return None

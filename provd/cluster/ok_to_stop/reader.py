@@ -16,6 +16,7 @@ from provd.cluster.ok_to_stop.facts import BackupRules, CephAnswer, Purpose, Sto
 from provd.cluster.ok_to_stop.replies import NodeView, Votes
 from provd.domain.cluster.cluster import Guest
 from provd.domain.errors import ClusterFailed, SshFailed
+from provd.domain.failures import NoAnswer
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.read.backups import read_id_rules
 from provd.proxmox.read.cache import once_per_dry_run
@@ -88,7 +89,7 @@ class StopFactsReader:
         """Return the facts with the free space and the rules for final backups, if any guest needs one."""
         if (plan := BackupPlan.of(stop_request, facts)) is None or not plan.backed_up:
             return facts
-        room: dict[str, int | str] = {}
+        room: dict[str, int | NoAnswer] = {}
 
         def on(name: str) -> Run:
             return partial(self.admin.ask, name, seconds=self.seconds)
@@ -117,8 +118,8 @@ class StopFactsReader:
             async with self.admin.open_node(facts.name) as session:
                 return await ask_ceph(session.run, stop_request, facts)
 
-        answer = await self._answer(ask) if facts.is_online else f"{facts.name} is offline"
-        return CephAnswer(objection=answer) if isinstance(answer, str) else answer
+        answer = await self._answer(ask) if facts.is_online else NoAnswer(f"{facts.name} is offline")
+        return CephAnswer(objection=answer.reason) if isinstance(answer, NoAnswer) else answer
 
     async def _votes(self, avoid: str) -> Votes:
         """Read the votes from corosync on another node than `avoid`."""
@@ -129,7 +130,7 @@ class StopFactsReader:
         stored = await read_guests(partial(self.admin.run, avoid=avoid), "", [guest.vmid for guest in guests])
         return {guest.vmid: guest.config for guest in stored}
 
-    async def _views(self, places: Places) -> Mapping[str, NodeView | str]:
+    async def _views(self, places: Places) -> Mapping[str, NodeView | NoAnswer]:
         """Ask the online nodes about their guests' paths, and return each answer or failure by node.
 
         The node that stops is also asked for the paths of other nodes' guests, which may have left files.
@@ -137,7 +138,7 @@ class StopFactsReader:
         facts, survey = places.facts, places.facts.node_survey
         assert survey is not None, "it is in the cluster"
         assert survey.cluster is not None, "it is in the cluster"
-        views: dict[str, NodeView | str] = {}
+        views: dict[str, NodeView | NoAnswer] = {}
 
         async def read_view(node: str, asked: Sequence[str]) -> NodeView:
             async with self.admin.open_node(node) as session:
@@ -158,11 +159,11 @@ class StopFactsReader:
                     nursery.start_soon(note, node, asked)
         return views
 
-    async def _answer(self, work: Callable[[], Awaitable[T]]) -> T | str:
+    async def _answer(self, work: Callable[[], Awaitable[T]]) -> T | NoAnswer:
         """Run a query within the time limit, and return its result, or a text that says why it has failed."""
         with trio.move_on_after(self.seconds):
             try:
                 return await work()
             except (ClusterFailed, SshFailed) as exc:
-                return str(exc)
-        return f"no response within {self.seconds:.0f} s"
+                return NoAnswer(str(exc))
+        return NoAnswer(f"no response within {self.seconds:.0f} s")

@@ -10,6 +10,7 @@ from provd.cluster.ok_to_stop.data_locations import Place, Places, Use
 from provd.cluster.ok_to_stop.facts import Purpose, StopFacts, StopRequest
 from provd.domain.checks import Check, blocked, ok, unknown, warning
 from provd.domain.cluster.cluster import Guest
+from provd.domain.failures import NoAnswer
 from provd.domain.text.wording import capitalized, listed
 
 NAME = "storage"
@@ -171,7 +172,7 @@ def _doubt(facts: StopFacts, share: ProvidedStorage) -> str:
 def _unread(facts: StopFacts) -> str:
     """Return why the guests' configurations or the nodes' reports could not be read, or an empty string."""
     reasons: Mapping[str, object] = {"the configurations of the guests": facts.configs, **facts.views}
-    return "; ".join(f"{what}: {reason}" for what, reason in reasons.items() if isinstance(reason, str))
+    return "; ".join(f"{what}: {reason}" for what, reason in reasons.items() if isinstance(reason, NoAnswer))
 
 
 def _placed(guests: Sequence[Guest]) -> str:

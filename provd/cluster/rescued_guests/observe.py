@@ -11,6 +11,7 @@ from provd.cluster.rescued_guests.devices import HomeNode, is_same_guest, mappin
 from provd.cluster.rescued_guests.storage_route import unmarked_mounts
 from provd.domain.cluster.storage_content import takes_disks_of
 from provd.domain.errors import ClusterFailed, Conflict
+from provd.domain.failures import NoAnswer
 from provd.domain.hosts import Host
 from provd.domain.recovery.failback import RescuedGuest
 from provd.domain.recovery.old_volume_names import dated
@@ -19,7 +20,7 @@ from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.read import guests as guest_reader
 from provd.proxmox.read.guest_config import GuestConfig
 from provd.proxmox.read.guests import StorageDefinition, StoredGuest
-from provd.proxmox.read.probe import ClusterView, NoAnswer, Probe, T, each, run_on
+from provd.proxmox.read.probe import ClusterView, Probe, T, each, run_on
 from provd.proxmox.read.resources import read_offers
 
 

@@ -8,6 +8,7 @@ from attrs import Factory, evolve, frozen
 
 from provd.domain.baremetal.identity import Identity, Match, compare
 from provd.domain.cluster.cluster import Node, Survey
+from provd.domain.failures import NoAnswer
 from provd.domain.hosts import Mac
 
 
@@ -46,7 +47,7 @@ class Recognized:
 class Lookup:
     """The result of the search for a host's machine among all nodes."""
 
-    survey: Survey | str | None = None
+    survey: Survey | NoAnswer | None = None
     """The cluster's data, or the reason why there is none. None: provd has no cluster."""
     found: Recognized | None = None
     namesake: Identity = Factory(Identity)

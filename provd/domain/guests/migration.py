@@ -6,6 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from attrs import field, frozen
 
 from provd.domain.cluster.cluster import Guest
+from provd.domain.failures import NoAnswer
 
 Room = Mapping[tuple[str, str], int]
 """Free bytes by node and storage."""
@@ -168,7 +169,7 @@ class Migrations:
     room: Room
     inactive: frozenset[tuple[str, str]] = frozenset()
     """Nodes, each with a storage that is configured there but does not work."""
-    capacities: Mapping[str, Capacity | str] = field(factory=dict)
+    capacities: Mapping[str, Capacity | NoAnswer] = field(factory=dict)
     """What each node offers. A text says why that is unknown."""
     services: Mapping[int, Affinity] = field(factory=dict)
     """All guests of the cluster that HA manages."""

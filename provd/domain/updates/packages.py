@@ -8,6 +8,7 @@ from enum import StrEnum
 from attrs import evolve, frozen
 
 from provd.domain.cluster.cluster import Guest
+from provd.domain.failures import NoAnswer
 from provd.domain.updates.kernels import Kernel, Pin, oldest_first, unneeded
 from provd.domain.updates.versions import is_older
 
@@ -219,7 +220,7 @@ class UpdateReport:
     """The result of provd's last query for a node's updates."""
 
     at: datetime
-    updates: Updates | str
+    updates: Updates | NoAnswer
     """The node's answer, or why it did not answer."""
     hindered_for: timedelta | None = None
     """For how long its answers have shown the same obstacle. The store sets it."""

@@ -10,6 +10,7 @@ from attrs import frozen
 
 from provd.domain.cluster.cluster import Guest
 from provd.domain.errors import Invalid
+from provd.domain.failures import NoAnswer
 from provd.domain.operations import Operation, Outcome
 from provd.domain.provisioning.timezones import TIMEZONES
 from provd.domain.text.wording import listed
@@ -168,7 +169,7 @@ def _openings(schedule: Schedule, at: datetime, zone: tzinfo | None) -> Iterator
         yield Opening(name=f"{day} {start:%H:%M}", opens_at=opens_at, closes_at=closes_at)
 
 
-def is_current(found: Updates | str | None) -> bool:
+def is_current(found: Updates | NoAnswer | None) -> bool:
     """Whether the node is known to have nothing to install.
 
     Otherwise the checks of an update say what is wrong.

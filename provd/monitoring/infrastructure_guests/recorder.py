@@ -17,6 +17,7 @@ from provd.domain.activity import Event, NewActivity
 from provd.domain.background_jobs import Record
 from provd.domain.cluster.cluster import Guest, Storage, Survey
 from provd.domain.errors import ClusterFailed, SshFailed, StoreUnavailable
+from provd.domain.failures import NoAnswer
 from provd.domain.guests.infrastructure_guests import Candidate, Proof, Servers, Service
 from provd.domain.text.wording import listed
 from provd.monitoring.health.ssh_checks import AT_ONCE, POOLS, READ_SECONDS
@@ -26,7 +27,7 @@ from provd.proxmox.connection import ClusterConnection
 from provd.proxmox.read import backups, services
 from provd.proxmox.read import guests as guest_reader
 from provd.proxmox.read.guest_config import GuestConfig
-from provd.proxmox.read.probe import ClusterView, NoAnswer, Probe, each, run_on
+from provd.proxmox.read.probe import ClusterView, Probe, each, run_on
 from provd.store import operations
 from provd.store.background_jobs.deferrals import cluster_deferral, node_deferral
 from provd.store.background_jobs.registry import ScheduledJob

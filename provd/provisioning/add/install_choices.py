@@ -8,6 +8,7 @@ from provd.baremetal.installer.plan import plan_or_reason
 from provd.config.provisioning import Config, InstallSection
 from provd.config.server_types import ServerType
 from provd.domain.checks import Check, warning
+from provd.domain.failures import NoPlan
 from provd.domain.hosts import Host, HostOptions, StaticAddress
 from provd.domain.provisioning.layout import Layout
 from provd.domain.provisioning.root_system import RootSystem
@@ -22,7 +23,7 @@ SUBNET = "subnet"
 def planned_system(config: Config, server_type: ServerType | None, host: Host) -> RootSystem | None:
     """Return the file system, RAID level and disk count of the host's plan, or None if it is invalid."""
     plan = plan_or_reason(config, server_type, host)
-    return None if isinstance(plan, str) else RootSystem(plan.filesystem, plan.raid, len(plan.disks))
+    return None if isinstance(plan, NoPlan) else RootSystem(plan.filesystem, plan.raid, len(plan.disks))
 
 
 def layouts_to_follow(db: Db, config: Config, server_type: ServerType | None, host: Host) -> list[Layout]:

@@ -17,6 +17,7 @@ from provd.domain.checks import Check, Result
 from provd.domain.cluster.cluster import parse_cluster_name
 from provd.domain.cluster.untested import Untested
 from provd.domain.errors import Conflict, Invalid, NotFound, ProvdError
+from provd.domain.failures import NoAnswer
 from provd.domain.hosts import Host, HostId, HostOptions, Mac, OperationId, StaticAddress, parse_hostname
 from provd.domain.lifecycle import State
 from provd.domain.operations import Kind, Operation, Outcome
@@ -136,7 +137,7 @@ class MachineAdder:
         other = other_node(host.hostname, lookup)
         if other is not None and other.result in (Result.BLOCKED, Result.UNKNOWN):
             raise Conflict(other.message, advice=[other.advice])
-        if isinstance(lookup.survey, str):
+        if isinstance(lookup.survey, NoAnswer):
             raise Conflict(f"provd cannot check whether {host.hostname} is in the cluster: {lookup.survey}")
         return await self.operations.start(host_id, Kind.INSPECTION, by)
 

@@ -23,6 +23,7 @@ from provd.domain.disks.kept import NewSystem
 from provd.domain.disks.names import family
 from provd.domain.disks.selection import DECISION_SECONDS, DiskList, DiskSelection
 from provd.domain.errors import CannotInstall, Conflict, Invalid, MachineRefused
+from provd.domain.failures import NoPlan
 from provd.domain.hosts import Host, OperationId
 from provd.domain.provisioning.install_plan import InstallPlan
 from provd.domain.recovery.failback import Spare
@@ -49,7 +50,7 @@ class DiskReports:
 
     fleet: Fleet
     deadlines: HostDeadlines
-    plan_of: Callable[[Host], InstallPlan | str]
+    plan_of: Callable[[Host], InstallPlan | NoPlan]
     _lists: RateLimit = Factory(lambda: RateLimit(burst=20, seconds=5))
     """Limits the writes, because machines can send any number of lists."""
     _warnings: RateLimit = Factory(lambda: RateLimit(burst=1, seconds=600))
@@ -63,7 +64,7 @@ class DiskReports:
         plan = self.plan_of(active.host)
         machine, reported = identities.get(db, active.host.id).known, hardware.get(db, active.host.id)
         known = (machine.disks if machine else None) or (reported.hardware.disks if reported else None)
-        return DiskSelection.shown(() if isinstance(plan, str) else plan.disks, known)
+        return DiskSelection.shown(() if isinstance(plan, NoPlan) else plan.disks, known)
 
     def _read(self, active: ActiveHost) -> DiskSelection:
         """Read the operation's current disk selection from the database."""
@@ -251,9 +252,9 @@ def disk_list_of(info: LiveInfo) -> DiskList:
     return DiskList(tuple(disk.disk for disk in info.disks if family(disk.device)), hardware_name(info.boot))
 
 
-def after_inspection(before: DiskSelection, info: LiveInfo, plan: InstallPlan | str) -> DiskSelection:
+def after_inspection(before: DiskSelection, info: LiveInfo, plan: InstallPlan | NoPlan) -> DiskSelection:
     """Return the selection updated with the reported disks, boot entries and planned system."""
-    if not isinstance(plan, str):
+    if not isinstance(plan, NoPlan):
         system = NewSystem.of(plan, info.bios, before.chosen, before.chosen_from.disks)
         before = evolve(before, system=system)
     return evolve(before.after_list(disk_list_of(info)), network_entries=info.network_entries)
@@ -271,12 +272,12 @@ def wrong_disks(selection: DiskSelection, reported: tuple[Disk, ...]) -> CannotI
     )
 
 
-def _missing_card(plan: InstallPlan | str, info: LiveInfo) -> str:
+def _missing_card(plan: InstallPlan | NoPlan, info: LiveInfo) -> str:
     """Return a message if the machine lacks the plan's management NIC, without which it gets no answer file.
 
     `management_nic` cannot be checked, because the installer has other names for the NICs.
     """
-    mac = None if isinstance(plan, str) or plan.management_nic else plan.management_mac
+    mac = None if isinstance(plan, NoPlan) or plan.management_nic else plan.management_mac
     if mac is None or any(link.mac == mac for link in info.links):
         return ""
     return (

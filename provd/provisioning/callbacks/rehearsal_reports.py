@@ -13,6 +13,7 @@ from provd.domain.baremetal.rehearsal import Rehearsal
 from provd.domain.disks.resolution import MissingDisk, UnclearDisk, UnusableDisk
 from provd.domain.disks.selection import DiskSelection
 from provd.domain.errors import CannotInstall, Invalid
+from provd.domain.failures import NoPlan
 from provd.domain.hosts import Host
 from provd.domain.provisioning.install_plan import InstallPlan
 from provd.domain.text.untrusted_json import one_line
@@ -28,7 +29,7 @@ from provd.system.rate_limit import RateLimit
 @frozen(eq=False)
 class RehearsalReports:
     fleet: Fleet
-    plan_of: Callable[[Host], InstallPlan | str]
+    plan_of: Callable[[Host], InstallPlan | NoPlan]
     _lists: RateLimit = Factory(lambda: RateLimit(burst=20, seconds=5))
     """Limits the writes, because machines can send any number of lists."""
 
@@ -83,8 +84,8 @@ class RehearsalReports:
         known, plan = self.fleet.store.read(lambda db: identities.get(db, host.id)).known, self.plan_of(host)
         if compare(known, machine.identity) is Match.OTHER:
             return _sentence(f"another machine than the known one has answered: {machine.identity.described}")
-        if isinstance(plan, str):
-            return _sentence(plan)
+        if isinstance(plan, NoPlan):
+            return _sentence(plan.reason)
         try:
             # The plan only has that NIC once a rebuild has saved the node's address.
             management_mac(plan, machine, host.needs.management_mac or host.mac)

@@ -12,6 +12,7 @@ from provd.baremetal.installer.plan import plan_or_reason
 from provd.cluster.last_node.revival import is_first_node
 from provd.domain.activity import Event, Level
 from provd.domain.errors import CannotInstall, ClusterFailed, Incomplete, ProfileFailed, SshFailed
+from provd.domain.failures import NoPlan
 from provd.domain.provisioning.install_plan import InstallPlan
 from provd.domain.provisioning.restore import Restore
 from provd.domain.text.wording import duration
@@ -40,8 +41,8 @@ def _install_plan(context: Context) -> InstallPlan:
     """
     services, host = context.services, evolve(context.host, hostname=context.node)
     plan = plan_or_reason(services.config, services[HostProfiles].server_types.of(host), host)
-    if isinstance(plan, str):
-        raise CannotInstall(plan)
+    if isinstance(plan, NoPlan):
+        raise CannotInstall(plan.reason)
     return plan
 
 

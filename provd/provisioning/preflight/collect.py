@@ -21,6 +21,7 @@ from provd.domain.baremetal.processors import Processor
 from provd.domain.cluster.cluster import Guest, Survey
 from provd.domain.cluster.recognition import Lookup
 from provd.domain.errors import ClusterFailed
+from provd.domain.failures import NoAnswer
 from provd.domain.guests.final_backup import FinalBackupPlan
 from provd.domain.hosts import Host, HostId
 from provd.domain.provisioning.boot_mode import BootMode
@@ -163,7 +164,7 @@ class Preflight:
         facts = await self.stop_facts_reader.add_to(facts, facts.stop_request)
         return await self._with_address_conflicts(await self._restoration.add_to(facts, restore, password))
 
-    async def foresee(self, host: Host, survey: Survey | str) -> Facts:
+    async def foresee(self, host: Host, survey: Survey | NoAnswer) -> Facts:
         """Collect the facts for a what-if rebuild of a host that `survey` assumes to be dead.
 
         Its power control and conflicts over its address are not checked.
@@ -191,7 +192,9 @@ class Preflight:
         """Query the cluster, and search for the machine of `host` among its nodes."""
         return await self.recognize(host, await self._survey_cluster(host, password), password)
 
-    async def recognize(self, host: Host, survey: Survey | str | None, password: Secret | None) -> Lookup:
+    async def recognize(
+        self, host: Host, survey: Survey | NoAnswer | None, password: Secret | None
+    ) -> Lookup:
         """Search for the machine of `host` among the nodes of an existing `survey`, under any name."""
         return await self._node_machines.look_up(host, survey, password)
 
@@ -211,7 +214,7 @@ class Preflight:
         self,
         db: Db,
         host_id: HostId,
-        survey: Survey | str | None,
+        survey: Survey | NoAnswer | None,
         password: Secret | None,
         drain: bool | None,
         disks: tuple[str, ...],
@@ -300,18 +303,18 @@ class Preflight:
         ]
         return evolve(facts, address_conflicts=tuple(filter(None, conflicts)))
 
-    async def _find_power(self, host: Host) -> PowerDriver | str | None:
+    async def _find_power(self, host: Host) -> PowerDriver | NoAnswer | None:
         """Return a working power driver of the host, the reason why none works, or None if none is set up."""
         with trio.move_on_after(POWER_SECONDS):
             try:
                 return await self._power.find_working(host)
             except PowerFailed as exc:
-                return str(exc)
-        return "its power driver did not answer in time"
+                return NoAnswer(str(exc))
+        return NoAnswer("its power driver did not answer in time")
 
     async def _survey_cluster(
         self, host: Host, password: Secret | None, *, node_details: bool = True
-    ) -> Survey | str | None:
+    ) -> Survey | NoAnswer | None:
         """Read the state of the cluster, preferably through another node than the host.
 
         An isolated node only sees itself, so the host is asked only if no other node answers. Returns the
@@ -324,17 +327,17 @@ class Preflight:
             try:
                 return await survey(avoid={host.hostname})
             except LoginRefused as exc:
-                return str(exc)
+                return NoAnswer(str(exc))
             except ClusterFailed as exc:
                 failure = str(exc)
             try:
                 by_itself = await survey()
             except ClusterFailed:
-                return failure
+                return NoAnswer(failure)
             with suppress(ClusterFailed):  # the nodes that it has just listed
                 return await survey(avoid={host.hostname})
             return by_itself
-        return f"no response within {ASK_SECONDS:.0f} s"
+        return NoAnswer(f"no response within {ASK_SECONDS:.0f} s")
 
 
 def _as_other_host(host: Host) -> OtherHost:

@@ -22,6 +22,7 @@ from provd.domain.cluster.untested import Untested
 from provd.domain.disks.contents import RUNNING_SYSTEM
 from provd.domain.disks.selection import DiskSelection
 from provd.domain.errors import Invalid
+from provd.domain.failures import NoAnswer, NoPlan
 from provd.domain.guests.final_backup import FinalBackupPlan
 from provd.domain.guests.infrastructure_guests import Service
 from provd.domain.hosts import NO_NEEDS, Host, IPAddress, Mac, MachineNeeds, StaticAddress
@@ -177,7 +178,7 @@ class Facts(StopFacts):
     server_type: ServerType | None
     product: Product = Product.PVE
     """What the rebuild installs."""
-    plan: InstallPlan | str
+    plan: InstallPlan | NoPlan
     """The plan of the installation, or the reason why there is none."""
     profile: Profile = NO_PROFILE
     image: str | ExternalInstaller | None
@@ -217,9 +218,9 @@ class Facts(StopFacts):
     """The address at which the host runs a Proxmox system that provd does not know."""
     backups: int = 0
     """How many backups of guests are on its system disk."""
-    listed_backups: int | str | None = None
+    listed_backups: int | NoAnswer | None = None
     """The same number from the API, or why that failed. Only read without an SSH key."""
-    risks: Risks | str | None = None
+    risks: Risks | NoAnswer | None = None
     """What the host's node reports as at risk, or why provd could not ask it.
 
     None if it is offline, or provd has no SSH key.
@@ -228,7 +229,7 @@ class Facts(StopFacts):
     """Whether the host comes back as the last node, with the saved /etc/pve."""
     new_cluster: str = ""
     """The name of the cluster that provd creates, until it exists."""
-    power: PowerDriver | str | None = None
+    power: PowerDriver | NoAnswer | None = None
     """What starts the machine, or why that is not possible. None: no driver is set up."""
     is_move: bool = False
     """Whether the node gets a new disk or machine, and keeps its system until then."""
@@ -436,7 +437,7 @@ class Facts(StopFacts):
         """
         if self.own_network is not None:
             uplinks = self.uplinks
-            named = None if isinstance(self.plan, str) else self.plan.management_nic
+            named = None if isinstance(self.plan, NoPlan) else self.plan.management_nic
             preferred = named if named in {uplink.card for uplink in uplinks} else self.boot_nic
             return simplest_uplinks(uplinks, preferred)
         tag = self.peer.tag(self.host.options.address) if self.peer is not None else ""

@@ -13,6 +13,7 @@ from provd.cluster.join.addresses import resolve_names
 from provd.config.provisioning import Config
 from provd.domain.cluster.cluster import Cluster
 from provd.domain.errors import BadImage, ClusterFailed, ProfileFailed, SshFailed
+from provd.domain.failures import NoAnswer
 from provd.domain.hosts import Host, HostOptions, IPAddress, Mac, StaticAddress
 from provd.domain.text.secrets import Secret
 from provd.host_os.apt.replies import named_facts
@@ -52,7 +53,7 @@ class InstallFacts:
     """The interfaces that carry the management address without a VLAN tag."""
     download_error: str | None = None
     """The error of the trial download. Empty if it worked, and None if there was none."""
-    names: Mapping[str, IPAddress] | str = MappingProxyType({})
+    names: Mapping[str, IPAddress] | NoAnswer = MappingProxyType({})
     """The addresses of the host names in corosync.conf, or why they are unknown."""
 
 
@@ -138,13 +139,13 @@ class InstallFactsReader:
 
     async def _resolve_names(
         self, host: Host, cluster: Cluster, password: Secret | None
-    ) -> Mapping[str, IPAddress] | str:
+    ) -> Mapping[str, IPAddress] | NoAnswer:
         """Return the addresses of the host names in corosync.conf, or the reason why they are unknown."""
         try:
             with trio.fail_after(NAMES_SECONDS):
                 return await resolve_names(self.admin, cluster, host.hostname, password)
         except (ClusterFailed, trio.TooSlowError) as exc:
-            return str(exc) or f"no response within {NAMES_SECONDS:.0f} s"
+            return NoAnswer(str(exc) or f"no response within {NAMES_SECONDS:.0f} s")
 
 
 async def _has_boot_entry(run: Run, mac: Mac) -> bool:

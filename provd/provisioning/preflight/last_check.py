@@ -4,6 +4,7 @@ from attrs import frozen
 
 from provd.baremetal.images.files import IMPORT_AGAIN
 from provd.domain.errors import CannotInstall, ClusterFailed
+from provd.domain.failures import NoAnswer
 from provd.provisioning.preflight.checks import image, installation, network, secure_boot
 from provd.provisioning.preflight.collect import Preflight
 from provd.proxmox.context import OperationContext
@@ -35,8 +36,8 @@ class LastCheck:
         `ClusterFailed` if the cluster does not answer.
         """
         facts = await self.preflight.collect_install_facts(context.host, context.password, _image(context))
-        if isinstance(facts.survey, str):
-            raise ClusterFailed(facts.survey)
+        if isinstance(facts.survey, NoAnswer):
+            raise ClusterFailed(facts.survey.reason)
         overridden = context.store.read(lambda db: safeguards.of(db, context.operation.id)).overridden
         results = filter(None, (check(facts) for check in CHECKS))
         if blockers := [

@@ -6,6 +6,7 @@ import trio
 from attrs import frozen
 
 from provd.domain.errors import ClusterFailed, SshFailed
+from provd.domain.failures import NoAnswer
 from provd.domain.text.secrets import Secret
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.api.responses import rows
@@ -20,7 +21,7 @@ class NodeReader:
     admin: ClusterAdmin
     connection: ClusterConnection
 
-    async def risks(self, node: str) -> Risks | str:
+    async def risks(self, node: str) -> Risks | NoAnswer:
         """Read over SSH what a rebuild of the node puts at risk, such as key files and Ceph services.
 
         Returns the reason if that fails. Needs the SSH key.
@@ -30,10 +31,10 @@ class NodeReader:
                 async with self.admin.open_node(node) as session:
                     return parse_risks(await session.run(risks_command(node)))
             except (ClusterFailed, SshFailed) as exc:
-                return str(exc)
-        return f"no response within {READ_SECONDS:.0f} s"
+                return NoAnswer(str(exc))
+        return NoAnswer(f"no response within {READ_SECONDS:.0f} s")
 
-    async def backups(self, node: str, password: Secret | None) -> int | str:
+    async def backups(self, node: str, password: Secret | None) -> int | NoAnswer:
         """Count the guest backups in the node's storage `local` through the API, or return why that failed.
 
         This is for access without an SSH key.
@@ -43,8 +44,8 @@ class NodeReader:
             try:
                 api = await self.connection.api_client(password)
                 if not api.is_root:  # The API silently omits what a token may not restore.
-                    return f"{api.user} may not see all backups"
+                    return NoAnswer(f"{api.user} may not see all backups")
                 return len(rows(await api.get(path), f"{api.name}{path}"))
             except ClusterFailed as exc:
-                return str(exc)
-        return f"no response within {READ_SECONDS:.0f} s"
+                return NoAnswer(str(exc))
+        return NoAnswer(f"no response within {READ_SECONDS:.0f} s")

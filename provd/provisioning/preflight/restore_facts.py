@@ -11,6 +11,7 @@ from provd.config.provisioning import Config
 from provd.domain.cluster.cluster import Survey
 from provd.domain.cluster.config_backup import ConfigBackup
 from provd.domain.errors import ClusterFailed, ProfileFailed, SshFailed, StoreError
+from provd.domain.failures import NoPlan
 from provd.domain.provisioning.layout import Layout
 from provd.domain.provisioning.restore import Restore
 from provd.domain.text.secrets import Secret
@@ -173,7 +174,7 @@ class RestorationReader:
             return facts
         host = evolve(facts.host, layout=from_api.layout(present, facts.name, facts.host.layout or Layout()))
         plan = plan_or_reason(self.config, facts.server_type, host)
-        return facts if isinstance(plan, str) else evolve(facts, host=host, plan=plan)
+        return facts if isinstance(plan, NoPlan) else evolve(facts, host=host, plan=plan)
 
     async def _script_problem(self, facts: Facts) -> str:
         """Return why the script of the host's profile cannot be read. Empty if it can, or there is none."""

@@ -14,6 +14,7 @@ from provd.domain.checks import Check, CheckView, Result, check_view
 from provd.domain.cluster.cluster import Guest
 from provd.domain.cluster.untested import Untested
 from provd.domain.disks.recognition import stable_name
+from provd.domain.failures import NoPlan
 from provd.domain.hosts import HostId
 from provd.domain.provisioning.restore import Restore
 from provd.host_os.restore.preview import Forecast, Item
@@ -128,7 +129,7 @@ class PreflightView(TypedDict):
 
 def report_view(report: PreflightReport, facts: Facts, steps: Sequence[str] = ()) -> PreflightView:
     """Build the API's view of a preflight: its verdict and checks, and the affected disks and guests."""
-    erases = [] if isinstance(facts.plan, str) else list(facts.plan.disks)
+    erases = [] if isinstance(facts.plan, NoPlan) else list(facts.plan.disks)
     selection, guests = facts.disk_selection, plan_guests(facts.stop_request, facts)
     backups = BackupPlan.of(facts.stop_request, facts)
     serials = [stable_name(disk, selection.latest.disks) for disk in selection.chosen]

@@ -15,6 +15,7 @@ from provd.cluster.ok_to_stop.facts import Purpose, StopRequest
 from provd.domain.cluster.cluster import Node, Survey
 from provd.domain.cluster.recognition import Lookup
 from provd.domain.errors import ClusterFailed, Conflict
+from provd.domain.failures import NoAnswer
 from provd.domain.hosts import Host, HostId
 from provd.domain.operations import Guests, Kind, Operation, OperationOptions, Safeguards
 from provd.domain.text.secrets import Secret
@@ -71,7 +72,7 @@ class DecommissionStarter:
         self._connection.ssh_logins.forget()
         facts = await self._preflight.collect_node(host.id, password)
         survey, node = facts.survey, facts.member
-        if isinstance(survey, str):
+        if isinstance(survey, NoAnswer):
             raise ClusterFailed(f"provd cannot ask the cluster: {survey}")
         _check_machine(host, await self._preflight.recognize(host, survey, password), wipe=wipe)
         options = OperationOptions(member=node, drain=self._drain)

@@ -21,6 +21,7 @@ from provd.domain.baremetal.processors import Processor
 from provd.domain.checks import Check, impossible, ok, unknown, warning
 from provd.domain.cluster.cluster import Node
 from provd.domain.errors import ClusterFailed, Conflict, Invalid
+from provd.domain.failures import NoAnswer, NoPlan
 from provd.domain.hosts import Host, HostOptions, Membership
 from provd.domain.operations import Kind
 from provd.domain.provisioning.disk_options import DEFAULT_BTRFS, DEFAULT_ZFS, BtrfsOptions, ZfsOptions
@@ -198,21 +199,23 @@ class SelftestChecks:
         """Ask the nodes in parallel what they offer a virtual machine, and return a candidate for each."""
         machines = self.machines
         online = [name for name, node in nodes.items() if node.online]
-        offers: dict[str, Offer | str] = dict.fromkeys(nodes, f"no response within {ASK_SECONDS:.0f} s")
+        offers: dict[str, Offer | NoAnswer] = dict.fromkeys(
+            nodes, NoAnswer(f"no response within {ASK_SECONDS:.0f} s")
+        )
 
         async def ask(name: str) -> None:
             """Read what one node offers a virtual machine into `offers`, or the reason why that failed."""
             try:
                 offers[name] = parse_offer(await machines.run(name, offer_command(), ASK_SECONDS), name)
             except ClusterFailed as exc:
-                offers[name] = str(exc)
+                offers[name] = NoAnswer(str(exc))
 
         async with trio.open_nursery() as nursery:
             for name in online:
                 nursery.start_soon(ask, name)
             capacities = await read_capacities(machines.admin.open_node, online, {})
         free = {
-            name: capacity if isinstance(capacity, str) else capacity.memory
+            name: capacity if isinstance(capacity, NoAnswer) else capacity.memory
             for name, capacity in capacities.items()
         }
         addresses = {node.name: node.address for node in machines.connection.remembered()}
@@ -222,7 +225,7 @@ class SelftestChecks:
                 address=addresses.get(name, ""),
                 busy=self.store.read(partial(_why_busy, node=node)),
                 offer=offers[name],
-                memory=free.get(name, "it is offline"),
+                memory=free.get(name, NoAnswer("it is offline")),
             )
             for name, node in nodes.items()
         }
@@ -244,7 +247,7 @@ class SelftestChecks:
             else:
                 node = None
         plan = plan_or_reason(self.config, self.server_types.of(host), host)
-        if isinstance(plan, str):
+        if isinstance(plan, NoPlan):
             return None, None, impossible("layout", f"{name} cannot be installed as configured: {plan}.")
         is_read = firmware is not None and node is not None
         firmware = firmware or self.store.read(lambda db: _last_firmware(db, host))

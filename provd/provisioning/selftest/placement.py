@@ -6,6 +6,7 @@ from ipaddress import IPv4Network
 from attrs import frozen
 
 from provd.domain.checks import Check, impossible, ok, unknown, warning
+from provd.domain.failures import NoAnswer
 from provd.domain.provisioning.selftest import Place
 from provd.domain.text.wording import listed, size
 from provd.provisioning.selftest.node import Offer
@@ -43,8 +44,8 @@ class Candidate:
     address: str
     busy: str = ""
     """Why it takes no guest now. It completes a sentence that begins with its name."""
-    offer: Offer | str
-    memory: int | str
+    offer: Offer | NoAnswer
+    memory: int | NoAnswer
     """Its free memory in bytes. Here and in `offer`, a text says why the node did not tell."""
 
 
@@ -73,7 +74,7 @@ def best_placement(candidates: Sequence[Candidate], needs: Needs) -> Placement:
 def place_on(node: Candidate, needs: Needs) -> Placement:
     """Check whether the node can run the test machine, and choose its storage and bridge there."""
     offer, usable = node.offer, _check_node(node)
-    if usable.blocks or isinstance(offer, str):
+    if usable.blocks or isinstance(offer, NoAnswer):
         return Placement(node.name, [usable])
     storage, room = _choose_storage(node.name, offer, needs)
     port, network = _choose_bridge(node, offer, needs)
@@ -88,8 +89,8 @@ def _check_node(node: Candidate) -> Check:
     name, offer = node.name, node.offer
     if node.busy:
         return impossible("node", f"{name} {node.busy}.", advice=OTHER_NODE)
-    if isinstance(offer, str):
-        return unknown("node", f"provd could not read {name}.", offer, "See `provd cluster check`.")
+    if isinstance(offer, NoAnswer):
+        return unknown("node", f"provd could not read {name}.", offer.reason, "See `provd cluster check`.")
     if offer.processor != "x86_64":
         return impossible("node", f"The test needs an x86-64 processor, but {name} has {offer.processor}.")
     if not offer.has_kvm:
@@ -100,8 +101,8 @@ def _check_node(node: Candidate) -> Check:
 
 def _check_memory(node: Candidate, needs: Needs) -> Check:
     """Check that the node has enough free memory for the test machine."""
-    if isinstance(node.memory, str):
-        return unknown("memory", f"provd could not read the free memory of {node.name}.", node.memory)
+    if isinstance(node.memory, NoAnswer):
+        return unknown("memory", f"provd could not read the free memory of {node.name}.", node.memory.reason)
     message = f"The machine needs {size(needs.memory)} of memory. {node.name} has {size(node.memory)} free."
     if node.memory < needs.memory:
         return impossible("memory", message, advice=f"Shut down some guests. {OTHER_NODE}")

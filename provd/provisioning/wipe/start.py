@@ -15,6 +15,7 @@ from provd.domain.baremetal.wipe import DiskState, WipedDisk, choose
 from provd.domain.checks import Check, Result, impossible, ok, unknown, warning
 from provd.domain.cluster.recognition import Lookup
 from provd.domain.errors import Conflict, Invalid
+from provd.domain.failures import NoAnswer
 from provd.domain.hosts import Host, HostId, OperationId
 from provd.domain.operations import Kind, Operation
 from provd.domain.text.secrets import Secret
@@ -62,7 +63,7 @@ class WipeStarter:
         host = self.fleet.host(host_id)
         lookup = await self.preflight.look_up(host, password)
         cluster = _check_cluster(host, lookup)
-        if isinstance(lookup.survey, str) and not cluster.final:
+        if isinstance(lookup.survey, NoAnswer) and not cluster.final:
             cluster = with_last_guests(cluster, self.preflight.last_guests(host.hostname) or ())
         disks = self.fleet.store.read(lambda db: known_disks(db, host.id))
         copies = protected_volumes.copies_on(host.hostname, lookup.survey, self.fleet.store.read(Away.read))
@@ -150,9 +151,9 @@ def _check_cluster(host: Host, lookup: Lookup) -> Check:
         )
     if other is not None and other.result is not Result.OK:
         return evolve(other, name="cluster")
-    if isinstance(survey, str):
+    if isinstance(survey, NoAnswer):
         message = f"provd cannot check whether {host.hostname} is in the cluster."
-        return unknown("cluster", message, survey, "Run `provd cluster check`.")
+        return unknown("cluster", message, survey.reason, "Run `provd cluster check`.")
     return ok("cluster", f"{host.hostname} is not in the cluster.")
 
 

@@ -11,6 +11,7 @@ from functools import partial
 import trio
 
 from provd.domain.errors import ClusterFailed, SshFailed
+from provd.domain.failures import NoAnswer
 from provd.domain.guests.migration import Capacity, Processor
 from provd.proxmox.read.cache import once_per_dry_run
 from provd.proxmox.ssh.shell import shell
@@ -37,13 +38,13 @@ for file; do [ ! -e "$r$file" ] || printf 'file %s\\n' "$file"; done
 
 async def read_capacities(
     open_node: OpenNode, nodes: Iterable[str], snippets: Mapping[str, str], paths: Collection[str] = ()
-) -> Mapping[str, Capacity | str]:
+) -> Mapping[str, Capacity | NoAnswer]:
     """Ask all nodes at once over SSH for their free memory, processor, interfaces and files.
 
     `snippets` has the path of each snippet to look for, and `paths` other files. A node that fails gets a
     text with the reason instead of a `Capacity`.
     """
-    capacities: dict[str, Capacity | str] = {}
+    capacities: dict[str, Capacity | NoAnswer] = {}
     command = shell(_ASK, *sorted({*snippets.values(), *paths}))
 
     async def query(node: str) -> str:
@@ -56,13 +57,13 @@ async def read_capacities(
 
     async def ask(node: str) -> None:
         """Record the node's capacity, or why it could not be read in time."""
-        capacities[node] = "no response"
+        capacities[node] = NoAnswer("no response")
         with trio.move_on_after(ASK_SECONDS):
             try:
                 output = await once_per_dry_run(("capacity", node, command), partial(query, node))
                 capacities[node] = parse_capacity(output, snippets, paths)
             except (ClusterFailed, SshFailed) as exc:
-                capacities[node] = str(exc)
+                capacities[node] = NoAnswer(str(exc))
 
     async with trio.open_nursery() as nursery:
         for node in nodes:
@@ -70,7 +71,9 @@ async def read_capacities(
     return capacities
 
 
-def parse_capacity(output: str, snippets: Mapping[str, str], paths: Collection[str] = ()) -> Capacity | str:
+def parse_capacity(
+    output: str, snippets: Mapping[str, str], paths: Collection[str] = ()
+) -> Capacity | NoAnswer:
     """Parse what a node printed for `read_capacities`. Returns a reason instead if its memory is missing.
 
     The part of the ZFS cache that can shrink counts as free memory, and `RESERVE` does not.
@@ -80,7 +83,7 @@ def parse_capacity(output: str, snippets: Mapping[str, str], paths: Collection[s
         available = int(values.get("Mem", "").rpartition(" ")[2])
         cache = max(int(values.get("arc size", 0)) - int(values.get("arc c_min", 0)), 0)
     except ValueError:
-        return "it did not report its memory"
+        return NoAnswer("it did not report its memory")
     model = (
         f"{values.get('cpu family')}/{values['model']}" if "model" in values else values.get("model name", "")
     )

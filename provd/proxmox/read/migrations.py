@@ -14,6 +14,7 @@ from typing import Any, TypeVar
 from attrs import evolve, frozen
 
 from provd.domain.cluster.cluster import Guest, ReplicationJob
+from provd.domain.failures import NoAnswer
 from provd.domain.guests.migration import Affinity, Capacity, Migration, Migrations
 from provd.domain.text.untrusted_json import one_line
 from provd.proxmox.api.client import HA_STATUS
@@ -196,7 +197,7 @@ def snippet_paths(answers: Answers, names: Iterable[str]) -> Mapping[str, str]:
     return {name: f"{folders[key]}/{file}" for name, (key, _, file) in parts.items() if key in folders}
 
 
-def _without_unused_paths(move: Migration, home: Capacity | str | None) -> Migration:
+def _without_unused_paths(move: Migration, home: Capacity | NoAnswer | None) -> Migration:
     """Drop from a guest's needs the optional paths that its own node lacks.
 
     `home` is that node's capacity.

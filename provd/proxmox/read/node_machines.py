@@ -11,6 +11,7 @@ from provd.domain.baremetal.identity import Identity
 from provd.domain.cluster.cluster import Cluster, Survey
 from provd.domain.cluster.recognition import Lookup, NodeMachine
 from provd.domain.errors import ClusterFailed, StoreUnavailable
+from provd.domain.failures import NoAnswer
 from provd.domain.hosts import Host
 from provd.domain.text.secrets import Secret
 from provd.proxmox.admin import ClusterAdmin
@@ -42,7 +43,7 @@ class NodeMachines:
     admin: ClusterAdmin
     _next_report: dict[str, float] = field(init=False, factory=dict)
 
-    async def look_up(self, host: Host, survey: Survey | str | None, password: Secret | None) -> Lookup:
+    async def look_up(self, host: Host, survey: Survey | NoAnswer | None, password: Secret | None) -> Lookup:
         """Update the stored identities, and search them for the machine of `host`.
 
         `survey` is a text if the cluster could not be read. With None, provd has no cluster, and the stored

@@ -11,6 +11,7 @@ from attrs import Factory, frozen
 
 from provd.domain.cluster.cluster import Cluster, Guest, HaService, ReplicationJob, Survey
 from provd.domain.errors import ClusterFailed, SshFailed
+from provd.domain.failures import NoAnswer
 from provd.domain.guests.infrastructure_guests import Servers
 from provd.domain.recovery.paused_replication import PausedReplication
 from provd.proxmox.admin import ClusterAdmin
@@ -102,13 +103,6 @@ class ClusterView:
         """Return the targets of the guest's jobs, also of those that provd has removed for now."""
         paused = self.paused[vmid].jobs if vmid in self.paused else ()
         return {job.target for job in self.jobs_of(vmid)} | {job.target for job in paused if job.is_removed}
-
-
-@frozen
-class NoAnswer:
-    """The result of a query that has failed, with the reason."""
-
-    reason: str
 
 
 class _NotReached(NoAnswer):

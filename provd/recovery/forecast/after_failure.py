@@ -13,13 +13,14 @@ from provd.cluster.dead_node.guests import Located, RecoveryReader
 from provd.cluster.storage.layout import ClusterLayout
 from provd.cluster.storage.location import Location, backups_in
 from provd.cluster.storage.survival import Loss, Survival, survives
+from provd.domain.failures import NoAnswer
 from provd.domain.guests.condition import Place
 from provd.domain.recovery.forecast.expendable import EXCLUDE_PATH
 from provd.domain.recovery.forecast.result import Failure, GuestForecast, Origin, VolumeForecast, Way
 from provd.proxmox.read.backups import ListedBackup
 from provd.proxmox.read.guest_config import Volume
 from provd.proxmox.read.guests import StorageDefinition, StoredGuest, read_replicas
-from provd.proxmox.read.probe import ClusterView, NoAnswer
+from provd.proxmox.read.probe import ClusterView
 from provd.recovery.forecast.assume_dead import AssumedDeath, AssumedOutage
 from provd.recovery.forecast.devices import volumes_at
 

@@ -3,10 +3,10 @@
 provd does not see how much of a disk a guest uses, so the whole size counts.
 """
 
+from provd.domain.failures import NoAnswer
 from provd.proxmox.read.backup_jobs import read_jobs
 from provd.proxmox.read.guest_config import Volume
 from provd.proxmox.read.guests import StoredGuest
-from provd.proxmox.read.probe import NoAnswer
 from provd.proxmox.read.resources import read_offers
 from provd.recovery.forecast.assume_dead import AssumedDeath
 from provd.recovery.rescue.sources import backed_up

@@ -7,6 +7,7 @@ from attrs import evolve, frozen
 
 from provd.cluster.dead_node.backup_listing import list_backups
 from provd.cluster.storage.location import backups_in
+from provd.domain.failures import NoAnswer
 from provd.domain.guests.condition import Place
 from provd.domain.recovery.forecast.result import (
     BackupPlace,
@@ -21,7 +22,6 @@ from provd.domain.recovery.forecast.result import (
 from provd.proxmox.read.backup_jobs import BackupJob, read_jobs
 from provd.proxmox.read.guest_config import is_true
 from provd.proxmox.read.guests import StorageDefinition, StoredGuest
-from provd.proxmox.read.probe import NoAnswer
 from provd.recovery.forecast import backup_capacity
 from provd.recovery.forecast.after_failure import SimulatedRecoveryReader
 from provd.recovery.forecast.assume_dead import AssumedDeath

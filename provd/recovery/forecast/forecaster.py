@@ -17,6 +17,7 @@ from provd.cluster.dead_node.power_check import votes_to_lower
 from provd.cluster.dead_node.saved_config import dead_node, known_addresses
 from provd.domain.cluster.cluster import NOT_IN_CLUSTER, Node, Survey
 from provd.domain.errors import ClusterFailed, NotFound, ProfileFailed, SshFailed
+from provd.domain.failures import NoAnswer
 from provd.domain.hosts import Host
 from provd.domain.recovery.forecast.result import Effect, Failure, NodeForecast, Scenario, Way
 from provd.domain.recovery.rescue import GuestChoice, PlannedGuest, RescuePlan, RescueRequest
@@ -161,7 +162,7 @@ class Forecaster:
         if self.live_settings is not None:
             return (), None
         facts = await self.replacements.foresee(
-            host.id, death.afterwards if death.survivors else "no node is left"
+            host.id, death.afterwards if death.survivors else NoAnswer("no node is left")
         )
         uses_pxe = self.rescues.old_system.store.read(first_steps.chosen) is not Guide.WITHOUT_NETWORK_BOOT
         in_the_way = tuple(

@@ -11,6 +11,7 @@ from attrs import Factory, evolve, frozen
 from provd.cluster.dead_node.backup_listing import list_backups
 from provd.cluster.dead_node.backup_search import read_ahead
 from provd.cluster.dead_node.boot_disk import boot_disk
+from provd.domain.failures import NoAnswer
 from provd.domain.guests.condition import Backup, GuestCondition, MissingRoom, Place, Replica, VolumeCondition
 from provd.domain.guests.data_sources import Source, rank_sources
 from provd.domain.guests.recovery_options import in_older_backups
@@ -28,7 +29,7 @@ from provd.domain.recovery.rescue import Loss, PlannedGuest, Verdict
 from provd.domain.text.wording import listed
 from provd.proxmox.read.guest_config import is_runtime_path, is_true
 from provd.proxmox.read.guests import StoredGuest, needed_paths
-from provd.proxmox.read.probe import NoAnswer, each
+from provd.proxmox.read.probe import each
 from provd.recovery.forecast.after_failure import RemainingData, SimulatedRecoveryReader
 from provd.recovery.forecast.assume_dead import AssumedDeath
 from provd.recovery.forecast.not_backed_up import excluded_paths, has_no_data, unsaved, unused_disks

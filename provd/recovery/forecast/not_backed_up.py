@@ -5,13 +5,13 @@ from collections.abc import Sequence
 
 from attrs import evolve
 
+from provd.domain.failures import NoAnswer
 from provd.domain.guests.condition import Replica
 from provd.domain.recovery.forecast.expendable import EXCLUDE_PATH
 from provd.domain.recovery.forecast.result import Cause, Failure, Origin, Reason, VolumeForecast
 from provd.proxmox.read.backup_jobs import read_jobs
 from provd.proxmox.read.guest_config import holds_data, is_runtime_path
 from provd.proxmox.read.guests import StoredGuest
-from provd.proxmox.read.probe import NoAnswer
 from provd.recovery.forecast.after_failure import RemainingData, SimulatedRecoveryReader
 from provd.recovery.forecast.devices import Holder, NodeDevices, passed_through, read_devices, volumes_at
 

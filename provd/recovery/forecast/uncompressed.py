@@ -9,11 +9,12 @@ from collections import Counter
 from attrs import Factory, frozen
 
 from provd.cluster.guests.restore_volumes import sizes
+from provd.domain.failures import NoAnswer
 from provd.domain.guests.condition import MissingRoom
 from provd.domain.recovery.rescue import PlannedGuest
 from provd.domain.text.wording import listed, size
 from provd.proxmox.read.guests import StoredGuest, read_logical_sizes
-from provd.proxmox.read.probe import NoAnswer, Probe
+from provd.proxmox.read.probe import Probe
 from provd.recovery.rescue.facts import RescueFacts
 
 

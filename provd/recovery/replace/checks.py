@@ -20,6 +20,7 @@ from provd.domain.disks.names import Form, family, form_of
 from provd.domain.disks.recognition import is_called, stable_name
 from provd.domain.disks.resolution import UnclearDisk, resolve
 from provd.domain.disks.selection import DiskList, DiskSelection
+from provd.domain.failures import NoPlan
 from provd.domain.recovery.forecast.words import forecast_hint
 from provd.domain.recovery.move import prepare_again
 from provd.domain.recovery.paused_replication import MAY_STAY_OFF
@@ -292,7 +293,7 @@ def nic_mapping(facts: ReplacementFacts) -> Check | None:
         if seen
         else "Inspect the machine first, or enter the addresses of its network cards."
     )
-    configured = None if isinstance(newcomer.plan, str) or newcomer.onto else newcomer.plan.management_nic
+    configured = None if isinstance(newcomer.plan, NoPlan) or newcomer.onto else newcomer.plan.management_nic
     ports = sorted(network.management_nics(facts.old) & {nic.name for nic in facts.old_nics})
     carriers = [facts.cards[name] for name in ports if name in facts.cards]
     if ports and not configured and newcomer.host.mac not in carriers:
@@ -327,7 +328,7 @@ def disks(facts: ReplacementFacts) -> Check | None:
     Return None without an installation plan or image.
     """
     selection, named = facts.disk_selection, facts.request.disks
-    if isinstance(facts.newcomer.plan, str) or facts.newcomer.image is None:  # Their own checks block.
+    if isinstance(facts.newcomer.plan, NoPlan) or facts.newcomer.image is None:  # Their own checks block.
         return None
     if not named and not selection.expects_list:
         message = "provd cannot inspect the machine, so it could erase a data disk."
@@ -395,7 +396,7 @@ def plan(facts: ReplacementFacts) -> Check:
     The configured disk may be the dead one, so only the check `disks` says which one gets the system.
     """
     newcomer = facts.newcomer
-    if not isinstance(newcomer.plan, str) and not facts.request.disks:
+    if not isinstance(newcomer.plan, NoPlan) and not facts.request.disks:
         newcomer = evolve(newcomer, plan=evolve(newcomer.plan, disks=("chosen when it has booted",)))
     return installation.plan(newcomer)
 

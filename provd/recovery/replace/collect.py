@@ -22,6 +22,7 @@ from provd.domain.cluster.cluster import Survey
 from provd.domain.cluster.recognition import recognize
 from provd.domain.disks.names import Form, form_of
 from provd.domain.errors import ClusterFailed, Conflict, Invalid
+from provd.domain.failures import NoAnswer
 from provd.domain.hosts import Host, HostId, HostOptions, Mac, Membership
 from provd.domain.lifecycle import State
 from provd.domain.provisioning.restore import Restore
@@ -63,7 +64,7 @@ class ReplacementReader:
         Raises `Invalid`, `NotFound`, and `Conflict` if the other machine is in use.
         """
         facts = await self._with_guests(await self._of_node(host_id, request))
-        if isinstance(facts.guests, str):
+        if isinstance(facts.guests, NoAnswer):
             return facts
         seen = self.old_system.store.read(forecast.everyone)
         # A move has migrated guests since that forecast, and has asked before it left data behind.
@@ -92,9 +93,9 @@ class ReplacementReader:
             )
             return evolve(facts, guests=recoveries)
         except ClusterFailed as exc:
-            return evolve(facts, guests=str(exc))
+            return evolve(facts, guests=NoAnswer(str(exc)))
 
-    async def foresee(self, host_id: HostId, assumed: Survey | str) -> ReplacementFacts:
+    async def foresee(self, host_id: HostId, assumed: Survey | NoAnswer) -> ReplacementFacts:
         """Return the facts that a replacement of a running node would have in the `assumed` cluster state.
 
         They are for the forecast, and leave out its guests. An operation never starts from them.
@@ -103,7 +104,7 @@ class ReplacementReader:
         return await self._of_node(host_id, request, assumed)
 
     async def _of_node(
-        self, host_id: HostId, request: ReplaceRequest, assumed: Survey | str | None = None
+        self, host_id: HostId, request: ReplaceRequest, assumed: Survey | NoAnswer | None = None
     ) -> ReplacementFacts:
         """Read the replacement facts about the node itself: configuration backup, new machine and cluster.
 
@@ -174,11 +175,11 @@ class ReplacementReader:
             candidate=candidate,
             old_nics=old_nics,
             cards=cards,
-            guests="the cluster does not respond",
+            guests=NoAnswer("the cluster does not respond"),
             servers=self.old_system.admin.servers,
             rescued=read(lambda db: failback.of(db, host_id)),
         )
-        if isinstance(facts.survey, str) and old is not None:
+        if isinstance(facts.survey, NoAnswer) and old is not None:
             return await self._as_last_node(found)
         return found
 

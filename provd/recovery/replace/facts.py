@@ -18,6 +18,7 @@ from provd.domain.cluster.untested import Untested
 from provd.domain.disks.names import BY_ID, parse_disk, whole_disk
 from provd.domain.disks.recognition import stable_name
 from provd.domain.disks.selection import DiskSelection
+from provd.domain.failures import NoAnswer
 from provd.domain.guests.final_backup import BackedUpGuest
 from provd.domain.guests.infrastructure_guests import Servers
 from provd.domain.guests.recovery_options import GuestRecovery
@@ -92,7 +93,7 @@ class ReplacementFacts:
     request: ReplaceRequest
     host: Host
     """The host as it is before the replacement."""
-    survey: Survey | str | None
+    survey: Survey | NoAnswer | None
     """The cluster as it is now."""
     newcomer: Facts
     """The facts for the rebuild checks: the host with its new machine, and the cluster without the node."""
@@ -110,7 +111,7 @@ class ReplacementFacts:
     old_nics: Sequence[Link]
     cards: Mapping[str, Mac]
     """The MAC address for each old NIC name: as requested, else as proposed."""
-    guests: Sequence[GuestRecovery] | str
+    guests: Sequence[GuestRecovery] | NoAnswer
     """The recovery options of the node's guests, or why they are unknown."""
     servers: Servers = Factory(Servers)
     """The infrastructure guests, as provd has recorded them."""
@@ -161,7 +162,7 @@ class ReplacementFacts:
     def outlook(self) -> GuestOutlook:
         """Return the prediction of which guests this request brings back, and in which order."""
         return GuestOutlook(
-            fates=() if isinstance(self.guests, str) else self.guests,
+            fates=() if isinstance(self.guests, NoAnswer) else self.guests,
             record=self.servers,
             backed_up_guests=self.backed_up_guests,
             chosen=self.request.restore_guests,
@@ -222,7 +223,7 @@ class ReplacementFacts:
 
         A disk that a guest or a server uses without a file system can look blank.
         """
-        if isinstance(self.guests, str):
+        if isinstance(self.guests, NoAnswer):
             return None
         old = self.old_disks
         devices = [volume.name for recovery in self.guests for volume in recovery.guest.volumes]

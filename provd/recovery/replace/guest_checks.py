@@ -6,6 +6,7 @@ from datetime import datetime
 
 from provd.domain.checks import Check, blocked, ok, unknown, warning
 from provd.domain.cluster.cluster import Survey
+from provd.domain.failures import NoAnswer
 from provd.domain.guests.infrastructure_guests import NETWORK
 from provd.domain.guests.recovery_options import GuestRecovery, RecoveryOption
 from provd.domain.recovery.move import prepare_again
@@ -29,9 +30,9 @@ def guests(facts: ReplacementFacts) -> Check | None:
     """
     if (facts.cluster is None and facts.last_node is None) or (facts.member and facts.member.online):
         return None
-    if isinstance(facts.guests, str):
+    if isinstance(facts.guests, NoAnswer):
         message = f"provd could not read the guests of {facts.name}."
-        return unknown("guests", message, facts.guests, "Run `provd cluster check`, and check again.")
+        return unknown("guests", message, facts.guests.reason, "Run `provd cluster check`, and check again.")
     behind = _left_on_system_disk(facts)
     if not facts.guests and not behind:
         return ok("guests", f"{facts.name} has no guests.")

@@ -9,6 +9,7 @@ from provd.domain.baremetal.identity import HostIdentity
 from provd.domain.cluster.cluster import Node, Survey
 from provd.domain.cluster.config_backup import Membership
 from provd.domain.errors import Conflict, Invalid
+from provd.domain.failures import NoAnswer
 from provd.domain.guests.data_sources import awaited_servers
 from provd.domain.hosts import HostId
 from provd.domain.operations import Kind, Operation, Safeguards
@@ -151,7 +152,9 @@ def _new_machine(facts: ReplacementFacts) -> NewMachine | None:
 def _restores(facts: ReplacementFacts, stopped: Collection[int]) -> Sequence[GuestRestore]:
     """Return a restore order for each guest that the request names. Raises `Invalid` if one is impossible."""
     recoveries = (
-        {} if isinstance(facts.guests, str) else {recovery.guest.vmid: recovery for recovery in facts.guests}
+        {}
+        if isinstance(facts.guests, NoAnswer)
+        else {recovery.guest.vmid: recovery for recovery in facts.guests}
     )
     restores = []
     for vmid in dict.fromkeys(facts.request.restore_guests):

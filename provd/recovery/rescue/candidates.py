@@ -8,6 +8,7 @@ from provd.cluster.guests.restore_volumes.capacity import RestoreCandidate
 from provd.cluster.guests.restore_volumes.sizes import planned_space
 from provd.cluster.guests.restore_volumes.slots import is_cloud_init
 from provd.domain.cluster.storage_content import takes_disks_of
+from provd.domain.failures import NoAnswer, NoPlan
 from provd.domain.guests.condition import Backup, MissingRoom, Place
 from provd.domain.guests.data_sources import Source
 from provd.domain.guests.migration import NewVolume
@@ -42,22 +43,22 @@ def best_option(
     node: str,
     *,
     starts: bool,
-) -> Option | str:
+) -> Option | NoPlan:
     """Return the best way to rescue the guest onto `node`, or a clause that says why there is none."""
     guest, config = affected.guest, affected.stored.config
     if node in facts.closed:
-        return facts.closed[node]
-    if isinstance(capacity := facts.offers.members.capacities.get(node, "no response"), str):
-        return f"provd could not ask {node} ({capacity})"
+        return NoPlan(facts.closed[node])
+    if isinstance(capacity := facts.offers.members.capacities.get(node, NoAnswer("no response")), NoAnswer):
+        return NoPlan(f"provd could not ask {node} ({capacity})")
     is_bound = guest.is_whole or any(volume.place is Place.PRESENT for volume in guest.volumes)
     if guest.is_node_online and is_bound and node != guest.node:
-        return f"it is on {guest.node} already"
+        return NoPlan(f"it is on {guest.node} already")
     if (
         starts
         and guest.kind == "qemu"
         and (reason := missing_devices.why_cpu_unfit(facts, config, node, capacity))
     ):
-        return reason
+        return NoPlan(reason)
     facts = _with_servers_back(facts, affected, node)
     devices = list(missing_devices.lacking(facts, config, node, capacity))
     results = [
@@ -66,7 +67,7 @@ def best_option(
     ]
     if options := [option for option in results if isinstance(option, Option)]:
         return min(options, key=lambda option: option.drawbacks)
-    return ", ".join(dict.fromkeys(map(str, results)))
+    return NoPlan(", ".join(dict.fromkeys(map(str, results))))
 
 
 def _with_servers_back(facts: RescueFacts, affected: AffectedGuest, node: str) -> RescueFacts:

@@ -20,6 +20,7 @@ from provd.cluster.guests.restore_volumes.capacity import usable
 from provd.cluster.ok_to_stop.unavailable import Away
 from provd.cluster.old_volumes.risky_jobs import find_reversed_jobs
 from provd.domain.errors import ClusterFailed
+from provd.domain.failures import NoAnswer
 from provd.domain.guests.condition import Place
 from provd.domain.health import Reading
 from provd.domain.hosts import Host
@@ -30,7 +31,7 @@ from provd.proxmox.read import guests as guest_reader
 from provd.proxmox.read.backups import read_bound_jobs
 from provd.proxmox.read.capacity import read_capacities
 from provd.proxmox.read.guests import StoredGuest
-from provd.proxmox.read.probe import ClusterView, NoAnswer, each, run_on
+from provd.proxmox.read.probe import ClusterView, each, run_on
 from provd.proxmox.read.resources import Inactive, Offers, read_free_space, read_offers
 from provd.recovery.replace.corosync_key import read_conf
 from provd.recovery.rescue.facts import AffectedGuest, RescueFacts
@@ -65,7 +66,7 @@ class RescueReader:
             try:
                 facts = await self._read_cluster(host, request, known, memory)
             except ClusterFailed as exc:
-                facts = RescueFacts(node=host.hostname, at=now(), cluster=str(exc))
+                facts = RescueFacts(node=host.hostname, at=now(), cluster=NoAnswer(str(exc)))
         return evolve(facts, life=memory.life or SignsOfLife())
 
     async def _probe_old_system(self, host: Host, memory: CachedAnswers) -> None:

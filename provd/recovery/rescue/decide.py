@@ -12,6 +12,7 @@ from provd.cluster.drain.placement import Placement, Way
 from provd.domain.checks import Check, impossible, warning
 from provd.domain.cluster.cluster import Cluster, Guest
 from provd.domain.errors import Invalid
+from provd.domain.failures import NoAnswer, NoPlan
 from provd.domain.guests.condition import GuestCondition
 from provd.domain.guests.data_sources import Source, awaited_servers, rank_sources
 from provd.domain.guests.infrastructure_guests import Proof, Role
@@ -43,7 +44,7 @@ def decide(facts: RescueFacts, request: RescueRequest) -> RescuePlan:
     """
     plan = RescuePlan(node=facts.node, at=facts.at, request=request, checks=())
     name, cluster = facts.node.lower(), facts.cluster
-    if isinstance(cluster, str):
+    if isinstance(cluster, NoAnswer):
         advice = (
             "A rescue needs another node that runs. "
             "If the others have HA services and have lost quorum, HA has "
@@ -51,7 +52,7 @@ def decide(facts: RescueFacts, request: RescueRequest) -> RescuePlan:
             f"If none is left, run `provd host replace {name} --dry-run`."
         )
         return evolve(
-            plan, checks=(impossible("cluster", "provd cannot read the cluster.", cluster, advice),)
+            plan, checks=(impossible("cluster", "provd cannot read the cluster.", cluster.reason, advice),)
         )
     if facts.node in facts.survivors:
         advice = f"If its guests do not run, see `provd host guests {name}`. {forecast_hint(name)}"
@@ -322,7 +323,7 @@ def _candidate(
     by_node = {
         node: best_option(facts, affected, sources, choice, node, starts=starts) for node in facts.survivors
     }
-    refused = {node: option for node, option in by_node.items() if isinstance(option, str)}
+    refused = {node: option.reason for node, option in by_node.items() if isinstance(option, NoPlan)}
     others = [node for node in by_node if choice.target.lower() not in ("", node.lower())]
     return _Candidate(
         affected=affected,

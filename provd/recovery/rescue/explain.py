@@ -7,6 +7,7 @@ from attrs import evolve
 from provd.cluster.drain.placement import Placement
 from provd.cluster.guests.move_config import STALE_LOCKS
 from provd.cluster.guests.restore_volumes.sizes import is_subvolume, stays_subvolume
+from provd.domain.failures import NoAnswer
 from provd.domain.guests.condition import GuestCondition, Place
 from provd.domain.guests.data_sources import Doubt, Source
 from provd.domain.guests.infrastructure_guests import HOLD_DATA, Proof
@@ -70,7 +71,7 @@ def unconfirmed(affected: AffectedGuest, possible: PlannedGuest) -> PlannedGuest
 def without_place(facts: RescueFacts, affected: AffectedGuest, place: Placement) -> PlannedGuest:
     """Return the row for a guest that no node can take, with the reason and advice."""
     choices = "another node or backup" if affected.backups[1:] else "another node"
-    is_writable = isinstance(facts.cluster, str) or facts.cluster.quorate
+    is_writable = isinstance(facts.cluster, NoAnswer) or facts.cluster.quorate
     advice = (
         f"Give a node what it lacks, stop or leave out other guests, or choose {choices}. "
         f"To let it run with less memory or fewer cores, edit {_config_path(affected)} on a running node"

@@ -9,6 +9,7 @@ from provd.cluster.dead_node.power_check import SignsOfLife
 from provd.cluster.storage.layout import ClusterLayout
 from provd.cluster.storage.location import locate_path
 from provd.domain.cluster.cluster import Cluster
+from provd.domain.failures import NoAnswer
 from provd.domain.guests.condition import GuestCondition
 from provd.domain.guests.guest_orders import GuestTask
 from provd.domain.guests.infrastructure_guests import Servers
@@ -56,7 +57,7 @@ class RescueFacts:
 
     node: str
     at: datetime
-    cluster: Cluster | str
+    cluster: Cluster | NoAnswer
     """The cluster, or a text that says why provd could not read it."""
     down_since: datetime | None = None
     """When the node last ran. None if that is unknown, or no guest waits for a backup server."""
@@ -87,7 +88,9 @@ class RescueFacts:
     def survivors(self) -> list[str]:
         """Return the names of the online nodes, or none if the cluster could not be read."""
         return (
-            [] if isinstance(self.cluster, str) else [node.name for node in self.cluster.nodes if node.online]
+            []
+            if isinstance(self.cluster, NoAnswer)
+            else [node.name for node in self.cluster.nodes if node.online]
         )
 
     def share_of(self, path: str) -> Share | None:

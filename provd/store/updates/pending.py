@@ -5,6 +5,7 @@ from datetime import timedelta
 
 from attrs import frozen
 
+from provd.domain.failures import NoAnswer
 from provd.domain.hosts import HostId, OperationId
 from provd.domain.updates.packages import Running, UpdateReport, Updates
 from provd.store.database import Db, parse_timestamp, timestamp
@@ -49,7 +50,7 @@ def report_of(db: Db, host_id: HostId) -> UpdateReport | None:
         document["previous_kernel"] = row["previous_kernel"]
     return UpdateReport(
         at=parse_timestamp(row["asked_at"]),
-        updates=document if isinstance(document, str) else PLAIN.structure(document, Updates),
+        updates=NoAnswer(document) if isinstance(document, str) else PLAIN.structure(document, Updates),
         hindered_for=timedelta(seconds=seconds) if seconds is not None else None,
     )
 
@@ -64,7 +65,9 @@ def put_report(db: Db, host_id: HostId, report: UpdateReport) -> None:
 
     Does nothing if the host was removed meanwhile.
     """
-    document = report.updates if isinstance(report.updates, str) else PLAIN.unstructure(report.updates)
+    document = (
+        report.updates.reason if isinstance(report.updates, NoAnswer) else PLAIN.unstructure(report.updates)
+    )
     hindered = report.blocked_duration_after(report_of(db, host_id))
     db.execute(
         """INSERT INTO pending_updates (host_id, asked_at, report, hindered_seconds)

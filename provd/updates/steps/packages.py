@@ -9,6 +9,7 @@ from provd.cluster.membership_lock import MembershipLock
 from provd.domain.activity import Event, Level
 from provd.domain.checks import Check, Result
 from provd.domain.errors import ClusterFailed, DeadlinePassed, UpdateFailed
+from provd.domain.failures import NoAnswer
 from provd.domain.text.wording import duration
 from provd.domain.updates.packages import Updates
 from provd.host_os.apt import download
@@ -41,7 +42,7 @@ async def read_updates(context: Context, *, refresh: bool) -> Updates:
     With `refresh`, the node downloads its package lists first. Raises `UpdateFailed` if it does not answer.
     """
     answer = await context.services[NodeChecks].pending.ask(context.host, refresh=refresh)
-    if isinstance(answer, str):
+    if isinstance(answer, NoAnswer):
         raise UpdateFailed(f"provd could not ask {context.node} for its updates: {answer}")
     return answer
 
@@ -102,7 +103,7 @@ async def _download(context: Context) -> str:
     This happens before any guest moves. An update of the cluster has begun it on all nodes at once.
     """
     report = context.services[NodeChecks].pending.last(context.host)
-    found = report.updates if report is not None else ""
+    found = report.updates if report is not None else None
     if isinstance(found, Updates) and not (found.packages and found.download):
         return "it has all packages"
     with trio.move_on_after(ANSWER_SECONDS):  # The next command reports a node that does not answer.

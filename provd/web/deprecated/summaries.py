@@ -1,6 +1,7 @@
 """The deprecated summaries of a host and an operation: what their pages show, as JSON."""
 
 from provd.domain.disks.selection import DiskSelection
+from provd.domain.failures import NoPlan
 from provd.domain.hosts import Host
 from provd.domain.operations import Operation
 from provd.parts import Parts
@@ -24,7 +25,7 @@ def host_standing(parts: Parts, host: Host) -> View:
     plan, reported = plan_of(parts, host), read(lambda db: hardware.get(db, host.id))
     facts = facts_of(parts, host, plan)
     summary = status_line(facts)
-    disks = () if isinstance(plan, str) else plan.disks
+    disks = () if isinstance(plan, NoPlan) else plan.disks
     shown = DiskSelection.shown(disks, reported.hardware.disks if reported else None)
     return {
         "host": single_host_view(parts, host),

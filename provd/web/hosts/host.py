@@ -8,6 +8,7 @@ from provd.baremetal.installer.plan import plan_or_reason
 from provd.domain.baremetal.boot_loaders import GRUB
 from provd.domain.baremetal.power import PowerAction, WakeOnLan
 from provd.domain.errors import NotFound
+from provd.domain.failures import NoPlan
 from provd.domain.hosts import Discovery, Host, HostId, LocalBoot
 from provd.domain.lifecycle import SETTLED, State
 from provd.domain.operations import Kind, Operation
@@ -154,13 +155,13 @@ def power_actions(parts: Parts, host: Host) -> dict[PowerAction, str]:
     return POWER_ACTIONS
 
 
-def facts_of(parts: Parts, host: Host, plan: InstallPlan | str) -> Facts:
+def facts_of(parts: Parts, host: Host, plan: InstallPlan | NoPlan) -> Facts:
     """Collect the facts from which the host's page derives its status line and its blocked actions."""
     past = parts.store.read(lambda db: operations.latest(db, RECENT, host_id=host.id))
     return Facts(
         host=host,
         past=tuple(past),
-        plan_problem=plan if isinstance(plan, str) else "",
+        plan_problem=plan.reason if isinstance(plan, NoPlan) else "",
         protected=parts.baremetal.protection.reason(host),
         lacks_password=lacks_password(parts, host, past[0] if past and past[0].active else None),
         is_foreign_member=is_foreign_node(parts, host),
@@ -169,7 +170,7 @@ def facts_of(parts: Parts, host: Host, plan: InstallPlan | str) -> Facts:
     )
 
 
-def plan_of(parts: Parts, host: Host) -> InstallPlan | str:
+def plan_of(parts: Parts, host: Host) -> InstallPlan | NoPlan:
     """Return what a rebuild of the host would install, or the reason why it cannot be planned."""
     return plan_or_reason(parts.config, parts.server_types.of(host), host)
 

@@ -5,6 +5,7 @@ Each is a list of labels and values.
 
 from collections.abc import Sequence
 
+from provd.domain.failures import NoPlan
 from provd.domain.hosts import Host
 from provd.domain.provisioning.install_plan import InstallPlan
 from provd.domain.text.wording import size
@@ -16,9 +17,9 @@ from provd.web.json_views import View, rfc3339
 Pairs = Sequence[tuple[str, str]]
 
 
-def installation(plan: InstallPlan | str, *, is_node: bool = False) -> Pairs:
+def installation(plan: InstallPlan | NoPlan, *, is_node: bool = False) -> Pairs:
     """Return the labels and values that show what a rebuild would install. Empty if it cannot be planned."""
-    if isinstance(plan, str):
+    if isinstance(plan, NoPlan):
         return ()
     address, unset = plan.address, "the one it has now" if is_node else "from DHCP"
     return (

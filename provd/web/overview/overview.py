@@ -4,6 +4,7 @@ from collections.abc import Mapping, Sequence
 
 from attrs import frozen
 
+from provd.domain.failures import NoAnswer
 from provd.domain.recovery.forecast.gaps import gaps_of
 from provd.domain.recovery.forecast.result import Outcome, Severity
 from provd.domain.recovery.forecast.words import worst_outcomes
@@ -122,7 +123,7 @@ def _update_words(node: NodeReport, *, is_vouched: bool) -> str:
     The number appears only if `is_vouched` says that it is reliable. A due reboot and a pinned kernel always
     do.
     """
-    if node.updates is None or isinstance(updates := node.updates.updates, str):
+    if node.updates is None or isinstance(updates := node.updates.updates, NoAnswer):
         return ""
     phrases = [counted(updates.count, "update") if updates.count else "No updates"] if is_vouched else []
     if is_vouched and updates.count and updates.restart_expected:

@@ -10,6 +10,7 @@ from provd.baremetal.installer.answer import ASSUMED_RELEASE
 from provd.baremetal.installer.answer_preview import is_reported, preview_answer
 from provd.baremetal.installer.answer_server import answer_server
 from provd.baremetal.installer.plan import plan_or_reason
+from provd.domain.failures import NoPlan
 from provd.domain.hosts import HostId
 from provd.domain.text import wording
 from provd.parts import Parts
@@ -59,8 +60,8 @@ def answer_view(parts: Parts, host_id: HostId) -> AnswerView:
     else:
         release = known.installer if known is not None else ASSUMED_RELEASE
     plan = plan_or_reason(parts.config, parts.server_types.of(host), host)
-    if isinstance(plan, str):
-        return {"toml": "", "release": "", "machine": "assumed", "wrong": [], "problem": plan}
+    if isinstance(plan, NoPlan):
+        return {"toml": "", "release": "", "machine": "assumed", "wrong": [], "problem": plan.reason}
     server = answer_server(parts.config)
     preview = preview_answer(host, plan, known, release, server.url, server.fingerprint)
     return {

@@ -6,6 +6,7 @@ from typing import Annotated, TypedDict
 from quart import Blueprint, Response, g
 
 from provd.domain.checks import CheckView, Result, checks_view
+from provd.domain.failures import NoAnswer
 from provd.domain.hosts import Host, HostId
 from provd.domain.operations import Kind, Operation
 from provd.domain.text.wording import capitalized, listed
@@ -293,7 +294,7 @@ def pending_view(parts: Parts, host: Host) -> PendingView:
     }
     if last is None:
         return view
-    if isinstance(updates := last.updates, str):
+    if isinstance(updates := last.updates, NoAnswer):
         view["problem"] = f"provd could not ask it: {updates}."
         return view
     if not updates.apt_errors:

@@ -7,6 +7,7 @@ from attrs import evolve, frozen
 
 from provd.cluster.drain.placement import Way
 from provd.cluster.drain.plan import GuestPlan
+from provd.domain.failures import NoAnswer, NoPlan
 from provd.domain.health import Contact
 from provd.domain.hosts import Host
 from provd.domain.text.wording import counted, listed
@@ -136,7 +137,7 @@ def pending_of(nodes: Sequence[NodeReport], failed_kernels: Mapping[str, str], a
             unchecked[key] = evolve(
                 group, names=(*group.names, node.name), evidence=group.evidence + doubt.evidence
             )
-        if node.host is None or node.updates is None or isinstance(updates := node.updates.updates, str):
+        if node.host is None or node.updates is None or isinstance(updates := node.updates.updates, NoAnswer):
             continue
         # What such a node has found can still be installed.
         is_partial = not updates.repository_errors and not updates.apt_errors and not _is_away(node)
@@ -170,7 +171,7 @@ def _why_unchecked(node: NodeReport, at: datetime) -> Unchecked | None:
         return Unchecked(cause="No contact", advice=node.health.message, label=f"Open {node.name}", href=href)
     if last is None:
         return Unchecked(cause="Not checked yet", advice="provd checks within a few minutes.")
-    if isinstance(last.updates, str):
+    if isinstance(last.updates, NoAnswer):
         return Unchecked(cause="No answer", advice=UPDATES.advice, evidence=(f"{node.name}: {last.updates}",))
     if last.obstacle is not None:
         check = check_obstacle(node.name, last.updates)
@@ -193,12 +194,12 @@ def _why_unchecked(node: NodeReport, at: datetime) -> Unchecked | None:
     return None
 
 
-def guest_words(plan: GuestPlan | str) -> str:
+def guest_words(plan: GuestPlan | NoPlan) -> str:
     """Return a line that says what the reboot of a node does to its guests, the worst first.
 
     A text in place of a plan is the reason why that is unknown.
     """
-    if isinstance(plan, str):
+    if isinstance(plan, NoPlan):
         return f"What happens to its guests is unknown. {plan}"
     stuck = [*plan.left, *(move.guest for move in plan.moves if move.way is Way.STAYS)]
     groups = (

@@ -5,6 +5,7 @@ from attrs import evolve
 
 from provd.cluster.drain.placement import Way, plan, plan_return
 from provd.domain.cluster.cluster import Guest
+from provd.domain.failures import NoAnswer
 from provd.domain.guests.migration import Affinity, Capacity, Migration, Migrations, Needs, Processor
 
 MEMBERS = ["pve1", "pve2"]
@@ -74,7 +75,7 @@ def test_guests_share_the_free_memory(sizes, expected):
 
 
 def test_a_member_that_is_unknown_or_has_refused_takes_nothing():
-    found = cluster(guest(), pve1="no route")
+    found = cluster(guest(), pve1=NoAnswer("no route"))
     [one] = plan(found, MEMBERS, refusals={(100, "pve2"): "it does not start"})
     assert (one.way, one.reason) == (
         Way.STAYS,

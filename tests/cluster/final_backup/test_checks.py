@@ -11,6 +11,7 @@ from provd.cluster.ok_to_stop.facts import BackupRules
 from provd.cluster.ok_to_stop.unavailable import Away
 from provd.domain.cluster.cluster import HaService
 from provd.domain.cluster.untested import Untested
+from provd.domain.failures import NoAnswer
 from provd.domain.guests.final_backup import FinalBackupPlan
 from provd.domain.operations import Guests
 from provd.provisioning.preflight.checks.installation import boot_evidence
@@ -99,10 +100,10 @@ async def test_no_override_lets_a_doubtful_backup_pass(tied):
     doubtful = [
         evolve(facts, backup_rules=BackupRules(excludes_paths=True)),
         evolve(facts, backup_rules=BackupRules(next_id={"enforce": "1", "lower": "500"})),
-        evolve(facts, backup_rules="no response"),
-        evolve(facts, backup_room={"nas": "no response"}),
-        evolve(facts, views={"pve3": "no response"}),
-        evolve(facts, migrations="no response"),
+        evolve(facts, backup_rules=NoAnswer("no response")),
+        evolve(facts, backup_room={"nas": NoAnswer("no response")}),
+        evolve(facts, views={"pve3": NoAnswer("no response")}),
+        evolve(facts, migrations=NoAnswer("no response")),
         await tied(guest(100, ROOTFS, status="paused")),
         await tied(guest(100, ROOTFS, "lock: suspended", status="stopped")),
         await tied(FILMS, guest(101, "mp0: local-lvm:b")),

@@ -17,6 +17,7 @@ from provd.domain.checks import Result
 from provd.domain.cluster.cluster import Guest, HaService, Task
 from provd.domain.disks.contents import LVM, RUNNING_SYSTEM, ZFS, Content
 from provd.domain.errors import ClusterFailed
+from provd.domain.failures import NoAnswer
 from provd.domain.guests.migration import Capacity, Migration, Migrations
 from provd.domain.operations import Guests, Safeguards
 from provd.proxmox.read.guest_config import GuestConfig
@@ -414,7 +415,9 @@ async def test_a_failing_program_is_no_empty_answer(tmp_path, broken):
         parse_view(await root.run(view_command(["/srv"])), ["/srv"])
 
 
-@pytest.mark.parametrize("unread", [{"configs": "no route"}, {"views": {"pve1": "no route"}}])
+@pytest.mark.parametrize(
+    "unread", [{"configs": NoAnswer("no route")}, {"views": {"pve1": NoAnswer("no route")}}]
+)
 async def test_what_provd_cannot_read_blocks(read, unread):
     facts = evolve(await read(RESTART, guest(100, disk("local"), on="pve1")), **unread)
     assert found(RESTART, facts, "storage").result is Result.UNKNOWN

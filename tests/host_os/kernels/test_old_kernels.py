@@ -11,6 +11,7 @@ from fake_root import FakeRoot
 from host_os.apt.test_interrupted_dpkg import Debian
 from operations.step_lab import context_on
 from provd.domain.errors import ClusterFailed
+from provd.domain.failures import NoAnswer
 from provd.domain.operations import Outcome
 from provd.domain.steps import StepRow
 from provd.domain.updates.packages import Space, UpdateReport, Updates
@@ -112,7 +113,7 @@ async def test_only_the_kernels_that_nothing_needs_are_removed(parts, node):
         "etc/default/grub", f'#GRUB_DEFAULT="{release(1)}"\nGRUB_DEFAULT="1>gnulinux-{release(8)}-advanced"'
     )
     own = node.put("boot/vmlinuz-6.1.0-1-pve", "built by hand")
-    context = await operation_on(parts, node, Updates(kernel=release(7)), "no response")
+    context = await operation_on(parts, node, Updates(kernel=release(7)), NoAnswer("no response"))
 
     assert await REMOVE_KERNELS.do(context) == f"{release(1)}, {release(11)}"
     assert (node.packages(), own.exists()) == (before - {image(1), headers(1), image(11)}, True)

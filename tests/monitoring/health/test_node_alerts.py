@@ -7,6 +7,7 @@ from attrs import evolve
 
 from cluster.test_health import cluster, survey
 from monitoring.health.reports import AT, report
+from provd.domain.failures import NoAnswer
 from provd.domain.health import Contact, Health, QDevice, Status, Vote
 from provd.domain.updates.packages import UpdateReport, Updates
 from provd.monitoring.health import qdevice
@@ -38,10 +39,10 @@ def after(answers, hours=6):
         ([BROKEN], [Unseen]),
         ([BROKEN] * 2, ["no_updates:apt"]),
         ([DOWN] * 6, [Unseen]),
-        ([DOWN, "no response"] * 3 + [DOWN], ["no_updates:repository"]),
+        ([DOWN, NoAnswer("no response")] * 3 + [DOWN], ["no_updates:repository"]),
         ([DOWN] * 6 + [Updates(), DOWN], [Unseen]),
         ([REFUSED] * 9 + [DOWN], [Unseen]),
-        ([REFUSED, "no response"], [Unseen]),
+        ([REFUSED, NoAnswer("no response")], [Unseen]),
         ([REFUSED, Updates()], []),
     ],
 )

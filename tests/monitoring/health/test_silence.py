@@ -10,6 +10,7 @@ from attrs import evolve
 from duty_clock import clock as clock
 from monitoring.health.test_node_alerts import REFUSED
 from provd.domain.activity import Event
+from provd.domain.failures import NoAnswer
 from provd.domain.health import Contact, Reading
 from provd.domain.lifecycle import State
 from provd.domain.updates.packages import UpdateReport, Updates
@@ -111,7 +112,7 @@ async def test_a_pause_does_not_solve_a_stalled_operation(parts, told, clock):
             (WORSE, "no_updates:subscription"),
         ),
         (Updates(repository_errors=(NO_MIRROR,)), (BEGAN, "updates:pve1")),
-        ("no response", (BEGAN, "updates:pve1")),
+        (NoAnswer("no response"), (BEGAN, "updates:pve1")),
     ],
 )
 async def test_beside_an_accepted_obstacle_only_a_lasting_one_is_news(parts, told, clock, answer, alarm):

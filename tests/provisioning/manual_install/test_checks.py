@@ -17,6 +17,7 @@ from provd.domain.baremetal.identity import Identity
 from provd.domain.cluster.cluster import Storage
 from provd.domain.disks.contents import RUNNING_SYSTEM, ZFS, Content
 from provd.domain.errors import CannotInstall, ClusterFailed
+from provd.domain.failures import NoAnswer
 from provd.domain.guests.condition import GuestCondition, Place
 from provd.domain.guests.infrastructure_guests import Role
 from provd.domain.guests.recovery_options import recovery_of
@@ -295,5 +296,5 @@ async def test_each_sign_of_use_is_found(tmp_path, monkeypatch, files, lvs, use)
 )
 def test_the_last_node_needs_no_storage_that_its_owner_had_removed(saved, result):
     old = with_machine(system(files={"provd/storage-places": saved}), FRESH.machine)
-    facts = evolve(facts_of(old), survey="no node answers")
+    facts = evolve(facts_of(old), survey=NoAnswer("no node answers"))
     assert verdict(installer_choices.local_storage(facts, target(storages=frozenset({"local"})))) == result

@@ -33,6 +33,7 @@ from provd.domain.cluster.cluster import (
 )
 from provd.domain.cluster.quorum import quorum_without
 from provd.domain.disks.contents import LVM, ZFS, Content
+from provd.domain.failures import NoAnswer, NoPlan
 from provd.domain.guests.migration import Capacity, Migration, Migrations
 from provd.domain.hosts import Host, HostId, HostOptions, Mac, StaticAddress
 from provd.domain.lifecycle import State
@@ -254,7 +255,7 @@ CASES: list[tuple[str, Facts, Result | str, str]] = [
         "",
     ),
     ("plan", GOOD, OK, "nuc1.lab.example"),
-    ("plan", evolve(GOOD, plan="raid1 needs two disks"), FINAL, "raid1 needs two disks"),
+    ("plan", evolve(GOOD, plan=NoPlan("raid1 needs two disks")), FINAL, "raid1 needs two disks"),
     ("answer", GOOD, OK, ""),
     ("answer", evolve(GOOD, hardware=None), OK, ""),
     ("answer", evolve(GOOD, plan=evolve(PLAN, management_nic="eno9", address=STATIC)), OK, ""),
@@ -320,7 +321,7 @@ CASES: list[tuple[str, Facts, Result | str, str]] = [
         "Hook",
     ),
     ("power", GOOD, OK, "IPMI (10.0.0.203)"),
-    ("power", evolve(GOOD, power="no route to host"), WARNING, "no route to host"),
+    ("power", evolve(GOOD, power=NoAnswer("no route to host")), WARNING, "no route to host"),
     ("nic", GOOD, OK, "eno1"),
     ("nic", evolve(GOOD, hardware=None), WARNING, "02:00:00:00:00:03"),
     ("nic", evolve(GOOD, plan=evolve(PLAN, management_nic="eno9")), BLOCKED, "eno9"),
@@ -330,7 +331,7 @@ CASES: list[tuple[str, Facts, Result | str, str]] = [
     # --- identity
     ("name", GOOD, OK, "10.0.0.3"),
     ("name", NEWCOMER, OK, "pve3"),
-    ("name", evolve(GOOD, survey="down"), OK, "pve3"),
+    ("name", evolve(GOOD, survey=NoAnswer("down")), OK, "pve3"),
     ("name", evolve(GOOD, others=(OtherHost(hostname="PVE3"),)), FINAL, "2 "),
     ("name", evolve(GOOD, host=host(ip=None)), WARNING, "02:00:00:00:00:03"),
     ("name", evolve(GOOD, host=host(ip=None), machine=Identity(links=HARDWARE.links)), OK, "pve3"),
@@ -370,7 +371,7 @@ CASES: list[tuple[str, Facts, Result | str, str]] = [
     # --- the way to the cluster
     ("cluster", GOOD, OK, "5 of 5 nodes online"),
     ("cluster", evolve(GOOD, survey=None), OK, ""),
-    ("cluster", evolve(GOOD, survey="all are down"), UNKNOWN, "all are down"),
+    ("cluster", evolve(GOOD, survey=NoAnswer("all are down")), UNKNOWN, "all are down"),
     ("cluster", seen(cluster=None), FINAL, "restart corosync"),
     ("cluster", seen(asked="pve3 (10.0.0.3)"), BLOCKED, "port 8006"),
     ("credentials", GOOD, OK, "SSH key: yes"),
@@ -390,7 +391,9 @@ CASES: list[tuple[str, Facts, Result | str, str]] = [
     ),
     (
         "credentials",
-        evolve(GOOD, survey="down", credentials=Credentials(password=False, token=False, ssh_key=False)),
+        evolve(
+            GOOD, survey=NoAnswer("down"), credentials=Credentials(password=False, token=False, ssh_key=False)
+        ),
         FINAL,
         "provd cluster connect",
     ),
@@ -554,7 +557,12 @@ CASES: list[tuple[str, Facts, Result | str, str]] = [
         BLOCKED,
         "VM 102 (db, running), b",
     ),
-    ("guests", evolve(seen(DRAINED, guests=(guest(),)), migrations="no route"), UNKNOWN, "no route"),
+    (
+        "guests",
+        evolve(seen(DRAINED, guests=(guest(),)), migrations=NoAnswer("no route")),
+        UNKNOWN,
+        "no route",
+    ),
     ("guests", seen(DRAINED, guests=(guest(),), ha_maintenance=OTHERS), BLOCKED, "No other node"),
     ("guests", hidden("guests"), UNKNOWN, "the token may not"),
     ("ha", GOOD, OK, ""),
@@ -701,9 +709,12 @@ def test_a_member_of_a_healthy_cluster_passes() -> None:
     ("name", "it"),
     [
         *((name, NEWCOMER) for name in ("quorum", "guests", "ha", "ceph", "storage", "nodeid")),
-        *((name, evolve(GOOD, plan="no")) for name in ("disks", "nic", "answer")),
+        *((name, evolve(GOOD, plan=NoPlan("no"))) for name in ("disks", "nic", "answer")),
         *((name, evolve(GOOD, survey=None)) for name in ("quorum", "joining", "guests", "credentials")),
-        *((name, evolve(GOOD, survey="down")) for name in ("quorum", "joining", "guests", "permissions")),
+        *(
+            (name, evolve(GOOD, survey=NoAnswer("down")))
+            for name in ("quorum", "joining", "guests", "permissions")
+        ),
     ],
 )
 def test_skips_checks_that_do_not_apply(name: str, it: Facts) -> None:
@@ -856,7 +867,7 @@ def test_random_facts_have_a_result(it: Facts) -> None:
 def test_unknown_facts_never_pass(it: Facts) -> None:
     """If a check needs them, whatever the other facts are."""
     results = {check.name: check.result for check in run_checks(it).checks}
-    if isinstance(it.survey, str):
+    if isinstance(it.survey, NoAnswer):
         assert results["cluster"] is UNKNOWN
     if isinstance(it.survey, Survey) and it.member is not None:
         for field, name in SEEN_BY.items():
@@ -864,7 +875,7 @@ def test_unknown_facts_never_pass(it: Facts) -> None:
                 assert results[name] is UNKNOWN
     if isinstance(it.survey, Survey) and it.cluster is not None and "qdevice_votes" in it.survey.unseen:
         assert results["qdevice"] is UNKNOWN
-    if it.hardware is None and not isinstance(it.plan, str):
+    if it.hardware is None and not isinstance(it.plan, NoPlan):
         assert results["disks"] is results["nic"] is WARNING
 
 

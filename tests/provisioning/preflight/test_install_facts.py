@@ -5,6 +5,7 @@ from ipaddress import ip_address, ip_interface
 import pytest
 from attrs import evolve
 
+from provd.domain.failures import NoAnswer
 from provd.domain.provisioning.network import Interface
 from provd.domain.provisioning.profile import Profile
 from provd.host_os.restore.nics import PhysicalNic
@@ -83,7 +84,7 @@ def corosync(*links, address=None, declared=False):
         ("links", read(corosync("10.1.0.{}", address="10.2.0.3/24", declared=True)), BLOCKED, "no route"),
         ("links", read(corosync("ring{}", address="10.1.0.3/24"), names=NAMES), OK, "ring1, ring2"),
         ("links", read(corosync("ring{}"), names=NAMES), BLOCKED, "10.1.0.1"),
-        ("links", read(corosync("ring{}"), names="no shell"), UNKNOWN, "no shell"),
+        ("links", read(corosync("ring{}"), names=NoAnswer("no shell")), UNKNOWN, "no shell"),
     ],
 )
 def test_each_check(name, facts, result, words):

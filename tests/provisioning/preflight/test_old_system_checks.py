@@ -12,6 +12,7 @@ from provd.domain.baremetal.identity import Identity
 from provd.domain.checks import Result
 from provd.domain.cluster.recognition import Lookup
 from provd.domain.errors import ClusterFailed
+from provd.domain.failures import NoAnswer
 from provd.domain.provisioning.profile import Profile, Repositories
 from provd.domain.provisioning.restore import Restore
 from provd.host_os.config_backup.saved_system import Settings
@@ -95,7 +96,7 @@ def with_ceph(**changes):
         ("qdevice", evolve(READ, votes=Votes(spare=2, qdevice=True)), "final"),
         ("name", evolve(GOOD, lookup=Lookup(namesake=Identity(links=HARDWARE.links[1:]))), Result.BLOCKED),
         ("backups", evolve(GOOD, listed_backups=2), Result.BLOCKED),
-        ("machine", evolve(GOOD, survey=None, lookup=Lookup(survey="down")), Result.UNKNOWN),
+        ("machine", evolve(GOOD, survey=None, lookup=Lookup(survey=NoAnswer("down"))), Result.UNKNOWN),
         ("ceph", evolve(READ, contents={**CONTENTS, "/dev/nvme0n1": [CEPH]}), "final"),
         ("ceph", with_ceph(), "final"),
         ("ceph redundancy", asked_ceph(objection="EBUSY"), Result.BLOCKED),

@@ -10,6 +10,7 @@ from attrs import evolve
 from deploy.lab.machine.kernel_view import SECURE_BOOT
 from deploy.lab.machine.root_directory import write_file
 from provd.domain.errors import ClusterFailed
+from provd.domain.failures import NoAnswer
 from provd.host_os.apt.replies import named_facts
 from provd.provisioning.selftest.node import StorageSpace, offer_command, parse_offer
 from provd.provisioning.selftest.placement import Candidate, Needs, best_placement, place_on
@@ -130,11 +131,11 @@ def test_the_best_node_has_no_objection_and_the_most_memory(node):
     unfit = {
         "node": [
             evolve(large, busy="is offline"),
-            evolve(large, offer="refused"),
+            evolve(large, offer=NoAnswer("refused")),
             evolve(large, offer=evolve(good.offer, has_kvm=False)),
             evolve(large, offer=evolve(good.offer, processor="aarch64")),
         ],
-        "memory": [evolve(good, memory=7 * GIB), evolve(good, memory="no response")],
+        "memory": [evolve(good, memory=7 * GIB), evolve(good, memory=NoAnswer("no response"))],
         "storage": [evolve(large, offer=evolve(good.offer, storages=[StorageSpace("local", GIB)]))],
     }
     for name, candidates in unfit.items():

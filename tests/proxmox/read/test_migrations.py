@@ -10,6 +10,7 @@ from attrs import evolve
 from provd.cluster.drain.placement import Way, plan
 from provd.domain.cluster.cluster import Guest
 from provd.domain.errors import ClusterFailed
+from provd.domain.failures import NoAnswer
 from provd.domain.guests.migration import Affinity, Capacity, Migration, Migrations, Needs
 from provd.proxmox.read.affinity import RuleRow, StatusRow, affinities
 from provd.proxmox.read.capacity import RESERVE, parse_capacity
@@ -191,7 +192,7 @@ def test_a_negative_rule_excludes_its_nodes(strict, way):
 def test_the_zfs_cache_counts_as_free_memory():
     output = f"Mem:  9 8 7 6 5 {GB}\narc c_min: {GB}\narc size: {8 * GB}\n"
     assert parse_capacity(output, {}).memory == 8 * GB - RESERVE
-    assert parse_capacity("interfaces: lo\n", {}) == "it did not report its memory"
+    assert parse_capacity("interfaces: lo\n", {}) == NoAnswer("it did not report its memory")
 
 
 def test_pvesh_answers_if_the_perl_modules_fail(tmp_path):

@@ -11,6 +11,7 @@ from provd.cluster.join.addresses import read_addresses
 from provd.cluster.ok_to_stop.replies import parse_view, parse_votes
 from provd.cluster.storage.layout import Mount
 from provd.domain.errors import ClusterFailed, OutsideFailed
+from provd.domain.failures import NoAnswer
 from provd.host_os.apt.replies import named_facts, parse_log, parse_updates
 from provd.host_os.apt.version_cap import parse_offers
 from provd.host_os.next_boot.facts import parse_next_boot
@@ -132,7 +133,7 @@ async def test_a_failed_program_is_no_empty_list(tmp_path, program, read):
 @pytest.mark.parametrize("done", [reply("Mem: "), reply("Mem: 1", 137)])
 async def test_an_unknown_capacity(done):
     session = Mock(run=AsyncMock(return_value=done))
-    assert isinstance((await read_capacities(lambda _: nullcontext(session), ["a"], {}))["a"], str)
+    assert isinstance((await read_capacities(lambda _: nullcontext(session), ["a"], {}))["a"], NoAnswer)
 
 
 def test_a_pool_without_a_state_is_not_well():

@@ -13,6 +13,7 @@ from provd.domain.disks.contents import LVM, Content
 from provd.domain.disks.kept import NewSystem
 from provd.domain.disks.selection import DiskList
 from provd.domain.errors import Invalid
+from provd.domain.failures import NoAnswer, NoPlan
 from provd.domain.guests.final_backup import BackedUpGuest, FinalBackupPlan
 from provd.domain.guests.infrastructure_guests import Correction, Role, Servers
 from provd.domain.recovery.move import Move
@@ -43,7 +44,7 @@ def move(facts, earlier=None, **options):
 
 
 def test_a_move_needs_nothing_of_network_boot():
-    assert move(evolve(GOOD, image=None, network_confirmed=False, plan="no root password")) == {}
+    assert move(evolve(GOOD, image=None, network_confirmed=False, plan=NoPlan("no root password"))) == {}
 
 
 def test_a_move_does_not_begin_if_its_replacement_could_not_follow():
@@ -56,7 +57,7 @@ def test_a_move_does_not_begin_if_its_replacement_could_not_follow():
 def test_only_known_data_can_be_left_behind():
     assert "`--leave-behind`" in move(evolve(GOOD, listed_backups=2))["backups"].advice
     assert move(evolve(GOOD, listed_backups=2), leave_behind=True) == {}
-    assert "backups" in move(evolve(GOOD, listed_backups="no response"), leave_behind=True)
+    assert "backups" in move(evolve(GOOD, listed_backups=NoAnswer("no response")), leave_behind=True)
 
 
 @pytest.mark.parametrize("refusals", [rebuild, move])
@@ -78,7 +79,9 @@ async def test_the_only_node_with_the_router_is_sent_to_a_move_that_passes(read)
 
 
 def test_a_failed_rebuild_of_the_only_node_leads_to_a_replacement():
-    check = rebuild(evolve(GOOD, survey="no response", restoration=Restoration(is_last_node=True)))["cluster"]
+    check = rebuild(evolve(GOOD, survey=NoAnswer("no response"), restoration=Restoration(is_last_node=True)))[
+        "cluster"
+    ]
     assert (check.final, "`provd host replace pve3`" in check.advice) == (True, True)
 
 

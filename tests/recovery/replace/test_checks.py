@@ -12,6 +12,7 @@ from provd.domain.baremetal.power import PowerState
 from provd.domain.cluster.cluster import HaService
 from provd.domain.disks.contents import RUNNING_SYSTEM, ZFS, Content
 from provd.domain.disks.selection import DiskList
+from provd.domain.failures import NoAnswer
 from provd.domain.guests.condition import GuestCondition, Place, VolumeCondition
 from provd.domain.guests.infrastructure_guests import Servers
 from provd.domain.guests.recovery_options import recovery_of
@@ -108,7 +109,7 @@ def no_quorum(count, *offline, **more):
         (checks.disks, dead(disks=("NEW1234",)), "warning"),
         (checks.disks, dead(disks=("TANK1234",)), "blocked"),
         (checks.disks, dead(disks=("SYS1234",)), "blocked"),
-        (guest_checks.guests, evolve(dead(), guests="no response"), "unknown"),
+        (guest_checks.guests, evolve(dead(), guests=NoAnswer("no response")), "unknown"),
         (checks.configuration_backup, dead(), "blocked"),
     ],
 )
@@ -231,7 +232,9 @@ def test_without_an_inspection_a_kernel_name_must_not_fit_a_data_disk(name, bloc
     assert checks.disks(named(name, boot_mode=BootMode.PLAIN)).blocks == blocks
 
 
-@pytest.mark.parametrize(("system", "guests"), [(evolve(SYSTEM, serial=""), ()), (SYSTEM, "no response")])
+@pytest.mark.parametrize(
+    ("system", "guests"), [(evolve(SYSTEM, serial=""), ()), (SYSTEM, NoAnswer("no response"))]
+)
 @pytest.mark.parametrize(("name", "asks"), [("largest disk", True), (TANK.serial, False)])
 def test_a_data_disk_that_looks_blank_stays_spared_if_other_facts_are_missing(system, guests, name, asks):
     old = with_machine(OLD, Machine(Identity(disks=(system, TANK)), {system.device: (RUNNING_SYSTEM,)}))

@@ -13,6 +13,7 @@ from provd.cluster.dead_node.disks import DeadNode
 from provd.cluster.dead_node.lost_storages import Outage
 from provd.cluster.dead_node.power_check import SignsOfLife
 from provd.domain.errors import Invalid
+from provd.domain.failures import NoAnswer
 from provd.domain.guests.condition import Backup, GuestCondition, Place, Replica, VolumeCondition
 from provd.domain.guests.guest_orders import GuestTask, finding_of
 from provd.domain.guests.infrastructure_guests import Candidate, Role, Servers, Service
@@ -386,7 +387,7 @@ def test_a_pair_shows_its_plan_before_either_consent():
 @pytest.mark.parametrize(
     "change",
     [
-        {"cluster": "no answer"},
+        {"cluster": NoAnswer("no answer")},
         {"cluster": cluster(3)},
         {"cluster": cluster(2)},
         {"life": SignsOfLife(answers=True)},

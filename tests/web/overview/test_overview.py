@@ -7,6 +7,7 @@ import pytest
 from attrs import evolve
 
 from provd.domain.checks import blocked
+from provd.domain.failures import NoAnswer
 from provd.domain.health import Contact, Reading
 from provd.domain.operations import Kind
 from provd.domain.recovery.forecast.result import Cause, Origin, Reason
@@ -123,7 +124,7 @@ async def test_a_guest_that_has_moved_since_the_forecast_is_not_safe(parts):
         (Updates(held_back=1), 0, "pve1 holds updates back"),
         (Updates(), 3, "pve1 may be missing updates"),
         (Updates(has_pve_repository=False), 0, "pve1 may be missing updates"),
-        ("no answer", 0, "pve1 may be missing updates"),
+        (NoAnswer("no answer"), 0, "pve1 may be missing updates"),
     ],
 )
 async def test_up_to_date_needs_a_current_answer(tmp_path, report, days, text):

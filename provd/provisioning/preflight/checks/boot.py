@@ -2,6 +2,7 @@
 
 from provd.domain.checks import Check, blocked, ok, warning
 from provd.domain.disks.kept import NewSystem
+from provd.domain.failures import NoPlan
 from provd.domain.provisioning.boot_mode import BootMode
 from provd.domain.provisioning.install_plan import InstallPlan
 from provd.provisioning.preflight.facts import Facts, listed
@@ -14,7 +15,7 @@ def boot(facts: Facts) -> Check | None:
     """Check that no pool or volume group on the disks that stay keeps the new system from booting."""
     erased = facts.disk_selection.chosen
     kept = [disk for disk in facts.disks or () if disk not in erased]
-    if isinstance(facts.plan, str) or not erased or not kept:
+    if isinstance(facts.plan, NoPlan) or not erased or not kept:
         return None
     system, asks = new_system(facts, facts.plan), facts.boot_mode is BootMode.LIVE
     if obstacles := system.obstacles(erased, kept):

@@ -5,6 +5,7 @@ from provd.cluster.ok_to_stop import ceph as gate
 from provd.domain.checks import Check, impossible, ok, unknown, warning
 from provd.domain.cluster.cluster import Survey
 from provd.domain.cluster.untested import Untested
+from provd.domain.failures import NoAnswer
 from provd.domain.provisioning.profile import Repositories
 from provd.host_os.ceph.osds import RELEASES
 from provd.provisioning.preflight.facts import Facts, listed
@@ -85,7 +86,7 @@ def _check_osds_survive(facts: Facts, evidence: str) -> Check:
     """Return the check for a node with Ceph: it blocks if OSDs may be erased, and else needs consent."""
     lost = [device for device in facts.erased if device in _osd_disks(facts)]
     unplaced = "osd" in _services(facts) and not _osd_disks(facts)
-    if lost or unplaced or not facts.contents or isinstance(facts.risks, str):
+    if lost or unplaced or not facts.contents or isinstance(facts.risks, NoAnswer):
         where = f"on {listed(lost)}" if lost else "if they are on the disks that will be erased"
         message = f"{facts.name} runs Ceph: a rebuild would destroy its OSDs {where}."
         return impossible("ceph", message, evidence, gate.REMOVE_FIRST)

@@ -9,6 +9,7 @@ from provd.cluster.ok_to_stop.quorum import reinstall_only_node
 from provd.domain.checks import Check, blocked, impossible, ok, unknown, warning
 from provd.domain.cluster.cluster import CREATE_CLUSTER_FIRST, FIELDS, NOT_IN_CLUSTER, Survey
 from provd.domain.errors import Invalid
+from provd.domain.failures import NoAnswer
 from provd.provisioning.preflight.facts import Facts, listed
 
 
@@ -30,10 +31,10 @@ def reached(facts: Facts) -> Check:
             return ok("cluster", f"{facts.name} will be in the new cluster {facts.new_cluster}.")
         case None:
             return ok("cluster", f"{facts.name} does not join a cluster.")
-        case str(reason) if facts.restoration.is_last_node:
+        case NoAnswer(reason) if facts.restoration.is_last_node:
             advice = f"If it does not work, switch it off, and run `provd host replace {facts.name}`."
             return impossible("cluster", f"No node answers that {facts.name} could join.", reason, advice)
-        case str(reason):
+        case NoAnswer(reason):
             return unknown(
                 "cluster",
                 f"The cluster does not respond: {reason}.",

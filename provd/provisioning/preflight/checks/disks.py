@@ -18,6 +18,7 @@ from provd.domain.disks.resolution import (
     resolve,
 )
 from provd.domain.disks.selection import DiskSelection
+from provd.domain.failures import NoPlan
 from provd.domain.provisioning.boot_mode import BootMode
 from provd.domain.provisioning.install_plan import InstallPlan
 from provd.domain.text.wording import capitalized
@@ -34,7 +35,7 @@ ASKS = "If it is unclear which disk is meant, provd asks before anything is eras
 def disks(facts: Facts) -> Check | None:
     """Check that it is clear and safe which disks the rebuild erases. The evidence lists the known disks."""
     plan, selection, known = facts.plan, facts.disk_selection, facts.disks
-    if isinstance(plan, str):
+    if isinstance(plan, NoPlan):
         return None
     evidence = f"{facts.name} has not reported its disks yet"
     if known is not None:

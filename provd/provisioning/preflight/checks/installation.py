@@ -10,6 +10,7 @@ from provd.config.first_start import no_root_password, unconfirmed_network
 from provd.domain.baremetal.power import WakeOnLan
 from provd.domain.checks import Check, Result, blocked, impossible, ok, warning
 from provd.domain.cluster.untested import Untested
+from provd.domain.failures import NoAnswer, NoPlan
 from provd.domain.provisioning import kernel_workarounds
 from provd.domain.provisioning.products import installer_release
 from provd.domain.text import wording
@@ -45,7 +46,7 @@ def power(facts: Facts) -> Check | None:
     match facts.power:
         case None | WakeOnLan():
             return None
-        case str(problem):
+        case NoAnswer(problem):
             advice = "Be ready to power it on by hand."
             return warning("power", "provd cannot start the machine.", problem, advice)
         case driver:
@@ -201,7 +202,7 @@ def boot_evidence(facts: Facts) -> Check | None:
 
 def plan(facts: Facts) -> Check:
     """Check that the host's configuration gives a valid install plan, and summarize that plan."""
-    if isinstance(facts.plan, str):
+    if isinstance(facts.plan, NoPlan):
         return impossible("plan", f"The configuration is not valid: {facts.plan}.")
     if facts.onto is not None:
         now = facts.onto.system.address
@@ -217,7 +218,7 @@ def plan(facts: Facts) -> Check:
 
 def answer(facts: Facts) -> Check | None:
     """Check that there is a root password, and that the installer would accept the complete answer file."""
-    if isinstance(facts.plan, str):
+    if isinstance(facts.plan, NoPlan):
         return None
     if not facts.plan.root_password_hash:
         return no_root_password("root password")

@@ -7,6 +7,7 @@ from provd.domain.baremetal.inspection import have_similar_sizes
 from provd.domain.checks import Check, blocked, impossible, ok, warning
 from provd.domain.cluster.cluster import Survey
 from provd.domain.disks.contents import LUKS
+from provd.domain.failures import NoPlan
 from provd.domain.provisioning.disk_options import options_key
 from provd.domain.provisioning.install_plan import InstallPlan
 from provd.domain.provisioning.layout import Layout
@@ -27,7 +28,7 @@ def layout(facts: Facts) -> Check | None:
     unequal in size.
     """
     plan, old, choose = facts.plan, facts.host.layout, _how_to_choose(facts)
-    if isinstance(plan, str):
+    if isinstance(plan, NoPlan):
         return None
     chosen = facts.host.options.filesystem or (facts.server_type and facts.server_type.filesystem)
     if old is not None and old.obstacle and not chosen and facts.member is not None:

@@ -3,6 +3,7 @@
 from provd.domain.checks import Check, blocked, impossible, ok, unknown, warning
 from provd.domain.cluster.cluster import Survey
 from provd.domain.cluster.recognition import Lookup, Recognized
+from provd.domain.failures import NoAnswer
 from provd.provisioning.preflight.facts import Facts, listed
 
 NAME = "machine"
@@ -11,11 +12,11 @@ NAME = "machine"
 def machine(facts: Facts) -> Check | None:
     """Check that the host's machine is not a cluster node under another name, or in another cluster."""
     check = other_node(facts.name, facts.lookup)
-    if check is None and facts.survey is None and isinstance(facts.lookup.survey, str):
+    if check is None and facts.survey is None and isinstance(facts.lookup.survey, NoAnswer):
         return unknown(
             NAME,
             f"provd could not read whether {facts.name} is in the cluster.",
-            facts.lookup.survey,
+            facts.lookup.survey.reason,
             "Run `provd cluster check`. provd needs the root password or an API token.",
         )
     return check

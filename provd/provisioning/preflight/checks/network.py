@@ -17,6 +17,7 @@ from provd.domain.cluster.links import (
     host_addresses,
 )
 from provd.domain.errors import Invalid
+from provd.domain.failures import NoAnswer, NoPlan
 from provd.domain.hosts import IPAddress, StaticAddress
 from provd.domain.provisioning.install_plan import InstallPlan, check_plan
 from provd.domain.provisioning.network import (
@@ -36,7 +37,7 @@ from provd.provisioning.preflight.facts import Facts, listed
 
 def nic(facts: Facts) -> Check | None:
     """Check that the machine has the NIC that is to be its management interface."""
-    if isinstance(facts.plan, str):
+    if isinstance(facts.plan, NoPlan):
         return None
     if facts.install_facts.unread:
         return _unread("nic", facts)
@@ -120,7 +121,7 @@ def _known_nics(facts: Facts) -> Sequence[PhysicalNic] | None:
     """
     if facts.install_facts.cards or facts.hardware is None:
         return facts.install_facts.cards or None
-    has_names = facts.profile.network or (not isinstance(facts.plan, str) and facts.plan.management_nic)
+    has_names = facts.profile.network or (not isinstance(facts.plan, NoPlan) and facts.plan.management_nic)
     if has_names and not facts.hardware.identity and facts.host.ip is None:
         return None  # An inspection has only the names of the kernel, like eth0.
     return [PhysicalNic(name=link.name, mac=link.mac, new_name=link.name) for link in facts.hardware.links]
@@ -128,7 +129,7 @@ def _known_nics(facts: Facts) -> Sequence[PhysicalNic] | None:
 
 def _management_nic(facts: Facts) -> PhysicalNic | None:
     """Return the known NIC that `management_nic` names or, if that is unset, the default one."""
-    name = None if isinstance(facts.plan, str) else facts.plan.management_nic
+    name = None if isinstance(facts.plan, NoPlan) else facts.plan.management_nic
     cards = {Link(card.new_name, card.mac): card for card in _known_nics(facts) or ()}
     link = management_link(list(cards), name, facts.management_mac)
     return cards[link] if link is not None else None
@@ -174,7 +175,7 @@ def kept_address(facts: Facts) -> StaticAddress | None:
     has_same_lease = not has_tag and facts.management_mac == facts.host.mac
     if (
         address is None
-        or isinstance(facts.plan, str)
+        or isinstance(facts.plan, NoPlan)
         or facts.plan.address
         or (address.cidr.ip == _installed_ip(facts) and has_same_lease)
     ):
@@ -279,11 +280,11 @@ def links(facts: Facts) -> Check | None:
     if facts.rest is None or not facts.rest.nodes or facts.rest.is_standalone:
         return None
     names = facts.install_facts.names
-    if isinstance(names, str):
+    if isinstance(names, NoAnswer):
         return unknown(
             "links",
             "provd could not resolve the host names in corosync.conf, which the new system needs.",
-            names,
+            names.reason,
             "Add them to /etc/hosts on all nodes, or replace them with addresses.",
         )
     if not any(node.links for node in facts.rest.nodes):

@@ -2,6 +2,7 @@
 
 from provd.domain.checks import Check, blocked, ok, unknown, warning
 from provd.domain.cluster.cluster import Survey
+from provd.domain.failures import NoAnswer
 from provd.domain.recovery.paused_replication import MAY_STAY_OFF
 from provd.provisioning.preflight.facts import Facts, listed
 from provd.proxmox.read.machine import RUNNING_SYSTEM
@@ -44,10 +45,10 @@ def unknown_system(facts: Facts) -> Check | None:
     )
 
 
-def _why_incomplete(facts: Facts, risks: Risks | str) -> str:
+def _why_incomplete(facts: Facts, risks: Risks | NoAnswer) -> str:
     """Return why provd's view of the node's disks and guests is incomplete, or an empty text."""
-    if isinstance(risks, str):
-        return risks
+    if isinstance(risks, NoAnswer):
+        return risks.reason
     if facts.machine is None:
         return "it did not describe its hardware"
     if not any(RUNNING_SYSTEM in contents for contents in facts.contents.values()):

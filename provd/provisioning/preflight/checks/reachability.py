@@ -8,6 +8,7 @@ import re
 from collections.abc import Iterable
 
 from provd.domain.checks import Check, blocked, impossible, unknown, warning
+from provd.domain.failures import NoPlan
 from provd.domain.provisioning.network import BondMode
 from provd.domain.provisioning.restore import Restore
 from provd.host_os.config_backup.paths import SSHD_CONFIG
@@ -179,7 +180,7 @@ def uplink(facts: Facts) -> Check | None:
     """Block if the installer would put the static address on a NIC that does not lead to its network."""
     old = facts.restoration.newest
     untagged = frozenset(link for link in facts.uplinks if not link.tag and not link.is_wireless)
-    if old is None or isinstance(facts.plan, str) or not untagged or _first_boot_has_nics(facts):
+    if old is None or isinstance(facts.plan, NoPlan) or not untagged or _first_boot_has_nics(facts):
         return None
     card, carriers = installer_nic(facts, old), {link.card for link in untagged}
     for own in network.addresses(old):

@@ -1,6 +1,7 @@
 """What a rebuild brings back, changes and loses."""
 
 from provd.domain.checks import Check, blocked, ok, unknown, warning
+from provd.domain.failures import NoPlan
 from provd.domain.provisioning.restore import Restore
 from provd.domain.text.wording import size
 from provd.host_os.restore.preview import Forecast, Item
@@ -36,7 +37,7 @@ def _installer_forecast(facts: Facts) -> Forecast:
         forecast.changes.append(
             Item(f"the address {before.cidr} becomes {after.cidr if after else 'the one from DHCP'}")
         )
-    if (old := facts.host.layout) is not None and not isinstance(facts.plan, str):
+    if (old := facts.host.layout) is not None and not isinstance(facts.plan, NoPlan):
         kept += layout.kept(old, facts.plan)
         forecast.changes.extend(Item(sentence.rstrip(".")) for sentence in layout.changes(old, facts.plan))
         if old.other_partitions:

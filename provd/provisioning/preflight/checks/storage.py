@@ -2,6 +2,7 @@
 
 from provd.domain.checks import Check, warning
 from provd.domain.cluster.cluster import Survey
+from provd.domain.failures import NoPlan
 from provd.domain.provisioning.disk_options import LvmOptions, options_key
 from provd.domain.provisioning.local_storage import (
     LOCAL_STORAGES,
@@ -50,7 +51,7 @@ def _new_storage(facts: Facts) -> LocalStorage | None:
     Any other node keeps the storages that its owner has given it.
     """
     plan, old, layout = facts.plan, facts.restoration.newest, facts.host.layout
-    if isinstance(plan, str):
+    if isinstance(plan, NoPlan):
         return None
     own = LOCAL_STORAGES[options_key(plan.filesystem)]
     if facts.onto is not None:

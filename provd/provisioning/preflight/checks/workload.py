@@ -5,6 +5,7 @@ from attrs import evolve
 from provd.cluster.drain.plan import plan_guests
 from provd.cluster.ok_to_stop.guests import MOVE_FIRST, guests
 from provd.domain.checks import Check, blocked, impossible, ok, unknown, warning
+from provd.domain.failures import NoAnswer
 from provd.domain.text.wording import counted
 from provd.provisioning.preflight.facts import Facts, listed
 
@@ -50,9 +51,9 @@ def backups(facts: Facts) -> Check | None:
     count = facts.backups if facts.contents else facts.listed_backups
     if count is None:  # The check `system` says why.
         return None
-    if isinstance(count, str):
+    if isinstance(count, NoAnswer):
         advice = "Check again in a minute, or run `provd cluster connect`."
-        return unknown("backups", f"provd could not list the backups on {facts.name}.", count, advice)
+        return unknown("backups", f"provd could not list the backups on {facts.name}.", count.reason, advice)
     if not count:
         return ok("backups", "No backup of a guest is on the system disk.")
     return blocked(

@@ -12,11 +12,12 @@ from provd.admin.self_backup.survival import is_recent
 from provd.admin.self_backup.write import BackupWriter
 from provd.domain.cluster.cluster import Guest
 from provd.domain.errors import StoreError
+from provd.domain.failures import NoAnswer
 from provd.domain.guests.infrastructure_guests import Role, Service, canonical_ip
 from provd.domain.notifications import Topic
 from provd.monitoring.infrastructure_guests.probe import locate
 from provd.monitoring.notifications.destinations import server_in
-from provd.proxmox.read.probe import NoAnswer, Probe
+from provd.proxmox.read.probe import Probe
 from provd.recovery.forecast.side_effects.downtime import Downtime
 from provd.store.admin.self_backup import Kind, Place
 from provd.store.database import now
