@@ -72,7 +72,7 @@ class RehearsalStarter:
     ) -> tuple[PreflightReport, RehearsalOptions]:
         """Check whether the machine can boot the installer, and for a node whether it can reboot."""
         facts = await self.checks.preflight.collect(host_id, None, disks=request.disks)
-        facts = evolve(facts, is_rehearsal=True)
+        facts = evolve(facts, choices=evolve(facts.choices, is_rehearsal=True))
         checks = [
             *filter(None, (check(facts) for check in _REQUIRED)),
             *map(_as_warning, filter(None, (check(facts) for check in _TRIED))),
@@ -81,7 +81,7 @@ class RehearsalStarter:
             *_of_foreign_iso(self.config.proxmox.installer_url, request),
         ]
         reboot, outlook = UpdateOptions(), Outlook()
-        if facts.member is not None and facts.busy is None:
+        if facts.member is not None and facts.guards.busy is None:
             choice = GuestChoice(
                 restart_guests=request.restart_guests, shut_down_guests=request.shut_down_guests
             )
@@ -99,7 +99,7 @@ class RehearsalStarter:
         rehearsal = Rehearsal(
             mac=facts.host.mac,
             image="that of proxmox.installer_url",
-            can_reboot=facts.boot_mode is not BootMode.PLAIN,
+            can_reboot=facts.installer.boot_mode is not BootMode.PLAIN,
             disks=facts.disk_selection,
         )
         return report, RehearsalOptions(
@@ -129,7 +129,7 @@ def _as_warning(check: Check) -> Check:
 
 
 def _way_back(facts: Facts) -> Check:
-    if facts.boot_mode is not BootMode.PLAIN:
+    if facts.installer.boot_mode is not BootMode.PLAIN:
         return ok(
             "way back", f"provd reboots {facts.name} from the installer. If its boot hangs, you reset it."
         )

@@ -131,7 +131,8 @@ class NodeChecks:
 
         The operation itself does not count as a blocker, and the node is not asked for its `updates` again.
         """
-        facts = evolve(await self.preflight.collect_node(host_id), busy=None)
+        facts = await self.preflight.collect_node(host_id)
+        facts = evolve(facts, guards=evolve(facts.guards, busy=None))
         checked = _with_basic_checks(facts, "rebooted", updates, choice)
         if unpin:
             checked = _without_pin(checked)
@@ -177,8 +178,8 @@ class NodeChecks:
         checks = conditions.check(
             stop_request, await self.preflight.stop_facts_reader.add_to(facts, stop_request)
         )
-        if facts.own_guest:
-            checks.append(warning("provd", f"{facts.own_guest}. It migrates to another node first."))
+        if facts.guards.own_guest:
+            checks.append(warning("provd", f"{facts.guards.own_guest}. It migrates to another node first."))
         if runs_provd(facts.host):
             checks.append(warning("provd", f"provd runs on {facts.name}, and stops when you switch it off."))
         return _with_checks(checked, checks)
@@ -288,8 +289,8 @@ def _without_pin(checked: CheckedNode) -> CheckedNode:
 def check_running_node(facts: Facts) -> Check:
     """Check that the host is not busy, and is an online node of a cluster with quorum and an SSH key."""
     name = facts.name
-    if facts.busy is not None:
-        return impossible("member", f"{facts.busy}.")
+    if facts.guards.busy is not None:
+        return impossible("member", f"{facts.guards.busy}.")
     if isinstance(facts.survey, NoAnswer):
         return unknown(
             "member", "provd could not ask the cluster.", facts.survey.reason, "Run `provd cluster check`."

@@ -34,7 +34,7 @@ def run(monkeypatch, is_terminal, options, answer):
     monkeypatch.setattr("provd.cli.output.sys", Mock(stdin=Mock(isatty=lambda: is_terminal)))
 
     def invoke(command, words, found):
-        client = Mock(get=lambda _: found, host=lambda _: {"id": 3})
+        client = Mock(get=lambda *_, **__: found, host=lambda _: {"id": 3})
         result = testing.CliRunner().invoke(command, [*words, *options], input=answer, obj=client)
         assert (result.exit_code == 0, bool(client.method_calls)) == (answer != "n",) * 2
         return result.output

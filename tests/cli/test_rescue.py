@@ -31,7 +31,7 @@ def run(guests, *words, lowers_votes=False):
     """The exit code, and the request that has started a rescue."""
     started = []
 
-    def post(_path, body, dry_run=None):
+    def post(_path, body, dry_run=None, returns=None):
         request = cattrs.structure(body, RescueRequest)
         if not dry_run:
             started.append(request)

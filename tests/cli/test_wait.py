@@ -9,7 +9,7 @@ RUNNING = {"active": True, "host_id": 5}
 class EndingDaemon:
     """The operation ends between two requests, and its host with it."""
 
-    def get(self, path):
+    def get(self, path, returns):
         if path == "/api/hosts/5":
             raise Failed("Host 5 not found")
         return {"steps": ["last"]} if path.endswith("/progress") else RUNNING

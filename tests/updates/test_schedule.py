@@ -15,6 +15,7 @@ from provd.domain.activity import Event
 from provd.domain.checks import impossible
 from provd.domain.cluster.cluster import Guest
 from provd.domain.errors import Reason
+from provd.domain.failures import NoAnswer
 from provd.domain.health import Contact, Reading
 from provd.domain.hosts import HostOptions, Mac
 from provd.domain.notifications import TOPICS
@@ -403,7 +404,7 @@ async def test_pending_updates_are_announced_once_and_at_most_daily(lab, autojum
     await lab.run_until(DAY, lab.announce)
     assert lab.notified == [first]
     await lab.run_until(2 * DAY, lab.announce)
-    for days, found in enumerate(("no response", lab.found), start=2):
+    for days, found in enumerate((NoAnswer("no response"), lab.found), start=2):
         lab.found = found
         await lab.ask_all(lab.hosts)
         await lab.run_until(2 * days * DAY, lab.announce)

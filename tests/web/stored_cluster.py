@@ -12,6 +12,7 @@ from attrs import evolve
 from provd.config.provisioning import load_config
 from provd.domain.activity import Event, NewActivity
 from provd.domain.cluster.cluster import Guest
+from provd.domain.failures import NoAnswer
 from provd.domain.guests.last_guests import track_guests
 from provd.domain.health import Contact, Reading
 from provd.domain.hosts import Host
@@ -117,7 +118,9 @@ async def see(parts: Parts, guests: Sequence[Guest] | None = None, *, dead: Sequ
     await parts.fleet.change(write)
 
 
-async def add_nodes(parts: Parts, answers: Sequence[Updates | str | None], days_ago: int = 0) -> list[Host]:
+async def add_nodes(
+    parts: Parts, answers: Sequence[Updates | NoAnswer | None], days_ago: int = 0
+) -> list[Host]:
     """Connect a cluster with one imported node for each answer about updates. None: provd has not asked."""
     registered = [await register(parts, f"pve{number}", number) for number in range(1, len(answers) + 1)]
 

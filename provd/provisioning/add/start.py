@@ -170,7 +170,9 @@ class MachineAdder:
         if network is not None:
             future = evolve(future, options=network.given_to(future.options))
             facts = await self.rebuilds.preflight.collect(host_id, future=future)
-        facts = evolve(facts, accept_untested=request.accept_untested, chooses_system=True)
+        facts = evolve(
+            facts, choices=evolve(facts.choices, accept_untested=request.accept_untested, chooses_system=True)
+        )
         checks = [check for check in run_checks(facts).checks if check.name not in ANSWERED_CHECKS]
         if facts.profile.network is None and any(check.name == "links" and check.blocks for check in checks):
             network = await propose_network(self.systems, facts)

@@ -6,10 +6,11 @@ from provd.domain.checks import Check, blocked, impossible, ok, warning
 from provd.domain.disks.contents import installer_pools
 from provd.domain.text import wording
 from provd.domain.text.untrusted_json import one_line
+from provd.domain.text.wording import listed
 from provd.provisioning.manual_install import installer_choices
 from provd.provisioning.manual_install.releases import Releases
 from provd.provisioning.manual_install.target import Target
-from provd.provisioning.preflight.facts import Facts, listed
+from provd.provisioning.preflight.facts import Facts
 
 FRESH = "fresh system"
 
@@ -21,7 +22,7 @@ def check_unused(facts: Facts, target: Target) -> Check:
     """
     system = target.system
     subject = f"The system at {system.address} ({one_line(target.fresh.name)})"
-    why = target.fresh.why_used(continues_revival=system.is_resumed and facts.revives)
+    why = target.fresh.why_used(continues_revival=system.is_resumed and facts.choices.revives)
     if target.known_as:
         why = f"it has the SSH host key of {target.known_as}"
     if system.is_resumed and (node := facts.lookup.node(facts.name)) is not None and node.online and why:

@@ -4,12 +4,13 @@ from provd.domain.checks import Check, blocked, impossible, warning
 from provd.domain.cluster.cluster import Survey
 from provd.domain.provisioning.disk_options import options_key
 from provd.domain.provisioning.layout import Layout
+from provd.domain.text.wording import listed
 from provd.host_os.config_backup.diff_versions import machine_of
 from provd.host_os.restore import network
 from provd.provisioning.manual_install.target import Target
 from provd.provisioning.preflight.checks.layout import LOCAL_STORAGE
 from provd.provisioning.preflight.checks.storage import adds_storage, how_to_restrict
-from provd.provisioning.preflight.facts import Facts, listed
+from provd.provisioning.preflight.facts import Facts
 
 
 def local_storage(facts: Facts, target: Target) -> Check | None:

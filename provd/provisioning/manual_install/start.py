@@ -84,7 +84,11 @@ class SystemAdder:
         if facts.member is not None:
             raise _name_is_taken(host.hostname)
         host = evolve(facts.host, ip=target.system.ip)
-        facts = evolve(facts.taking(target), host=host, accept_untested=request.accept_untested)
+        facts = evolve(
+            facts.taking(target),
+            host=host,
+            choices=evolve(facts.choices, accept_untested=request.accept_untested),
+        )
         return evolve(run_checks(facts), participle="added"), facts
 
     async def start(self, request: AddRequest, by: str) -> Operation:

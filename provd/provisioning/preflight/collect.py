@@ -29,7 +29,17 @@ from provd.domain.provisioning.restore import Restore
 from provd.domain.text.secrets import Secret
 from provd.host_os.profile.apply import HostProfiles
 from provd.provisioning.preflight.address_conflicts import AddressConflicts
-from provd.provisioning.preflight.facts import ExternalInstaller, Facts, OtherHost
+from provd.provisioning.preflight.fact_groups import (
+    AddressFacts,
+    ExternalInstaller,
+    HostGuards,
+    InstallerFacts,
+    OldSystemFacts,
+    OtherHost,
+    PxeFacts,
+    RebuildChoices,
+)
+from provd.provisioning.preflight.facts import Facts
 from provd.provisioning.preflight.install_facts import InstallFactsReader
 from provd.provisioning.preflight.node_reader import NodeReader
 from provd.provisioning.preflight.other_boot_servers import OtherBootServers
@@ -135,9 +145,16 @@ class Preflight:
                 facts, host=current_host, plan=plan_or_reason(self._config, facts.server_type, current_host)
             )
         if node is not None and node.online and facts.credentials.ssh_key:
-            facts = evolve(facts, risks=await self._reader.risks(node.name))
+            facts = evolve(
+                facts, old_system=evolve(facts.old_system, risks=await self._reader.risks(node.name))
+            )
         elif node is not None and node.online:
-            facts = evolve(facts, listed_backups=await self._reader.backups(node.name, password))
+            facts = evolve(
+                facts,
+                old_system=evolve(
+                    facts.old_system, listed_backups=await self._reader.backups(node.name, password)
+                ),
+            )
         default = self._store.read(lambda db: images.default(db, facts.product))
         planned = self._access.created
         if planned is not None and not planned.exists and self._access.joins(host):
@@ -146,20 +163,25 @@ class Preflight:
             facts,
             machine=machine.identity if machine is not None else None,
             contents=machine.contents if machine is not None else {},
-            disks_unread=machine.unread if machine is not None else "",
-            backups=machine.backups if machine is not None else 0,
             lookup=lookup,
-            other_boot_servers=boot_servers,
-            is_still_node=is_still_node,
             install_facts=await self.install_facts.read(host, facts.cluster, default, password),
-            power=await self._find_power(host),
-            restart_guests=restart_guests,
-            sit_out=sit_out,
-            keep_entry=keep_entry,
-            is_move=is_move,
             away=before | facts.away,
-            new_cluster=new_cluster,
-            unknown_system_address=await self._find_unknown_system(facts, lookup),
+            old_system=evolve(
+                facts.old_system,
+                disks_unread=machine.unread if machine is not None else "",
+                backups=machine.backups if machine is not None else 0,
+                is_still_node=is_still_node,
+                unknown_system_address=await self._find_unknown_system(facts, lookup),
+            ),
+            pxe=evolve(facts.pxe, other_boot_servers=boot_servers, power=await self._find_power(host)),
+            choices=evolve(
+                facts.choices,
+                restart_guests=restart_guests,
+                sit_out=sit_out,
+                keep_entry=keep_entry,
+                is_move=is_move,
+                new_cluster=new_cluster,
+            ),
         )
         facts = await self.stop_facts_reader.add_to(facts, facts.stop_request)
         return await self._with_address_conflicts(await self._restoration.add_to(facts, restore, password))
@@ -238,30 +260,12 @@ class Preflight:
         return Facts(
             at=now(),
             host=host,
-            busy=self._refusal() or operations.busy(db, host),
-            protected=self._protection.permanent(host),
-            own_guest=self._protection.own_guest_reason(host),
-            own_vmid=own.vmid if (own := self._protection.own_guest.last) else 0,
-            own_doubt=self._protection.own_guest.doubt,
             server_type=server_type,
             product=product,
             plan=plan_or_reason(self._config, server_type, host),
             profile=HostProfiles(self._server_types).of(host),
-            image=ExternalInstaller(installer_url) if installer_url else release,
-            image_is_new=not installer_url and image is not None and image.proven_by is None,
-            image_refuted_by=image.refuted_by if image is not None and not installer_url else None,
-            boot_mode=self._boot_mode(image),
-            image_processor=self._image_processor(image),
-            public_url=self._config.server.public_url,
             ssh=self._config.ssh,
-            awaits_old_system=unfinished_steps.RETURN_OLD_SYSTEM in unfinished_steps.steps(db, host_id),
-            network_confirmed=self._config.network_confirmed,
-            accepted_boot_doubts=boot_consents.of(db, host),
-            has_network_booted=hosts.has_network_booted(db, host.mac),
-            has_only_failed_installations=operations.has_only_failed_installations(db, host_id),
-            booted_nics=hosts.booted_nics(db),
             hardware=report.hardware if report is not None else None,
-            others=tuple(_as_other_host(other) for other in hosts.everyone(db) if other.id != host_id),
             survey=survey,
             away=Away.read(db),
             last_guests=self.last_guests(host.hostname),
@@ -270,7 +274,35 @@ class Preflight:
                 token=credentials.token is not None,
                 ssh_key=credentials.key is not None,
             ),
-            drain=self._config.proxmox.drain if drain is None else drain,
+            guards=HostGuards(
+                busy=self._refusal() or operations.busy(db, host),
+                protected=self._protection.permanent(host),
+                own_guest=self._protection.own_guest_reason(host),
+                own_vmid=own.vmid if (own := self._protection.own_guest.last) else 0,
+                own_doubt=self._protection.own_guest.doubt,
+            ),
+            installer=InstallerFacts(
+                image=ExternalInstaller(installer_url) if installer_url else release,
+                image_is_new=not installer_url and image is not None and image.proven_by is None,
+                image_refuted_by=image.refuted_by if image is not None and not installer_url else None,
+                boot_mode=self._boot_mode(image),
+                image_processor=self._image_processor(image),
+                public_url=self._config.server.public_url,
+            ),
+            old_system=OldSystemFacts(
+                awaits_old_system=unfinished_steps.RETURN_OLD_SYSTEM in unfinished_steps.steps(db, host_id),
+                has_only_failed_installations=operations.has_only_failed_installations(db, host_id),
+            ),
+            pxe=PxeFacts(
+                network_confirmed=self._config.network_confirmed,
+                accepted_boot_doubts=boot_consents.of(db, host),
+                has_network_booted=hosts.has_network_booted(db, host.mac),
+                booted_nics=hosts.booted_nics(db),
+            ),
+            addressing=AddressFacts(
+                others=tuple(_as_other_host(other) for other in hosts.everyone(db) if other.id != host_id)
+            ),
+            choices=RebuildChoices(drain=self._config.proxmox.drain if drain is None else drain),
         )
 
     async def _find_unknown_system(self, facts: Facts, lookup: Lookup) -> str:
@@ -287,7 +319,7 @@ class Preflight:
         )
         if self._unknown_systems is None or is_known:
             return ""
-        known = {str(address) for other in facts.others for address in other.addresses}
+        known = {str(address) for other in facts.addressing.others for address in other.addresses}
         known |= {node.address for node in self._store.read(stored_nodes.everyone)}
         return await self._unknown_systems.find(facts.host, known)
 
@@ -301,7 +333,9 @@ class Preflight:
             await self._address_conflicts.find(address, own, ask_node=ask_node)
             for address in facts.new_addresses
         ]
-        return evolve(facts, address_conflicts=tuple(filter(None, conflicts)))
+        return evolve(
+            facts, addressing=evolve(facts.addressing, address_conflicts=tuple(filter(None, conflicts)))
+        )
 
     async def _find_power(self, host: Host) -> PowerDriver | NoAnswer | None:
         """Return a working power driver of the host, the reason why none works, or None if none is set up."""

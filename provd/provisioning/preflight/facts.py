@@ -1,10 +1,8 @@
 """Everything that the checks of a preflight need, as one value."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from contextlib import suppress
 from datetime import datetime
-from types import MappingProxyType
-from typing import Self
 
 from attrs import Factory, evolve, field, frozen
 
@@ -13,19 +11,15 @@ from provd.cluster.ok_to_stop.facts import Purpose, StopFacts, StopRequest
 from provd.config.provisioning import SshSection
 from provd.config.server_types import ServerType
 from provd.domain.baremetal.hardware import Disk, Hardware
-from provd.domain.baremetal.power import PowerDriver
-from provd.domain.baremetal.processors import Processor
 from provd.domain.checks import Check, blocked, warning
-from provd.domain.cluster.config_backup import ConfigBackup
 from provd.domain.cluster.recognition import Lookup
 from provd.domain.cluster.untested import Untested
 from provd.domain.disks.contents import RUNNING_SYSTEM
 from provd.domain.disks.selection import DiskSelection
 from provd.domain.errors import Invalid
-from provd.domain.failures import NoAnswer, NoPlan
-from provd.domain.guests.final_backup import FinalBackupPlan
+from provd.domain.failures import NoPlan
 from provd.domain.guests.infrastructure_guests import Service
-from provd.domain.hosts import NO_NEEDS, Host, IPAddress, Mac, MachineNeeds, StaticAddress
+from provd.domain.hosts import NO_NEEDS, Host, IPAddress, Mac, MachineNeeds
 from provd.domain.lifecycle import State
 from provd.domain.operations import Guests
 from provd.domain.provisioning import kernel_workarounds
@@ -35,127 +29,26 @@ from provd.domain.provisioning.install_plan import InstallPlan
 from provd.domain.provisioning.network import Management, interfaces_file
 from provd.domain.provisioning.products import Product
 from provd.domain.provisioning.profile import NO_PROFILE, Profile
-from provd.domain.provisioning.restore import Restore
-from provd.domain.text.wording import listed as listed
 from provd.host_os.config_backup.saved_system import Settings
 from provd.host_os.config_backup.tar import Entry
 from provd.host_os.restore import network, software
-from provd.host_os.restore.address import AddressChoice
 from provd.host_os.restore.interfaces import MAIN
-from provd.host_os.restore.plan import Plan
-from provd.host_os.restore.preview import Forecast
 from provd.host_os.restore.services import of_settings
 from provd.host_os.restore.uplinks import Uplink
 from provd.provisioning.manual_install.target import Target
 from provd.provisioning.preflight.address_conflicts import AddressConflict
+from provd.provisioning.preflight.fact_groups import (
+    AddressFacts,
+    HostGuards,
+    InstallerFacts,
+    OldSystemFacts,
+    Peer,
+    PxeFacts,
+    RebuildChoices,
+    Restoration,
+)
 from provd.provisioning.preflight.first_network import first_network, simplest_uplinks
 from provd.provisioning.preflight.install_facts import InstallFacts
-from provd.proxmox.read.risks import Risks
-
-
-@frozen(kw_only=True)
-class OtherHost:
-    """Another registered host with its known and configured addresses."""
-
-    hostname: str
-    addresses: tuple[IPAddress, ...] = ()
-
-
-@frozen
-class ExternalInstaller:
-    """An installer that comes from another web server than provd."""
-
-    url: str
-
-
-@frozen
-class Peer:
-    """Another node, whose VLAN tag a host without known settings takes."""
-
-    name: str
-    system: Settings | None
-    """Its settings. None if provd could not read them."""
-
-    def tag(self, wanted: StaticAddress | None) -> str:
-        """Return this node's VLAN tag in the network of `wanted`, or else that of its management address.
-
-        Empty if it uses none, or its settings are unknown.
-        """
-        if self.system is None:
-            return ""
-        uplinks = (
-            network.uplinks_to(self.system, wanted.cidr.ip)
-            if wanted
-            else network.management_uplinks(self.system, None)
-        )
-        return next((uplink.tag for uplink in simplest_uplinks(uplinks)), "")
-
-
-@frozen(kw_only=True)
-class Restoration:
-    """What the new system would get from the old one."""
-
-    restore: Restore = Restore.ESSENTIALS
-    present: Settings | None = None
-    """The settings of the running node.
-
-    The plan is for an earlier configuration backup if that is not restored yet.
-    """
-    unread: str = ""
-    """Why provd could not read the old system."""
-    last_saved: Settings | None = None
-    """The last configuration backup of a node that provd cannot read now, and that gets nothing back."""
-    unused: ConfigBackup | None = None
-    """The configuration backup of a node that the cluster no longer lists, if the rebuild ignores it."""
-    plan: Plan | None = None
-    forecast: Forecast | None = None
-    links: Mapping[int, str] = MappingProxyType({})
-    """The corosync links of the old system."""
-    script_problem: str = ""
-    is_last_node: bool = False
-    """Whether an unfinished operation brings the host back with the saved configuration of its cluster."""
-    released_disks: tuple[str, ...] = ()
-    """The names of the system disks with which an unfinished rebuild has passed the ok-to-stop gate."""
-
-    def choosing(self, *, keep_root_password: bool) -> Self:
-        """Return it with the owner's choice of the root password."""
-        return evolve(self, plan=self.plan and evolve(self.plan, keep_root_password=keep_root_password))
-
-    @property
-    def keeps_root_password(self) -> bool:
-        return self.plan is not None and self.plan.keeps_root_password
-
-    @property
-    def newest(self) -> Settings | None:
-        """Return the newest known settings of the old system: the running ones, else those of a backup."""
-        return self.present or (self.plan.old if self.plan is not None else self.last_saved)
-
-    @property
-    def archive_room(self) -> int:
-        """Return the bytes available to archive the old system's files; 0 without a running node or plan."""
-        return self.plan.archive_room if self.plan is not None and self.present is not None else 0
-
-    @property
-    def unarchived(self) -> frozenset[str] | None:
-        """Return the paths for which the archive has no room, or None if there is no archive."""
-        return frozenset(self.forecast.unarchived) if self.archive_room and self.forecast else None
-
-    @property
-    def needs_config_backup(self) -> bool:
-        """Whether the rebuild needs a configuration backup, to bring the running node's files back.
-
-        The operator was told that they come back.
-        """
-        return self.present is not None and self.restore is not Restore.CLEAN
-
-    def restores(self, file: str) -> bool:
-        """Whether a file of the running node comes back after the rebuild with its present content."""
-        path, plan = file.lstrip("/"), self.plan
-        if plan is None or self.present is None or path not in plan.topics.keys() & plan.old.files.keys():
-            return False
-        if plan.obstacle(path, plan.old.release):
-            return False
-        return plan.old.files[path] == self.present.files.get(path)
 
 
 @frozen(kw_only=True)
@@ -165,90 +58,23 @@ class Facts(StopFacts):
     at: datetime
     host: Host
     name: str = field(init=False, default=Factory(lambda self: self.host.hostname, takes_self=True))
-    busy: str | None = None
-    """The operation that runs on the host, as a sentence without full stop."""
-    protected: str = ""
-    """Why the host must not be erased, as a sentence without full stop."""
-    own_vmid: int = 0
-    """The guest in which provd runs."""
-    own_guest: str = ""
-    """If provd runs in a guest on the host: a sentence that says so, without full stop."""
-    own_doubt: str = ""
-    """Why provd cannot tell in which guest it runs."""
     server_type: ServerType | None
     product: Product = Product.PVE
     """What the rebuild installs."""
     plan: InstallPlan | NoPlan
-    """The plan of the installation, or the reason why there is none."""
     profile: Profile = NO_PROFILE
-    image: str | ExternalInstaller | None
-    """The release to be installed, e.g. `9.2-1`. None: there is no image."""
-    has_only_failed_installations: bool = False
-    image_is_new: bool = False
-    """Whether provd has never installed the image successfully."""
-    image_refuted_by: int | None = None
-    """The ID of the test installation in which the image gave a wrong result."""
-    image_processor: Processor | None = None
-    boot_mode: BootMode = BootMode.PLAIN
-    public_url: str
-    """Where the installer sends its report."""
-    awaits_old_system: bool = False
-    """Whether an earlier rebuild has ended before its answer file, and the old system is not back."""
-    network_confirmed: bool = True
-    accepted_boot_doubts: frozenset[str] = frozenset()
-    """The doubts about the host's PXE boot that the owner has accepted in earlier rebuilds."""
-    has_network_booted: bool = False
-    """Whether the host's NIC has fetched a boot script before."""
-    booted_nics: frozenset[Mac] = frozenset()
-    """The NICs of all machines from which provd has seen a PXE boot."""
-    other_boot_servers: Sequence[Check] = ()
-    """The doctor's findings about other servers that answer a PXE boot."""
-    is_rehearsal: bool = False
-    is_other_machine: bool = False
-    """Whether a replacement gives the host another machine than that of its old system."""
     hardware: Hardware | None
-    others: tuple[OtherHost, ...]
-    address_conflicts: tuple[AddressConflict, ...] = ()
-    """The conflicts over the addresses that are new to the host."""
     lookup: Lookup = Factory(Lookup)
     """Which node the host's machine is, whatever the host is called."""
-    is_still_node: bool = False
-    """Whether the cluster lists the host, although its options keep it out."""
-    unknown_system_address: str = ""
-    """The address at which the host runs a Proxmox system that provd does not know."""
-    backups: int = 0
-    """How many backups of guests are on its system disk."""
-    listed_backups: int | NoAnswer | None = None
-    """The same number from the API, or why that failed. Only read without an SSH key."""
-    risks: Risks | NoAnswer | None = None
-    """What the host's node reports as at risk, or why provd could not ask it.
-
-    None if it is offline, or provd has no SSH key.
-    """
-    revives: bool = False
-    """Whether the host comes back as the last node, with the saved /etc/pve."""
-    new_cluster: str = ""
-    """The name of the cluster that provd creates, until it exists."""
-    power: PowerDriver | NoAnswer | None = None
-    """What starts the machine, or why that is not possible. None: no driver is set up."""
-    is_move: bool = False
-    """Whether the node gets a new disk or machine, and keeps its system until then."""
-    drain: bool
-    sit_out: FinalBackupPlan | None = None
-    restart_guests: bool = False
-    """Whether guests that cannot migrate live may restart to move to another node."""
-    keep_entry: bool = False
-    """Whether the node's entry in the cluster is kept, so that its vote stays expected."""
-    accept_untested: tuple[Untested, ...] = ()
-    disks_unread: str = ""
-    """Why the running node could not tell what is on its disks."""
-    chooses_system: bool = False
-    """Whether the request itself names the file system and the disks."""
+    choices: RebuildChoices
+    guards: HostGuards = Factory(HostGuards)
+    installer: InstallerFacts
+    pxe: PxeFacts = Factory(PxeFacts)
+    addressing: AddressFacts
+    old_system: OldSystemFacts = Factory(OldSystemFacts)
     install_facts: InstallFacts = Factory(InstallFacts)
     restoration: Restoration = Factory(Restoration)
     peer: Peer | None = None
-    address_choice: AddressChoice = Factory(AddressChoice)
-    """How the management address was chosen. `host` already has the result."""
     ssh: SshSection = Factory(SshSection)
 
     onto: Target | None = None
@@ -269,12 +95,19 @@ class Facts(StopFacts):
         return evolve(
             self,
             onto=target,
-            image=target.release,
             hardware=system.hardware,
-            address_conflicts=tuple(
-                conflict for conflict in self.address_conflicts if conflict not in itself
+            installer=evolve(self.installer, image=target.release),
+            addressing=evolve(
+                self.addressing,
+                address_conflicts=tuple(
+                    conflict for conflict in self.addressing.address_conflicts if conflict not in itself
+                ),
             ),
-            protected=self.protected or (f"provd runs on the system at {system.address}" if is_own else ""),
+            guards=evolve(
+                self.guards,
+                protected=self.guards.protected
+                or (f"provd runs on the system at {system.address}" if is_own else ""),
+            ),
         )
 
     # --- derived ---
@@ -282,7 +115,7 @@ class Facts(StopFacts):
     @property
     def is_first_installation(self) -> bool:
         """Whether provd knows no earlier system of the host."""
-        is_retry = self.host.state is State.FAILED and self.has_only_failed_installations
+        is_retry = self.host.state is State.FAILED and self.old_system.has_only_failed_installations
         is_new = self.host.state is State.REGISTERED or is_retry
         return is_new and self.member is None and self.host.layout is None
 
@@ -304,10 +137,12 @@ class Facts(StopFacts):
     @property
     def disk_selection(self) -> DiskSelection:
         """Return the selected system disks: those of the install plan, or in a move the present ones."""
-        if self.is_move:
+        if self.choices.is_move:
             return DiskSelection(names=(), chosen=tuple(disk for disk in self.disks or () if disk.system))
         names = self.plan.disks if isinstance(self.plan, InstallPlan) else ()
-        return DiskSelection.shown(names, self.disks, expects_list=self.boot_mode is not BootMode.PLAIN)
+        return DiskSelection.shown(
+            names, self.disks, expects_list=self.installer.boot_mode is not BootMode.PLAIN
+        )
 
     @property
     def erased(self) -> tuple[str, ...]:
@@ -319,12 +154,12 @@ class Facts(StopFacts):
         """Return the request to stop the node for this rebuild, as the ok-to-stop checks need it."""
         return StopRequest(
             purpose=Purpose.REBUILD,
-            guests=Guests.chosen(move=self.drain, restart=self.restart_guests),
-            keep_entry=self.keep_entry,
-            sit_out=self.sit_out,
+            guests=Guests.chosen(move=self.choices.drain, restart=self.choices.restart_guests),
+            keep_entry=self.choices.keep_entry,
+            sit_out=self.choices.sit_out,
             erases=True,
-            is_move=self.is_move,
-            restores_cluster=self.is_move or self.sit_out is not None,
+            is_move=self.choices.is_move,
+            restores_cluster=self.choices.is_move or self.choices.sit_out is not None,
             erased_disks=self.disk_selection.chosen,
         )
 
@@ -384,14 +219,14 @@ class Facts(StopFacts):
     def machine_system(self) -> Settings | None:
         """Return the old system's settings, unless they are from another machine than provd installs."""
         old = self.restoration.newest
-        if old is None or self.is_other_machine or network.has_other_nics(old):
+        if old is None or self.choices.is_other_machine or network.has_other_nics(old):
             return None
         return None if network.nic_names(old) and self.boot_nic is None else old
 
     @property
     def needs(self) -> MachineNeeds:
         """Return what the installer needs on this machine: as its old system shows, or else as stored."""
-        if self.is_other_machine or self.is_move or self.onto is not None:
+        if self.choices.is_other_machine or self.choices.is_move or self.onto is not None:
             return NO_NEEDS
         if (old := self.machine_system) is None:
             return evolve(self.host.needs, kernel_arguments=self._passed(self.host.needs.kernel_arguments))
@@ -485,7 +320,7 @@ class Facts(StopFacts):
 
     def untested(self, part: Untested, message: str, evidence: str) -> Check:
         """Return the check for an untested `part`: blocked, or a warning once the operator accepts it."""
-        if part in self.accept_untested:
+        if part in self.choices.accept_untested:
             return evolve(warning(part.value, message, evidence), needs_consent=True)
         advice = (
             "Have a backup, and read `provd manual cluster-types`. Then accept the risk: in the dialog, with "

@@ -8,7 +8,8 @@ from provd.domain.errors import ClusterFailed, ProfileFailed, SshFailed, StoreEr
 from provd.domain.text.secrets import Secret
 from provd.host_os.config_backup.collect import Detail
 from provd.host_os.config_backup.read_node import SystemReader
-from provd.provisioning.preflight.facts import Facts, Peer
+from provd.provisioning.preflight.fact_groups import Peer
+from provd.provisioning.preflight.facts import Facts
 from provd.store import hosts
 from provd.store.host_os import config_backup
 

@@ -24,7 +24,8 @@ from provd.host_os.restore import network
 from provd.host_os.restore.address import choose_address
 from provd.host_os.restore.plan import Plan
 from provd.host_os.restore.preview import Forecast, Item, forecast
-from provd.provisioning.preflight.facts import Facts, Restoration
+from provd.provisioning.preflight.fact_groups import Restoration
+from provd.provisioning.preflight.facts import Facts
 from provd.provisioning.preflight.peer import find_peer
 from provd.store.baremetal import disk_selections
 from provd.store.cluster import safeguards
@@ -48,7 +49,7 @@ A configuration backup restores the settings, but it is today's data that is era
 async def forecast_for(plan: Plan, facts: Facts) -> Forecast:
     """Compute what `plan` restores, changes and loses, given the Debian release of the new image."""
     old = plan.old.release
-    release = DEBIAN.get(str(facts.image).partition(".")[0], old) if old else ""
+    release = DEBIAN.get(str(facts.installer.image).partition(".")[0], old) if old else ""
     needs = evolve(facts, restoration=Restoration(plan=plan)).needs
     return await trio.to_thread.run_sync(forecast, plan, release, needs.kernel_arguments)
 
@@ -159,7 +160,7 @@ class RestorationReader:
         choice = choose_address(facts.host, system, source, facts.member)
         host = choice.given_to(facts.host)
         plan = plan_or_reason(self.config, facts.server_type, host)
-        return evolve(facts, host=host, plan=plan, address_choice=choice)
+        return evolve(facts, host=host, plan=plan, addressing=evolve(facts.addressing, address_choice=choice))
 
     def _with_installer_settings(self, facts: Facts, present: Settings) -> Facts:
         """Return `facts` with the address, domain and time zone of `present` where no other source has them.

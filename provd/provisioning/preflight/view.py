@@ -158,18 +158,18 @@ def report_view(report: PreflightReport, facts: Facts, steps: Sequence[str] = ()
             guest.id_and_name: guest.label
             for guest in (*facts.guests, *restarting, *guests.restarted, *backed_up)
         },
-        "back_up_guests": facts.sit_out is not None,
+        "back_up_guests": facts.choices.sit_out is not None,
         "backup_storage": backups.decided().storage if backups else "",
         "backup_storages": list(backups.choices) if backups else [],
-        "can_move_guests": evolve(facts, drain=True).drains,
-        "drain": facts.drain,
+        "can_move_guests": evolve(facts, choices=evolve(facts.choices, drain=True)).drains,
+        "drain": facts.choices.drain,
         "can_drain": facts.credentials.ssh_key and facts.member is not None,
-        "restart_guests": facts.restart_guests,
+        "restart_guests": facts.choices.restart_guests,
         "steps": steps,
         "restore": facts.restoration.restore,
         "root_password": root_password_view(facts),
         "untested": untested_parts(report.checks),
-        "accept_untested": facts.accept_untested,
+        "accept_untested": facts.choices.accept_untested,
         "forecast": forecast_view(forecast, report) if (forecast := rebuild_forecast(facts)) else None,
         "checks": [preflight_check_view(check) for check in report.checks],
     }

@@ -116,7 +116,11 @@ class RebuildStarter:
             restore=request.restore,
         )
         restoration = facts.restoration.choosing(keep_root_password=request.keep_root_password)
-        facts = evolve(facts, restoration=restoration, accept_untested=request.accept_untested)
+        facts = evolve(
+            facts,
+            restoration=restoration,
+            choices=evolve(facts.choices, accept_untested=request.accept_untested),
+        )
         return run_checks(facts), facts
 
     async def start(
@@ -223,7 +227,7 @@ def options_of(request: RebuildRequest, report: PreflightReport, facts: Facts) -
         is_only_node=facts.is_only_node,
         machine=machine if machine is not None and machine.has(facts.host.mac) else None,
         drain=facts.drains,
-        guests=Guests.chosen(move=facts.drains, restart=facts.restart_guests),
+        guests=Guests.chosen(move=facts.drains, restart=facts.choices.restart_guests),
         keep_entry=request.keep_entry,
         test_minutes=request.test_minutes,
         trust_first_machine=request.trust_first_machine,

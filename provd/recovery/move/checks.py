@@ -7,6 +7,7 @@ from provd.cluster.ok_to_stop import conditions
 from provd.domain.checks import Check, Result, impossible, ok, warning
 from provd.domain.recovery.move import Move
 from provd.domain.recovery.paused_replication import MAY_STAY_OFF
+from provd.domain.text.wording import listed
 from provd.provisioning.preflight.checks import (
     ceph,
     cluster,
@@ -18,7 +19,7 @@ from provd.provisioning.preflight.checks import (
     restore,
     workload,
 )
-from provd.provisioning.preflight.facts import Facts, listed
+from provd.provisioning.preflight.facts import Facts
 from provd.provisioning.preflight.run import PreflightReport
 from provd.updates.checks import check_running_node
 
@@ -67,10 +68,10 @@ CHECKS = (
 def _can_begin(facts: Facts, earlier: Move | None, *, is_half_restored: bool) -> Check:
     """Check that a move can begin: none is prepared yet, and the node runs and is fully restored."""
     name = facts.name
-    if earlier is not None and facts.busy is None:
+    if earlier is not None and facts.guards.busy is None:
         advice = f"Go on with `provd host replace {name}`, or go back with `provd host move {name} --back`."
         return impossible("move", f"The move of {name} is already prepared.", advice=advice)
-    if facts.is_still_node:
+    if facts.old_system.is_still_node:
         return cluster.reached(facts)
     if not (check := check_running_node(facts)).blocks and is_half_restored:
         advice = f"See `provd host unfinished {name}`, and repair or dismiss those steps."

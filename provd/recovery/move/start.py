@@ -48,7 +48,9 @@ class MoveStarter:
             restore=Restore.EVERYTHING,
             is_move=True,
         )
-        facts = evolve(facts, accept_untested=tuple(Untested))  # The replacement asks for that consent.
+        facts = evolve(
+            facts, choices=evolve(facts.choices, accept_untested=tuple(Untested))
+        )  # The replacement asks for that consent.
         report = run_move_checks(
             facts,
             self.store.read(lambda db: move.of(db, host_id)),

@@ -24,11 +24,10 @@ from provd.domain.failures import NoPlan
 from provd.domain.recovery.forecast.words import forecast_hint
 from provd.domain.recovery.move import prepare_again
 from provd.domain.recovery.paused_replication import MAY_STAY_OFF
-from provd.domain.text.wording import capitalized, duration
+from provd.domain.text.wording import capitalized, duration, listed
 from provd.host_os.restore import network
 from provd.provisioning.preflight.checks import installation, reachability
 from provd.provisioning.preflight.checks.ceph import packages
-from provd.provisioning.preflight.facts import listed
 from provd.provisioning.preflight.run import PreflightReport, run_checks
 from provd.proxmox.read.risks import Risks
 from provd.recovery.replace import guest_checks
@@ -84,7 +83,7 @@ def move(facts: ReplacementFacts) -> Check | None:
 
 def access(facts: ReplacementFacts) -> Check | None:
     """Block the replacement unless provd knows the node's cluster and has an SSH key for it. Else None."""
-    if facts.newcomer.is_still_node:
+    if facts.newcomer.old_system.is_still_node:
         return None  # The check `cluster` names the option that is in the way.
     if facts.survey is None:
         return impossible("member", f"{facts.name} is not in a cluster.", advice="Rebuild it instead.")
@@ -328,7 +327,9 @@ def disks(facts: ReplacementFacts) -> Check | None:
     Return None without an installation plan or image.
     """
     selection, named = facts.disk_selection, facts.request.disks
-    if isinstance(facts.newcomer.plan, NoPlan) or facts.newcomer.image is None:  # Their own checks block.
+    if (
+        isinstance(facts.newcomer.plan, NoPlan) or facts.newcomer.installer.image is None
+    ):  # Their own checks block.
         return None
     if not named and not selection.expects_list:
         message = "provd cannot inspect the machine, so it could erase a data disk."
@@ -494,7 +495,7 @@ def ceph_packages(facts: ReplacementFacts) -> Check | None:
     if not facts.ceph.release:
         return None
     risks = Risks(ceph_services=frozenset({"osd", *facts.ceph.daemons}), ceph_release=facts.ceph.release)
-    return packages(evolve(facts.newcomer, risks=risks))
+    return packages(evolve(facts.newcomer, old_system=evolve(facts.newcomer.old_system, risks=risks)))
 
 
 CHECKS = (

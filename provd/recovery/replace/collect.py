@@ -34,7 +34,8 @@ from provd.host_os.restore import network
 from provd.host_os.restore.address import choose_address
 from provd.provisioning.manual_install.target import ManualInstallReader, Target
 from provd.provisioning.preflight.collect import Preflight
-from provd.provisioning.preflight.facts import Facts, Restoration
+from provd.provisioning.preflight.fact_groups import Restoration
+from provd.provisioning.preflight.facts import Facts
 from provd.provisioning.preflight.restore_facts import forecast_for
 from provd.proxmox.read.probe import ClusterView, run_on
 from provd.recovery.replace.facts import Candidate, ReplacementFacts, ReplaceRequest
@@ -139,7 +140,12 @@ class ReplacementReader:
         if target is not None:
             target = self.onto.for_host(target, new_host)
             new_host = evolve(target.system.given_to(new_host), mac=(candidate or host).mac)
-        newcomer = self._as_newcomer(evolve(facts, address_choice=choice), new_host, candidate, request)
+        newcomer = self._as_newcomer(
+            evolve(facts, addressing=evolve(facts.addressing, address_choice=choice)),
+            new_host,
+            candidate,
+            request,
+        )
         if target is not None:
             newcomer = newcomer.taking(target)
         if backup is not None and old is not None:
@@ -202,7 +208,10 @@ class ReplacementReader:
             facts,
             last_node=last,
             newcomer=evolve(
-                newcomer, survey=None, revives=True, new_cluster=last.revival.cluster, lookup=lookup
+                newcomer,
+                survey=None,
+                lookup=lookup,
+                choices=evolve(newcomer.choices, revives=True, new_cluster=last.revival.cluster),
             ),
             guests=saved_recoveries(
                 last.files,
@@ -254,10 +263,10 @@ class ReplacementReader:
             profile=self.old_system.profiles.of(host),
             machine=None,
             contents={},
-            risks=None,
             restoration=Restoration(script_problem=facts.restoration.script_problem),
             hardware=evolve(facts.hardware, disks=None) if facts.hardware is not None else None,
-            accept_untested=request.accept_untested,
+            old_system=evolve(facts.old_system, risks=None),
+            choices=evolve(facts.choices, accept_untested=request.accept_untested),
         )
         if candidate is None:
             return facts
@@ -272,11 +281,14 @@ class ReplacementReader:
         return evolve(
             facts,
             host=evolve(host, memory_mib=candidate.memory_mib),
-            is_other_machine=True,
             hardware=None,  # The live system does not know the names that the installer gives the cards.
             lookup=evolve(facts.lookup, found=found),
-            others=tuple(other for other in facts.others if other.hostname != spare),
-            power=None,
+            choices=evolve(facts.choices, is_other_machine=True),
+            addressing=evolve(
+                facts.addressing,
+                others=tuple(other for other in facts.addressing.others if other.hostname != spare),
+            ),
+            pxe=evolve(facts.pxe, power=None),
         )
 
 

@@ -9,7 +9,7 @@ from provd.domain.checks import Check, impossible, warning
 from provd.domain.cluster.cluster import Cluster
 from provd.domain.cluster.quorum import RESET_VOTES, reboot_warning, regain_quorum_command
 from provd.domain.recovery.paused_replication import MAY_STAY_OFF
-from provd.provisioning.preflight.facts import listed
+from provd.domain.text.wording import listed
 from provd.recovery.replace.checks import QUORUM, has_quorum
 
 

@@ -46,7 +46,7 @@ def apply(parts, tmp_path):
     api = create_app(parts).test_client()
 
     class AppClient(Client):
-        def post(self, path, body=None, **query):
+        def post(self, path, body=None, returns=None, **query):
             response = trio.from_thread.run(partial(api.post, path, json=body, query_string=query))
             found = trio.from_thread.run(response.get_json)
             if response.status_code != 200:

@@ -16,7 +16,7 @@ from provd.domain.guests.final_backup import FinalBackupPlan
 from provd.domain.operations import Guests
 from provd.provisioning.preflight.checks.installation import boot_evidence
 from provd.provisioning.preflight.checks.workload import own_guest
-from provisioning.preflight.test_checks import GOOD, cluster
+from provisioning.preflight.test_checks import GOOD, cluster, with_facts
 
 read = test_data_locations.read
 CONSENT = evolve(REBUILD, sit_out=FinalBackupPlan())
@@ -115,10 +115,10 @@ async def test_no_override_lets_a_doubtful_backup_pass(tied):
 async def test_provd_does_not_sit_out_and_the_router_needs_the_owners_word(tied):
     seen = await tied(guest(100, name="opnsense"))
     same = {key: getattr(seen, key) for key in ("survey", "configs", "views", "migrations")}
-    facts = evolve(GOOD, sit_out=FinalBackupPlan(), drain=True, **same)
-    assert own_guest(evolve(facts, own_guest="provd runs in guest 100", own_vmid=100)).final
+    facts = with_facts(GOOD, sit_out=FinalBackupPlan(), drain=True, **same)
+    assert own_guest(with_facts(facts, own_guest="provd runs in guest 100", own_vmid=100)).final
     assert boot_evidence(facts).blocks
-    assert not boot_evidence(evolve(facts, accept_untested=(Untested.NETWORK_BOOT,))).blocks
+    assert not boot_evidence(with_facts(facts, accept_untested=(Untested.NETWORK_BOOT,))).blocks
 
 
 async def test_a_stopped_machine_is_backed_up_when_its_device_is_free(tied):

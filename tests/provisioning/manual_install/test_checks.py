@@ -30,13 +30,13 @@ from provd.provisioning.manual_install.releases import Releases
 from provd.provisioning.manual_install.system import InstalledSystem, read_system
 from provd.provisioning.manual_install.target import ManualInstallReader
 from provd.provisioning.preflight.address_conflicts import AddressConflict
-from provd.provisioning.preflight.facts import Restoration
+from provd.provisioning.preflight.fact_groups import Restoration
 from provd.provisioning.preflight.run import run_checks
 from provd.proxmox.read.machine import Machine
 from provd.recovery.replace import guest_checks
 from provd.recovery.replace.checks import data_disks
 from provd.system.ssh import Completed
-from provisioning.preflight.test_checks import GOOD, MAC, seen
+from provisioning.preflight.test_checks import GOOD, MAC, seen, with_facts
 from provisioning.preflight.test_reachability import PLAIN, facts_of, system
 from recovery.replace.test_checks import OLD, SYSTEM, TANK, dead, saved_place
 
@@ -68,7 +68,7 @@ def verdict(check):
 
 
 def test_only_the_unfinished_return_of_a_last_node_may_have_a_cluster():
-    used, last = target(uses=["guests (100)"], is_revived=True), evolve(GOOD, revives=True)
+    used, last = target(uses=["guests (100)"], is_revived=True), with_facts(GOOD, revives=True)
     resumed = evolve(used, system=evolve(used.system, is_resumed=True))
     assert verdict(checks.check_unused(last, resumed)) == "ok"
     for facts, it in ((last, used), (GOOD, resumed), (GOOD, evolve(target(), known_as="pve1"))):
@@ -161,7 +161,7 @@ def test_it_can_have_been_installed_with_the_address_of_another_machine(who, ref
     assert (
         bool(
             blockers(
-                target(), evolve(GOOD, address_conflicts=(AddressConflict(ip_address("10.0.0.3"), who),))
+                target(), with_facts(GOOD, address_conflicts=(AddressConflict(ip_address("10.0.0.3"), who),))
             )
         )
         is refused

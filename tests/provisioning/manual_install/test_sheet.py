@@ -4,7 +4,6 @@ from ipaddress import ip_address
 
 import pytest
 import trio
-from attrs import evolve
 
 from host_os.config_backup.test_daily import member as member
 from provd.cli.provisioning.manual_install import print_sheet
@@ -19,7 +18,7 @@ from provd.provisioning.manual_install.sheet.console import FILE, console_comman
 from provd.provisioning.preflight.run import run_checks
 from provd.proxmox.read.machine import Machine
 from provd.store.json_columns import to_json
-from provisioning.preflight.test_checks import GOOD
+from provisioning.preflight.test_checks import GOOD, with_facts
 from web.conftest import parts as parts
 from web.page_lab import EVIL, get
 
@@ -106,7 +105,7 @@ def test_only_a_numeric_tag_gets_into_a_command():
 
 @pytest.mark.parametrize("lack", [{"image": None}, {"network_confirmed": False}])
 def test_a_refused_network_boot_leads_to_the_sheet(lack):
-    [check] = run_checks(evolve(GOOD, **lack)).blockers
+    [check] = run_checks(with_facts(GOOD, **lack)).blockers
     assert "`provd host sheet pve3`" in check.advice
 
 

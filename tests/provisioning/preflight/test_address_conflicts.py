@@ -5,7 +5,6 @@ from types import SimpleNamespace
 from unittest.mock import AsyncMock
 
 import pytest
-from attrs import evolve
 
 from fake_root import FakeRoot
 from namespaces import bridge, namespaces, needs_namespaces
@@ -13,7 +12,7 @@ from provd.domain.guests.infrastructure_guests import Candidate, Role, Servers, 
 from provd.domain.hosts import Mac
 from provd.provisioning.preflight import address_conflicts
 from provd.provisioning.preflight.checks.identity import address_in_use
-from provisioning.preflight.test_checks import GOOD
+from provisioning.preflight.test_checks import GOOD, with_facts
 
 OWN, OTHER = Mac("02:00:00:00:00:01"), Mac("02:00:00:00:00:02")
 SERVERS = Servers(
@@ -62,7 +61,7 @@ async def test_the_record_a_node_or_provd_itself_finds_the_other_machine(
     if expected is None:
         assert found is None
     else:
-        check = address_in_use(evolve(GOOD, address_conflicts=(found,)))
+        check = address_in_use(with_facts(GOOD, address_conflicts=(found,)))
         assert (check.result, check.final, expected[2] in check.message) == (*expected[:2], True)
 
 

@@ -13,7 +13,7 @@ from provd.domain.provisioning.layout import Layout
 from provd.provisioning.preflight.checks.boot import boot
 from provd.provisioning.preflight.checks.disks import disks
 from provd.provisioning.preflight.checks.layout import layout
-from provisioning.preflight.test_checks import GOOD
+from provisioning.preflight.test_checks import GOOD, with_facts
 
 POOL, GROUP = Content(ZFS, "rpool"), Content(LVM, "pve")
 RAIDZ, MIRROR = PoolMember("p", "v", 1, 2), PoolMember("p", "v", 1, 1)
@@ -26,7 +26,7 @@ def member(*held, filesystem="zfs", **state):
     found = tuple(
         Disk(device=f"/dev/nvme{n}n1", serial=f"DISK{n}", root_pool=one) for n, one in enumerate(labels)
     )
-    return evolve(
+    return with_facts(
         GOOD,
         host=evolve(GOOD.host, layout=Layout(**{"bios": False, **state})),
         machine=evolve(GOOD.machine, disks=found),
@@ -58,7 +58,7 @@ def test_a_member_that_would_not_come_back_is_blocked(facts, words):
     assert "renames" not in disks(facts).message or words == "BIOS"
     alone = evolve(facts, survey=None)
     assert boot(alone).result is Result.WARNING
-    assert boot(evolve(alone, boot_mode=BootMode.RELAY)).result is Result.BLOCKED
+    assert boot(with_facts(alone, boot_mode=BootMode.RELAY)).result is Result.BLOCKED
 
 
 @pytest.mark.parametrize(

@@ -11,7 +11,7 @@ from attrs import evolve
 from provd.baremetal.pxe.dhcp import probe
 from provd.domain.baremetal.architectures import FIRMWARES
 from provd.provisioning.preflight.other_boot_servers import FRESH_SECONDS, OtherBootServers
-from provisioning.preflight.test_checks import GOOD, WARNING, found
+from provisioning.preflight.test_checks import GOOD, WARNING, found, with_facts
 
 OWN, OTHER = IPv4Interface("127.0.0.1/8"), IPv4Address("198.51.100.9")
 LEASE = probe.Offer(
@@ -53,7 +53,7 @@ def server(offer, source=OTHER):
 )
 async def test_warns_of_another_server_and_of_a_failed_search(ask, reply, words):
     ask.side_effect = [reply]
-    check = found(evolve(GOOD, other_boot_servers=await search().find()), "boot servers")
+    check = found(with_facts(GOOD, other_boot_servers=await search().find()), "boot servers")
     assert (check.result, words in check.message) == (WARNING, True)
 
 

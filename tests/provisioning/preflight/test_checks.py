@@ -6,7 +6,7 @@ from ipaddress import ip_address, ip_interface
 from typing import Any
 
 import pytest
-from attrs import evolve, fields
+from attrs import evolve, fields, fields_dict
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -42,7 +42,17 @@ from provd.domain.provisioning.layout import Layout
 from provd.domain.provisioning.network import Interface, Special
 from provd.domain.provisioning.profile import Profile
 from provd.host_os.restore.preview import Forecast, Item
-from provd.provisioning.preflight.facts import ExternalInstaller, Facts, OtherHost, Restoration
+from provd.provisioning.preflight.fact_groups import (
+    AddressFacts,
+    ExternalInstaller,
+    HostGuards,
+    InstallerFacts,
+    OtherHost,
+    PxeFacts,
+    RebuildChoices,
+    Restoration,
+)
+from provd.provisioning.preflight.facts import Facts
 from provd.provisioning.preflight.run import PreflightReport, run_checks
 from provd.proxmox.read.machine import CEPH, RUNNING_SYSTEM
 
@@ -122,20 +132,30 @@ GOOD = Facts(
     host=host(),
     server_type=None,
     plan=PLAN,
-    image="9.2-1",
-    public_url="http://10.0.0.250:8080",
+    installer=InstallerFacts(image="9.2-1", public_url="http://10.0.0.250:8080"),
     hardware=HARDWARE,
-    others=(OtherHost(hostname="pve4", addresses=(ip_address("10.0.0.4"),)),),
+    addressing=AddressFacts(others=(OtherHost(hostname="pve4", addresses=(ip_address("10.0.0.4"),)),)),
     survey=SURVEY,
     machine=Identity(),
-    power=Ipmi(address="10.0.0.203", username="provd"),
+    pxe=PxeFacts(power=Ipmi(address="10.0.0.203", username="provd")),
     credentials=Credentials(password=True, token=True, ssh_key=True),
-    drain=False,
+    choices=RebuildChoices(drain=False),
 )
+
+
+def with_facts(facts: Facts, **changes: Any) -> Facts:
+    """Return the facts with these fields changed, in whichever group each one is."""
+    for name in ("choices", "guards", "installer", "pxe", "addressing", "old_system"):
+        group = getattr(facts, name)
+        own = {key: changes.pop(key) for key in fields_dict(type(group)) if key in changes}
+        changes[name] = evolve(group, **own)
+    return evolve(facts, **changes)
+
+
 NEWCOMER = evolve(GOOD, survey=evolve(SURVEY, cluster=cluster(2)))
 """pve3 is not a member of this one."""
-DRAINED = evolve(GOOD, drain=True)
-RESTARTING = evolve(DRAINED, restart_guests=True)
+DRAINED = with_facts(GOOD, drain=True)
+RESTARTING = with_facts(DRAINED, restart_guests=True)
 NO_KEY = evolve(GOOD, credentials=Credentials(password=True, token=True, ssh_key=False))
 
 
@@ -188,7 +208,7 @@ OK, WARNING, UNKNOWN, BLOCKED = Result.OK, Result.WARNING, Result.UNKNOWN, Resul
 FINAL = "final"
 """Blocked, and cannot be forced."""
 
-ON_TWO_DISKS = evolve(
+ON_TWO_DISKS = with_facts(
     GOOD,
     boot_mode=BootMode.LIVE,
     machine=evolve(GOOD.machine, disks=HARDWARE.disks),
@@ -236,14 +256,14 @@ def with_network(card: str) -> Facts:
 
 
 CASES: list[tuple[str, Facts, Result | str, str]] = [
-    ("host", evolve(GOOD, busy="pve3 is busy: rebuild 7"), FINAL, "rebuild 7"),
+    ("host", with_facts(GOOD, busy="pve3 is busy: rebuild 7"), FINAL, "rebuild 7"),
     ("way back", GOOD, OK, "keeps its old system"),
-    ("way back", evolve(GOOD, awaits_old_system=True), BLOCKED, "provd host repair pve3"),
+    ("way back", with_facts(GOOD, awaits_old_system=True), BLOCKED, "provd host repair pve3"),
     # --- installation
     ("image", GOOD, OK, "Proxmox VE 9.2-1"),
-    ("image", evolve(GOOD, image=ExternalInstaller("http://x/")), WARNING, "http://x/"),
-    ("image", evolve(GOOD, image=None), FINAL, "provd image import"),
-    ("cluster", evolve(GOOD, survey=None, is_still_node=True), FINAL, "provd apply"),
+    ("image", with_facts(GOOD, image=ExternalInstaller("http://x/")), WARNING, "http://x/"),
+    ("image", with_facts(GOOD, image=None), FINAL, "provd image import"),
+    ("cluster", with_facts(GOOD, survey=None, is_still_node=True), FINAL, "provd apply"),
     ("memory", GOOD, OK, "32000 MiB"),
     ("memory", evolve(GOOD, host=host(memory_mib=4000)), BLOCKED, "needs 8192 MiB"),
     ("memory", evolve(GOOD, host=host(memory_mib=None)), OK, "9.1"),
@@ -261,7 +281,7 @@ CASES: list[tuple[str, Facts, Result | str, str]] = [
     ("answer", evolve(GOOD, plan=evolve(PLAN, management_nic="eno9", address=STATIC)), OK, ""),
     ("answer", evolve(GOOD, plan=evolve(PLAN, keyboard="us")), FINAL, "global.keyboard"),
     ("answer", evolve(GOOD, plan=evolve(PLAN, disks=())), FINAL, "no disk is selected"),
-    ("answer", evolve(GOOD, image="8.3-1"), FINAL, "8.4 or later"),
+    ("answer", with_facts(GOOD, image="8.3-1"), FINAL, "8.4 or later"),
     ("disks", GOOD, OK, "/dev/nvme0n1 (Samsung, serial S6B)"),
     ("disks", evolve(GOOD, hardware=None), WARNING, "/dev/nvme0n1"),
     ("disks", evolve(GOOD, hardware=evolve(HARDWARE, disks=None)), WARNING, "/dev/nvme0n1"),
@@ -274,7 +294,7 @@ CASES: list[tuple[str, Facts, Result | str, str]] = [
         "/dev/nvme0n1",
     ),
     ("disks", evolve(GOOD, hardware=None), WARNING, "any disk may get this name"),
-    ("disks", evolve(GOOD, hardware=None, boot_mode=BootMode.LIVE), WARNING, "provd inspects"),
+    ("disks", with_facts(GOOD, hardware=None, boot_mode=BootMode.LIVE), WARNING, "provd inspects"),
     ("disks", evolve(GOOD, hardware=None, plan=evolve(PLAN, disks=("smallest ssd",))), FINAL, "smallest"),
     ("disks", evolve(GOOD, plan=evolve(PLAN, disks=("/dev/sda",))), FINAL, "cannot select exactly"),
     (
@@ -321,7 +341,7 @@ CASES: list[tuple[str, Facts, Result | str, str]] = [
         "Hook",
     ),
     ("power", GOOD, OK, "IPMI (10.0.0.203)"),
-    ("power", evolve(GOOD, power=NoAnswer("no route to host")), WARNING, "no route to host"),
+    ("power", with_facts(GOOD, power=NoAnswer("no route to host")), WARNING, "no route to host"),
     ("nic", GOOD, OK, "eno1"),
     ("nic", evolve(GOOD, hardware=None), WARNING, "02:00:00:00:00:03"),
     ("nic", evolve(GOOD, plan=evolve(PLAN, management_nic="eno9")), BLOCKED, "eno9"),
@@ -332,7 +352,7 @@ CASES: list[tuple[str, Facts, Result | str, str]] = [
     ("name", GOOD, OK, "10.0.0.3"),
     ("name", NEWCOMER, OK, "pve3"),
     ("name", evolve(GOOD, survey=NoAnswer("down")), OK, "pve3"),
-    ("name", evolve(GOOD, others=(OtherHost(hostname="PVE3"),)), FINAL, "2 "),
+    ("name", with_facts(GOOD, others=(OtherHost(hostname="PVE3"),)), FINAL, "2 "),
     ("name", evolve(GOOD, host=host(ip=None)), WARNING, "02:00:00:00:00:03"),
     ("name", evolve(GOOD, host=host(ip=None), machine=Identity(links=HARDWARE.links)), OK, "pve3"),
     ("name", evolve(GOOD, machine=Identity(links=HARDWARE.links[1:])), BLOCKED, "02:00:00:00:00:03"),
@@ -420,10 +440,10 @@ CASES: list[tuple[str, Facts, Result | str, str]] = [
         "proxmox.join_fingerprint",
     ),
     ("release", GOOD, OK, "9.2-1"),
-    ("release", evolve(GOOD, image="8.4-1"), WARNING, "8.4-1"),
+    ("release", with_facts(GOOD, image="8.4-1"), WARNING, "8.4-1"),
     ("release", seen(releases={"pve1": "8.4.1", "pve3": "9.1"}), WARNING, "pve1 8.4.1"),
     ("release", seen(releases={"pve1": "8.4.1"}), WARNING, "To upgrade the cluster to Proxmox VE 9"),
-    ("release", evolve(GOOD, image="8.4-1"), WARNING, "Import an image of Proxmox VE 9"),
+    ("release", with_facts(GOOD, image="8.4-1"), WARNING, "Import an image of Proxmox VE 9"),
     ("release", seen(releases={"pve1": "8.4.1", "pve2": "9.2"}), OK, "9.2-1"),
     (
         "release",
@@ -433,7 +453,7 @@ CASES: list[tuple[str, Facts, Result | str, str]] = [
     ),
     ("release", seen(releases={"pve1": "9.10.1"}), OK, "9.2-1"),
     ("release", seen(releases={"pve3": "9.0.3"}), OK, "only node"),
-    ("release", evolve(GOOD, image=ExternalInstaller("http://x/")), WARNING, ""),
+    ("release", with_facts(GOOD, image=ExternalInstaller("http://x/")), WARNING, ""),
     ("release", seen(releases={"pve1": "strange"}), WARNING, "9.2-1"),
     ("release", seen(unseen={"releases": "595"}), WARNING, "9.2-1"),
     # --- quorum
@@ -453,9 +473,9 @@ CASES: list[tuple[str, Facts, Result | str, str]] = [
     ("quorum", lab(2, it=NO_KEY, nodes=nodes(3)[1:]), FINAL, "provd cluster connect"),
     ("quorum", lab(2, it=NO_KEY, nodes=nodes(3)[1:]), FINAL, "`pvecm expected 1` and `pvecm delnode pve3`"),
     ("quorum", lab(3, nodes=(*nodes(2), evolve(nodes(3)[2], votes=3))), WARNING, "`pvecm expected 2`"),
-    ("quorum", evolve(lab(2, nodes=nodes(3)[1:]), keep_entry=True), FINAL, "`keep_entry`"),
+    ("quorum", with_facts(lab(2, nodes=nodes(3)[1:]), keep_entry=True), FINAL, "`keep_entry`"),
     *(  # It would join with most of the votes. If it is offline, the owner has lowered the expected votes.
-        ("quorum", evolve(lab(3, nodes=(*nodes(2), majority)), keep_entry=True), FINAL, "`keep_entry`")
+        ("quorum", with_facts(lab(3, nodes=(*nodes(2), majority)), keep_entry=True), FINAL, "`keep_entry`")
         for majority in (evolve(nodes(3)[2], votes=3, online=online) for online in (True, False))
     ),
     (
@@ -484,7 +504,7 @@ CASES: list[tuple[str, Facts, Result | str, str]] = [
     ("joining", seen(NEWCOMER, ha_maintenance=frozenset({"pve2"})), FINAL, "End the maintenance of pve2"),
     ("joining", GOOD, OK, "4 of 5 votes"),
     ("joining", lab(3), OK, "2 of 3 votes"),
-    ("joining", evolve(lab(2, nodes=nodes(3)[1:]), keep_entry=True), OK, ""),
+    ("joining", with_facts(lab(2, nodes=nodes(3)[1:]), keep_entry=True), OK, ""),
     ("joining", lab(5, 1, 2), FINAL, "pve1, pve2"),
     ("joining", lab(5, away=("pve1", "pve2")), WARNING, "pve1, pve2"),
     ("joining", lab(2, 2, it=NEWCOMER, quorate=False, away=("pve2",)), WARNING, "pve2"),
@@ -515,7 +535,7 @@ CASES: list[tuple[str, Facts, Result | str, str]] = [
     ("qdevice", lab(1, it=NEWCOMER, qdevice_votes=1), WARNING, "connects"),
     (
         "qdevice",
-        evolve(
+        with_facts(
             lab(4, qdevice_votes=1),
             votes=Votes(spare=2, qdevice_voters={1, 2, 4}),
             accept_untested=("qdevice",),
@@ -591,8 +611,13 @@ CASES: list[tuple[str, Facts, Result | str, str]] = [
     ),
     ("ha", seen(DRAINED, ha_services=(HERE, DISABLED)), WARNING, "1 HA service"),
     ("ha", seen(DRAINED, ha_services=(HERE, DISABLED)), WARNING, "vm:102 (disabled)"),
-    ("ha", seen(evolve(NO_KEY, drain=True), ha_services=(HERE,)), BLOCKED, "node-maintenance enable pve3"),
-    ("ha", evolve(NO_KEY, drain=True), WARNING, ""),
+    (
+        "ha",
+        seen(with_facts(NO_KEY, drain=True), ha_services=(HERE,)),
+        BLOCKED,
+        "node-maintenance enable pve3",
+    ),
+    ("ha", with_facts(NO_KEY, drain=True), WARNING, ""),
     ("ha", lab(5, 3, it=seen(DRAINED, ha_services=(HERE,))), BLOCKED, "vm:101 (started)"),
     (
         "ha",
@@ -621,8 +646,13 @@ CASES: list[tuple[str, Facts, Result | str, str]] = [
         )
         for source, target in (("pve3", "pve1"), ("pve1", "pve3"))
     ),
-    ("replication", evolve(seen(replication=(JOB,)), accept_untested=("replication",)), WARNING, "suspends"),
-    ("replication", evolve(seen(replication=(JOB,)), accept_untested=("ceph",)), BLOCKED, "not tested"),
+    (
+        "replication",
+        with_facts(seen(replication=(JOB,)), accept_untested=("replication",)),
+        WARNING,
+        "suspends",
+    ),
+    ("replication", with_facts(seen(replication=(JOB,)), accept_untested=("ceph",)), BLOCKED, "not tested"),
     ("replication", evolve(seen(replication=(JOB,)), credentials=NO_KEY.credentials), BLOCKED, "SSH key"),
     ("replication", seen(replication=(evolve(JOB, removing=True),)), BLOCKED, "being removed"),
     (
@@ -636,12 +666,12 @@ CASES: list[tuple[str, Facts, Result | str, str]] = [
     ("ceph", seen(ceph_nodes=frozenset({"pve1"})), OK, "pve1"),
     ("ceph", seen(ceph_nodes=frozenset({"pve3"})), FINAL, "OSDs"),
     ("ceph", with_osd_on("/dev/sda"), BLOCKED, "--accept-untested ceph"),
-    ("ceph", evolve(with_osd_on("/dev/sda"), accept_untested=("ceph",)), WARNING, "keeps its OSDs"),
-    ("ceph", evolve(with_osd_on("/dev/nvme0n1"), accept_untested=("ceph",)), FINAL, "destroy"),
+    ("ceph", with_facts(with_osd_on("/dev/sda"), accept_untested=("ceph",)), WARNING, "keeps its OSDs"),
+    ("ceph", with_facts(with_osd_on("/dev/nvme0n1"), accept_untested=("ceph",)), FINAL, "destroy"),
     ("ceph", with_osd_on("/dev/nvme0n1"), FINAL, "on /dev/nvme0n1"),
     ("ceph", hidden("ceph_nodes"), UNKNOWN, "the token may not"),
     ("backups", evolve(GOOD, contents=CONTENTS), OK, ""),
-    ("backups", evolve(GOOD, contents=CONTENTS, backups=2), BLOCKED, "2 backups"),
+    ("backups", with_facts(GOOD, contents=CONTENTS, backups=2), BLOCKED, "2 backups"),
     ("storage", GOOD, OK, ""),
     (
         "storage",
@@ -686,7 +716,7 @@ def test_the_table_covers_all_checks() -> None:
     tried: dict[str, set[bool]] = {}
     for name, _, result, _ in CASES:
         tried.setdefault(name, set()).add(result is OK)
-    facts = options(evolve(GOOD, busy="x", contents=CONTENTS, host=with_layout().host), nodeid=3)
+    facts = options(with_facts(GOOD, busy="x", contents=CONTENTS, host=with_layout().host), nodeid=3)
     names = {check.name for check in run_checks(facts).checks}
     assert set(tried) == names
     assert {name for name, results in tried.items() if results != {True, False}} == {"host"}
@@ -832,22 +862,28 @@ a_situation = st.builds(
             nodeid=st.none() | numbers,
         ),
     ),
-    busy=st.none() | st.text(max_size=5),
+    guards=st.builds(HostGuards, busy=st.none() | st.text(max_size=5)),
     server_type=st.none(),
-    plan=st.text(max_size=5)
+    plan=st.text(max_size=5).map(NoPlan)
     | st.sampled_from([PLAN, evolve(PLAN, disks=("/dev/sda",), management_nic="wlp1")]),
-    image=st.sampled_from([None, ExternalInstaller("http://x/"), "8.4-1", "9.2-1"]),
-    public_url=st.just("http://10.0.0.250:8080"),
+    installer=st.builds(
+        InstallerFacts,
+        image=st.sampled_from([None, ExternalInstaller("http://x/"), "8.4-1", "9.2-1"]),
+        public_url=st.just("http://10.0.0.250:8080"),
+    ),
     hardware=st.none()
     | st.sampled_from([HARDWARE, evolve(HARDWARE, disks=None), evolve(HARDWARE, links=(), disks=())]),
-    others=st.lists(
-        st.builds(OtherHost, hostname=names, addresses=st.lists(addresses, max_size=2).map(tuple)), max_size=3
-    ).map(tuple),
-    survey=st.none() | st.text(max_size=5) | a_survey,
+    addressing=st.builds(
+        AddressFacts,
+        others=st.lists(
+            st.builds(OtherHost, hostname=names, addresses=st.lists(addresses, max_size=2).map(tuple)),
+            max_size=3,
+        ).map(tuple),
+    ),
+    survey=st.none() | st.text(max_size=5).map(NoAnswer) | a_survey,
     away=st.builds(Away, changing=st.frozensets(names), in_maintenance=st.frozensets(names, max_size=1)),
     credentials=st.builds(Credentials, password=st.booleans(), token=st.booleans(), ssh_key=st.booleans()),
-    drain=st.booleans(),
-    keep_entry=st.booleans(),
+    choices=st.builds(RebuildChoices, drain=st.booleans(), keep_entry=st.booleans()),
 )
 
 
@@ -902,7 +938,7 @@ def test_a_passed_preflight_leads_to_the_end(it: Facts) -> None:
     cluster = it.cluster
     if cluster is None:
         return
-    can_lower = it.credentials.ssh_key and not it.keep_entry
+    can_lower = it.credentials.ssh_key and not it.choices.keep_entry
     if "quorum" in checks:
         found = quorum_without(cluster.with_off(it.others_off), it.name, can_lower_expected=can_lower)
         assert checks["quorum"].blocks != found.allows_change, found

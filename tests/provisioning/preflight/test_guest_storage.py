@@ -13,7 +13,7 @@ from provd.domain.provisioning.local_storage import (
 )
 from provd.operations.step import Situation
 from provd.provisioning.preflight.checks.storage import adds_storage
-from provd.provisioning.preflight.facts import Restoration
+from provd.provisioning.preflight.fact_groups import Restoration
 from provd.provisioning.rebuild.options import RebuildOptions
 from provd.provisioning.rebuild.steps.storage import ADD_STORAGE
 from provisioning.manual_install.test_checks import target

@@ -7,7 +7,7 @@ from provd.domain.cluster.cluster import HaRule, HaService
 from provd.provisioning.preflight.checks.ha_at_join import NAME, ha_at_join
 from provd.provisioning.preflight.run import run_checks
 from provd.recovery.replace.checks import run_replacement_checks
-from provisioning.preflight.test_checks import GOOD, SURVEY, cluster
+from provisioning.preflight.test_checks import GOOD, SURVEY, cluster, with_facts
 from recovery.replace.test_checks import dead
 
 RULE = HaRule(id="fast", kind="rule", nodes=("pve3",))
@@ -29,7 +29,7 @@ def service(state):
 def test_a_rebuild_a_new_machine_and_a_replacement_warn(changes, reason):
     member = evolve(GOOD, survey=evolve(SURVEY, **changes))
     newcomer = evolve(GOOD, survey=evolve(member.survey, cluster=cluster(2)))
-    reports = map(run_checks, (member, evolve(member, drain=True), newcomer))
+    reports = map(run_checks, (member, with_facts(member, drain=True), newcomer))
     for report in (*reports, run_replacement_checks(evolve(dead(), newcomer=newcomer))):
         [check] = [one for one in report.checks if one.name == NAME]
         assert (check.result, reason in check.message) == ("warning", True)

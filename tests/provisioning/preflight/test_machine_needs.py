@@ -12,7 +12,7 @@ from provd.host_os.restore.nics import PhysicalNic
 from provd.provisioning.preflight.checks.installation import boot_entry, boot_evidence, kernel_arguments
 from provd.provisioning.preflight.checks.network import kept_address, nic
 from provd.provisioning.preflight.install_facts import InstallFacts
-from provisioning.preflight.test_checks import GOOD, MAC, STATIC, WARNING, host
+from provisioning.preflight.test_checks import GOOD, MAC, STATIC, WARNING, host, with_facts
 from provisioning.preflight.test_reachability import PLAIN, facts_of, system
 
 SAN, THIRD = Mac("02:00:00:00:00:0b"), Mac("02:00:00:00:00:0c")
@@ -69,7 +69,11 @@ def test_rebuilds_do_not_multiply_a_workaround():
 
 def test_another_machine_gets_nothing_of_the_old_one():
     facts = booted_with("nomodeset")
-    assert evolve(facts, is_other_machine=True).needs == evolve(facts, host=host(mac=THIRD)).needs == NO_NEEDS
+    assert (
+        with_facts(facts, is_other_machine=True).needs
+        == evolve(facts, host=host(mac=THIRD)).needs
+        == NO_NEEDS
+    )
 
 
 def test_stored_needs_count_only_without_an_old_system():
@@ -103,7 +107,7 @@ def test_a_former_lease_on_another_card_becomes_a_static_address():
 )
 def test_a_card_that_has_booted_is_advised_before_those_with_an_entry(entries, booted, advised):
     node = InstallFacts(cards=CARDS, lacks_boot_entry=True, other_boot_entries=frozenset(entries))
-    check = boot_entry(evolve(GOOD, install_facts=node, booted_nics=frozenset(booted)))
+    check = boot_entry(with_facts(GOOD, install_facts=node, booted_nics=frozenset(booted)))
     assert [card.mac for card in CARDS if f"--mac {card.mac}`" in check.advice] == advised
 
 
@@ -112,7 +116,7 @@ def test_a_doubt_about_uefi_entries_needs_no_consent(node):
     facts = evolve(GOOD, install_facts=node)
     assert (boot_entry(facts).result, boot_evidence(facts)) == (WARNING, None)
     assert "`provd host rebuild pve3 --rehearse`" in boot_entry(facts).advice
-    assert boot_entry(evolve(facts, has_network_booted=True)) is None
+    assert boot_entry(with_facts(facts, has_network_booted=True)) is None
 
 
 @pytest.mark.parametrize("hardware", [None, GOOD.hardware])
@@ -142,6 +146,6 @@ def test_a_second_attempt_on_another_machine_gets_nothing_of_the_old_one():
 
 def test_a_card_that_has_booted_is_named_although_the_registered_one_has_an_entry():
     facts = evolve(GOOD, install_facts=InstallFacts(cards=CARDS))
-    check = boot_entry(evolve(facts, booted_nics=frozenset({SAN})))
+    check = boot_entry(with_facts(facts, booted_nics=frozenset({SAN})))
     assert (f"--mac {SAN}`" in check.advice, "no UEFI entry" in check.message) == (True, False)
     assert boot_entry(facts) is None

@@ -19,12 +19,12 @@ from provd.host_os.config_backup.saved_system import Settings
 from provd.host_os.config_backup.tar import Entry
 from provd.host_os.restore.plan import Plan
 from provd.provisioning.preflight.checks import old_system
-from provd.provisioning.preflight.facts import Restoration
+from provd.provisioning.preflight.fact_groups import Restoration
 from provd.proxmox.read.machine import CEPH
 from provd.proxmox.read.risks import Risks, parse_risks, risks_command
-from provisioning.preflight.test_checks import CONTENTS, GOOD, HARDWARE, found
+from provisioning.preflight.test_checks import CONTENTS, GOOD, HARDWARE, found, with_facts
 
-READ = evolve(GOOD, machine=Identity(links=HARDWARE.links), contents=CONTENTS, risks=Risks())
+READ = with_facts(GOOD, machine=Identity(links=HARDWARE.links), contents=CONTENTS, risks=Risks())
 SUBSCRIBED = Profile(repositories=Repositories.ENTERPRISE, subscription_key="pve2c-0123456789")
 
 
@@ -83,7 +83,7 @@ def asked_ceph(**answer):
 
 
 def with_ceph(**changes):
-    return evolve(READ, risks=evolve(Risks(ceph_services={"osd"}, ceph_release="squid"), **changes))
+    return with_facts(READ, risks=evolve(Risks(ceph_services={"osd"}, ceph_release="squid"), **changes))
 
 
 @pytest.mark.parametrize(
@@ -91,11 +91,11 @@ def with_ceph(**changes):
     [
         ("system", READ, Result.OK),
         ("system", evolve(READ, contents={"/dev/sda": []}), Result.UNKNOWN),
-        ("system", evolve(READ, risks=Risks(guests={101})), Result.UNKNOWN),
-        ("keys", evolve(READ, risks=Risks(keys={"tank": "/root/key"})), Result.BLOCKED),
+        ("system", with_facts(READ, risks=Risks(guests={101})), Result.UNKNOWN),
+        ("keys", with_facts(READ, risks=Risks(keys={"tank": "/root/key"})), Result.BLOCKED),
         ("qdevice", evolve(READ, votes=Votes(spare=2, qdevice=True)), "final"),
         ("name", evolve(GOOD, lookup=Lookup(namesake=Identity(links=HARDWARE.links[1:]))), Result.BLOCKED),
-        ("backups", evolve(GOOD, listed_backups=2), Result.BLOCKED),
+        ("backups", with_facts(GOOD, listed_backups=2), Result.BLOCKED),
         ("machine", evolve(GOOD, survey=None, lookup=Lookup(survey=NoAnswer("down"))), Result.UNKNOWN),
         ("ceph", evolve(READ, contents={**CONTENTS, "/dev/nvme0n1": [CEPH]}), "final"),
         ("ceph", with_ceph(), "final"),
@@ -105,8 +105,8 @@ def with_ceph(**changes):
         ("ceph packages", with_ceph(ceph_enterprise=None), Result.UNKNOWN),
         ("ceph packages", evolve(with_ceph(ceph_enterprise=None), profile=SUBSCRIBED), Result.OK),
         ("ceph packages", with_ceph(ceph_release="reef"), "final"),
-        ("ceph packages", evolve(with_ceph(ceph_release="reef"), image="8.4-1"), Result.OK),
-        ("ceph packages", evolve(with_ceph(), image="10.0-1"), Result.UNKNOWN),
+        ("ceph packages", with_facts(with_ceph(ceph_release="reef"), image="8.4-1"), Result.OK),
+        ("ceph packages", with_facts(with_ceph(), image="10.0-1"), Result.UNKNOWN),
         ("ceph packages", with_ceph(ceph_enterprise=True), "final"),
         ("ceph packages", evolve(with_ceph(ceph_enterprise=True), profile=SUBSCRIBED), Result.OK),
     ],
@@ -139,11 +139,11 @@ def test_a_key_blocks_unless_it_comes_back(restore, saved, result):
         return Settings({"etc/crypttab": Entry.of("data UUID=1 /root/key"), "root/key": Entry.of(key)})
 
     restoration = Restoration(present=system("key"), plan=Plan(system(saved), restore))
-    facts = evolve(READ, risks=Risks(keys={"data": "/root/key"}), restoration=restoration)
+    facts = with_facts(READ, risks=Risks(keys={"data": "/root/key"}), restoration=restoration)
     assert old_system.keys(facts).result is result
 
 
 def test_disks_that_could_not_be_read_block_with_the_reason():
-    check = old_system.system(evolve(READ, contents={}, disks_unread="`pvs` failed"))
+    check = old_system.system(with_facts(READ, contents={}, disks_unread="`pvs` failed"))
     assert check.result is Result.UNKNOWN
     assert "`pvs` failed" in check.message

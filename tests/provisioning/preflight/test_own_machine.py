@@ -2,7 +2,6 @@
 
 import pytest
 import trio
-from attrs import evolve
 from trio.testing import wait_all_tasks_blocked
 
 from provd.cluster.drain.plan import GuestPlan
@@ -11,7 +10,7 @@ from provd.provisioning.preflight.checks.own_machine import check_provd
 from provd.store import run_marker
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import open_store
-from provisioning.preflight.test_checks import GOOD
+from provisioning.preflight.test_checks import GOOD, with_facts
 
 
 @pytest.mark.parametrize("kind", ["qemu", "lxc"])
@@ -19,7 +18,9 @@ async def test_it_says_what_the_next_start_does(tmp_path, monkeypatch, kind):
     monkeypatch.setattr(run_marker, "CONTAINER", tmp_path / "lxc")
     (tmp_path / kind).touch()
     own = Guest(vmid=100, kind=kind, node="pve3", name="provd", status="running")
-    check = next(check_provd(evolve(GOOD, own_guest="provd runs in 100"), GuestPlan(shut_down=[own]), own))
+    check = next(
+        check_provd(with_facts(GOOD, own_guest="provd runs in 100"), GuestPlan(shut_down=[own]), own)
+    )
     with open_store(tmp_path / "provd.db") as store:
         async with trio.open_nursery() as nursery:
             marker = run_marker.RunMarker(tmp_path / "first boot", store)

@@ -23,10 +23,19 @@ from provd.host_os.restore.plan import Plan
 from provd.provisioning.preflight.checks import reachability
 from provd.provisioning.preflight.checks.installation import boot_entry, boot_evidence
 from provd.provisioning.preflight.checks.network import kept_address
-from provd.provisioning.preflight.facts import Peer, Restoration
+from provd.provisioning.preflight.fact_groups import Peer, Restoration
 from provd.provisioning.preflight.install_facts import InstallFacts
 from provd.provisioning.preflight.run import run_checks
-from provisioning.preflight.test_checks import GOOD, MAC, STATIC, host, nodes, options, with_network
+from provisioning.preflight.test_checks import (
+    GOOD,
+    MAC,
+    STATIC,
+    host,
+    nodes,
+    options,
+    with_facts,
+    with_network,
+)
 
 AWARE = "vmbr0: bridge-ports lan, bridge-vlan-aware yes"
 OVS = "vmbr0: ovs_type OVSBridge, ovs_ports lan mgmt; mgmt: @, ovs_type OVSIntPort, ovs_bridge vmbr0"
@@ -210,13 +219,13 @@ def test_an_unread_network_is_not_taken_for_untagged():
     ],
 )
 def test_a_running_node_needs_the_word_about_its_port_and_a_dead_one_a_warning(short, mode, need):
-    facts = evolve(facts_of(system(short)), has_network_booted=True)
+    facts = with_facts(facts_of(system(short)), has_network_booted=True)
     assert facts.first_network.bond_mode == mode
     assert (boot_evidence(facts).blocks, need in boot_evidence(facts).message) == (True, True)
-    assert not boot_evidence(evolve(facts, accept_untested=(Untested.NETWORK_BOOT,))).blocks
-    answered = evolve(facts, accepted_boot_doubts=frozenset({boot_evidence(facts).message}))
+    assert not boot_evidence(with_facts(facts, accept_untested=(Untested.NETWORK_BOOT,))).blocks
+    answered = with_facts(facts, accepted_boot_doubts=frozenset({boot_evidence(facts).message}))
     assert not boot_evidence(answered).blocks
-    assert boot_evidence(evolve(facts, accepted_boot_doubts=frozenset({"Another doubt."}))).blocks
+    assert boot_evidence(with_facts(facts, accepted_boot_doubts=frozenset({"Another doubt."}))).blocks
     dead = evolve(facts, survey=None)
     advice = (reachability.vlan(dead) or reachability.bond(dead)).advice
     assert (boot_evidence(dead), need in advice, "--onto" in advice) == (None, True, True)

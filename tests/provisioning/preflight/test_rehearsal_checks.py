@@ -3,19 +3,18 @@
 from unittest.mock import AsyncMock, Mock
 
 import pytest
-from attrs import evolve
 
 from provd.domain.checks import warning
 from provd.provisioning.preflight.install_facts import InstallFacts
 from provd.provisioning.preflight.secure_boot_facts import SecureBootFacts
 from provd.rehearsal.start import RehearsalRequest, RehearsalStarter
-from provisioning.preflight.test_checks import GOOD, WARNING
+from provisioning.preflight.test_checks import GOOD, WARNING, with_facts
 
 
 @pytest.mark.parametrize("name", ["boot entry", "boot servers", "secure boot"])
 async def test_a_doubt_is_a_warning_without_advice_to_rehearse_or_override(name):
     checks = AsyncMock()
-    checks.preflight.collect.return_value = evolve(
+    checks.preflight.collect.return_value = with_facts(
         GOOD,
         busy="Update 1 is in progress",  # This skips the checks of the reboot.
         install_facts=InstallFacts(lacks_boot_entry=True, secure_boot=SecureBootFacts(problem="old GRUB")),

@@ -63,7 +63,9 @@ async def test_a_node_that_is_off_is_started_and_then_imported(lab, clock):
     async def advice(contact):
         await lab.contacts(pve2=contact, pve3=contact)
         view = await lab.check()
-        client = Mock(get=lambda *_: view, post=lambda *_: view, host=Mock(side_effect=Failed("not found")))
+        client = Mock(
+            get=lambda *_, **__: view, post=lambda *_, **__: view, host=Mock(side_effect=Failed("not found"))
+        )
         assert "What to do" in CliRunner().invoke(forecast.check, ["pve3"], obj=client).output
         [gap] = view["gaps"]
         return gap["advice"]

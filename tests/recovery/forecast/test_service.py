@@ -39,7 +39,7 @@ def serve(lab, nursery):
 
 
 def command(view, *words):
-    client = Mock(get=lambda *_, **__: view, post=lambda *_: view)
+    client = Mock(get=lambda *_, **__: view, post=lambda *_, **__: view)
     return CliRunner().invoke(forecast.check, words, obj=client, catch_exceptions=False)
 
 

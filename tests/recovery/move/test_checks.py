@@ -17,17 +17,17 @@ from provd.domain.failures import NoAnswer, NoPlan
 from provd.domain.guests.final_backup import BackedUpGuest, FinalBackupPlan
 from provd.domain.guests.infrastructure_guests import Correction, Role, Servers
 from provd.domain.recovery.move import Move
-from provd.provisioning.preflight.facts import Restoration
+from provd.provisioning.preflight.fact_groups import Restoration
 from provd.provisioning.preflight.install_facts import InstallFacts
 from provd.provisioning.preflight.run import run_checks
 from provd.recovery.move.checks import run_move_checks
 from provd.recovery.replace.checks import data_disks
 from provisioning.manual_install.test_checks import POOL, with_data_disk
-from provisioning.preflight.test_checks import GOOD, NOW, STATIC, lab, nodes, seen
+from provisioning.preflight.test_checks import GOOD, NOW, STATIC, lab, nodes, seen, with_facts
 from recovery.replace.test_checks import SYSTEM, dead
 
 read = test_data_locations.read
-ALONE = evolve(
+ALONE = with_facts(
     lab(1, nodes=nodes(3)[2:]), sit_out=FinalBackupPlan(), install_facts=InstallFacts(address=STATIC)
 )
 
@@ -38,44 +38,46 @@ def rebuild(facts):
 
 def move(facts, earlier=None, **options):
     options = {"is_half_restored": False, "leave_behind": False, **options}
-    report = run_move_checks(evolve(facts, is_move=True, drain=True), earlier, **options)
+    report = run_move_checks(with_facts(facts, is_move=True, drain=True), earlier, **options)
     assert not report.overridable
     return {one.name: one for one in report.blockers}
 
 
 def test_a_move_needs_nothing_of_network_boot():
-    assert move(evolve(GOOD, image=None, network_confirmed=False, plan=NoPlan("no root password"))) == {}
+    assert move(with_facts(GOOD, image=None, network_confirmed=False, plan=NoPlan("no root password"))) == {}
 
 
 def test_a_move_does_not_begin_if_its_replacement_could_not_follow():
     assert "members" in move(lab(5, 1))
-    assert "protection" in move(evolve(GOOD, protected="pve3 is protected"))
+    assert "protection" in move(with_facts(GOOD, protected="pve3 is protected"))
     assert "move" in move(GOOD, is_half_restored=True)
     assert "move" in move(GOOD, Move(prepared_by=1, off_at=NOW - timedelta(hours=1)))
 
 
 def test_only_known_data_can_be_left_behind():
-    assert "`--leave-behind`" in move(evolve(GOOD, listed_backups=2))["backups"].advice
-    assert move(evolve(GOOD, listed_backups=2), leave_behind=True) == {}
-    assert "backups" in move(evolve(GOOD, listed_backups=NoAnswer("no response")), leave_behind=True)
+    assert "`--leave-behind`" in move(with_facts(GOOD, listed_backups=2))["backups"].advice
+    assert move(with_facts(GOOD, listed_backups=2), leave_behind=True) == {}
+    assert "backups" in move(with_facts(GOOD, listed_backups=NoAnswer("no response")), leave_behind=True)
 
 
 @pytest.mark.parametrize("refusals", [rebuild, move])
 def test_the_only_node_goes_unless_it_has_provd_or_ceph(refusals):
     assert refusals(ALONE) == {}
-    own = refusals(evolve(ALONE, own_guest="provd runs in guest 100", drain=True))["provd"]
+    own = refusals(with_facts(ALONE, own_guest="provd runs in guest 100", drain=True))["provd"]
     assert (own.final, "provd manual backups" in own.advice) == (True, True)
     assert refusals(seen(ALONE, ceph_nodes=frozenset({"pve3"})))["only node"].final
 
 
 async def test_the_only_node_with_the_router_is_sent_to_a_move_that_passes(read):
     found = await read(CONSENT, guest(100, disk("data")), cluster=ALONE.cluster)
-    facts = evolve(ALONE, **{key: getattr(found, key) for key in ("survey", "configs", "views", "contents")})
+    facts = with_facts(
+        ALONE, **{key: getattr(found, key) for key in ("survey", "configs", "views", "contents")}
+    )
     facts = seen(facts, servers=Servers(corrections=(Correction(vmid=100, role=Role.GATEWAY),)))
     assert "network-boot" in rebuild(facts)
     assert any("`provd host move pve3 --back-up-guests`" in one.advice for one in run_checks(facts).checks)
     assert move(facts) == {}
-    assert list(move(evolve(facts, public_url="http://192.0.2.5:8080"))) == ["way to provd"]
+    assert list(move(with_facts(facts, public_url="http://192.0.2.5:8080"))) == ["way to provd"]
 
 
 def test_a_failed_rebuild_of_the_only_node_leads_to_a_replacement():

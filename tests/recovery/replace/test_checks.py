@@ -26,7 +26,7 @@ from provd.proxmox.read.guests import StorageDefinition
 from provd.proxmox.read.machine import Machine
 from provd.recovery.replace import checks, guest_checks
 from provd.recovery.replace.facts import Candidate, ReplacementFacts, ReplaceRequest
-from provisioning.preflight.test_checks import GOOD, SURVEY, cluster, host
+from provisioning.preflight.test_checks import GOOD, SURVEY, cluster, host, with_facts
 
 SYSTEM, TANK = Disk(device="/dev/nvme0n1", serial="SYS1234"), Disk(device="/dev/sda", serial="TANK1234")
 ONE, TWO, NEW_ONE, NEW_TWO = (f"02:00:00:00:00:0{digit}" for digit in "abcd")
@@ -189,7 +189,7 @@ def test_services_that_ha_has_recovered_or_disabled_need_no_warning():
 
 def test_a_missing_image_is_not_reported_as_a_risk_for_the_disks():
     facts = dead()
-    assert checks.disks(evolve(facts, newcomer=evolve(facts.newcomer, image=None))) is None
+    assert checks.disks(evolve(facts, newcomer=with_facts(facts.newcomer, image=None))) is None
 
 
 @pytest.mark.parametrize("is_lowered", [False, True])
@@ -201,7 +201,7 @@ def test_only_one_check_says_what_to_do_about_another_dead_node(is_lowered):
 
 
 def named(*names, **newcomer):
-    unseen = evolve(GOOD, contents={}, hardware=None, plan=evolve(GOOD.plan, disks=names), **newcomer)
+    unseen = with_facts(GOOD, contents={}, hardware=None, plan=evolve(GOOD.plan, disks=names), **newcomer)
     return evolve(dead(disks=names), newcomer=unseen)
 
 

@@ -5,7 +5,8 @@ from provd.domain.disks.kept import NewSystem
 from provd.domain.failures import NoPlan
 from provd.domain.provisioning.boot_mode import BootMode
 from provd.domain.provisioning.install_plan import InstallPlan
-from provd.provisioning.preflight.facts import Facts, listed
+from provd.domain.text.wording import listed
+from provd.provisioning.preflight.facts import Facts
 
 OFFERS = "provd asks before it erases anything, and offers to erase that disk too."
 REMOVE = "Remove that disk, erase it, or install on it too."
@@ -17,7 +18,7 @@ def boot(facts: Facts) -> Check | None:
     kept = [disk for disk in facts.disks or () if disk not in erased]
     if isinstance(facts.plan, NoPlan) or not erased or not kept:
         return None
-    system, asks = new_system(facts, facts.plan), facts.boot_mode is BootMode.LIVE
+    system, asks = new_system(facts, facts.plan), facts.installer.boot_mode is BootMode.LIVE
     if obstacles := system.obstacles(erased, kept):
         message = " ".join(f"{obstacle.reason}." for obstacle in obstacles)
         if asks and facts.member is None:

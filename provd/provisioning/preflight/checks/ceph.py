@@ -7,8 +7,9 @@ from provd.domain.cluster.cluster import Survey
 from provd.domain.cluster.untested import Untested
 from provd.domain.failures import NoAnswer
 from provd.domain.provisioning.profile import Repositories
+from provd.domain.text.wording import listed
 from provd.host_os.ceph.osds import RELEASES
-from provd.provisioning.preflight.facts import Facts, listed
+from provd.provisioning.preflight.facts import Facts
 from provd.proxmox.read.machine import CEPH
 from provd.proxmox.read.risks import Risks
 
@@ -28,7 +29,7 @@ def osds(facts: Facts) -> Check | None:
         return _check_osds_survive(facts, evidence)
     if survey.ceph_nodes is None:
         return facts.unreadable("ceph", "provd could not read which nodes run Ceph.", "ceph_nodes")
-    if node.name in survey.ceph_unread and not isinstance(facts.risks, Risks):
+    if node.name in survey.ceph_unread and not isinstance(facts.old_system.risks, Risks):
         message = f"provd could not ask {facts.name} whether it runs Ceph."
         if reason := survey.why_ceph_is_unknown(node):
             return unknown("ceph", message, reason, "Make sure that it runs, and check again in a minute.")
@@ -38,55 +39,58 @@ def osds(facts: Facts) -> Check | None:
 
 def packages(facts: Facts) -> Check | None:
     """Check that the new system can install the release of Ceph that the old one runs."""
-    if not isinstance(facts.risks, Risks) or not facts.risks.ceph_services:
+    if not isinstance(facts.old_system.risks, Risks) or not facts.old_system.risks.ceph_services:
         return None
-    name, release, profile = "ceph packages", facts.risks.ceph_release, facts.profile
+    name, release, profile = "ceph packages", facts.old_system.risks.ceph_release, facts.profile
     if not release:
         return impossible(name, f"provd could not read which release of Ceph {facts.name} runs.")
-    if profile.subscription_key and profile.repositories is None and facts.risks.ceph_enterprise:
+    if profile.subscription_key and profile.repositories is None and facts.old_system.risks.ceph_enterprise:
         return impossible(
             name,
             "Ceph comes from the enterprise repository. The profile has a key, but names no repository.",
             advice="In its profile, also set `repositories: enterprise`.",
         )
     has_no_key = profile.repositories is Repositories.ENTERPRISE and not profile.subscription_key
-    if has_no_key or (profile.repositories is None and facts.risks.ceph_enterprise):
+    if has_no_key or (profile.repositories is None and facts.old_system.risks.ceph_enterprise):
         return impossible(
             name,
             "Ceph comes from the enterprise repository, but the new system would have no subscription.",
             advice="In its profile, set `repositories: enterprise` and `subscription_key`, or "
             "`repositories: no-subscription`.",
         )
-    offered = RELEASES.get(version_of(facts.image)[0]) if isinstance(facts.image, str) else None
+    offered = (
+        RELEASES.get(version_of(facts.installer.image)[0]) if isinstance(facts.installer.image, str) else None
+    )
     # The names of Ceph's releases are in alphabetical order.
     if offered is None or release > max(map(max, RELEASES.values())):
         return unknown(name, f"provd does not know whether the new system can install Ceph {release}.")
     if release not in offered:
         return impossible(
             name,
-            f"{facts.name} runs Ceph {release}, but Proxmox VE {facts.image} offers only {listed(offered)}.",
+            f"{facts.name} runs Ceph {release}, but Proxmox VE {facts.installer.image} "
+            f"offers only {listed(offered)}.",
             advice="Upgrade Ceph first, or install the release of Proxmox VE that the node has now.",
         )
-    if profile.repositories is None and facts.risks.ceph_enterprise is None:
+    if profile.repositories is None and facts.old_system.risks.ceph_enterprise is None:
         return unknown(
             name,
             f"provd could not read from which repository {facts.name} gets Ceph.",
             advice="Correct the errors of `apt-get indextargets` on it, or set `repositories` in its "
             "profile.",
         )
-    return ok(name, f"Proxmox VE {facts.image} offers Ceph {release}.")
+    return ok(name, f"Proxmox VE {facts.installer.image} offers Ceph {release}.")
 
 
 def _services(facts: Facts) -> frozenset[str]:
     """Return the kinds of Ceph services that the node has reported, such as `osd`. Empty if unknown."""
-    return facts.risks.ceph_services if isinstance(facts.risks, Risks) else frozenset()
+    return facts.old_system.risks.ceph_services if isinstance(facts.old_system.risks, Risks) else frozenset()
 
 
 def _check_osds_survive(facts: Facts, evidence: str) -> Check:
     """Return the check for a node with Ceph: it blocks if OSDs may be erased, and else needs consent."""
     lost = [device for device in facts.erased if device in _osd_disks(facts)]
     unplaced = "osd" in _services(facts) and not _osd_disks(facts)
-    if lost or unplaced or not facts.contents or isinstance(facts.risks, NoAnswer):
+    if lost or unplaced or not facts.contents or isinstance(facts.old_system.risks, NoAnswer):
         where = f"on {listed(lost)}" if lost else "if they are on the disks that will be erased"
         message = f"{facts.name} runs Ceph: a rebuild would destroy its OSDs {where}."
         return impossible("ceph", message, evidence, gate.REMOVE_FIRST)

@@ -10,7 +10,8 @@ from provd.domain.checks import Check, blocked, impossible, ok, unknown, warning
 from provd.domain.cluster.cluster import CREATE_CLUSTER_FIRST, FIELDS, NOT_IN_CLUSTER, Survey
 from provd.domain.errors import Invalid
 from provd.domain.failures import NoAnswer
-from provd.provisioning.preflight.facts import Facts, listed
+from provd.domain.text.wording import listed
+from provd.provisioning.preflight.facts import Facts
 
 
 def reached(facts: Facts) -> Check:
@@ -19,16 +20,16 @@ def reached(facts: Facts) -> Check:
     A standalone host passes, unless the cluster still lists it.
     """
     match facts.survey:
-        case None if facts.is_still_node:
+        case None if facts.old_system.is_still_node:
             return impossible(
                 "cluster",
                 f"{facts.name} is in the cluster, but is configured as a standalone host.",
                 advice=_standalone_advice(facts),
             )
-        case None if facts.revives and not facts.new_cluster:
+        case None if facts.choices.revives and not facts.choices.new_cluster:
             return ok("cluster", f"{facts.name} comes back as a standalone node.")
-        case None if facts.new_cluster:
-            return ok("cluster", f"{facts.name} will be in the new cluster {facts.new_cluster}.")
+        case None if facts.choices.new_cluster:
+            return ok("cluster", f"{facts.name} will be in the new cluster {facts.choices.new_cluster}.")
         case None:
             return ok("cluster", f"{facts.name} does not join a cluster.")
         case NoAnswer(reason) if facts.restoration.is_last_node:
@@ -166,11 +167,12 @@ def release(facts: Facts) -> Check | None:
     theirs = dict(facts.survey.releases) or {facts.survey.asked.partition(" ")[0]: facts.survey.release}
     others = {node: version for node, version in theirs.items() if not facts.is_this_host(node)} or theirs
     evidence = listed([f"{node} {version}" for node, version in sorted(others.items())], 16)
-    if not isinstance(facts.image, str):
+    image = facts.installer.image
+    if not isinstance(image, str):
         return warning("release", "The release to be installed is unknown.", evidence)
-    new, majors = version_of(facts.image)[0], {_major(version) for version in others.values()}
+    new, majors = version_of(image)[0], {_major(version) for version in others.values()}
     if "releases" in facts.survey.unseen or 0 in majors:
-        sentence = f"Not all nodes report their release, so Proxmox VE {facts.image} was not compared."
+        sentence = f"Not all nodes report their release, so Proxmox VE {image} was not compared."
         return warning("release", sentence, evidence)
     stay = f"an image of Proxmox VE {max(majors)} and make it the default."
     if new < min(majors):
@@ -181,21 +183,21 @@ def release(facts: Facts) -> Check | None:
             f"To upgrade the cluster to Proxmox VE {new}, continue, and rebuild each other node too, as "
             f"`provd cluster rebuild` does. Otherwise import {stay}"
         )
-    elif all(_is_older(version, facts.image) for version in others.values()):
+    elif all(_is_older(version, image) for version in others.values()):
         if all(map(facts.is_this_host, others)):
-            return ok("release", f"The only node gets the newer Proxmox VE {facts.image}.", evidence)
+            return ok("release", f"The only node gets the newer Proxmox VE {image}.", evidence)
         age = "newer"
         advice = "Update the cluster first with `provd cluster update`, or use an image of its release."
     else:
         return ok(
             "release",
-            f"Proxmox VE {facts.image} has the major release of the other nodes. If its packages are "
+            f"Proxmox VE {image} has the major release of the other nodes. If its packages are "
             "older than theirs, provd updates the new system before it joins.",
             evidence,
         )
     return warning(
         "release",
-        f"Proxmox VE {facts.image} is {age} than all other nodes. Migration may only work in one direction.",
+        f"Proxmox VE {image} is {age} than all other nodes. Migration may only work in one direction.",
         evidence,
         advice,
     )

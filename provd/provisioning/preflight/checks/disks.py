@@ -21,9 +21,9 @@ from provd.domain.disks.selection import DiskSelection
 from provd.domain.failures import NoPlan
 from provd.domain.provisioning.boot_mode import BootMode
 from provd.domain.provisioning.install_plan import InstallPlan
-from provd.domain.text.wording import capitalized
+from provd.domain.text.wording import capitalized, listed
 from provd.provisioning.preflight.checks.boot import new_system
-from provd.provisioning.preflight.facts import Facts, listed
+from provd.provisioning.preflight.facts import Facts
 
 BY_SERIAL = (
     "Name the disk by its serial number: in `boot_disk` of the server type, in the host's option `disks`, "
@@ -103,7 +103,7 @@ def _check_selection(facts: Facts, plan: InstallPlan, selection: DiskSelection) 
 
 def _how_to_select(facts: Facts) -> str:
     """Return the advice on how to name a disk in this kind of request."""
-    return "Name the disk by its key in the inspection." if facts.chooses_system else BY_SERIAL
+    return "Name the disk by its key in the inspection." if facts.choices.chooses_system else BY_SERIAL
 
 
 def _needs_ssd(facts: Facts) -> str:
@@ -115,9 +115,9 @@ def _needs_ssd(facts: Facts) -> str:
 def _unverified_message(facts: Facts, selection: DiskSelection) -> str:
     """Return the sentences that say what is erased if provd cannot identify the selected disks beforehand."""
     names = listed(selection.names, 12)
-    if facts.boot_mode is BootMode.LIVE:
+    if facts.installer.boot_mode is BootMode.LIVE:
         return f"provd inspects the machine, then erases {names}. {ASKS}"
-    if facts.boot_mode is BootMode.RELAY:
+    if facts.installer.boot_mode is BootMode.RELAY:
         return f"provd looks for {names} in the installer's list of disks, then erases it. {ASKS}"
     if any(form_of(name) is Form.KERNEL for name in selection.names):
         return (

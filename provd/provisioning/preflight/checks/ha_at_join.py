@@ -2,7 +2,8 @@
 
 from provd.domain.checks import Check, warning
 from provd.domain.cluster.cluster import Survey
-from provd.provisioning.preflight.facts import Facts, listed
+from provd.domain.text.wording import listed
+from provd.provisioning.preflight.facts import Facts
 
 NAME = "ha at join"
 WAITING_STATES = ("recovery", "fence")

@@ -1,13 +1,14 @@
 """Whether the name, addresses and node ID of the host are unique."""
 
 from provd.domain.checks import Check, blocked, impossible, ok, unknown, warning
+from provd.domain.text.wording import listed
 from provd.provisioning.preflight.checks.network import chosen_address, node_address
-from provd.provisioning.preflight.facts import Facts, listed
+from provd.provisioning.preflight.facts import Facts
 
 
 def name(facts: Facts) -> Check:
     """Check that no other host has this host's name, and that a node with that name is the same machine."""
-    if namesakes := [other for other in facts.others if facts.is_this_host(other.hostname)]:
+    if namesakes := [other for other in facts.addressing.others if facts.is_this_host(other.hostname)]:
         return impossible("name", f"{len(namesakes) + 1} registered hosts are named {facts.name}.")
     if facts.cluster is None:
         return ok("name", f"No other registered host is named {facts.name}.")
@@ -59,7 +60,7 @@ def address(facts: Facts) -> Check:
         for text in (*([str(node.address)] if node.address is not None else []), *node.links.values())
     }
     wanted = [str(ip) for ip in facts.wanted_addresses]
-    compared = len(used) + sum(len(other.addresses) for other in facts.others)
+    compared = len(used) + sum(len(other.addresses) for other in facts.addressing.others)
     evidence = f"compared with {compared} addresses of nodes and hosts"
     if taken := [f"{ip} is the address of node {used[ip]}" for ip in wanted if ip in used]:
         return impossible(
@@ -70,7 +71,7 @@ def address(facts: Facts) -> Check:
         )
     if len(set(wanted)) < len(wanted):
         return impossible("address", f"The host's options contain an address twice: {listed(wanted)}.")
-    theirs = {str(ip): other.hostname for other in facts.others for ip in other.addresses}
+    theirs = {str(ip): other.hostname for other in facts.addressing.others for ip in other.addresses}
     if taken := [f"{ip} is the address of host {theirs[ip]}" for ip in wanted if ip in theirs]:
         return blocked("address", f"{listed(taken)}.", evidence, "Change the address of one of them.")
     if (check := chosen_address(facts) or node_address(facts)) is not None:
@@ -90,12 +91,12 @@ def address(facts: Facts) -> Check:
 
 def address_in_use(facts: Facts) -> Check | None:
     """Block if another machine has a new address of the host, and warn if provd could not probe it."""
-    if taken := [conflict for conflict in facts.address_conflicts if conflict.who]:
+    if taken := [conflict for conflict in facts.addressing.address_conflicts if conflict.who]:
         message = f"{listed([f'{conflict.address} is the address of {conflict.who}' for conflict in taken])}."
         advice = f"Give {facts.name} another address. If that one has become free, run `provd cluster check`."
         refuse = impossible if any(conflict.is_certain for conflict in taken) else blocked
         return refuse("address in use", message, advice=advice)
-    if unseen := [str(conflict.address) for conflict in facts.address_conflicts]:
+    if unseen := [str(conflict.address) for conflict in facts.addressing.address_conflicts]:
         return warning(
             "address in use",
             f"provd could not look whether another machine has {listed(unseen)}.",

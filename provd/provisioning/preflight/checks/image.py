@@ -4,14 +4,15 @@ from attrs import evolve
 
 from provd.baremetal.images.files import IMPORT_AGAIN
 from provd.domain.checks import Check, Result, blocked, impossible, ok, unknown, warning
-from provd.provisioning.preflight.facts import ExternalInstaller, Facts
+from provd.provisioning.preflight.fact_groups import ExternalInstaller
+from provd.provisioning.preflight.facts import Facts
 
 
 def image(facts: Facts) -> Check:
     """Check that there is an undamaged installer image. An external installer gets a warning."""
     if facts.install_facts.image_problem:
         return impossible("image", facts.install_facts.image_problem, advice=IMPORT_AGAIN)
-    match facts.image:
+    match facts.installer.image:
         case None:
             missing = impossible(
                 "image",
@@ -30,13 +31,13 @@ def image(facts: Facts) -> Check:
 
 def first_use(facts: Facts) -> Check | None:
     """Block an image that has failed a test installation, and warn of an unproven one for a running node."""
-    if (test := facts.image_refuted_by) is not None:
+    if (test := facts.installer.image_refuted_by) is not None:
         return blocked(
             "first use",
             f"In test installation {test}, this image has made a wrong system or has changed a data disk.",
             advice=f"See `provd operation show {test}`. Use another image, or repeat the test.",
         )
-    if not facts.image_is_new or facts.member is None or not facts.member.online:
+    if not facts.installer.image_is_new or facts.member is None or not facts.member.online:
         return None
     name = facts.host.hostname
     return Check(
@@ -62,7 +63,11 @@ def download(facts: Facts) -> Check | None:
         return None
     who = facts.name if facts.credentials.ssh_key else "provd's own machine"
     if error:
-        key = "proxmox.installer_url" if isinstance(facts.image, ExternalInstaller) else "server.image_url"
+        key = (
+            "proxmox.installer_url"
+            if isinstance(facts.installer.image, ExternalInstaller)
+            else "server.image_url"
+        )
         return blocked(
             "download",
             f"The download of the installer failed on {who}.",

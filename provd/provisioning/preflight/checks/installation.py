@@ -14,11 +14,12 @@ from provd.domain.failures import NoAnswer, NoPlan
 from provd.domain.provisioning import kernel_workarounds
 from provd.domain.provisioning.products import installer_release
 from provd.domain.text import wording
+from provd.domain.text.wording import listed
 from provd.host_os.restore import software
 from provd.provisioning.manual_install.sheet.offer import usb_stick_advice
 from provd.provisioning.preflight.checks.only_node import routers_shut_down
 from provd.provisioning.preflight.checks.reachability import switch_needs
-from provd.provisioning.preflight.facts import Facts, listed
+from provd.provisioning.preflight.facts import Facts
 
 NEVER_SEEN = "has not reported its hardware yet"
 COSTS_A_REBOOT = "A failed PXE boot costs a reboot."
@@ -26,24 +27,24 @@ COSTS_A_REBOOT = "A failed PXE boot costs a reboot."
 
 def not_busy(facts: Facts) -> Check | None:
     """Block the rebuild if the host is busy with another operation, or provd changes no machine at all."""
-    return impossible("host", f"{facts.busy}.") if facts.busy is not None else None
+    return impossible("host", f"{facts.guards.busy}.") if facts.guards.busy is not None else None
 
 
 def protection(facts: Facts) -> Check | None:
     """Block the rebuild if the host is protected from being erased."""
-    if not facts.protected:
+    if not facts.guards.protected:
         return None
     advice = (
         "Remove the protection on the host's page, or with `provd host unprotect HOST`."
         if facts.host.protected
         else "Move provd to another machine first."
     )
-    return impossible("protection", f"{facts.protected}.", advice=advice)
+    return impossible("protection", f"{facts.guards.protected}.", advice=advice)
 
 
 def power(facts: Facts) -> Check | None:
     """Report whether provd can power the machine on. None without a power driver, or with Wake-on-LAN."""
-    match facts.power:
+    match facts.pxe.power:
         case None | WakeOnLan():
             return None
         case NoAnswer(problem):
@@ -55,7 +56,7 @@ def power(facts: Facts) -> Check | None:
 
 def memory_size(facts: Facts) -> Check:
     """Check that the machine has enough memory to load the installer over the network."""
-    release = facts.image if isinstance(facts.image, str) else _last_release(facts)
+    release = facts.installer.image if isinstance(facts.installer.image, str) else _last_release(facts)
     installer = installer_release(facts.product, version_of(release))
     needed = memory.memory_needed(wording.release(installer))
     memory_mib = facts.host.memory_mib
@@ -85,7 +86,7 @@ def memory_size(facts: Facts) -> Check:
 
 def network_boot(facts: Facts) -> Check | None:
     """Block the rebuild while PXE boot is off, because no administrator has confirmed the network."""
-    return None if facts.network_confirmed else unconfirmed_network("network boot")
+    return None if facts.pxe.network_confirmed else unconfirmed_network("network boot")
 
 
 def kernel_arguments(facts: Facts) -> Check | None:
@@ -120,8 +121,8 @@ def kernel_arguments(facts: Facts) -> Check | None:
 def boot_entry(facts: Facts) -> Check | None:
     """Warn if nothing shows that the host's NIC can PXE boot, and name the node's other NICs that can."""
     node, never = facts.install_facts, f"{facts.name} has never booted from provd with {facts.host.mac}"
-    booted = [card for card in node.cards if card.mac in facts.booted_nics - {facts.host.mac}]
-    if facts.has_network_booted or not (node.unread or node.lacks_boot_entry or booted):
+    booted = [card for card in node.cards if card.mac in facts.pxe.booted_nics - {facts.host.mac}]
+    if facts.pxe.has_network_booted or not (node.unread or node.lacks_boot_entry or booted):
         return None
     if node.unread:
         message = f"{never}, and provd could not read its UEFI entries. {COSTS_A_REBOOT}"
@@ -145,7 +146,7 @@ def boot_entry(facts: Facts) -> Check | None:
 
 def boot_servers(facts: Facts) -> Check | None:
     """Warn if another server also answers PXE boots, or if provd could not search for one."""
-    if not (findings := facts.other_boot_servers):
+    if not (findings := facts.pxe.other_boot_servers):
         return None
     details = " ".join(finding.message for finding in findings)
     if all(finding.result is Result.UNKNOWN for finding in findings):
@@ -163,7 +164,7 @@ def boot_servers(facts: Facts) -> Check | None:
 def _advice(facts: Facts, *sentences: str) -> str:
     """Join the sentences, and add the advice to rehearse the PXE boot unless this is a rehearsal."""
     rehearse = f"`provd host rebuild {facts.name} --rehearse` tries the boot, and erases nothing."
-    return " ".join(sentences if facts.is_rehearsal else [*sentences, rehearse])
+    return " ".join(sentences if facts.choices.is_rehearsal else [*sentences, rehearse])
 
 
 def _boot_doubts(facts: Facts) -> dict[str, str]:
@@ -183,7 +184,11 @@ def _boot_doubts(facts: Facts) -> dict[str, str]:
 def accepted_boot_doubts(facts: Facts) -> frozenset[str]:
     """Return the present doubts about the PXE boot that the owner accepts, now or in an earlier request."""
     doubts = frozenset(_boot_doubts(facts))
-    return doubts if Untested.NETWORK_BOOT in facts.accept_untested else doubts & facts.accepted_boot_doubts
+    return (
+        doubts
+        if Untested.NETWORK_BOOT in facts.choices.accept_untested
+        else doubts & facts.pxe.accepted_boot_doubts
+    )
 
 
 def boot_evidence(facts: Facts) -> Check | None:
@@ -191,7 +196,7 @@ def boot_evidence(facts: Facts) -> Check | None:
     if not (doubts := _boot_doubts(facts)):
         return None
     part = Untested.NETWORK_BOOT
-    if facts.accepted_boot_doubts.issuperset(doubts):
+    if facts.pxe.accepted_boot_doubts.issuperset(doubts):
         return warning(
             part.value, " ".join(doubts), "you have confirmed for an earlier rebuild that it works"
         )
@@ -222,8 +227,10 @@ def answer(facts: Facts) -> Check | None:
         return None
     if not facts.plan.root_password_hash:
         return no_root_password("root password")
-    release = version_of(facts.image if isinstance(facts.image, str) else _last_release(facts))
-    wrong = preview_answer(facts.host, facts.plan, facts.hardware, release, facts.public_url).wrong
+    release = version_of(
+        facts.installer.image if isinstance(facts.installer.image, str) else _last_release(facts)
+    )
+    wrong = preview_answer(facts.host, facts.plan, facts.hardware, release, facts.installer.public_url).wrong
     for_release = f"for the {wording.release(release)} installer"
     if wrong:
         return impossible(

@@ -14,8 +14,9 @@ from provd.domain.provisioning.layout import Layout
 from provd.domain.provisioning.local_storage import (
     LOCAL_STORAGES,
 )
+from provd.domain.text.wording import listed
 from provd.provisioning.preflight.checks.storage import how_to_restrict
-from provd.provisioning.preflight.facts import Facts, listed
+from provd.provisioning.preflight.facts import Facts
 
 LOCAL_STORAGE = {kind: storage.id for kind, storage in LOCAL_STORAGES.items()}
 """The storage that the installer creates for guests on the system disk, by the kind of file system."""
@@ -67,7 +68,7 @@ def layout(facts: Facts) -> Check | None:
 
 def _how_to_choose(facts: Facts) -> str:
     """Return the advice on how to choose another file system or other disks."""
-    if facts.chooses_system:
+    if facts.choices.chooses_system:
         return "Choose another file system, or other disks."
     return "Set `filesystem`, `raid` and `disks` in the host's options or its server type."
 

@@ -4,7 +4,8 @@ from provd.domain.checks import Check, blocked, impossible, ok, unknown, warning
 from provd.domain.cluster.cluster import Survey
 from provd.domain.cluster.recognition import Lookup, Recognized
 from provd.domain.failures import NoAnswer
-from provd.provisioning.preflight.facts import Facts, listed
+from provd.domain.text.wording import listed
+from provd.provisioning.preflight.facts import Facts
 
 NAME = "machine"
 

@@ -27,10 +27,11 @@ from provd.domain.provisioning.network import (
     is_network,
     is_virtual,
 )
+from provd.domain.text.wording import listed
 from provd.host_os.config_backup.saved_system import Settings
 from provd.host_os.restore import network as old_network
 from provd.host_os.restore.nics import PhysicalNic
-from provd.provisioning.preflight.facts import Facts, listed
+from provd.provisioning.preflight.facts import Facts
 
 # --- NICs ---
 
@@ -168,8 +169,8 @@ def kept_address(facts: Facts) -> StaticAddress | None:
 
     That is a newer one, or that of a node that was set up by hand, if the installer can set it up again.
     """
-    if facts.address_choice.sources:
-        return facts.address_choice.address
+    if facts.addressing.address_choice.sources:
+        return facts.addressing.address_choice.address
     address, first = facts.install_facts.address, facts.first_network
     has_tag = first is not None and first.tag is not None  # The installer's lease is from another VLAN.
     has_same_lease = not has_tag and facts.management_mac == facts.host.mac
@@ -215,7 +216,7 @@ def installer_nic(facts: Facts, system: Settings) -> str | None:
 
 def chosen_address(facts: Facts) -> Check | None:
     """Return the check `address` if the sources of the host's address disagree, and else None."""
-    choice = facts.address_choice
+    choice = facts.addressing.address_choice
     if choice.address is None or not choice.sources:
         return None
     values = "; ".join(f"{name}: {_described(value)}" for name, value in choice.sources)

@@ -4,7 +4,8 @@ from provd.domain.checks import Check, blocked, ok, unknown, warning
 from provd.domain.cluster.cluster import Survey
 from provd.domain.failures import NoAnswer
 from provd.domain.recovery.paused_replication import MAY_STAY_OFF
-from provd.provisioning.preflight.facts import Facts, listed
+from provd.domain.text.wording import listed
+from provd.provisioning.preflight.facts import Facts
 from provd.proxmox.read.machine import RUNNING_SYSTEM
 from provd.proxmox.read.risks import Risks
 
@@ -20,9 +21,9 @@ def system(facts: Facts) -> Check | None:
     if not facts.credentials.ssh_key:
         message = f"Without an SSH key, provd cannot look for key files of encrypted disks on {facts.name}."
         return warning("system", message, advice="Run `provd cluster connect`.")
-    if facts.risks is None:
+    if facts.old_system.risks is None:
         return None
-    if problem := _why_incomplete(facts, facts.risks):
+    if problem := _why_incomplete(facts, facts.old_system.risks):
         return unknown(
             "system",
             f"provd could not read what a rebuild of {facts.name} would erase: {problem}.",
@@ -34,12 +35,12 @@ def system(facts: Facts) -> Check | None:
 
 def unknown_system(facts: Facts) -> Check | None:
     """Block the rebuild if the host runs a Proxmox system that provd does not know."""
-    if not facts.unknown_system_address:
+    if not facts.old_system.unknown_system_address:
         return None
     return blocked(
         "unknown system",
         f"{facts.name} runs a Proxmox system that provd does not know. It would be erased with its guests.",
-        f"its web interface answers at {facts.unknown_system_address}",
+        f"its web interface answers at {facts.old_system.unknown_system_address}",
         "To keep it, remove this host. If provd has no cluster yet, run `provd cluster connect` with its "
         "address. To erase it, back up its guests to another machine, and override this check.",
     )
@@ -52,7 +53,7 @@ def _why_incomplete(facts: Facts, risks: Risks | NoAnswer) -> str:
     if facts.machine is None:
         return "it did not describe its hardware"
     if not any(RUNNING_SYSTEM in contents for contents in facts.contents.values()):
-        return facts.disks_unread or "it reported no disk with its running system"
+        return facts.old_system.disks_unread or "it reported no disk with its running system"
     guests = facts.survey.guests if isinstance(facts.survey, Survey) else None
     if guests is not None and (hidden := risks.guests - {guest.vmid for guest in guests}):
         return f"the cluster does not list its guests {listed([str(vmid) for vmid in sorted(hidden)])}"
@@ -61,18 +62,19 @@ def _why_incomplete(facts: Facts, risks: Risks | NoAnswer) -> str:
 
 def keys(facts: Facts) -> Check | None:
     """Block the rebuild if it would erase key files of encrypted volumes that provd does not restore."""
-    if not isinstance(facts.risks, Risks):
+    if not isinstance(facts.old_system.risks, Risks):
         return None
-    if not facts.risks.keys:
+    if not facts.old_system.risks.keys:
         return ok("keys", "ZFS and /etc/crypttab name no key file on the system disk.")
     files = [
         f"{file} (for {volume})"
-        for volume, file in facts.risks.keys.items()
+        for volume, file in facts.old_system.risks.keys.items()
         if not facts.restoration.restores(file)
     ]
     if not files:
         return ok(
-            "keys", f"provd saves and restores the key files {listed(list(facts.risks.keys.values()))}."
+            "keys",
+            f"provd saves and restores the key files {listed(list(facts.old_system.risks.keys.values()))}.",
         )
     return blocked(
         "keys",

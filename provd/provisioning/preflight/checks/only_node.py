@@ -9,8 +9,9 @@ from provd.cluster.ok_to_stop.data_locations import Places
 from provd.domain.checks import Check, blocked, impossible, warning
 from provd.domain.guests.infrastructure_guests import NETWORK, Role, Server
 from provd.domain.provisioning.restore import Restore
+from provd.domain.text.wording import listed
 from provd.provisioning.preflight.checks.ceph import runs_ceph
-from provd.provisioning.preflight.facts import Facts, listed
+from provd.provisioning.preflight.facts import Facts
 
 
 def cluster(facts: Facts) -> Check | None:
@@ -27,7 +28,7 @@ def cluster(facts: Facts) -> Check | None:
     if runs_ceph(facts):
         advice = "Move the data of Ceph to another storage, and remove Ceph first."
         return impossible(name, "provd cannot bring Ceph back without another node.", advice=advice)
-    if facts.keep_entry:
+    if facts.choices.keep_entry:
         return impossible(
             name, "No other node can keep its entry.", advice="Rebuild it without `keep_entry`."
         )
@@ -42,7 +43,7 @@ def _servers_shut_down(facts: Facts) -> list[Server]:
 
     In a larger cluster, that is mostly a router with its own NIC.
     """
-    guests = plan_guests(facts.stop_request, facts).sitting_out if facts.sit_out is not None else ()
+    guests = plan_guests(facts.stop_request, facts).sitting_out if facts.choices.sit_out is not None else ()
     places = Places(facts.stop_request, facts)
     return [
         server
@@ -65,7 +66,7 @@ def dhcp(facts: Facts) -> Check | None:
     if not (servers := [server for server in _servers_shut_down(facts) if server.role in NETWORK]):
         return None
     names = listed(list(dict.fromkeys(map(str, servers))))
-    if facts.is_move:
+    if facts.choices.is_move:
         message = f"Your network has to do without {names} until {facts.name} is back."
         advice = (
             "Write the USB stick now, because PXE boot needs DHCP. Give provd and your own computer "
@@ -88,7 +89,7 @@ def route_to_provd(facts: Facts) -> Check | None:
     """
     if not (routers := routers_shut_down(facts)):
         return None
-    name, own = "way to provd", urlsplit(facts.public_url).hostname or ""
+    name, own = "way to provd", urlsplit(facts.installer.public_url).hostname or ""
     message = f"provd at {own} may need {routers[0]} to reach {facts.name}, and shuts that guest down."
     advice = (
         f"Give provd an address in the network of {facts.name}. If that guest is no router, correct it as in "

@@ -28,11 +28,11 @@ def unknown_provd_location(facts: Facts) -> Check | None:
 
     So the owner is asked before a node is erased, or its guests are stopped.
     """
-    if not facts.own_doubt or facts.member is None or not facts.member.online:
+    if not facts.guards.own_doubt or facts.member is None or not facts.member.online:
         return None
     return unknown(
         "provd",
-        f"provd cannot tell whether it runs on {facts.name}: {facts.own_doubt}.",
+        f"provd cannot tell whether it runs on {facts.name}: {facts.guards.own_doubt}.",
         advice=f"{NAME_IT} If it runs directly on a node, also protect that host.",
     )
 
@@ -45,10 +45,12 @@ def check_provd(facts: Facts, plan: GuestPlan, own: Guest | None) -> Iterator[Ch
     if runs_provd(facts.host):
         yield warning("provd", f"provd runs on {facts.name}, and stops with it. {_afterwards()}")
     elif own is not None and any(guest.vmid == own.vmid for guest in plan.shut_down):
-        message = f"{facts.own_guest}, which is shut down. {facts.name} reboots and starts it without provd."
+        message = (
+            f"{facts.guards.own_guest}, which is shut down. {facts.name} reboots and starts it without provd."
+        )
         yield warning("provd", f"{message} {_afterwards()}")
-    elif facts.own_guest:
-        yield ok("provd", f"{facts.own_guest}. It migrates to another node first.")
+    elif facts.guards.own_guest:
+        yield ok("provd", f"{facts.guards.own_guest}. It migrates to another node first.")
     elif (plan.shut_down or plan.restarted) and (question := unknown_provd_location(facts)) is not None:
         yield question
     servers = facts.servers().seeing(services=of_provd()).all if plan.shut_down else ()

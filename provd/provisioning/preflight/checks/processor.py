@@ -11,7 +11,7 @@ def processor(facts: Facts) -> Check | None:
 
     It only reports a difference, and never says that an image fits.
     """
-    ours = facts.image_processor
+    ours = facts.installer.image_processor
     if ours is None or facts.product is not Product.PVE or not isinstance(facts.survey, Survey):
         return None
     theirs = facts.survey.processors

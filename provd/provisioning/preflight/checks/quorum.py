@@ -5,7 +5,8 @@ from provd.domain.checks import Check, impossible, ok, warning
 from provd.domain.cluster.config_backup import Membership
 from provd.domain.cluster.quorum import Quorum, quorum_during_join
 from provd.domain.recovery.paused_replication import MAY_STAY_OFF
-from provd.provisioning.preflight.facts import Facts, listed
+from provd.domain.text.wording import listed
+from provd.provisioning.preflight.facts import Facts
 
 
 def joining(facts: Facts) -> Check | None:
@@ -14,12 +15,17 @@ def joining(facts: Facts) -> Check | None:
     if cluster is None or rest is None or not rest.nodes or cluster.is_standalone:
         return None
     name, offline = facts.name, listed(rest.offline)
-    new_votes = Membership(votes=node.votes if node else 1, keep_entry=facts.keep_entry).votes_to_join
+    new_votes = Membership(votes=node.votes if node else 1, keep_entry=facts.choices.keep_entry).votes_to_join
     expected = rest.expected_votes + new_votes
     present = rest.votes_without(facts.others_away | facts.others_off)
     votes = f"{present} of {expected} votes present while it joins, {expected // 2 + 1} needed"
     match quorum_during_join(
-        cluster, name, facts.others_away, facts.others_off, votes=new_votes, keep_entry=facts.keep_entry
+        cluster,
+        name,
+        facts.others_away,
+        facts.others_off,
+        votes=new_votes,
+        keep_entry=facts.choices.keep_entry,
     ):
         case Quorum.KEPT:
             return ok("joining", f"Quorum holds while {name} joins.", votes)

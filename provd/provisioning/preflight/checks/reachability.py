@@ -11,13 +11,14 @@ from provd.domain.checks import Check, blocked, impossible, unknown, warning
 from provd.domain.failures import NoPlan
 from provd.domain.provisioning.network import BondMode
 from provd.domain.provisioning.restore import Restore
+from provd.domain.text.wording import listed
 from provd.host_os.config_backup.paths import SSHD_CONFIG
 from provd.host_os.config_backup.saved_system import Settings
 from provd.host_os.restore import network
 from provd.host_os.restore.uplinks import Uplink
 from provd.provisioning.manual_install.sheet.offer import usb_stick_advice
 from provd.provisioning.preflight.checks.network import installer_nic, kept_address
-from provd.provisioning.preflight.facts import Facts, listed
+from provd.provisioning.preflight.facts import Facts
 from provd.provisioning.preflight.first_network import BRIDGE, keeps_guest_network, tag_number
 
 UPLINK = "uplink"

@@ -5,7 +5,8 @@ from provd.cluster.ok_to_stop.replication import deletion, jobs_of
 from provd.domain.checks import Check, blocked, ok
 from provd.domain.cluster.cluster import Survey
 from provd.domain.cluster.untested import Untested
-from provd.provisioning.preflight.facts import Facts, listed
+from provd.domain.text.wording import listed
+from provd.provisioning.preflight.facts import Facts
 
 
 def replication(facts: Facts) -> Check | None:

@@ -30,7 +30,7 @@ def secure_boot(facts: Facts) -> Check | None:
     message = f"Secure Boot must be off on {name}: {reason}."
     evidence = "it was on when provd last saw it" if known.was_on else "provd cannot read whether it is"
     if facts.is_online and (facts.credentials.ssh_key or known.was_on):
-        if facts.is_rehearsal:
+        if facts.choices.is_rehearsal:
             return warning(NAME, message, evidence, advice)
         return unknown(NAME, message, evidence, f"{advice} If it is off, override this check.")
     if known.was_on is False:

@@ -18,7 +18,7 @@ def guest_storage(facts: Facts) -> Check | None:
     """Announce the storage that provd adds for the node. Without this note, it adds none."""
     if (own := _new_storage(facts)) is None:
         return None
-    if facts.new_cluster:
+    if facts.choices.new_cluster:
         return warning("guest storage", f"If the new cluster lacks {own.id}, provd adds it for {facts.name}.")
     storages = facts.survey.storages if isinstance(facts.survey, Survey) else None
     if (change := addition(own, facts.name, storages or ())) is None:

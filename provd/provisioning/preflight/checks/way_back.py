@@ -12,7 +12,7 @@ def way_back(facts: Facts) -> Check | None:
     if facts.cluster is None or facts.member is None:
         return None
     name = facts.name
-    if facts.awaits_old_system:
+    if facts.old_system.awaits_old_system:
         return blocked(
             "way back",
             f"The old system of {name} is not back from its last rebuild, so provd cannot check it anew.",
@@ -22,6 +22,6 @@ def way_back(facts: Facts) -> Check | None:
     if not facts.is_online:
         return None
     check = ok("way back", f"{name} keeps its old system until the installer gets its answer file.")
-    if not facts.credentials.ssh_key or facts.keep_entry:  # provd disables nothing.
+    if not facts.credentials.ssh_key or facts.choices.keep_entry:  # provd disables nothing.
         return check
     return evolve(check, advice=console_advice_in(facts.cluster, facts.member.name))

@@ -6,8 +6,8 @@ from provd.cluster.drain.plan import plan_guests
 from provd.cluster.ok_to_stop.guests import MOVE_FIRST, guests
 from provd.domain.checks import Check, blocked, impossible, ok, unknown, warning
 from provd.domain.failures import NoAnswer
-from provd.domain.text.wording import counted
-from provd.provisioning.preflight.facts import Facts, listed
+from provd.domain.text.wording import counted, listed
+from provd.provisioning.preflight.facts import Facts
 
 
 def own_guest(facts: Facts) -> Check | None:
@@ -15,16 +15,20 @@ def own_guest(facts: Facts) -> Check | None:
 
     provd does not erase itself, whatever the operator forces.
     """
-    if not facts.own_guest:
+    if not facts.guards.own_guest:
         return None
     moving = guests(facts.stop_request, facts)
-    stays = any(guest.vmid == facts.own_vmid for guest in plan_guests(facts.stop_request, facts).sitting_out)
+    stays = any(
+        guest.vmid == facts.guards.own_vmid for guest in plan_guests(facts.stop_request, facts).sitting_out
+    )
     if facts.drains and moving is not None and not moving.blocks and not stays:
-        return warning("provd", f"{facts.own_guest}. It migrates to another node first.")
-    advice = "Migrate that guest yourself, or resolve the check `guests`." if facts.drain else MOVE_FIRST
+        return warning("provd", f"{facts.guards.own_guest}. It migrates to another node first.")
+    advice = (
+        "Migrate that guest yourself, or resolve the check `guests`." if facts.choices.drain else MOVE_FIRST
+    )
     if facts.is_only_node or (stays and facts.drains):
         advice = "Move provd to another machine first: see `provd manual backups`."
-    return impossible("provd", f"{facts.own_guest}.", advice=advice)
+    return impossible("provd", f"{facts.guards.own_guest}.", advice=advice)
 
 
 def maintenance(facts: Facts) -> Check | None:
@@ -48,7 +52,7 @@ def maintenance(facts: Facts) -> Check | None:
 
 def backups(facts: Facts) -> Check | None:
     """Block the rebuild if backups of guests on the system disk would be erased, or could not be listed."""
-    count = facts.backups if facts.contents else facts.listed_backups
+    count = facts.old_system.backups if facts.contents else facts.old_system.listed_backups
     if count is None:  # The check `system` says why.
         return None
     if isinstance(count, NoAnswer):
