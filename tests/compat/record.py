@@ -1,8 +1,8 @@
 """Records the interface and the state of a release: `.venv/bin/python tests/compat/record.py REVISION`.
 
-The release runs from an export, in its own simulated lab. The result is in `releases/VERSION`.
+The release runs from an export, with its own simulated lab and its own `scenarios.py`.
+The result is in `releases/VERSION`.
 A record is never replaced. If two releases have the same version, `--name VERSION+COMMIT` keeps both.
-Packages that only an old release needs can be in PYTHONPATH: watchfiles for 0.1.0.
 """
 
 import argparse
@@ -26,7 +26,6 @@ def record(revision: str, name: str | None = None) -> Path:
         target = HERE / "releases" / (name or version)
         if target.exists():
             sys.exit(f"{target} exists. To keep both records, pass --name {version}+COMMIT")
-        shutil.copytree(HERE, export / "tests/compat", dirs_exist_ok=True)
         path = f"{export}:{export / 'tests'}:{os.environ.get('PYTHONPATH', '')}"
         environ = {**os.environ, "PYTHONPATH": path, "PYTHONDONTWRITEBYTECODE": ""}
         subprocess.run([sys.executable, "-m", "compat.scenarios"], cwd=export, env=environ, check=True)

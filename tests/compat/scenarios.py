@@ -1,4 +1,4 @@
-"""What `record.py` runs inside the export of a release. It can use only what the lab of each release has."""
+"""What `record.py` runs inside the export of a release."""
 
 import io
 import json
@@ -21,11 +21,22 @@ from nacl.secret import Aead
 
 import provd
 from compat import snapshots
+from compat.declared import declared
 from compat.observed import observe
+from deploy.lab.cluster import contents, ha, transfers
+from deploy.lab.cluster.state import Guest, HaResource, ReplicationJob, Storage
+from deploy.lab.installer_image import write_installer_iso
+from deploy.lab.machine.machine import Phase
+from deploy.lab.machine.packages import KERNEL, offer_updates
+from deploy.lab.machine.root_directory import write_file
+from endtoend.recovery.faulty_programs import faulty, held
+from endtoend.recovery.test_going_home import add_guests as add_returning_guests
+from endtoend.recovery.test_guest_tasks import add_guests, order
 from endtoend.world import Machine, open_world
+from provd.config.provisioning import load_config
+from provd.wiring import open_parts
 
 OUT = Path("recorded")
-IS_FIRST = provd.__version__ == snapshots.FIRST
 SECONDS = 900
 NOT_RECORDED = ("usr/local/", "etc/ssh/", "root/.ssh/")
 UNDO_FILES = "priv/provd-paused-replication/*.json"
@@ -70,14 +81,6 @@ def watch_tokens():
     lab.network_boot, lab.Installer.fetch_order = boot, fetch
 
 
-def write_iso(path):
-    if IS_FIRST:
-        from iso_maker import make_iso as write
-    else:
-        from deploy.lab.installer_image import write_installer_iso as write
-    write(path)
-
-
 @asynccontextmanager
 async def running(members=2):
     with TemporaryDirectory() as directory, trio.fail_after(SECONDS):
@@ -85,7 +88,7 @@ async def running(members=2):
             snapshots.empty_state(world)
             world.configure(lambda document: document["proxmox"].update(installer_url=""))
             await world.start()
-            write_iso(iso := Path(directory, "pve.iso"))
+            write_installer_iso(iso := Path(directory, "pve.iso"))
             await world.call("POST", "/api/images", {"path": str(iso)}, expect=202)
             (await copy_when(world, "images")).close()
             yield world
@@ -106,8 +109,7 @@ async def copy_when(world, condition):
 
 async def take(world, name, condition="operations WHERE outcome IS NULL", **more):
     with closing(await copy_when(world, condition)) as db:
-        if not IS_FIRST:
-            trim_settings(db)
+        trim_settings(db)
         schema, rows = snapshots.dump(db)
     cluster = world.cluster.read()
     lab = {
@@ -209,16 +211,12 @@ async def rebuild():
     """Of a member, which passes through all states."""
     async with running() as world:
         machine, host = await member(world)
-        if not IS_FIRST:
-            from deploy.lab.cluster.state import Guest
-
-            with world.cluster.edit() as state:
-                state.guests.append(Guest(vmid=100, node="pve3"))
+        with world.cluster.edit() as state:
+            state.guests.append(Guest(vmid=100, node="pve3"))
         set_fault(world, "lock_busy", True)
-        operation = await world.rebuild(host, drain=not IS_FIRST)
-        if not IS_FIRST:
-            moved = world.rows("SELECT name FROM sqlite_master WHERE name IN ('moved_guests', 'guests_away')")
-            await take(world, "stopped/rebuild-draining", moved[0][0])
+        operation = await world.rebuild(host, drain=True)
+        moved = world.rows("SELECT name FROM sqlite_master WHERE name IN ('moved_guests', 'guests_away')")
+        await take(world, "stopped/rebuild-draining", moved[0][0])
         await take(world, "stopped/rebuild-pxe_ready", "hosts WHERE state = 'pxe_ready'")
         set_fault(world, "lock_busy", False)
         for state in ("pxe_booted", "installing", "installed", "first_boot", "joining"):
@@ -232,21 +230,16 @@ async def rebuild():
         await printed(join, "waiting for quorum")
         await world.kill()
         set_fault(world, "udp_blocked", False)
-        await printed(join, "successfully added node" if IS_FIRST else "joined")
+        await printed(join, "joined")
         files = {file.name: file.read_text() for file in join.iterdir() if file.name != "pid"}
         await take(world, "stopped/rebuild-joined", join=files)
         await world.start()
-        if not IS_FIRST:
-            await take(
-                world, "stopped/rebuild-returning", "operations WHERE ending = 'done' AND outcome IS NULL"
-            )
+        await take(world, "stopped/rebuild-returning", "operations WHERE ending = 'done' AND outcome IS NULL")
         assert (await world.until_over(operation))["outcome"] == "done"
 
 
 async def rebuild_before_boot():
     """The node has left its cluster. Its disk is intact, and it has not yet booted by PXE."""
-    from deploy.lab.cluster.state import Guest
-    from deploy.lab.machine.machine import Phase
 
     async with running() as world:
         machine, host = await member(world)
@@ -268,7 +261,7 @@ async def rejoin():
     async with running() as world:
         machine = world.machine(3, pace=0.3)
         host = await world.register(machine, hostname="pve3")
-        set_fault(world, *(("drop_after_step", 5) if IS_FIRST else ("corosync_fails", True)))
+        set_fault(world, "corosync_fails", True)
         operation = await world.rebuild(host)
         world.power_on(machine)
         (await copy_when(world, "hosts WHERE state = 'installed'")).close()
@@ -299,8 +292,6 @@ async def profile_and_renewal():
 
 
 async def update_and_maintenance():
-    from deploy.lab.cluster.state import Guest
-    from deploy.lab.machine.packages import KERNEL, offer_updates
 
     async with running() as world:
         machine, _ = await member(world)
@@ -325,7 +316,6 @@ async def restart_rollout():
 
 async def dead_member():
     """Guest 103 starts from its replica, which sets the data on its node aside."""
-    from endtoend.recovery.test_guest_tasks import add_guests, order
 
     async with running() as world:
         machine, _ = await member(world)
@@ -345,8 +335,6 @@ async def failover():
 
     When pve3 is back, its pool has no room for a new replica, so the job stays removed.
     """
-    from deploy.lab.cluster import contents, ha, transfers
-    from deploy.lab.cluster.state import Guest, HaResource, ReplicationJob, Storage
 
     disk = "tank:vm-100-disk-0"
     async with running() as world:
@@ -391,13 +379,11 @@ async def replacement():
 
 async def rescue_and_return():
     """CT 102 comes from its backup and VM 103 from its replica. Their newer volumes survive on pve3."""
-    from endtoend.recovery.faulty_programs import held
-    from endtoend.recovery.test_going_home import add_guests
 
     async with running() as world:
         machine, _ = await member(world)
         with world.cluster.edit() as state:
-            add_guests(state)
+            add_returning_guests(state)
             state.guests = [guest for guest in state.guests if guest.vmid != 105]
         await world.call("POST", "/api/hosts/1/snapshots")
         await world.power_off(machine)
@@ -421,8 +407,6 @@ async def rescue_and_return():
 
 async def move():
     """VM 100 migrates. VM 102 cannot, and gets a final backup."""
-    from deploy.lab.cluster import contents
-    from deploy.lab.cluster.state import Guest, Storage
 
     async with running() as world:
         await member(world)
@@ -476,7 +460,6 @@ async def selftest():
 
 async def saved_files():
     """A rebuild leaves saved settings and an archive."""
-    from deploy.lab.machine.root_directory import write_file
 
     files = {
         "snapshot": {"etc/cron.d/backup": "0 3 * * * root backup\n"},
@@ -498,7 +481,6 @@ async def saved_files():
 
 async def repair():
     """A profile change could not install its package."""
-    from endtoend.recovery.faulty_programs import faulty
 
     async with running() as world:
         machine, _ = await member(world)
@@ -558,11 +540,10 @@ async def data():
         assert built["outcome"] == "done"
         await world.rebuild(await world.register(world.machine(2)))
         await world.call("POST", "/api/operations/2/cancel")
-        newer = {} if IS_FIRST else {"profile": {"packages": ["htop"]}}
+        newer = {"profile": {"packages": ["htop"]}}
         await world.register(world.machine(3), options=OPTIONS | newer)
         await world.rebuild(await world.register(world.machine(4)))
-        if not IS_FIRST:
-            await world.call("PUT", "/api/hosts/1/protection", {"reason": "it has the photos"})
+        await world.call("PUT", "/api/hosts/1/protection", {"reason": "it has the photos"})
         await browser.get("/ipxe/02-00-00-00-01-09")
         upload = await world.call(
             "POST", "/api/images/uploads", {"name": "new.iso", "size": 1 << 20}, expect=201
@@ -581,18 +562,12 @@ async def data():
         lists = {path: await world.call("GET", f"/api/{path}") for path in LISTS}
         await take(world, "data", access=access, lists=lists)
         shutil.make_archive(OUT / "images", "zip", world.lab.directory / "state/images")
-        if not IS_FIRST:
-            await run("backup", "backup.db")
-            with closing(sqlite3.connect("backup.db")) as db:
-                snapshots.save(OUT / "backup.yaml", {"rows": snapshots.dump(db)[1]}, world.lab.directory)
-        write_lines("observed.txt", await observe(world, run, first_release=IS_FIRST))
-        if not IS_FIRST:
-            from compat.declared import declared
-            from provd.config.provisioning import load_config
-            from provd.wiring import open_parts
-
-            async with open_parts(load_config(world.lab.configuration, {}), {}) as parts:
-                write_lines("declared.txt", declared(parts))
+        await run("backup", "backup.db")
+        with closing(sqlite3.connect("backup.db")) as db:
+            snapshots.save(OUT / "backup.yaml", {"rows": snapshots.dump(db)[1]}, world.lab.directory)
+        write_lines("observed.txt", await observe(world, run, first_release=False))
+        async with open_parts(load_config(world.lab.configuration, {}), {}) as parts:
+            write_lines("declared.txt", declared(parts))
 
 
 def write_lines(name, lines):
@@ -601,18 +576,29 @@ def write_lines(name, lines):
 
 if __name__ == "__main__":
     assert Path(provd.__file__).is_relative_to(Path.cwd()), "another provd was imported"
-    later = () if IS_FIRST else (profile_and_renewal, create_cluster, wipe)
-    if Path("provd/updates").exists():
-        later += (update_and_maintenance,)
-    if Path("provd/recovery").exists():
-        later += (recovery_copy, restart_rollout, dead_member, replacement)
-    if any(Path("provd").glob("**/forecast")):
-        later += (rescue_and_return, move, addition, manual_replacement, selftest, saved_files, repair)
-    if provd.__version__ == "0.8.0":
-        later += (rebuild_before_boot, failover)
-    if IS_FIRST:  # Its lab waits too briefly for a busy machine.
-        sys.modules[open_world.__module__].PATIENCE = SECONDS
     watch_tokens()
     shutil.copytree("deploy/examples", OUT / "examples", ignore=shutil.ignore_patterns("*.conf"))
-    for scenario in (data, rebuild, rejoin, decommission, *later):
+    for scenario in (
+        data,
+        rebuild,
+        rejoin,
+        decommission,
+        profile_and_renewal,
+        create_cluster,
+        wipe,
+        update_and_maintenance,
+        recovery_copy,
+        restart_rollout,
+        dead_member,
+        replacement,
+        rescue_and_return,
+        move,
+        addition,
+        manual_replacement,
+        selftest,
+        saved_files,
+        repair,
+        rebuild_before_boot,
+        failover,
+    ):
         trio.run(scenario)

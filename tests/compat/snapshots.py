@@ -13,6 +13,7 @@ from pathlib import Path
 import yaml
 
 from provd.store import database
+from provd.system import clock
 
 RELEASES = sorted((Path(__file__).parent / "releases").glob("*"))
 FIRST = "0.1.0"
@@ -97,7 +98,6 @@ def empty_state(world):
 
 def write_state(world, release, snapshot):
     """As the release left it when it was stopped for an update."""
-    from provd.system import clock  # `scenarios.py` imports this module in releases that lack it.
 
     shutil.unpack_archive(release / "images.zip", empty_state(world) / "images")
     write_database(world.database, release, snapshot["rows"])
