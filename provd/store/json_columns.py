@@ -7,21 +7,22 @@ Each column keeps the format in which it was released. A new column uses `to_jso
     to_ascii_json   UTC, with milliseconds      escaped         from_json
     to_plain_json   as `isoformat` writes them  escaped         from_plain_json
 
-All three write every field under its own name, and both readers ignore unknown keys. The options of a host
-leave out their defaults, and are also a part of the API: see `host_options.py`.
+All three write every field, and both readers ignore unknown keys. A renamed field keeps its released key with
+`Annotated[…, override(rename=…)]`. The options of a host leave out their defaults, and are also a part of the
+API: see `host_options.py`.
 """
 
 import json
 from datetime import datetime
 from ipaddress import IPv4Address, IPv6Address
-from typing import Any, TypeVar
+from typing import TypeVar
 
-from attrs import AttrsInstance, asdict
+from attrs import AttrsInstance, fields, has
 from cattrs.preconf.json import make_converter
 
 from provd.domain.disks.contents import Content
 from provd.domain.hosts import Mac
-from provd.domain.text.input_parser import new_parser
+from provd.domain.text.input_parser import key_of, new_parser
 from provd.store.baremetal.disk_contents import parse_content
 from provd.store.database import parse_timestamp, timestamp
 
@@ -69,13 +70,16 @@ def set_from_json(text: str | None) -> frozenset[str] | None:
     return None if text is None else frozenset(json.loads(text))
 
 
-def _document(value: AttrsInstance) -> dict[str, Any]:
-    """Return the fields as nested dictionaries and lists, with times and addresses as text."""
-    return asdict(value, value_serializer=lambda _owner, _field, inner: _serialize(inner))
-
-
-def _serialize(value: object) -> object:
-    """Return a time, MAC address or IP address as text, and any other value unchanged."""
+def _document(value: object) -> object:
+    """Return the value as nested dictionaries and lists, with times and addresses as text."""
     if isinstance(value, datetime):
         return timestamp(value)
-    return str(value) if isinstance(value, Mac | IPv4Address | IPv6Address) else value
+    if isinstance(value, Mac | IPv4Address | IPv6Address):
+        return str(value)
+    if has(kind := type(value)):
+        return {key_of(field) or field.name: _document(getattr(value, field.name)) for field in fields(kind)}
+    if isinstance(value, dict):
+        return {_document(key): _document(item) for key, item in value.items()}
+    if isinstance(value, tuple | list | set | frozenset):
+        return [_document(item) for item in value]
+    return value

@@ -348,7 +348,8 @@ class Schemas:
 
     def _object(self, kind: Any, fields: Mapping[str, Any]) -> Schema:
         """Return an object schema with `fields` as properties, described by their docstrings in `kind`."""
-        docs = field_docs(kind)
+        keys = {field.name: key_of(field) for field in attrs.fields(kind)} if attrs.has(kind) else {}
+        docs = {keys.get(name, name): text for name, text in field_docs(kind).items()}
         properties = {
             name: self.of(accepted) | ({"description": docs[name]} if name in docs else {})
             for name, accepted in fields.items()
