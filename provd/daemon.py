@@ -46,7 +46,7 @@ from provd.store.database import Db, now
 from provd.store.host_os import config_backup
 from provd.store.reserve import fill_reserve
 from provd.store.retry import until_available
-from provd.store.run_marker import Doubt, RunMarker, runtime_dir
+from provd.store.run_marker import RunMarker, StateDoubt, runtime_dir
 from provd.system import certificate, local_socket, systemd
 from provd.system.http_client import open_client
 from provd.system.runtime import REAL, Runtime
@@ -330,7 +330,7 @@ async def resume_operations(
         await parts.operations.pause(reason)
         await parts.updates.rollouts.pause(reason)
 
-    async def save_doubt(doubt: Doubt) -> None:
+    async def save_doubt(doubt: StateDoubt) -> None:
         await parts.operations.save_pause(doubt.reason, doubt.paused)
         await parts.updates.rollouts.pause(doubt.reason)
 

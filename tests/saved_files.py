@@ -6,7 +6,7 @@ import trio
 
 from provd.domain.cluster.config_backup import NodeFacts
 from provd.host_os.config_backup import trees
-from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.config_backup.tar import Entry, in_order
 from provd.store import operations
 from provd.store.database import now
@@ -31,7 +31,7 @@ async def add_snapshot(parts, host, files):
     def add(db):
         config_backup.set_tree(db, config_backup.add(db, host.id, None, NodeFacts(), now()), tree)
 
-    async with parts.host_os.system_reader.snapshots.saving(Settings(files)) as tree:
+    async with parts.host_os.system_reader.snapshots.saving(SystemFiles(files)) as tree:
         await parts.store.write(add)
 
 

@@ -8,7 +8,7 @@ import pytest
 from provd.baremetal.live_system import system
 from provd.setup import debian_packages
 from provd.setup.debian_packages import install_packages
-from provd.setup.machine import Machine, run
+from provd.setup.machine import SetupTarget, run
 from provd.setup.versions import Versions
 from provd.system.unpacked import UNPACKED, UNPACKED_BUSYBOX, UNPACKED_IPXE
 
@@ -50,7 +50,7 @@ def machine(tmp_path, monkeypatch):
     monkeypatch.setenv("LC_ALL", "C")
     monkeypatch.setattr(debian_packages, "bundled", lambda path: "busybox-static\nhdparm\nipxe\n")
     (tmp_path / "mirror/ipxe/usr/lib/ipxe/ipxe.efi").symlink_to("/boot/ipxe.efi")
-    machine = Machine(tmp_path)
+    machine = SetupTarget(tmp_path)
     publish(machine, "busybox", "bin/busybox")
     publish(machine, "busybox-static", "bin/busybox", conflicts="busybox")
     publish(machine, "hdparm", "sbin/hdparm")

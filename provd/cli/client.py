@@ -16,7 +16,7 @@ from urllib.parse import quote, urlencode
 import click
 
 from provd.cli import views
-from provd.cli.errors import Blocked, Failed, Missing, NotAccepted, Unanswered, Unreachable, WrongUse
+from provd.cli.errors import Blocked, Failed, NoSuchResource, NotAccepted, Unanswered, Unreachable, WrongUse
 from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import capitalized
 from provd.system.installation import in_daemons_container, start_command
@@ -24,7 +24,7 @@ from provd.system.local_socket import SERVICE, socket_path
 from provd.system.small_files import LARGEST_CERTIFICATES, read_file
 
 if TYPE_CHECKING:
-    from provd.system.command_http import Response, Server
+    from provd.system.command_http import HttpServerClient, Response
 
 Json = dict[str, Any]
 """The body of a request, or a file. Responses have the types in `views`."""
@@ -145,17 +145,17 @@ class Client:
         return problem == 0
 
     @cached_property
-    def _http(self) -> "Server":
+    def _http(self) -> "HttpServerClient":
         """Return the HTTP client for the saved login or the local socket.
 
         Raises `Unreachable`, with advice, if the local daemon is not running.
         """
-        from provd.system.command_http import Server
+        from provd.system.command_http import HttpServerClient
 
         if self.login is not None:
             token = self.login["token"]
             headers = {"Authorization": f"Bearer {token}"} if token else {}
-            return Server(self.login["url"], headers, self.login["certificate"])
+            return HttpServerClient(self.login["url"], headers, self.login["certificate"])
         if self.is_offline:
             if self.socket == SERVICE and (reason := service_failure()):
                 raise Unreachable(
@@ -167,7 +167,7 @@ class Client:
             )
         sudo_user = os.environ.get("SUDO_USER")
         headers = {"Sudo-User": quote(sudo_user, safe="@ ")} if sudo_user else {}
-        return Server(self.socket, headers)
+        return HttpServerClient(self.socket, headers)
 
     # --- requests ---
 
@@ -296,7 +296,7 @@ def error_of_response(status: int, content_type: str, body: bytes) -> click.Clic
         return WrongUse(detail, document.get("errors", ()), document.get("field"))
     if "field" in document:
         return Unanswered(detail, document["field"], capitalized(document.get("cause", detail)))
-    return Missing(detail) if status == 404 else Failed(detail)
+    return NoSuchResource(detail) if status == 404 else Failed(detail)
 
 
 def _target(path: str, query: dict[str, object]) -> str:

@@ -18,7 +18,7 @@ class Failed(click.ClickException):
     exit_code = 1
 
 
-class Missing(Failed):
+class NoSuchResource(Failed):
     """provd does not have the route or the object of the request."""
 
 

@@ -25,7 +25,7 @@ from provd.admin.settings import review
 from provd.admin.settings.keys import ROOT_HASH, why_not_stored
 from provd.admin.settings.layers import load_file, load_settings
 from provd.admin.settings.sealing import MASK
-from provd.baremetal.images.import_progress import Progress
+from provd.baremetal.images.import_progress import ImportProgress
 from provd.baremetal.images.library import ImageLibrary
 from provd.cli import views
 from provd.cli.admin.credential_files import check_credential_files
@@ -173,7 +173,12 @@ def list_routers(file: Path | None) -> Sequence[Mapping[str, str]]:
 
 
 def import_image(
-    file: Path | None, iso: Path, sha256: str | None, name: str | None, make_default: bool, progress: Progress
+    file: Path | None,
+    iso: Path,
+    sha256: str | None,
+    name: str | None,
+    make_default: bool,
+    progress: ImportProgress,
 ) -> views.ImageView:
     """Import an installer ISO while the daemon is stopped, and return the image as the API would."""
     config = load_settings(file, os.environ)

@@ -82,7 +82,7 @@ class Record:
         return Record(owed_since=min(self.owed_since, at), tried_at=at, succeeded_at=at)
 
 
-class Verdict(StrEnum):
+class JobVerdict(StrEnum):
     ON_TIME = "on_time"
     EXCUSED = "excused"
     CATCHING_UP = "catching_up"
@@ -94,7 +94,7 @@ class JobStatus:
     job: BackgroundJob
     subject: str
     record: Record
-    verdict: Verdict
+    verdict: JobVerdict
     deferral: str = ""
 
     @property
@@ -127,14 +127,14 @@ def job_status(
     """
     record, late_since = _without_future_times(record, at), None
     if deferral:
-        verdict = Verdict.EXCUSED
+        verdict = JobVerdict.EXCUSED
         if record.late_since and record.tried_at and record.tried_at >= record.late_since:
             late_since = record.late_since  # It has had its chance, so many short excuses hide nothing.
     elif record.late_since is None and at - record.gap_since < job.overdue_after:
-        verdict = Verdict.ON_TIME
+        verdict = JobVerdict.ON_TIME
     else:
         late_since = record.late_since or at
-        verdict = Verdict.OVERDUE if at - late_since >= job.catch_up else Verdict.CATCHING_UP
+        verdict = JobVerdict.OVERDUE if at - late_since >= job.catch_up else JobVerdict.CATCHING_UP
     if late_since != record.late_since:
         record = evolve(record, late_since=late_since)
     return JobStatus(job=job, subject=subject, record=record, verdict=verdict, deferral=deferral)

@@ -65,7 +65,7 @@ class _Request:
 
 
 @define(eq=False)
-class Login:
+class AgentSession:
     """Sends requests to the agents, and gives each reply to its caller. All methods raise `SshFailed`."""
 
     destination: str
@@ -157,7 +157,7 @@ class Login:
 
 
 @asynccontextmanager
-async def open_login(destination: str, show: Callable[[str], None]) -> AsyncIterator[Login]:
+async def open_login(destination: str, show: Callable[[str], None]) -> AsyncIterator[AgentSession]:
     """Log in with `ssh DESTINATION`. When the block ends, the agents end all that they have started.
 
     `show` is called with each command before it runs. Raises `SshFailed`.
@@ -170,7 +170,7 @@ async def open_login(destination: str, show: Callable[[str], None]) -> AsyncIter
     except OSError as exc:
         raise SshFailed(f"cannot run ssh: {exc.strerror}. Install the client of OpenSSH") from exc
     send, receive = trio.open_memory_channel[bytes](inf)
-    login = Login(destination, show, send)
+    login = AgentSession(destination, show, send)
     try:
         async with trio.open_nursery() as nursery:
             nursery.start_soon(_write_requests, process, receive)
@@ -196,7 +196,7 @@ async def _write_requests(process: trio.Process, lines: trio.MemoryReceiveChanne
             await process.stdin.send_all(line)
 
 
-async def _read_replies(process: trio.Process, login: Login) -> None:
+async def _read_replies(process: trio.Process, login: AgentSession) -> None:
     """Pass each line of output to `login`. When `ssh` ends, fail all requests with its last errors."""
     errors = bytearray()
 

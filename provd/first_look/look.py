@@ -23,7 +23,7 @@ from provd.first_look.advice import without_daemon_advice
 from provd.first_look.login import open_login
 from provd.first_look.nodes import Nodes
 from provd.host_os.config_backup.layout import read_layout
-from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.parts import Parts
 from provd.proxmox.read.own_guest import OwnGuest
 from provd.proxmox.read.probe import each
@@ -134,7 +134,7 @@ def _add_hosts(nodes: Nodes, change: Change) -> None:
         change.fact(host.id, Fact.IMPORTED, f"{node.name} is a node of the cluster")
 
 
-async def _read_layout(nodes: Nodes, node: str) -> Settings | NoAnswer:
+async def _read_layout(nodes: Nodes, node: str) -> SystemFiles | NoAnswer:
     """Return the disks, mounts and addresses of a node, or why they cannot be read."""
     try:
         with trio.fail_after(LAYOUT_SECONDS):
@@ -143,7 +143,7 @@ async def _read_layout(nodes: Nodes, node: str) -> Settings | NoAnswer:
         return NoAnswer(f"its disks could not be read: {str(exc) or 'no response in time'}")
 
 
-def _layout_of(layouts: Mapping[str, Settings | NoAnswer], progress: Say, node: str) -> Settings:
+def _layout_of(layouts: Mapping[str, SystemFiles | NoAnswer], progress: Say, node: str) -> SystemFiles:
     """Return what was read of a node, whose forecast begins now. Raises `ProfileFailed` if that failed."""
     if isinstance(layout := layouts.get(node, NoAnswer("it has only just come online")), NoAnswer):
         raise ProfileFailed(layout.reason)

@@ -13,7 +13,7 @@ import trio
 from attrs import Factory, evolve, frozen
 
 from provd.domain.errors import ClusterFailed, SshFailed
-from provd.first_look.login import Login
+from provd.first_look.login import AgentSession
 from provd.proxmox.api.client import ClusterStatus, parse_status
 from provd.proxmox.api.responses import parse_rows, unexpected
 from provd.proxmox.read.cache import SharedAnswers
@@ -42,7 +42,7 @@ class _StorageRow:
 class Nodes:
     """The nodes behind a login."""
 
-    login: Login
+    login: AgentSession
     status: ClusterStatus
     release: str
     active_storages: Mapping[str, Collection[str]]
@@ -50,7 +50,7 @@ class Nodes:
     _answers: SharedAnswers = Factory(SharedAnswers)
 
     @classmethod
-    async def read(cls, login: Login) -> Self:
+    async def read(cls, login: AgentSession) -> Self:
         """Ask the node of the login for its release and its cluster. Raises `OutsideFailed`."""
 
         async def get(path: str) -> Any:

@@ -13,7 +13,7 @@ from provd.proxmox.api.client import Ticket, connect
 from provd.proxmox.api.responses import parse_rows, read_response
 from provd.proxmox.certificate_changes import being_installed
 from provd.proxmox.connection import ClusterConnection
-from provd.proxmox.known_nodes import Candidate
+from provd.proxmox.known_nodes import ApiEndpoint
 from provd.store import operations
 from provd.store.admin import accounts
 from provd.store.cluster import departures
@@ -47,7 +47,7 @@ class Realm:
 class LoginNode:
     """A node that has just responded, with its authentication realms."""
 
-    node: Candidate
+    node: ApiEndpoint
     realms: Mapping[str, Realm]
 
 
@@ -73,7 +73,7 @@ class AccountLogin:
         readings = self.store.read(node_readings.everyone).values()
         return any(reading.contact is Contact.ONLINE and reading.quorate for reading in readings)
 
-    def nodes(self) -> list[Candidate]:
+    def nodes(self) -> list[ApiEndpoint]:
         """Return the nodes that may be sent a password, in the order in which to ask them.
 
         These are the nodes that the cluster has listed last, unless provd has removed or is installing them.
@@ -87,8 +87,8 @@ class AccountLogin:
             lambda db: (accounts.certificates(db), departures.gone(db), being_installed(db))
         )
         listed = [node for node in self.connection.known.listed_last() if node.fingerprint in ours]
-        found = [Candidate(node.name, node.address, node.fingerprint) for node in listed]
-        configured = Candidate("", str(section.existing_node), section.join_fingerprint)
+        found = [ApiEndpoint(node.name, node.address, node.fingerprint) for node in listed]
+        configured = ApiEndpoint("", str(section.existing_node), section.join_fingerprint)
         usable = (
             node
             for node in found or [configured]
@@ -102,20 +102,20 @@ class AccountLogin:
             usable, key=lambda node: (node.name.lower() in away, node.address != configured.address)
         )
 
-    def was_reinstalled(self, node: Candidate) -> bool:
+    def was_reinstalled(self, node: ApiEndpoint) -> bool:
         """Whether provd has installed the node, so that its Linux accounts can have other passwords."""
         return node.name.lower() in self.store.read(operations.installed_hosts)
 
-    async def find(self, without: Collection[Candidate] = ()) -> LoginNode | None:
+    async def find(self, without: Collection[ApiEndpoint] = ()) -> LoginNode | None:
         """Return the first of `nodes()` that responds with its pinned certificate, or None.
 
         It gets no secret yet.
         """
         nodes = [node for node in self.nodes() if node not in without]
-        found: dict[Candidate, LoginNode] = {}
+        found: dict[ApiEndpoint, LoginNode] = {}
         asked = {node: trio.Event() for node in nodes}
 
-        async def ask(node: Candidate) -> None:
+        async def ask(node: ApiEndpoint) -> None:
             """Record the node with its realms if it responds in time, and signal that it was asked."""
             with suppress(ClusterFailed), trio.move_on_after(FIND_SECONDS):
                 found[node] = LoginNode(node, {realm.realm: realm for realm in await self._realms(node)})
@@ -131,7 +131,7 @@ class AccountLogin:
         return next((found[node] for node in nodes if node in found), None)
 
     async def request_ticket(
-        self, node: Candidate, account: str, secret: Secret, challenge: str = ""
+        self, node: ApiEndpoint, account: str, secret: Secret, challenge: str = ""
     ) -> Ticket | None:
         """Log in to `node` as `account`, and return the ticket, or None if the login is rejected.
 
@@ -144,7 +144,7 @@ class AccountLogin:
                 return await api.request_ticket(secret, user=account, challenge=challenge)
         raise ClusterFailed(f"{node} did not respond within {LOGIN_SECONDS:.0f} s")
 
-    async def _realms(self, node: Candidate) -> Sequence[Realm]:
+    async def _realms(self, node: ApiEndpoint) -> Sequence[Realm]:
         """Read a node's authentication realms, which needs no login."""
         async with connect(node.address, self.connection.section.api_port, node.fingerprint) as api:
             asked = f"{api.name}/access/domains"

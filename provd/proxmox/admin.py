@@ -24,7 +24,7 @@ from provd.domain.cluster.cluster import (
     Storage,
 )
 from provd.domain.errors import ClusterFailed, HostKeyMismatch, SshFailed
-from provd.domain.guests.infrastructure_guests import Servers
+from provd.domain.guests.infrastructure_guests import InfrastructureGuests
 from provd.domain.guests.migration import Affinity, Migrations
 from provd.domain.hosts import IPAddress
 from provd.domain.recovery.paused_replication import PausedReplication
@@ -101,7 +101,7 @@ class ClusterAdmin:
         return self._access.credentials.key
 
     @property
-    def servers(self) -> Servers:
+    def servers(self) -> InfrastructureGuests:
         """What provd has stored about the infrastructure guests."""
         return self._connection.servers
 

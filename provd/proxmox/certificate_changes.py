@@ -10,7 +10,7 @@ from provd.domain.errors import ClusterFailed
 from provd.domain.lifecycle import ANSWERED
 from provd.proxmox.access import ClusterAccess
 from provd.proxmox.api.client import ApiClient, CertificateChanged
-from provd.proxmox.known_nodes import Candidate, KnownNodes
+from provd.proxmox.known_nodes import ApiEndpoint, KnownNodes
 from provd.store import hosts
 from provd.store.database import Db, Store, now
 from provd.store.host_changes import Fleet
@@ -45,7 +45,7 @@ class CertificateChanges:
         """Do not warn if the new node at `address` still serves its former certificate."""
         self._joined[address] = now()
 
-    def explain(self, candidate: Candidate, exc: CertificateChanged) -> ClusterFailed:
+    def explain(self, candidate: ApiEndpoint, exc: CertificateChanged) -> ClusterFailed:
         """Return the error for a node with an unexpected certificate, with advice if it is the configured
         node.
         """
@@ -61,7 +61,7 @@ class CertificateChanges:
         )
 
     async def warn(
-        self, changed: Iterable[tuple[Candidate, CertificateChanged]], served_by: ApiClient
+        self, changed: Iterable[tuple[ApiEndpoint, CertificateChanged]], served_by: ApiClient
     ) -> None:
         """Write changed certificates to the activity log, each once per day.
 

@@ -17,7 +17,7 @@ from attrs import evolve, frozen
 from provd.config.provisioning import ProxmoxSection
 from provd.domain.cluster.cluster import Guest, Survey
 from provd.domain.errors import ClusterFailed, Invalid
-from provd.domain.guests.infrastructure_guests import Servers
+from provd.domain.guests.infrastructure_guests import InfrastructureGuests
 from provd.domain.hosts import CLOCK_TOLERANCE, CLOCK_WRONG
 from provd.domain.recovery.paused_replication import PausedReplication
 from provd.domain.text.secrets import Secret
@@ -30,10 +30,10 @@ from provd.proxmox.api.client import (
     LoginRefused,
     read_clock,
 )
-from provd.proxmox.api.logins import Logins
+from provd.proxmox.api.logins import ApiLogins
 from provd.proxmox.certificate_changes import CertificateChanges
 from provd.proxmox.credentials.api_token import ApiToken
-from provd.proxmox.known_nodes import Candidate, KnownNodes
+from provd.proxmox.known_nodes import ApiEndpoint, KnownNodes
 from provd.proxmox.read.cache import is_dry_run, once_per_dry_run
 from provd.proxmox.read.own_guest import OwnGuest
 from provd.proxmox.read.survey import survey
@@ -82,7 +82,7 @@ class _Search:
     """A search that has found a node with quorum, and has stored what it lists."""
 
     reached: Reached
-    candidates: frozenset[Candidate]
+    candidates: frozenset[ApiEndpoint]
     recent_until: float
 
 
@@ -94,7 +94,7 @@ class ClusterConnection:
         access: ClusterAccess,
         store: Store,
         fleet: Fleet,
-        logins: Logins,
+        logins: ApiLogins,
     ) -> None:
         self._access = access
         self._store = store
@@ -197,7 +197,7 @@ class ClusterConnection:
 
     def _attempts(
         self, logins: Sequence[Secret | ApiToken], avoid: Collection[str]
-    ) -> Iterator[tuple[Secret | ApiToken, Candidate]]:
+    ) -> Iterator[tuple[Secret | ApiToken, ApiEndpoint]]:
         """Yield the logins and nodes in the order of a search. `avoid` is in lower case."""
         # Each attempt on a dead machine costs seconds, so nodes that were offline come last.
         candidates = sorted(self.known.candidates(), key=lambda candidate: candidate.name in self._offline)
@@ -264,7 +264,7 @@ class ClusterConnection:
         return evolve(found, servers=self.servers)
 
     @property
-    def servers(self) -> Servers:
+    def servers(self) -> InfrastructureGuests:
         """What provd has stored about the infrastructure guests."""
         return self._store.read_cached(servers.get)
 
@@ -301,7 +301,7 @@ class ClusterConnection:
             return
         refusals: dict[bool, LoginRefused] = {}
 
-        async def ask(candidate: Candidate) -> None:
+        async def ask(candidate: ApiEndpoint) -> None:
             """Try the password on one node.
 
             Record a refusal, and end the check if another node than the host accepts it.
@@ -377,7 +377,7 @@ class ClusterConnection:
         """
         avoid = {name.lower() for name in avoid if name}
         failures: list[ClusterFailed] = []
-        changed: list[tuple[Candidate, CertificateChanged]] = []
+        changed: list[tuple[ApiEndpoint, CertificateChanged]] = []
         second_best: Reached | None = None
         postponed = self._offline
         for login, candidate in self._attempts(logins, avoid):
@@ -424,7 +424,7 @@ class ClusterConnection:
             return second_best
         raise _no_node_error(failures, avoid)
 
-    async def _ask(self, candidate: Candidate, login: Secret | ApiToken) -> tuple[ApiClient, ClusterStatus]:
+    async def _ask(self, candidate: ApiEndpoint, login: Secret | ApiToken) -> tuple[ApiClient, ClusterStatus]:
         """Log in to one node, and return the client and the cluster status.
 
         It reuses a login that is still accepted.

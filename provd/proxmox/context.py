@@ -5,7 +5,7 @@ from collections.abc import Sequence
 from attrs import field, frozen
 
 from provd.domain.activity import Event, Level, NewActivity
-from provd.domain.cluster.config_backup import ConfigBackup, Membership
+from provd.domain.cluster.config_backup import ClusterEntry, ConfigBackup
 from provd.domain.errors import Incomplete
 from provd.domain.hosts import Host, HostId
 from provd.domain.lifecycle import ANSWERED
@@ -62,13 +62,13 @@ class OperationContext:
         return pinned
 
     @property
-    def membership(self) -> Membership:
+    def membership(self) -> ClusterEntry:
         """The entry that the host had in the cluster, also before failed attempts.
 
         It comes from the configuration backup, and is empty without one.
         """
         backup = self.config_backup
-        return backup.facts.membership if backup is not None else Membership()
+        return backup.facts.membership if backup is not None else ClusterEntry()
 
     @property
     def departure(self) -> Departure | None:

@@ -27,7 +27,7 @@ PROBE_AGAIN_SECONDS = 60.0
 
 
 @frozen
-class Candidate:
+class ApiEndpoint:
     """An address and a certificate with which provd may reach a node of the cluster."""
 
     name: str
@@ -107,7 +107,7 @@ class KnownNodes:
 
         await self._store.write(write)
 
-    def candidates(self) -> Sequence[Candidate]:
+    def candidates(self) -> Sequence[ApiEndpoint]:
         """Return the nodes to try: the configured one first, then the known ones, without duplicates.
 
         Raises `ClusterFailed` if there is no cluster.
@@ -117,16 +117,16 @@ class KnownNodes:
             raise ClusterFailed("there is no cluster: connect or create one")
         others = self.remembered()
         name = next((node.name for node in others if node.address == str(address)), "")
-        first = Candidate(name, str(address), self._access.section.join_fingerprint, configured=True)
+        first = ApiEndpoint(name, str(address), self._access.section.join_fingerprint, configured=True)
         unique = {(first.address, first.fingerprint): first}
         for node in others:
             unique.setdefault(
-                (node.address, node.fingerprint), Candidate(node.name, node.address, node.fingerprint)
+                (node.address, node.fingerprint), ApiEndpoint(node.name, node.address, node.fingerprint)
             )
         return list(unique.values())
 
     async def remember(
-        self, candidate: Candidate, member: ApiClient, status: ClusterStatus, fingerprints: dict[str, str]
+        self, candidate: ApiEndpoint, member: ApiClient, status: ClusterStatus, fingerprints: dict[str, str]
     ) -> None:
         """Store the nodes, addresses and certificates that `candidate` has reported, and forget nodes that
         are gone.
@@ -197,7 +197,7 @@ class KnownNodes:
         self._probed_at = {key: trio.current_time()}
         return False
 
-    def _new_certificates(self, asked: Candidate, seen: Sequence[KnownNode]) -> set[str]:
+    def _new_certificates(self, asked: ApiEndpoint, seen: Sequence[KnownNode]) -> set[str]:
         """Return the fingerprints in `seen` that are not yet stored for the sign-in.
 
         Returns none if `asked` belongs to a former cluster, which had a node at the same address.

@@ -7,7 +7,7 @@ from attrs import frozen
 
 from provd.proxmox.access import ClusterAccess
 from provd.proxmox.admin import ClusterAdmin
-from provd.proxmox.api.logins import Logins
+from provd.proxmox.api.logins import ApiLogins
 from provd.proxmox.connection import ClusterConnection
 from provd.proxmox.credentials.files import ClusterCredentials
 from provd.proxmox.credentials.own_token import OwnToken
@@ -35,7 +35,7 @@ async def open_proxmox(core: CoreParts, credentials: ClusterCredentials) -> Asyn
     """Build the client, and keep its API and SSH logins until the block ends."""
     config, store, fleet = core.config, core.store, core.fleet
     access = ClusterAccess(config, core.server_types, credentials, store, core.seal)
-    logins = Logins()
+    logins = ApiLogins()
     connection = ClusterConnection(access, store, fleet, logins)
     connection.own_guest.named = config.proxmox.own_guest
     temporary_keys = TemporaryKeys(config.ssh, core.seal)

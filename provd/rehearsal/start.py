@@ -25,10 +25,10 @@ from provd.provisioning.preflight.checks import (
     processor,
     secure_boot,
 )
-from provd.provisioning.preflight.facts import Facts
+from provd.provisioning.preflight.facts import RebuildFacts
 from provd.provisioning.preflight.run import PreflightReport
 from provd.rehearsal.options import RehearsalOptions
-from provd.updates.checks import GuestChoice, NodeChecks
+from provd.updates.checks import GuestConsent, NodeChecks
 from provd.updates.options import UpdateOptions
 from provd.updates.start import GuestRequest, options_of
 
@@ -82,7 +82,7 @@ class RehearsalStarter:
         ]
         reboot, outlook = UpdateOptions(), Outlook()
         if facts.member is not None and facts.guards.busy is None:
-            choice = GuestChoice(
+            choice = GuestConsent(
                 restart_guests=request.restart_guests, shut_down_guests=request.shut_down_guests
             )
             node = await self.checks.restart(host_id, choice)
@@ -112,7 +112,7 @@ class RehearsalStarter:
         report.raise_if_blocked()
         return await self.operations.start(host_id, Kind.REHEARSAL, by, options)
 
-    def _needed_guests(self, facts: Facts, outlook: Outlook) -> Iterator[Check]:
+    def _needed_guests(self, facts: RebuildFacts, outlook: Outlook) -> Iterator[Check]:
         """Yield a check if the PXE boot needs a guest that is off meanwhile."""
         own = self.checks.pending.connection.own_guest.last
         if own is not None and any(guest.vmid == own.vmid for guest in outlook.shut_down):
@@ -128,7 +128,7 @@ def _as_warning(check: Check) -> Check:
     return evolve(check, result=Result.WARNING, final=False) if check.blocks else check
 
 
-def _way_back(facts: Facts) -> Check:
+def _way_back(facts: RebuildFacts) -> Check:
     if facts.installer.boot_mode is not BootMode.PLAIN:
         return ok(
             "way back", f"provd reboots {facts.name} from the installer. If its boot hangs, you reset it."
@@ -140,7 +140,7 @@ def _way_back(facts: Facts) -> Check:
     )
 
 
-def _of_machine(facts: Facts) -> Iterator[Check]:
+def _of_machine(facts: RebuildFacts) -> Iterator[Check]:
     if isinstance(facts.survey, NoAnswer):
         advice = "Run `provd cluster check`. A rehearsal needs the access of `provd cluster connect`."
         yield unknown(

@@ -4,7 +4,7 @@ import sys
 from pathlib import Path
 
 from provd.setup import actions
-from provd.setup.machine import Machine, SetupFailed
+from provd.setup.machine import SetupFailed, SetupTarget
 
 
 def main(action: str, root: str, dependencies: str) -> None:
@@ -13,7 +13,7 @@ def main(action: str, root: str, dependencies: str) -> None:
     `root` is a directory that stands in for `/`, or empty. With `dependencies` set to `yes`, an installation
     also adds Debian packages, the man page and the completion.
     """
-    machine = Machine(Path(root) if root else None)
+    machine = SetupTarget(Path(root) if root else None)
     try:
         if action == "install":
             actions.install(machine, dependencies=dependencies == "yes")

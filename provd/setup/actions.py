@@ -6,7 +6,7 @@ import sys
 from pathlib import Path
 
 from provd.setup.debian_packages import install_packages
-from provd.setup.machine import CONFIGURATION, STATE, UNIT, Machine, SetupFailed, run
+from provd.setup.machine import CONFIGURATION, STATE, UNIT, SetupFailed, SetupTarget, run
 from provd.setup.versions import COMMAND, HOME, Versions, delete
 
 PACKAGED = Path(__file__).is_relative_to("/usr/lib/provd")
@@ -15,7 +15,7 @@ OWN_UNIT = f"/etc/systemd/system/{UNIT}"
 SOCKET = "/run/provd/provd.sock"
 
 
-def install(machine: Machine, *, start: bool = True, dependencies: bool = True) -> None:
+def install(machine: SetupTarget, *, start: bool = True, dependencies: bool = True) -> None:
     """Install the provd of this process as the systemd service, or update the service to it.
 
     An update restarts the service only if it runs or has failed. Otherwise it is enabled and started.
@@ -61,7 +61,7 @@ def install(machine: Machine, *, start: bool = True, dependencies: bool = True) 
         )
 
 
-def roll_back(machine: Machine) -> None:
+def roll_back(machine: SetupTarget) -> None:
     """Activate the previous version in /opt/provd, and restart the service if it runs or has failed."""
     _begin(machine, package="install the previous package")
     versions = Versions(machine)
@@ -75,7 +75,7 @@ def roll_back(machine: Machine) -> None:
     print(f"The previous version is active again: {version.stdout.strip()}")
 
 
-def remove(machine: Machine, *, purge: bool) -> None:
+def remove(machine: SetupTarget, *, purge: bool) -> None:
     """Stop the service and delete the program.
 
     `purge` also deletes the configuration, the state and the user.
@@ -91,7 +91,7 @@ def remove(machine: Machine, *, purge: bool) -> None:
     print("provd and all its data are removed")
 
 
-def _begin(machine: Machine, *, package: str = "") -> None:
+def _begin(machine: SetupTarget, *, package: str = "") -> None:
     """Require root on a real machine, and set the umask for a setup action. Raises `SetupFailed`.
 
     With `package`, the action is refused for the Debian package, and this text says what to do instead.
@@ -103,12 +103,12 @@ def _begin(machine: Machine, *, package: str = "") -> None:
     os.umask(0o022)
 
 
-def _restart(machine: Machine, advice: str = "") -> None:
+def _restart(machine: SetupTarget, advice: str = "") -> None:
     """Restart the service if it runs or has failed. `advice` is added to the error if it does not start."""
     machine.start_service("restart" if machine.service_is("failed") else "try-restart", advice=advice)
 
 
-def _report(machine: Machine, *, is_update: bool, was_active: bool) -> None:
+def _report(machine: SetupTarget, *, is_update: bool, was_active: bool) -> None:
     """Print the result of an installation or update. If it has started the service, print a sign-in link."""
     is_active = machine.service_is("active")
     if is_update and was_active == is_active:

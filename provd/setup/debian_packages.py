@@ -6,7 +6,7 @@ from contextlib import chdir
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from provd.setup.machine import Machine, bundled, run
+from provd.setup.machine import SetupTarget, bundled, run
 from provd.system.unpacked import UNPACKED
 
 ONLY_UNPACKED = {"busybox-static": "**/bin/busybox", "ipxe": "usr/lib/ipxe/*"}
@@ -16,7 +16,7 @@ Installing busybox-static would remove busybox and rebuild the initramfs. Debian
 """
 
 
-def install_packages(machine: Machine) -> list[str]:
+def install_packages(machine: SetupTarget) -> list[str]:
     """Install or unpack the missing packages, and update the unpacked ones. Returns those still missing."""
     if not (wanted := _not_installed()):
         return []

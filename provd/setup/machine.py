@@ -42,7 +42,7 @@ def bundled(path: str) -> str:
     return (beside if beside.exists() else Path(__file__).parents[2] / path).read_text()
 
 
-class Machine:
+class SetupTarget:
     """The target of the setup: this machine, or a directory `root` without users and systemd.
 
     The directory is for packaging and tests.

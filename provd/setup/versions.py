@@ -9,7 +9,7 @@ import sys
 import venv
 from pathlib import Path
 
-from provd.setup.machine import UNIT, Machine, SetupFailed, bundled, run, succeeds
+from provd.setup.machine import UNIT, SetupFailed, SetupTarget, bundled, run, succeeds
 from provd.system.unpacked import UNPACKED
 
 HOME, COMMAND = "/opt/provd", "/usr/local/bin/provd"
@@ -30,7 +30,7 @@ HIDDEN = ("/home", "/root", "/tmp", "/var/tmp", "/run/user")  # noqa: S108
 class Versions:
     """The numbered installations of provd in /opt/provd."""
 
-    def __init__(self, machine: Machine) -> None:
+    def __init__(self, machine: SetupTarget) -> None:
         self._machine = machine
         self._home = machine.path(HOME)
 

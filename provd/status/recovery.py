@@ -4,7 +4,7 @@ from provd.domain.cluster.cluster import Cluster
 from provd.domain.hosts import Host
 from provd.domain.lifecycle import State
 from provd.parts import Parts
-from provd.recovery.next_step.decide import Presence, RecoveryFacts
+from provd.recovery.next_step.decide import NodePresence, RecoveryFacts
 from provd.recovery.repair.operation import why_no_repair
 from provd.status.hosts import displayed_host, unresolved_hosts
 from provd.store import operations
@@ -47,11 +47,11 @@ def guests_with_old_volumes(db: Db, host: Host) -> set[int]:
     return {old.guest.vmid for old in failback.old_volumes(db, host.id)}
 
 
-def _presence(cluster: Cluster | None, name: str) -> Presence:
+def _presence(cluster: Cluster | None, name: str) -> NodePresence:
     if cluster is None:
-        return Presence.SILENT
+        return NodePresence.SILENT
     if cluster.is_frozen:
-        return Presence.UNKNOWN
+        return NodePresence.UNKNOWN
     if (node := cluster.node(name)) is None:
-        return Presence.UNLISTED
-    return Presence.ONLINE if node.online else Presence.OFFLINE
+        return NodePresence.UNLISTED
+    return NodePresence.ONLINE if node.online else NodePresence.OFFLINE

@@ -10,7 +10,7 @@ from provd.store.rows import from_row
 
 
 @frozen(kw_only=True)
-class Pending:
+class PendingRegistration:
     """A registration of a host that is not delivered to the inventory yet."""
 
     host_id: HostId
@@ -25,7 +25,7 @@ class Pending:
     last_error: str = ""
 
 
-def put(db: Db, pending: Pending) -> None:
+def put(db: Db, pending: PendingRegistration) -> None:
     """Add a registration. Replaces a pending one of the same host."""
     db.execute(
         """INSERT OR REPLACE INTO registrations
@@ -45,14 +45,17 @@ def put(db: Db, pending: Pending) -> None:
     )
 
 
-def everything(db: Db) -> list[Pending]:
+def everything(db: Db) -> list[PendingRegistration]:
     """Return all pending registrations, sorted by their next attempt."""
-    return [from_row(row, Pending) for row in db.execute("SELECT * FROM registrations ORDER BY next_try_at")]
+    return [
+        from_row(row, PendingRegistration)
+        for row in db.execute("SELECT * FROM registrations ORDER BY next_try_at")
+    ]
 
 
-def of_host(db: Db, host_id: HostId) -> Pending | None:
+def of_host(db: Db, host_id: HostId) -> PendingRegistration | None:
     row = db.execute("SELECT * FROM registrations WHERE host_id = ?", (host_id,)).fetchone()
-    return from_row(row, Pending) if row is not None else None
+    return from_row(row, PendingRegistration) if row is not None else None
 
 
 def delivered(db: Db, host_id: HostId) -> None:

@@ -61,7 +61,7 @@ def runtime_dir(environ: Mapping[str, str]) -> Path:
 
 
 @frozen
-class Doubt:
+class StateDoubt:
     """Why the database may be out of date."""
 
     reason: str
@@ -80,7 +80,7 @@ class RunMarker:
         self._last: Mapping[str, object] = {}
         self._trouble = False
 
-    def doubt(self) -> Doubt | None:
+    def doubt(self) -> StateDoubt | None:
         """Return why the database may be out of date, or None if provd used this one minutes ago."""
         try:
             if self._path.parent.stat().st_uid != os.geteuid():
@@ -94,15 +94,15 @@ class RunMarker:
                 log.info("no usable record of the last run: %s", exc)
             if (last_used := last_activity_before_update(self._store)) is not None:
                 is_recent = abs(now() - last_used) < RECENT
-                return Doubt(UPDATED, ALL_STATES - ANSWERED if is_recent else ALL_STATES)
+                return StateDoubt(UPDATED, ALL_STATES - ANSWERED if is_recent else ALL_STATES)
             return self._doubt_after_restart()
         if absent > LONGEST_DOWNTIME:
-            return Doubt(f"provd was not running for {duration(absent)}")
+            return StateDoubt(f"provd was not running for {duration(absent)}")
         if not self._has(row, at):
-            return Doubt("the database is older than the one that provd used last")
+            return StateDoubt("the database is older than the one that provd used last")
         return None
 
-    def _doubt_after_restart(self) -> Doubt | None:
+    def _doubt_after_restart(self) -> StateDoubt | None:
         """Like `doubt`, without a marker in memory: read and delete the note in the state directory.
 
         Only a recent note in a container is trusted, and fully only after a clean shutdown.
@@ -116,13 +116,17 @@ class RunMarker:
             recent = -CLOCK_TOLERANCE.total_seconds() <= absent <= LONGEST_DOWNTIME
             if CONTAINER.exists() and recent and self._has(last["row"], last["at"]):
                 if not stopped:  # It may be a replica that lacks the last minutes.
-                    return Doubt("provd's container was restarted without a shutdown", ALL_STATES - ANSWERED)
+                    return StateDoubt(
+                        "provd's container was restarted without a shutdown", ALL_STATES - ANSWERED
+                    )
                 if absent > FASTEST_FAILOVER and self._may_erase_from_replica():
-                    return Doubt("provd's container may have started from a replica", ALL_STATES - ANSWERED)
+                    return StateDoubt(
+                        "provd's container may have started from a replica", ALL_STATES - ANSWERED
+                    )
                 return None
         except (OSError, ValueError, LookupError, TypeError) as exc:
             log.debug("no usable note of the last run: %s", exc)
-        return Doubt("provd's machine was restarted, or the database was copied from elsewhere")
+        return StateDoubt("provd's machine was restarted, or the database was copied from elsewhere")
 
     def _may_erase_from_replica(self) -> bool:
         """Whether an operation that erases disks is active, and the database is on ZFS. Raises `OSError`.

@@ -17,7 +17,7 @@ CLOSE_SECONDS = 1.0
 
 
 @frozen(eq=False)
-class Connection(httpcore.AsyncNetworkStream):
+class ClosingStream(httpcore.AsyncNetworkStream):
     """A wrapper of an httpcore stream that closes it if its TLS handshake fails or is cancelled."""
 
     inner: httpcore.AsyncNetworkStream
@@ -53,7 +53,7 @@ class Connection(httpcore.AsyncNetworkStream):
 
 
 class Connections(httpcore.TrioBackend):
-    """The Trio backend of httpcore, with each TCP connection wrapped in `Connection`."""
+    """The Trio backend of httpcore, with each TCP connection wrapped in `ClosingStream`."""
 
     async def connect_tcp(
         self,
@@ -63,7 +63,9 @@ class Connections(httpcore.TrioBackend):
         local_address: str | None = None,
         socket_options: Iterable[Any] | None = None,
     ) -> httpcore.AsyncNetworkStream:
-        """Open a TCP connection, wrapped in `Connection`. An invalid host name raises `ConnectError`."""
+        """Open a TCP connection, wrapped in `ClosingStream`. An invalid host name raises `ConnectError`."""
         with suppress(UnicodeError):  # The resolver raises it for a name like a..b, as in a redirect.
-            return Connection(await super().connect_tcp(host, port, timeout, local_address, socket_options))
+            return ClosingStream(
+                await super().connect_tcp(host, port, timeout, local_address, socket_options)
+            )
         raise httpcore.ConnectError("the host name is invalid")

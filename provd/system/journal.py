@@ -58,15 +58,15 @@ COLOURS = {logging.DEBUG: "2", logging.WARNING: "33", logging.ERROR: "31", loggi
 
 
 @frozen(kw_only=True)
-class Context:
+class LogContext:
     """The host and operation that log records are about."""
 
     host: str = ""
     operation: int | None = None
 
 
-NOBODY = Context()
-CONTEXT: ContextVar[Context] = ContextVar("provd.system.journal", default=NOBODY)
+NOBODY = LogContext()
+CONTEXT: ContextVar[LogContext] = ContextVar("provd.system.journal", default=NOBODY)
 
 
 @contextmanager
@@ -76,7 +76,7 @@ def log_context(*, host: str | None = None, operation: int | None = None) -> Ite
     Omitted values are inherited.
     """
     outer = CONTEXT.get()
-    inner = Context(
+    inner = LogContext(
         host=outer.host if host is None else host,
         operation=outer.operation if operation is None else operation,
     )

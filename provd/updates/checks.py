@@ -25,7 +25,7 @@ from provd.host_os.next_boot.checks import check_next_boot
 from provd.host_os.next_boot.facts import read_next_boot
 from provd.provisioning.preflight.checks.own_machine import check_provd
 from provd.provisioning.preflight.collect import Preflight
-from provd.provisioning.preflight.facts import Facts
+from provd.provisioning.preflight.facts import RebuildFacts
 from provd.provisioning.preflight.run import PreflightReport
 from provd.updates.pending import PendingUpdates
 
@@ -33,7 +33,7 @@ WITHOUT_RESTART = "Or install the updates without a reboot (`--no-restart`)."
 
 
 @frozen(kw_only=True)
-class GuestChoice:
+class GuestConsent:
     """What the operator allows for guests that do not migrate live."""
 
     restart_guests: bool = False
@@ -45,10 +45,10 @@ class CheckedNode:
     """The result of checking a node, with the facts, updates and choices on which it is based."""
 
     report: PreflightReport
-    facts: Facts
+    facts: RebuildFacts
     updates: Updates
     """What the node reports as pending. Empty if it did not answer."""
-    choice: GuestChoice
+    choice: GuestConsent
     unpins: bool = False
     """Whether the kernel pin is to be removed. `updates` is then what the node would report without it."""
 
@@ -77,7 +77,7 @@ class NodeChecks:
     preflight: Preflight
     pending: PendingUpdates
 
-    async def update(self, host_id: HostId, choice: GuestChoice, *, restart: bool) -> CheckedNode:
+    async def update(self, host_id: HostId, choice: GuestConsent, *, restart: bool) -> CheckedNode:
         """Check whether the node can be updated, and say whether it will reboot.
 
         With `restart`, a reboot that is expected is checked too. It downloads the package lists on the node.
@@ -105,7 +105,7 @@ class NodeChecks:
             checks.append(ok("restart", f"provd does not reboot {name}, even if a package requests it."))
         return _with_checks(checked, checks)
 
-    async def restart(self, host_id: HostId, choice: GuestChoice, *, unpin: bool = False) -> CheckedNode:
+    async def restart(self, host_id: HostId, choice: GuestConsent, *, unpin: bool = False) -> CheckedNode:
         """Check whether the node can reboot: its kernel, unfinished packages, and whether it is ok to stop.
 
         With `unpin`, it checks the reboot as if the kernel were not pinned. Raises `NotFound` for an unknown
@@ -125,7 +125,7 @@ class NodeChecks:
         return checked if checked.report.blockers else await self._add_reboot_checks(checked)
 
     async def check_restart_now(
-        self, host_id: HostId, updates: Updates, choice: GuestChoice, *, unpin: bool = False
+        self, host_id: HostId, updates: Updates, choice: GuestConsent, *, unpin: bool = False
     ) -> PreflightReport:
         """Check for a running operation whether its node can reboot now, and return the report.
 
@@ -143,7 +143,7 @@ class NodeChecks:
 
         It assumes that guests may be restarted and shut down, and changes nothing.
         """
-        choice = GuestChoice(restart_guests=True, shut_down_guests=True)
+        choice = GuestConsent(restart_guests=True, shut_down_guests=True)
         checked = _with_basic_checks(await self.preflight.collect_node(host_id), "updated", Updates(), choice)
         if checked.report.blockers:
             return NoPlan(checked.report.blockers[0].message)
@@ -163,7 +163,7 @@ class NodeChecks:
 
         It starts nothing.
         """
-        choice = GuestChoice(restart_guests=restart_guests)
+        choice = GuestConsent(restart_guests=restart_guests)
         checked = await self._check_and_read_updates(host_id, "put into maintenance", choice, refresh=False)
         facts = checked.facts
         if facts.name in facts.away.in_maintenance:
@@ -187,7 +187,7 @@ class NodeChecks:
     async def end_maintenance(self, host_id: HostId) -> CheckedNode:
         """Check whether the node can return to service from a maintenance. It starts nothing."""
         checked = await self._check_and_read_updates(
-            host_id, "returned to service", GuestChoice(), refresh=False
+            host_id, "returned to service", GuestConsent(), refresh=False
         )
         name = checked.facts.name
         if checked.facts.in_maintenance or name in checked.facts.away.closed:
@@ -195,7 +195,7 @@ class NodeChecks:
         return _with_checks(checked, [impossible("maintenance", f"{name} is not in maintenance.")])
 
     async def _check_and_read_updates(
-        self, host_id: HostId, participle: str, choice: GuestChoice, *, refresh: bool
+        self, host_id: HostId, participle: str, choice: GuestConsent, *, refresh: bool
     ) -> CheckedNode:
         """Check that the host is a running node, and then read its pending updates over a new SSH login.
 
@@ -269,7 +269,9 @@ class NodeChecks:
         ]
 
 
-def _with_basic_checks(facts: Facts, participle: str, updates: Updates, choice: GuestChoice) -> CheckedNode:
+def _with_basic_checks(
+    facts: RebuildFacts, participle: str, updates: Updates, choice: GuestConsent
+) -> CheckedNode:
     """Begin a report with the basic checks: the host is a running node, and HA maintenance was read."""
     report = PreflightReport(
         host_id=facts.host.id, hostname=facts.name, at=facts.at, checks=(), participle=participle
@@ -286,7 +288,7 @@ def _without_pin(checked: CheckedNode) -> CheckedNode:
     )
 
 
-def check_running_node(facts: Facts) -> Check:
+def check_running_node(facts: RebuildFacts) -> Check:
     """Check that the host is not busy, and is an online node of a cluster with quorum and an SSH key."""
     name = facts.name
     if facts.guards.busy is not None:

@@ -19,7 +19,7 @@ MOST_LINES = 10
 """How many lines of the journal of a failed boot are kept."""
 
 
-class State(StrEnum):
+class TrialState(StrEnum):
     """How far the trial of a new kernel has come on a node."""
 
     NONE = "none"
@@ -36,7 +36,7 @@ class State(StrEnum):
 class Trial:
     """What a node reports about the trial of a new kernel."""
 
-    state: State = State.NONE
+    state: TrialState = TrialState.NONE
     new_kernel: str = ""
     old_kernel: str = ""
     reset_helps: bool = False
@@ -50,7 +50,7 @@ class Trial:
 
         `arm` finds none if the running kernel is removed, or if the boot loader ignores a pin.
         """
-        return self.state is State.NONE and self.new_kernel not in ("", self.old_kernel)
+        return self.state is TrialState.NONE and self.new_kernel not in ("", self.old_kernel)
 
 
 async def arm(run: Run, peers: Sequence[str], unpin_for: str = "") -> Trial:
@@ -94,10 +94,10 @@ async def _run_script(run: Run, *words: str, stdin: bytes = b"") -> Trial:
     """
     facts = named_facts(await run(shell(f'{SCRIPT}main "$@"', *words), stdin))
     state = "".join(facts["state"])
-    if state not in set(State):
+    if state not in set(TrialState):
         raise ClusterFailed(f"the trial of its kernel has the unknown state '{one_line(state)}'")
     return Trial(
-        state=State(state),
+        state=TrialState(state),
         new_kernel=one_line("".join(facts["new"])),
         old_kernel=one_line("".join(facts["old"])),
         reset_helps=bool(facts["reset_helps"]),

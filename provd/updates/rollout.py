@@ -37,7 +37,7 @@ from provd.domain.updates.rollout import (
     title_of,
 )
 from provd.domain.updates.schedule import HOW_TO_RESUME, RunResult, keeps_running
-from provd.provisioning.preflight.facts import Facts
+from provd.provisioning.preflight.facts import RebuildFacts
 from provd.provisioning.preflight.run import BlockedByChecks, PreflightReport
 from provd.provisioning.rebuild.start import check_selection
 from provd.proxmox.credentials.passwords import ClusterPasswords
@@ -61,7 +61,9 @@ SETTLE_SECONDS = 15 * 60.0
 class NodeStarter(Protocol):
     """Checks and starts one kind of operation on the nodes of a rollout."""
 
-    async def check_node(self, host_id: HostId, options: NodeOptions) -> tuple[PreflightReport, Facts]: ...
+    async def check_node(
+        self, host_id: HostId, options: NodeOptions
+    ) -> tuple[PreflightReport, RebuildFacts]: ...
 
     async def start_node(self, host_id: HostId, by: str, options: Rollout) -> Operation: ...
 
@@ -139,7 +141,7 @@ class Rollouts:
 
     async def check(
         self, request: Request, kind: Kind = Kind.REBUILD, *, scheduled: bool = False
-    ) -> list[tuple[PreflightReport, Facts]]:
+    ) -> list[tuple[PreflightReport, RebuildFacts]]:
         """Run the checks of each selected host without starting anything, and return them in rollout order.
 
         Raises `ClusterFailed`, `Conflict` and `Invalid`.
@@ -152,7 +154,7 @@ class Rollouts:
 
     async def _check_each(
         self, chosen: Sequence[Host], request: Request, kind: Kind, scheduled: bool
-    ) -> list[tuple[PreflightReport, Facts]]:
+    ) -> list[tuple[PreflightReport, RebuildFacts]]:
         """Run the checks of this kind of operation for each host, and return the results in the same order.
 
         Rebuilds are checked one by one. Other kinds are checked a few at a time, and leave out a host that
@@ -161,7 +163,7 @@ class Rollouts:
         check = self.starters[kind].check_node
         if kind is Kind.REBUILD:
             return [await check(host.id, request) for host in chosen]
-        results: dict[HostId, tuple[PreflightReport, Facts]] = {}
+        results: dict[HostId, tuple[PreflightReport, RebuildFacts]] = {}
         limit = trio.CapacityLimiter(AT_ONCE)
 
         async def ask(host: Host) -> None:

@@ -23,9 +23,9 @@ from provd.domain.updates.schedule import (
     NOT_STARTED,
     STARTED_BY,
     Opening,
-    Run,
     RunResult,
     Schedule,
+    ScheduledRun,
     is_current,
     last_closed,
     next_opening,
@@ -236,7 +236,7 @@ class UpdateScheduler:
         def write(change: Change) -> None:
             if stored.get(change.db) != schedule:
                 return
-            stored.add_run(change.db, opening, Run(at=change.at, result=result, message=message))
+            stored.add_run(change.db, opening, ScheduledRun(at=change.at, result=result, message=message))
             if result is RunResult.NOT_STARTED:
                 event = Event.CLUSTER_SCHEDULE_NOT_STARTED
                 change.note(NewActivity(event=event, message=message, level=Level.WARNING))
@@ -296,7 +296,9 @@ class UpdateScheduler:
             if self.clock() >= opening.closes_at:
                 raise Conflict("its window closed during the checks")
             message = f"updating {', '.join(host.hostname for host in chosen)}"
-            stored.add_run(change.db, opening, Run(at=change.at, result=RunResult.RUNNING, message=message))
+            stored.add_run(
+                change.db, opening, ScheduledRun(at=change.at, result=RunResult.RUNNING, message=message)
+            )
             if skipped:
                 event = Event.CLUSTER_SCHEDULE_UNFINISHED
                 change.note(NewActivity(event=event, message=left_out, level=Level.WARNING))

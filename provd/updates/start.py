@@ -11,9 +11,9 @@ from provd.domain.operations import Guests, Kind, Operation, Safeguards
 from provd.domain.provisioning.restore import Restore
 from provd.domain.updates.rollout import NodeOptions, Rollout, Window
 from provd.operations.runner import Operations
-from provd.provisioning.preflight.facts import Facts
+from provd.provisioning.preflight.facts import RebuildFacts
 from provd.provisioning.preflight.run import PreflightReport
-from provd.updates.checks import CheckedNode, GuestChoice, NodeChecks
+from provd.updates.checks import CheckedNode, GuestConsent, NodeChecks
 from provd.updates.options import UpdateOptions
 
 
@@ -98,9 +98,9 @@ def _unpins(request: RestartRequest | NodeOptions) -> bool:
     return isinstance(request, RestartRequest) and request.unpin_kernel
 
 
-def _choice(request: GuestRequest | NodeOptions) -> GuestChoice:
+def _choice(request: GuestRequest | NodeOptions) -> GuestConsent:
     """Return what the request allows for guests that cannot migrate live."""
-    return GuestChoice(restart_guests=request.restart_guests, shut_down_guests=request.shut_down_guests)
+    return GuestConsent(restart_guests=request.restart_guests, shut_down_guests=request.shut_down_guests)
 
 
 @frozen(eq=False)
@@ -112,7 +112,7 @@ class RestartStarter:
 
     async def check_node(
         self, host_id: HostId, options: RestartRequest | NodeOptions
-    ) -> tuple[PreflightReport, Facts]:
+    ) -> tuple[PreflightReport, RebuildFacts]:
         """Check whether the node can reboot, and return the report with its facts. It starts nothing."""
         checked = await self.checks.restart(host_id, _choice(options), unpin=_unpins(options))
         return checked.report, checked.facts
@@ -137,7 +137,7 @@ class UpdateStarter:
         """
         return await self.checks.update(host_id, _choice(request), restart=request.restart_hosts)
 
-    async def check_node(self, host_id: HostId, options: NodeOptions) -> tuple[PreflightReport, Facts]:
+    async def check_node(self, host_id: HostId, options: NodeOptions) -> tuple[PreflightReport, RebuildFacts]:
         """Check whether the node can be updated, and return the report with its facts. It starts nothing."""
         checked = await self.check(host_id, options)
         return checked.report, checked.facts

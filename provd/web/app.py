@@ -189,7 +189,7 @@ def create_app(parts: Parts) -> QuartTrio:
         frames_after=lambda last: parts.store.read_cached(frames_after, last),
         bounds=lambda: parts.store.read(activity.bounds),
         change_signal=parts.fleet.page_signal,
-        downloads=event_stream.Downloads(
+        downloads=event_stream.DownloadFeed(
             current=lambda: [
                 boot_progress.progress_view(download) for download in parts.baremetal.downloads.current()
             ],

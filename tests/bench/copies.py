@@ -14,9 +14,9 @@ from types import SimpleNamespace
 import trio
 
 from provd.admin.self_backup import nodes
-from provd.admin.self_backup.distribute import Survey, spread
+from provd.admin.self_backup.distribute import BackupSurvey, spread
 from provd.admin.self_backup.file_format import Summary, file_name, write_copy
-from provd.admin.self_backup.history import ANYWHERE, History, remember
+from provd.admin.self_backup.history import ANYWHERE, BackupHistory, remember
 from provd.admin.self_backup.key import new_recovery_key, parse_recovery_key
 from provd.store.database import now, open_store
 
@@ -39,13 +39,13 @@ async def bytes_per_node(directory, count):
     copy = directory / file_name(now(), OWNER)
     with open_store(directory / "provd.db") as store:
         await store.write(lambda db: remember(db, [(copy.name, ANYWHERE)]))
-        history = store.read(lambda db: History.read(db, OWNER))
+        history = store.read(lambda db: BackupHistory.read(db, OWNER))
     contents = {"provd.db": directory / "provd.db", **{name: os.urandom(MIB) for name in names[1:]}}
     with copy.open("wb") as file:
         summary = Summary(taken_at=now(), cluster="bench", ssh_key=bytes(32))
         write_copy(file, parse_recovery_key(new_recovery_key()), summary, contents)
     files, problems = await nodes.on_each(open_node, names, nodes.list_copies)
-    survey = Survey(files=files, problems=problems, elsewhere=names)
+    survey = BackupSurvey(files=files, problems=problems, elsewhere=names)
     holders, problems = await spread(open_node, copy, survey, history, ())
     assert (len(holders), problems) == (3, {})
     return sum(sent) / count

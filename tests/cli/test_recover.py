@@ -5,7 +5,7 @@ from unittest.mock import Mock
 
 import pytest
 
-from provd.cli.errors import Blocked, Failed, Missing
+from provd.cli.errors import Blocked, Failed, NoSuchResource
 from provd.cli.recovery import replace
 from provd.cli.recovery.recovery_run import Recovery
 
@@ -56,7 +56,7 @@ def test_a_node_that_fails_again_is_not_rescued_with_the_old_confirmation(monkey
 
 def test_an_older_daemon_leads_to_the_commands_that_it_has():
     with pytest.raises(Failed, match=r"older than this command.*provd host rescue pve1"):
-        recovery(Mock(post=Mock(side_effect=Missing("Not found")))).run()
+        recovery(Mock(post=Mock(side_effect=NoSuchResource("Not found")))).run()
 
 
 def test_a_script_learns_of_a_failed_step_unless_it_tries_again(monkeypatch):

@@ -20,7 +20,7 @@ from provd.cli.output import check_lines
 from provd.cluster.monitor import ClusterMonitor, ClusterReport, cluster_report_view
 from provd.config.provisioning import SshSection
 from provd.domain.checks import Check, Result, checks_view
-from provd.proxmox.api.logins import Logins
+from provd.proxmox.api.logins import ApiLogins
 from provd.proxmox.connection import ClusterConnection
 from provd.proxmox.credentials.files import ClusterCredentials
 from provd.proxmox.ssh.host_keys import NodeKeys
@@ -58,7 +58,7 @@ async def open_lab(directory: Path) -> AsyncIterator[Lab]:
     """Three members, and a token with full read access."""
     privileges = ("Sys.Audit", "VM.Audit", "Datastore.Audit")
     with open_store(directory / "provd.db") as store:
-        async with served_cluster(directory, privileges=privileges) as cluster, Logins() as logins:
+        async with served_cluster(directory, privileges=privileges) as cluster, ApiLogins() as logins:
 
             def open_watch(
                 credentials: ClusterCredentials = CREDENTIALS, ssh_port: int = 22, **changes: Any

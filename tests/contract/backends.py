@@ -20,7 +20,7 @@ from deploy.lab.machine.machine import Machine
 from deploy.lab.machine.root_directory import write_file
 from provd.domain.text.secrets import Secret
 from provd.proxmox.api.client import ApiClient
-from provd.proxmox.api.logins import Logins
+from provd.proxmox.api.logins import ApiLogins
 from provd.system import ssh
 from provd.system.private_key import parse_private_key
 from timeouts import TIMEOUT
@@ -155,7 +155,7 @@ async def _logged_in(nodes, port, password, **settings):
     chain = await nodes[0].output(f"cd {ROOT}/etc/pve/local && (cat pveproxy-ssl.pem || cat pve-ssl.pem)")
     leaf = ssl.PEM_cert_to_DER_cert("".join(chain.partition(ssl.PEM_FOOTER)[:2]))
     fingerprint = hashlib.sha256(leaf).digest().hex(":").upper()
-    async with Logins() as logins:
+    async with ApiLogins() as logins:
         api = await logins.log_in(nodes[0].address, port, fingerprint, Secret(password))
         release = tuple(map(int, (await api.get("/version"))["release"].split(".")))
         yield Pve(nodes=nodes, api=api, release=release, **settings)

@@ -3,7 +3,7 @@
 import json
 
 from contract.scratch import SIZE, until
-from provd.domain.recovery.forecast.result import Cause, GuestForecast, Origin, Reason, VolumeForecast, Way
+from provd.domain.recovery.forecast.result import Cause, GapReason, GuestForecast, Origin, VolumeForecast, Way
 from provd.domain.recovery.forecast.steps import Exposed, step_for
 from provd.proxmox.read.backups import read_backups, read_content
 
@@ -45,13 +45,13 @@ async def test_a_job_is_added_enabled_and_freed_from_its_node(pve, scratch):
     guests = [await scratch.stored(vmid) for vmid in vmids]
     scratch.afterwards(remove_jobs, pve, scratch)
 
-    await follow(pve, Cause(Reason.NO_JOB, "", pve.shared), guests)
+    await follow(pve, Cause(GapReason.NO_JOB, "", pve.shared), guests)
     [job] = await jobs(pve, scratch)
     assert (job["vmid"], job["storage"], job["enabled"]) == (f"{vmids[0]},{vmids[1]}", pve.shared, 1)
 
     await one.output(f"pvesh set /cluster/backup/{job['id']} --enabled 0 --node {two.name}")
     assert [(it["enabled"], it["node"]) for it in await jobs(pve, scratch)] == [(0, two.name)]
-    for reason, node in ((Reason.JOB_DISABLED, two.name), (Reason.JOB_ELSEWHERE, None)):
+    for reason, node in ((GapReason.JOB_DISABLED, two.name), (GapReason.JOB_ELSEWHERE, None)):
         await follow(pve, Cause(reason, job["id"], pve.shared), guests[:1])
         assert [(it["enabled"], it.get("node")) for it in await jobs(pve, scratch)] == [(1, node)]
     assert [await held(pve, vmid) for vmid in vmids] == [[{"scsi0"}] * 3, [{"scsi0"}]]
@@ -60,7 +60,7 @@ async def test_a_job_is_added_enabled_and_freed_from_its_node(pve, scratch):
 
 async def test_an_excluded_disk_gets_into_the_backup(pve, scratch):
     disks = await scratch.machine(f"--scsi0 {pve.local}:{SIZE} --scsi1 {pve.local}:{SIZE},backup=0,ssd=1")
-    await follow(pve, Cause(Reason.EXCLUDED, "", pve.shared), [await scratch.stored()], "scsi1")
+    await follow(pve, Cause(GapReason.EXCLUDED, "", pve.shared), [await scratch.stored()], "scsi1")
     assert (await scratch.disks(), await held(pve, scratch.vmid)) == (disks, [{"scsi0", "scsi1"}])
     assert (await scratch.stored()).config.options("scsi1")["ssd"] == "1"
 
@@ -75,7 +75,7 @@ async def test_a_mount_point_of_a_running_container_changes_with_its_restart(pve
     assert "backup=1" not in await node.output(f"pct config {vmid} --current 1")
 
     await node.output(f"pct set {vmid} --protection 1")
-    cause = Cause(Reason.EXCLUDED, "", pve.shared)
+    cause = Cause(GapReason.EXCLUDED, "", pve.shared)
     await follow(pve, cause, [await scratch.stored()], "mp0", runs=True, is_protected=True)
     assert "protection: 1" in await node.output(f"pct config {vmid} && pct set {vmid} --protection 0")
     assert (await scratch.disks(), await held(pve, vmid)) == (disks, [{"rootfs", "mp0"}])
@@ -88,7 +88,7 @@ async def test_an_overdue_replication_job_copies_again(pve, scratch):
     # `schedule-now` only forgets the last run, so the schedule needs a time in the past.
     await one.output(f"pvesr update {job} --schedule '2020-01-01 00:00'")
     await scratch.write(one, disk, "new")
-    await follow(pve, Cause(Reason.REPLICATION, job), [await scratch.stored()])
+    await follow(pve, Cause(GapReason.REPLICATION, job), [await scratch.stored()])
 
     async def has_arrived():
         return await scratch.read(two, disk) == "new"

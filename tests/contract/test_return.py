@@ -57,7 +57,9 @@ async def test_a_renamed_volume_outlives_each_job_and_migration(pve, scratch):
 async def test_the_undo_of_a_paused_job_is_written_on_one_node_and_read_on_another(pve, scratch):
     (one, two, _), vmid = pve.nodes, scratch.vmid
     job = PausedJob(id=f"{vmid}-0", target=two.name, was_enabled=True, options=(("--comment", "Ö \\n $x"),))
-    undo = undo_files.Undo(PausedReplication(vmid=vmid, settings={"name": "a\nb"}, jobs=(job,)), ("pve1",))
+    undo = undo_files.UndoFile(
+        PausedReplication(vmid=vmid, settings={"name": "a\nb"}, jobs=(job,)), ("pve1",)
+    )
     for written, removed in (([], []), ([undo], []), ([undo], []), ([], [job.id]), ([], [job.id])):
         assert (await one.run(*undo_files.save_command(written, removed))).exit_status == 0
         assert undo_files.parse_undos(await two.output(undo_files.LIST_COMMAND)) == written

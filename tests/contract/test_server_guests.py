@@ -8,7 +8,7 @@ from contract.backends import ROOT
 from provd.cluster.infrastructure_guests.wait import why_unreachable
 from provd.domain.cluster.cluster import Storage
 from provd.domain.errors import ClusterFailed
-from provd.domain.guests.infrastructure_guests import Role, Server
+from provd.domain.guests.infrastructure_guests import GuestRole, InfrastructureRole
 from provd.monitoring.infrastructure_guests.probe import read_addresses, read_services
 from provd.provisioning.preflight import address_conflicts
 from provd.proxmox.ssh.shell import shell
@@ -23,9 +23,21 @@ async def test_a_node_locates_a_server_and_asks_it(pve):
     assert [(it.addresses, it.via, it.needs_dns) for it in found if it.storage == "it"] == [
         ({two.address}, "", False)
     ]
-    assert await why_unreachable(one.run, Server(role=Role.GATEWAY, vmid=100, address=two.address)) == ""
-    assert await why_unreachable(one.run, Server(role=Role.STORAGE, vmid=100, storage=pve.shared)) == ""
-    assert await why_unreachable(one.run, Server(role=Role.STORAGE, vmid=100, storage="contract-none"))
+    assert (
+        await why_unreachable(
+            one.run, GuestRole(role=InfrastructureRole.GATEWAY, vmid=100, address=two.address)
+        )
+        == ""
+    )
+    assert (
+        await why_unreachable(
+            one.run, GuestRole(role=InfrastructureRole.STORAGE, vmid=100, storage=pve.shared)
+        )
+        == ""
+    )
+    assert await why_unreachable(
+        one.run, GuestRole(role=InfrastructureRole.STORAGE, vmid=100, storage="contract-none")
+    )
 
 
 @pytest.mark.parametrize(("kind", "reason"), [("lxc", "list"), ("qemu", "not running")])
@@ -41,9 +53,12 @@ async def test_a_server_that_is_off_is_silent_and_a_second_name_server_stands_in
         pytest.skip("the file of the cluster lacks `name_server` or `unused_address`")
     await node.output("command -v dig")
     await scratch.container(f"--rootfs {pve.pool}:1 --net0 name=eth0,bridge=vmbr0,ip={off}/24")
-    assert await why_unreachable(node.run, Server(role=Role.NAME_SERVER, vmid=100, address=on)) == ""
-    for role in (Role.NAME_SERVER, Role.GATEWAY, Role.QDEVICE):
-        assert off in await why_unreachable(node.run, Server(role=role, vmid=scratch.vmid, address=off))
+    assert (
+        await why_unreachable(node.run, GuestRole(role=InfrastructureRole.NAME_SERVER, vmid=100, address=on))
+        == ""
+    )
+    for role in (InfrastructureRole.NAME_SERVER, InfrastructureRole.GATEWAY, InfrastructureRole.QDEVICE):
+        assert off in await why_unreachable(node.run, GuestRole(role=role, vmid=scratch.vmid, address=off))
 
     root = await node.output(f"mktemp -d -p {ROOT}/run")
     scratch.afterwards(node.output, f"rm -r {root}")
@@ -70,7 +85,7 @@ async def test_a_share_is_found_and_mounted_and_a_dead_mount_is_replaced(pve, sc
         await one.output(f"echo {source} {SHARE} fuse.sshfs {options} 0 0 >>{ROOT}/etc/fstab")
     assert [it.host for it in await read_services(one.run, one.name, []) if it.path == SHARE] == [two.address]
 
-    server = Server(role=Role.STORAGE, vmid=100, address=two.address, path=SHARE)
+    server = GuestRole(role=InfrastructureRole.STORAGE, vmid=100, address=two.address, path=SHARE)
     for _ in ("not mounted", "dead"):
         assert await why_unreachable(one.run, server) == ""
         await one.output(f"mountpoint -q {place}")
@@ -79,7 +94,7 @@ async def test_a_share_is_found_and_mounted_and_a_dead_mount_is_replaced(pve, sc
 
     # provd only detaches the mount of a storage, because Proxmox VE mounts that itself.
     await why_unreachable(
-        one.run, Server(role=Role.STORAGE, vmid=100, address=two.address, storage="contract")
+        one.run, GuestRole(role=InfrastructureRole.STORAGE, vmid=100, address=two.address, storage="contract")
     )
     await one.output(f"stat -f {place} && ! mountpoint -q {place}")
 

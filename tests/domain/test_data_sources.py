@@ -7,17 +7,23 @@ from attrs import evolve
 
 from provd.domain.guests.condition import Backup, GuestCondition, Place, Replica, VolumeCondition
 from provd.domain.guests.data_sources import Doubt, RankReason, RescueTerms, rank_sources
-from provd.domain.guests.infrastructure_guests import Candidate, Correction, Role, Servers, Service
+from provd.domain.guests.infrastructure_guests import (
+    Correction,
+    InfrastructureGuests,
+    InfrastructureRole,
+    KnownGuest,
+    Service,
+)
 
 NOW = datetime(2026, 1, 5, tzinfo=UTC)
 BOTH = frozenset({"rootfs", "mp0"})
 ROOT = frozenset({"rootfs"})
 RESCUE = RescueTerms(failed_at=NOW, boot_disk="rootfs", backed_up=BOTH)
 BACKUP_SERVER = tuple(
-    Servers(
-        services=(Service(role=Role.BACKUP_SERVER, storage="pbs", host="10.0.0.9"),),
-        candidates={200: Candidate(vmid=200, name="pbs")},
-        corrections=(Correction(vmid=200, role=Role.BACKUP_SERVER, storage="pbs"),),
+    InfrastructureGuests(
+        services=(Service(role=InfrastructureRole.BACKUP_SERVER, storage="pbs", host="10.0.0.9"),),
+        candidates={200: KnownGuest(vmid=200, name="pbs")},
+        corrections=(Correction(vmid=200, role=InfrastructureRole.BACKUP_SERVER, storage="pbs"),),
     ).of_guest(200)
 )
 

@@ -10,21 +10,21 @@ from provd.host_os import scripts
 from provd.host_os.config_backup.collect import Detail, read_settings
 from provd.host_os.restore import actions, compare
 from provd.host_os.restore.data_disks import import_data_disks
-from provd.host_os.restore.plan import Plan
-from provd.host_os.restore.preview import Forecast, forecast
+from provd.host_os.restore.plan import RestorePlan
+from provd.host_os.restore.preview import RestorePreview, forecast
 
 CONNECTED = Profile(repositories=Repositories.NO_SUBSCRIPTION)
 """What `provd cluster connect` proposes for these nodes."""
 
 
-async def prepare(old: Node, choice: str, connected: bool) -> tuple[Forecast, Plan]:
+async def prepare(old: Node, choice: str, connected: bool) -> tuple[RestorePreview, RestorePlan]:
     """What the user sees before the rebuild, and the plan from the snapshot."""
     options = (Restore(choice), CONNECTED if connected else NO_PROFILE)
-    shown = forecast(Plan(await read_settings(old.run, Detail.SIZES), *options), "trixie")
-    return shown, Plan(await read_settings(old.run), *options)
+    shown = forecast(RestorePlan(await read_settings(old.run, Detail.SIZES), *options), "trixie")
+    return shown, RestorePlan(await read_settings(old.run), *options)
 
 
-async def restore(new: Node, plan: Plan) -> Mapping[str, str]:
+async def restore(new: Node, plan: RestorePlan) -> Mapping[str, str]:
     """Returns the errors by step. As in a rebuild, the other steps go on."""
     errors = {}
 
@@ -48,5 +48,5 @@ async def restore(new: Node, plan: Plan) -> Mapping[str, str]:
     return errors
 
 
-async def differences(new: Node, plan: Plan) -> Mapping[str, Sequence[str]]:
+async def differences(new: Node, plan: RestorePlan) -> Mapping[str, Sequence[str]]:
     return compare.differences(plan, await read_settings(new.run, Detail.RESTORED))

@@ -18,7 +18,7 @@ from provd.config.provisioning import ProxmoxSection, SshSection
 from provd.domain.activity import Activity
 from provd.domain.text.secrets import Secret
 from provd.proxmox.admin import ClusterAdmin
-from provd.proxmox.api.logins import Logins
+from provd.proxmox.api.logins import ApiLogins
 from provd.proxmox.connection import ClusterConnection
 from provd.proxmox.credentials.api_token import ApiToken
 from provd.proxmox.ssh.host_keys import NodeKeys
@@ -81,7 +81,7 @@ class Lab:
 async def open_admin(directory: Path, size: int = 3) -> AsyncIterator[Lab]:
     """All members run, and the connection knows them."""
     with open_store(directory / "provd.db") as store, trio.fail_after(TIMEOUT):
-        async with open_members(directory, size) as members, Logins() as logins:
+        async with open_members(directory, size) as members, ApiLogins() as logins:
             cluster = members.cluster
             with cluster.edit() as state:
                 state.timings.auth_delay = 0

@@ -17,7 +17,7 @@ from provd.domain.errors import ClusterFailed, NotFound
 from provd.domain.text.secrets import Secret
 from provd.proxmox import known_nodes
 from provd.proxmox.api.client import ApiClient, LoginRefused, read_clock
-from provd.proxmox.api.logins import Logins
+from provd.proxmox.api.logins import ApiLogins
 from provd.proxmox.connection import ClusterConnection
 from provd.proxmox.credentials.api_token import ApiToken
 from provd.store import activity
@@ -62,7 +62,7 @@ async def open_lab(directory: Path, size: int = 3) -> AsyncIterator[Lab]:
             ) -> ClusterConnection:
                 section = evolve(proxmox_section(cluster), **changes)
                 access = cluster_access(section, store, token=token, password=password)
-                logins = Logins()
+                logins = ApiLogins()
                 stack.push_async_exit(logins)
                 return ClusterConnection(access, store, Fleet(store, ChangeSignal()), logins)
 

@@ -9,7 +9,7 @@ import trio
 from attrs import evolve
 
 from duty_clock import clock as clock
-from provd.domain.background_jobs import BackgroundJob, Record, Verdict, due_in
+from provd.domain.background_jobs import BackgroundJob, JobVerdict, Record, due_in
 from provd.domain.errors import StoreUnavailable
 from provd.store.background_jobs import records
 from provd.store.background_jobs.registry import ScheduledJob
@@ -54,16 +54,16 @@ def test_work_is_due_after_its_interval_and_sooner_after_a_failure(ago, failures
 async def test_a_long_stop_gets_one_chance_that_restarts_do_not_renew(store, clock, has_succeeded):
     if has_succeeded:
         await start(store).background_jobs.report(DAILY)
-    assert await verdict(start(store)) is Verdict.ON_TIME
+    assert await verdict(start(store)) is JobVerdict.ON_TIME
     clock.start += 7 * DAY
     for _ in range(3):
-        assert await verdict(start(store)) is Verdict.CATCHING_UP
+        assert await verdict(start(store)) is JobVerdict.CATCHING_UP
         clock.start += DAILY.catch_up / 3
-    assert await verdict(start(store)) is Verdict.OVERDUE
+    assert await verdict(start(store)) is JobVerdict.OVERDUE
     clock.start -= 365 * DAY
     await verdict(start(store))
     clock.start += DAILY.catch_up
-    assert await verdict(start(store)) is Verdict.OVERDUE
+    assert await verdict(start(store)) is JobVerdict.OVERDUE
 
 
 async def test_a_success_in_the_future_is_due_and_hides_no_gap(store, clock):
@@ -72,10 +72,10 @@ async def test_a_success_in_the_future_is_due_and_hides_no_gap(store, clock):
     clock.start += DAY
     await fleet.background_jobs.report(DAILY, error="no route")
     clock.start -= 42 * DAY
-    assert await verdict(fleet) is Verdict.ON_TIME
+    assert await verdict(fleet) is JobVerdict.ON_TIME
     assert not due_in(DAILY, fleet.background_jobs.record(DAILY), now())
     clock.start += DAY
-    assert await verdict(fleet) is Verdict.CATCHING_UP
+    assert await verdict(fleet) is JobVerdict.CATCHING_UP
 
 
 async def test_a_clock_that_is_set_back_during_an_attempt_makes_no_gap(store, clock, nursery):
@@ -88,15 +88,15 @@ async def test_a_clock_that_is_set_back_during_an_attempt_makes_no_gap(store, cl
     await fleet.background_jobs.report(DAILY)
     nursery.start_soon(run_background_jobs, fleet)
     await clock.run(MINUTE / 2)
-    assert (await verdict(fleet), fleet.background_jobs.record(DAILY).failures) == (Verdict.ON_TIME, 1)
+    assert (await verdict(fleet), fleet.background_jobs.record(DAILY).failures) == (JobVerdict.ON_TIME, 1)
 
 
 async def test_an_excuse_renews_only_a_chance_that_was_not_used(store, clock):
     await verdict(start(store))
     clock.start += 7 * DAY
     await verdict(start(store))
-    for expected in (Verdict.CATCHING_UP, Verdict.OVERDUE):
-        assert await verdict(start(store, deferral=lambda _: "it is off")) is Verdict.EXCUSED
+    for expected in (JobVerdict.CATCHING_UP, JobVerdict.OVERDUE):
+        assert await verdict(start(store, deferral=lambda _: "it is off")) is JobVerdict.EXCUSED
         clock.start += DAY
         assert await verdict(start(store)) is expected
         await start(store).background_jobs.report(DAILY, error="no route")
@@ -119,8 +119,8 @@ async def test_a_subject_that_hangs_delays_only_itself_and_one_that_is_gone_is_f
         await clock.run(60 * HOUR, 120)
         assert sorted(tried) == ["nas", "pve1", "pve1", "pve1"]
         assert [one.verdict for one in fleet.background_jobs.statuses()] == [
-            Verdict.OVERDUE,
-            Verdict.ON_TIME,
+            JobVerdict.OVERDUE,
+            JobVerdict.ON_TIME,
         ]
         subjects.remove("nas")
         await clock.run(HOUR, 2)
@@ -149,7 +149,7 @@ async def test_frequent_work_is_saved_hourly_and_also_counts_without_a_database(
         patch.setattr(store, "write", refuse)
         await clock.run(DAY)
         await fleet.background_jobs.report(often)
-        assert await verdict(fleet) is Verdict.ON_TIME
+        assert await verdict(fleet) is JobVerdict.ON_TIME
     await clock.run(MINUTE)
     assert store.read(records.everything)["daily", ""] == fleet.background_jobs.record(often)
 

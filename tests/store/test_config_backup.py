@@ -4,7 +4,7 @@ import sqlite3
 from contextlib import closing
 from datetime import UTC, datetime, timedelta
 
-from provd.domain.cluster.config_backup import Membership, NodeFacts
+from provd.domain.cluster.config_backup import ClusterEntry, NodeFacts
 from provd.domain.hosts import HostOptions, Mac
 from provd.store import hosts, unfinished_steps
 from provd.store.database import migrate, migrations, now
@@ -27,7 +27,7 @@ INSERT INTO profile_steps (operation_id, title, state, outcome) VALUES (1, 'stop
 
 def test_old_snapshots_are_deleted_unless_pinned(db):
     host = hosts.register(db, "pve3", Mac("02:00:00:00:00:03"), "nuc", HostOptions(), now())
-    facts = NodeFacts(membership=Membership(nodeid=9, links={1: "10.0.1.3"}))
+    facts = NodeFacts(membership=ClusterEntry(nodeid=9, links={1: "10.0.1.3"}))
     ids = [config_backup.add(db, host.id, None, facts, now()) for _ in range(config_backup.KEPT + 4)]
     config_backup.pin(db, host.id, ids[0])
     db.execute("UPDATE snapshots SET seal_context = 'the only files' WHERE id = ?", (ids[1],))
@@ -64,7 +64,7 @@ def test_the_update_moves_the_facts_of_failed_rebuilds_to_their_host():
             db.execute(statement, values)
         migrate(db, migrations())
         pinned = config_backup.pinned(db, 1)
-        assert pinned.facts.membership == Membership(nodeid=9, votes=2)
+        assert pinned.facts.membership == ClusterEntry(nodeid=9, votes=2)
         assert SEAL.open(*config_backup.files(db, pinned.id)) == b"files"
         assert unfinished_steps.steps(db, 1) == {"return_guests", "end_maintenance", "start_ceph"}
         assert unfinished_steps.guests(db, 1) == {101: True}

@@ -28,7 +28,7 @@ def test_one_entry_for_each_difference(tmp_path: Path) -> None:
         assert hardware.remember(db, host.id, THEN) == ""
         assert hardware.remember(db, host.id, THEN + timedelta(days=1)) == ""
         (entry,) = hardware.history(db, host.id)
-        assert entry == hardware.Entry(hardware=BOX, first_at=THEN, last_at=THEN + timedelta(days=1))
+        assert entry == hardware.HardwareRecord(hardware=BOX, first_at=THEN, last_at=THEN + timedelta(days=1))
         for number in range(1, 2 * hardware.HISTORY_KEPT):
             changed = evolve(BOX, memory_mib=32_000 - 1_008 * number)
             hardware.update(db, host.id, lambda _, changed=changed: changed, THEN)
@@ -63,5 +63,5 @@ def test_begins_with_the_last_installation(tmp_path: Path) -> None:
         first, second = (
             store.read(lambda db, number=number: hardware.history(db, HostId(number))) for number in (1, 2)
         )
-    assert first == [hardware.Entry(hardware=BOX, first_at=THEN, last_at=THEN)]
+    assert first == [hardware.HardwareRecord(hardware=BOX, first_at=THEN, last_at=THEN)]
     assert second == []

@@ -13,7 +13,7 @@ from provd.domain.activity import Event, NewActivity
 from provd.store import activity, run_marker
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import Store, now, open_store
-from provd.store.run_marker import Doubt, RunMarker, runtime_dir
+from provd.store.run_marker import RunMarker, StateDoubt, runtime_dir
 from timeouts import TIMEOUT
 
 
@@ -82,7 +82,7 @@ def test_doubts_after_a_long_absence(store: Store, tmp_path: Path) -> None:
     marker = RunMarker(tmp_path / "run", store)
     marker.save()
     [file] = (tmp_path / "run").iterdir()
-    for absent, doubt in ((290, None), (3 * 86_400, Doubt("provd was not running for 3 days"))):
+    for absent, doubt in ((290, None), (3 * 86_400, StateDoubt("provd was not running for 3 days"))):
         last = json.loads(file.read_text())
         file.write_text(json.dumps(last | {"boot_seconds": run_marker.boot_seconds() - absent}))
         assert marker.doubt() == doubt

@@ -13,7 +13,7 @@ from provd.domain.errors import ClusterFailed, DeadlinePassed
 from provd.domain.updates.packages import Running
 from provd.store.updates import pending
 from provd.updates import kernel_trial
-from provd.updates.kernel_trial import State, Trial
+from provd.updates.kernel_trial import Trial, TrialState
 from provd.updates.steps import reboot
 from provisioning.preflight.test_checks import cluster
 from web.conftest import parts as parts
@@ -28,7 +28,7 @@ async def hang(parts, monkeypatch, mock_clock, *, has_one_time_entry, is_online=
     admin.ask.side_effect = ClusterFailed("no response")
     power.drivers, power.state.return_value = Mock(return_value=[Mock()]), PowerState.ON
     trial = Trial(
-        state=State.ARMED, new_kernel=NEW_KERNEL, old_kernel=FIRST_KERNEL, reset_helps=has_one_time_entry
+        state=TrialState.ARMED, new_kernel=NEW_KERNEL, old_kernel=FIRST_KERNEL, reset_helps=has_one_time_entry
     )
     monkeypatch.setattr(kernel_trial, "arm", AsyncMock(return_value=trial))
 

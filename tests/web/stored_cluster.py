@@ -18,7 +18,7 @@ from provd.domain.health import Contact, Reading
 from provd.domain.hosts import Host
 from provd.domain.lifecycle import Fact
 from provd.domain.operations import UNEXPLAINED, Kind, Outcome
-from provd.domain.recovery.forecast.result import Cause, NodeForecast, Origin, Reason
+from provd.domain.recovery.forecast.result import Cause, GapReason, NodeForecast, Origin
 from provd.domain.text.secrets import Secret
 from provd.domain.updates.packages import Package, UpdateReport, Updates
 from provd.parts import Parts
@@ -162,7 +162,7 @@ def _forecast(node: str, guests: Sequence[Guest]) -> NodeForecast:
     copies = {
         "wiki": (Origin.SHARED,),
         "mail": (Origin.REPLICA, 5),
-        "test": (Origin.NOTHING, 0, Cause(Reason.NO_JOB, storage="nas")),
+        "test": (Origin.NOTHING, 0, Cause(GapReason.NO_JOB, storage="nas")),
     }
     own = (one for one in guests if one.node == node)
     found = (made_up.guest(one.vmid, one.name, *copies.get(one.name, (Origin.BACKUP, 540))) for one in own)

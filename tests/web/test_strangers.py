@@ -8,7 +8,7 @@ import pytest
 import trio
 
 from example_config import example_config
-from provd.domain.baremetal.machine_contacts import Contact, Hop
+from provd.domain.baremetal.machine_contacts import BootContact, Hop
 from provd.domain.hosts import Host, Mac
 from provd.domain.lifecycle import State
 from provd.domain.operations import Kind
@@ -136,7 +136,7 @@ async def test_forged_dhcp_requests_do_not_stop_a_network_boot(lan: Lan) -> None
     """The real machine is still offered iPXE."""
     for _ in range(100):
         lan.parts.baremetal.boot_policy.heard(
-            Contact(mac=MAC, hop=Hop.DISCOVER, message="asked for a boot server")
+            BootContact(mac=MAC, hop=Hop.DISCOVER, message="asked for a boot server")
         )
     assert not lan.parts.baremetal.boot_policy.policy(MAC).looping
     await lan.the_rebuild_continues()

@@ -15,7 +15,7 @@ from provd.admin.doctor import dhcp as dhcp_checks
 from provd.admin.doctor import ports as port_checks
 from provd.admin.doctor.clock import check_clock
 from provd.admin.doctor.ports import Port, Transport
-from provd.admin.doctor.runner import Probe, run
+from provd.admin.doctor.runner import DoctorProbe, run
 from provd.baremetal.pxe import interfaces
 from provd.baremetal.pxe.dhcp import probe
 from provd.baremetal.pxe.ipxe.loaders import load_loaders
@@ -62,7 +62,7 @@ async def examine(
     images: storage.Images | None = None,
     listening: float | None = LISTENING,
     in_daemon: bool = False,
-    more: Sequence[Probe] = (),
+    more: Sequence[DoctorProbe] = (),
 ) -> list[Check]:
     """Run all of the doctor's checks concurrently and return their results.
 
@@ -73,12 +73,12 @@ async def examine(
     """
     environment = await in_thread(read_environment, config, images, in_daemon)
     credentials_dir = environ.get("CREDENTIALS_DIRECTORY")
-    brief, dhcp_seconds = partial(Probe, seconds=BRIEF), BRIEF + (listening or 0)
+    brief, dhcp_seconds = partial(DoctorProbe, seconds=BRIEF), BRIEF + (listening or 0)
     probes = [
         brief(name="interface", run=local(check_interface, config)),
         brief(name="ports", run=local(check_ports, environment)),
         brief(name="privileges", run=local(check_privileges, environment)),
-        Probe(
+        DoctorProbe(
             name=dhcp_checks.CHECK,
             seconds=dhcp_seconds,
             run=partial(check_dhcp_servers, environment, listening),
@@ -86,9 +86,9 @@ async def examine(
         brief(name="loaders", run=local(check_loaders, config)),
         brief(name="images", run=partial(check_images, environment)),
         brief(name="disk", run=partial(check_disk, environment)),
-        Probe(name="server.public_url", seconds=REMOTE, run=partial(check_public_url, environment)),
-        Probe(name="server.image_url", seconds=REMOTE, run=partial(check_image_url, environment)),
-        Probe(name="cluster", seconds=REMOTE, run=partial(check_cluster, config)),
+        DoctorProbe(name="server.public_url", seconds=REMOTE, run=partial(check_public_url, environment)),
+        DoctorProbe(name="server.image_url", seconds=REMOTE, run=partial(check_image_url, environment)),
+        DoctorProbe(name="cluster", seconds=REMOTE, run=partial(check_cluster, config)),
         brief(name="clock", run=local(check_own_clock)),
         brief(
             name="credentials",

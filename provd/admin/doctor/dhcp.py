@@ -7,7 +7,7 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from ipaddress import IPv4Address, IPv4Network
 from urllib.parse import urlsplit
 
-from provd.baremetal.pxe.dhcp.probe import Offer, Server
+from provd.baremetal.pxe.dhcp.probe import DhcpOffer, DhcpServer
 from provd.domain.checks import Check, blocked, ok, warning
 
 CHECK = "DHCP"
@@ -15,7 +15,7 @@ KEEP_BOTH = "To keep it for other machines, see `provd manual your-tools`."
 
 
 def check_replies(
-    servers: Sequence[Server], own: Collection[IPv4Address], subnet: IPv4Network, interface: str
+    servers: Sequence[DhcpServer], own: Collection[IPv4Address], subnet: IPv4Network, interface: str
 ) -> Iterator[Check]:
     """Yield the checks for the replies to a test DHCP DISCOVER: no DHCP server, several, and each one's
     offers.
@@ -41,7 +41,7 @@ def check_replies(
         )
 
 
-def check_server(server: Server, own: Collection[IPv4Address], subnet: IPv4Network) -> Iterator[Check]:
+def check_server(server: DhcpServer, own: Collection[IPv4Address], subnet: IPv4Network) -> Iterator[Check]:
     """Yield the checks for one server's offers, as a DHCP server and as a proxy-DHCP server.
 
     Warn if it is neither.
@@ -61,7 +61,7 @@ def check_server(server: Server, own: Collection[IPv4Address], subnet: IPv4Netwo
 
 
 def check_dhcp_offers(
-    server: Server, gives: Sequence[Offer], own: Collection[IPv4Address], subnet: IPv4Network
+    server: DhcpServer, gives: Sequence[DhcpOffer], own: Collection[IPv4Address], subnet: IPv4Network
 ) -> Iterator[Check]:
     """Yield the checks for a DHCP server that assigns addresses: their subnet, and options 60, 66 and 67.
 
@@ -83,7 +83,7 @@ def check_dhcp_offers(
 
 
 def check_boot_options(
-    server: Server, gives: Sequence[Offer], own: Collection[IPv4Address]
+    server: DhcpServer, gives: Sequence[DhcpOffer], own: Collection[IPv4Address]
 ) -> Iterator[Check]:
     """Yield the checks for the options 60, 66 and 67 in those offers of a server that have an address."""
     # UEFI then asks that server on port 4011 and gives up (PXE-E18, PXE-E55).
@@ -115,7 +115,9 @@ def check_boot_options(
         )
 
 
-def check_proxy_offers(server: Server, proxies: Sequence[Offer], own: Collection[IPv4Address]) -> Check:
+def check_proxy_offers(
+    server: DhcpServer, proxies: Sequence[DhcpOffer], own: Collection[IPv4Address]
+) -> Check:
     """Return OK if this proxy-DHCP server is on provd's own machine, and a blocked check for any other."""
     files = files_of([offer for offer in proxies if offer.boot_file], server)
     if server.source in own:
@@ -129,7 +131,7 @@ def check_proxy_offers(server: Server, proxies: Sequence[Offer], own: Collection
     )
 
 
-def target_of(offer: Offer, server: Server) -> IPv4Address | None:
+def target_of(offer: DhcpOffer, server: DhcpServer) -> IPv4Address | None:
     """Return the address of the server that has the offer's boot file.
 
     It comes from the file's URL, else `siaddr`, else option 66, else the DHCP server. Return None for a host
@@ -145,7 +147,7 @@ def target_of(offer: Offer, server: Server) -> IPv4Address | None:
         return None
 
 
-def files_of(offers: Iterable[Offer], server: Server) -> str:
+def files_of(offers: Iterable[DhcpOffer], server: DhcpServer) -> str:
     """Return the boot files of the offers as comma-separated text, each as a URL or as "FILE on SERVER"."""
     return listed(
         offer.boot_file
@@ -155,7 +157,7 @@ def files_of(offers: Iterable[Offer], server: Server) -> str:
     )
 
 
-def name_of(server: Server) -> str:
+def name_of(server: DhcpServer) -> str:
     """Return the server's IP address for a message, with its MAC address if that is known."""
     return f"{server.source} ({server.mac})" if server.mac else str(server.source)
 

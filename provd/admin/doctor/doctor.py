@@ -14,7 +14,7 @@ from attrs import evolve, frozen
 from provd.admin.doctor.checks import LISTENING, REMOTE, examine, in_thread, own_address
 from provd.admin.doctor.power import check_power
 from provd.admin.doctor.router_snippets import BootServer, Snippet, snippets
-from provd.admin.doctor.runner import Probe
+from provd.admin.doctor.runner import DoctorProbe
 from provd.admin.doctor.storage import Images
 from provd.baremetal.power.control import PowerControl
 from provd.baremetal.pxe.ipxe.loaders import Loaders, load_loaders
@@ -43,7 +43,7 @@ class TooSoon(Refused):
 
 
 @frozen
-class Report:
+class DoctorReport:
     """The results of one run of the checks, and when it ended."""
 
     at: datetime
@@ -69,7 +69,7 @@ class Doctor:
         cluster: Callable[[], ProxmoxSection] | None = None,
     ) -> None:
         self._cluster = cluster
-        self.last: Report | None = None
+        self.last: DoctorReport | None = None
         self.busy = False
         self._config = config
         self._environ = environ
@@ -77,13 +77,15 @@ class Doctor:
         self._loaders = loaders
         self._loader_url = loader_url
         self._more = (
-            [] if power is None else [Probe(name="power", seconds=REMOTE, run=partial(check_power, power))]
+            []
+            if power is None
+            else [DoctorProbe(name="power", seconds=REMOTE, run=partial(check_power, power))]
         )
         self._next = -1.0
-        self._passive: Report | None = None
+        self._passive: DoctorReport | None = None
         self._passive_lock = trio.Lock()
 
-    async def examine(self) -> Report:
+    async def examine(self) -> DoctorReport:
         """Run all checks now. Raises `Conflict` while they run already, and `TooSoon`. Safe to cancel."""
         if self.busy:
             raise Conflict("the checks are running already; their results follow in a few seconds")
@@ -97,7 +99,7 @@ class Doctor:
             self.busy = False
             self._next = trio.current_time() + PAUSE
 
-    async def recent(self) -> Report:
+    async def recent(self) -> DoctorReport:
         """Return a report that is less than a minute old.
 
         If there is none, run the checks without the DHCP test packet and the power drivers.
@@ -109,7 +111,7 @@ class Doctor:
             self._passive = await self._run(None, ())
             return self._passive
 
-    async def _run(self, listening: float | None, more: Sequence[Probe]) -> Report:
+    async def _run(self, listening: float | None, more: Sequence[DoctorProbe]) -> DoctorReport:
         """Run the checks and those in `more`, and return the report.
 
         `listening` is the seconds to wait for DHCP replies; with None, no test packet is sent.
@@ -118,7 +120,7 @@ class Doctor:
         checks = await examine(
             config, self._environ, images=self._images, listening=listening, in_daemon=True, more=more
         )
-        return Report(clock.now(), checks)
+        return DoctorReport(clock.now(), checks)
 
     async def snippets(self) -> Sequence[Snippet]:
         """Return the DHCP settings for PXE boot from provd, one snippet for each supported router."""

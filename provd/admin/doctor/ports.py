@@ -42,7 +42,7 @@ class Port:
 
 
 @frozen(kw_only=True)
-class Holder:
+class PortOwner:
     """A process that has a socket on a port."""
 
     name: str
@@ -123,7 +123,7 @@ def check_dhcp_port(port: Port, daemon: Collection[int], pid: int) -> Check:
     return blocked("ports", f"{port} is used exclusively by {others}.", advice=f"{advice}.")
 
 
-def check_holders(port: Port, found: Sequence[Holder], daemon: Collection[int], *, certain: bool) -> Check:
+def check_holders(port: Port, found: Sequence[PortOwner], daemon: Collection[int], *, certain: bool) -> Check:
     """Rate a port that could not be bound by the processes `found` on it: provd itself, another program, or
     unknown.
 
@@ -165,7 +165,7 @@ def bind(port: Port, *, share: bool = False) -> int | None:
     return None
 
 
-def holders(port: Port) -> Sequence[Holder]:
+def holders(port: Port) -> Sequence[PortOwner]:
     """Return the processes with a socket on that port and address, on any interface."""
     addresses = {"0.0.0.0", "::", port.address}
     pids = [
@@ -173,7 +173,7 @@ def holders(port: Port) -> Sequence[Holder]:
         for address, number, pid in sockets(port.transport)
         if number == port.number and (address in addresses or port.address in ("0.0.0.0", "::"))
     ]
-    return [Holder(name=name_of(pid), pid=pid) for pid in dict.fromkeys(pids)]
+    return [PortOwner(name=name_of(pid), pid=pid) for pid in dict.fromkeys(pids)]
 
 
 def sockets(transport: Transport) -> Iterator[tuple[str, int, int | None]]:

@@ -47,7 +47,7 @@ class Snippet:
 
 
 @frozen
-class Match:
+class ClientMatch:
     """One type of client and its boot file."""
 
     tag: str
@@ -61,9 +61,9 @@ def snippets(server: BootServer) -> Sequence[Snippet]:
     return [make(server) for make in MAKERS]
 
 
-def matches(server: BootServer) -> Sequence[Match]:
+def matches(server: BootServer) -> Sequence[ClientMatch]:
     """Return the client types for which there is a boot file, in the order of their option 93 numbers."""
-    by_tag: dict[str, Match] = {}
+    by_tag: dict[str, ClientMatch] = {}
     for number, firmware in FIRMWARES.items():
         file = server.files.get(firmware.architecture)
         http = firmware.via is Via.HTTP
@@ -72,7 +72,7 @@ def matches(server: BootServer) -> Sequence[Match]:
         tag = f"provd-{firmware.architecture}{'-http' * http}"
         known = by_tag.get(tag)
         name = f"{server.loader_url.rstrip('/')}/{file}" if http else file
-        by_tag[tag] = Match(tag, [*(known.architectures if known else ()), number], name, http)
+        by_tag[tag] = ClientMatch(tag, [*(known.architectures if known else ()), number], name, http)
     return list(by_tag.values())
 
 

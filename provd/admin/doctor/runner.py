@@ -13,7 +13,7 @@ log = logging.getLogger("provd.doctor.runner")
 
 
 @frozen(kw_only=True)
-class Probe:
+class DoctorProbe:
     """A named function that produces checks, with its time limit."""
 
     name: str
@@ -22,14 +22,14 @@ class Probe:
     run: Callable[[], Awaitable[Iterable[Check]]]
 
 
-async def run(probes: Sequence[Probe]) -> list[Check]:
+async def run(probes: Sequence[DoctorProbe]) -> list[Check]:
     """Run the probes concurrently and return their checks in the order of `probes`.
 
     A probe that fails or times out gives an unknown result. Safe to cancel.
     """
     results: list[list[Check]] = [[] for _ in probes]
 
-    async def run_one(number: int, probe: Probe) -> None:
+    async def run_one(number: int, probe: DoctorProbe) -> None:
         """Run one probe within its time limit and store its checks, or an unknown result if it fails."""
         with trio.move_on_after(probe.seconds) as scope:
             try:

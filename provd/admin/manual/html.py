@@ -8,7 +8,7 @@ from urllib.parse import urlsplit
 from markdown_it import MarkdownIt
 from markdown_it.token import Token
 
-from provd.admin.manual.pages import START, Page, anchor_of, pages
+from provd.admin.manual.pages import START, ManualPage, anchor_of, pages
 
 LINKS = {"link_open": "href", "image": "src"}
 
@@ -19,7 +19,7 @@ def parser() -> MarkdownIt:
 
 
 @cache
-def render(page: Page) -> str:
+def render(page: ManualPage) -> str:
     """Return the page as HTML, with anchors on its headings and its links rewritten for the dashboard."""
     markdown = parser()
     tokens = markdown.parse(page.text)
@@ -44,12 +44,12 @@ def plain_text(token: Token) -> str:
     return "".join(" " if child.type == "softbreak" else child.content for child in token.children or ())
 
 
-def address_of(page: Page) -> str:
+def address_of(page: ManualPage) -> str:
     """Return the URL path of the page in the dashboard."""
     return "/manual" if page.name == START else f"/manual/{page.name}"
 
 
-def address(page: Page, link: str) -> str:
+def address(page: ManualPage, link: str) -> str:
     """Return the dashboard URL for a relative link in `page`.
 
     External links and plain anchors stay as they are.

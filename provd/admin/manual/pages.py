@@ -65,7 +65,7 @@ TOPICS = {
 
 
 @frozen
-class Page:
+class ManualPage:
     name: str
     path: str
     """The path below `root`. The links of the page are relative to it."""
@@ -90,7 +90,7 @@ def root() -> Path:
 
 
 @cache
-def pages() -> Mapping[str, Page]:
+def pages() -> Mapping[str, ManualPage]:
     """Return all pages by name: the README, the table of contents, and then the others in its order."""
     folder = root()
     start, contents = _read(folder, folder / f"{START}.md"), _read(folder, folder / DOCS / f"{CONTENTS}.md")
@@ -99,7 +99,7 @@ def pages() -> Mapping[str, Page]:
 
 
 @cache
-def chapters() -> Mapping[str, list[Page]]:
+def chapters() -> Mapping[str, list[ManualPage]]:
     """Return the pages of each chapter by its title. Each section of the table of contents is a chapter."""
     sections = (text.partition("\n") for text in pages()[CONTENTS].text.split("\n## ")[1:])
     return {title: [pages()[name] for name in _linked(links)] for title, _, links in sections}
@@ -134,6 +134,6 @@ def attachments() -> Mapping[str, Path]:
     }
 
 
-def _read(folder: Path, file: Path) -> Page:
+def _read(folder: Path, file: Path) -> ManualPage:
     """Read a Markdown file as a page whose path is relative to `folder`."""
-    return Page(file.stem, file.relative_to(folder).as_posix(), file.read_text(encoding="utf-8"))
+    return ManualPage(file.stem, file.relative_to(folder).as_posix(), file.read_text(encoding="utf-8"))

@@ -10,7 +10,7 @@ from itertools import pairwise
 from attrs import frozen
 
 from provd.admin.manual.html import anchor, parser, plain_text
-from provd.admin.manual.pages import CONTENTS, START, Page, pages
+from provd.admin.manual.pages import CONTENTS, START, ManualPage, pages
 
 MOST_MATCHES = 15
 EXCERPT_WORDS = 36
@@ -39,10 +39,10 @@ SYNONYMS = (
 
 
 @frozen
-class Section:
+class ManualSection:
     """The part of a page under one heading, which is the unit of the search."""
 
-    page: Page
+    page: ManualPage
     title: str
     anchor: str
     """The anchor of its heading, or an empty text for the top of the page."""
@@ -52,13 +52,13 @@ class Section:
 
 
 @frozen
-class Match:
-    section: Section
+class SearchHit:
+    section: ManualSection
     excerpt: list[tuple[str, bool]]
     """Each word, and whether the reader has asked for it."""
 
 
-def search(query: str) -> list[Match]:
+def search(query: str) -> list[SearchHit]:
     """Return the sections that match the query, best first, each with an excerpt.
 
     Rare words count most, so that a whole question works too.
@@ -71,7 +71,7 @@ def search(query: str) -> list[Match]:
     }
     rarity = {stem: math.log(1 + len(sections) / count) for stem, count in counts.items() if count}
 
-    def score(section: Section) -> float:
+    def score(section: ManualSection) -> float:
         """Return the BM25 relevance of the section for the query. Pages about the project count half."""
         # This is BM25: repetitions count less and less, and a long section needs more of them.
         weights, needed = section.weights, 0.6 + section.weights.total() / 300
@@ -83,7 +83,7 @@ def search(query: str) -> list[Match]:
 
     best = sorted(filter(score, sections), key=score, reverse=True)[:MOST_MATCHES]
     marked = {synonym: rarity[stem] for stem in rarity for synonym in alike[stem]}
-    return [Match(section, _excerpt(section, marked)) for section in best]
+    return [SearchHit(section, _excerpt(section, marked)) for section in best]
 
 
 def _with_synonyms(stem: str) -> set[str]:
@@ -91,7 +91,7 @@ def _with_synonyms(stem: str) -> set[str]:
     return next((set(stems) for stems in map(_stems, SYNONYMS) if stem in stems), {stem})
 
 
-def _excerpt(section: Section, rarity: Mapping[str, float]) -> list[tuple[str, bool]]:
+def _excerpt(section: ManualSection, rarity: Mapping[str, float]) -> list[tuple[str, bool]]:
     """Return up to `EXCERPT_WORDS` words of the section's best paragraph, each with whether to highlight it.
 
     `rarity` is the weight of each stem that was searched for.
@@ -119,12 +119,12 @@ def _stems(text: str) -> list[str]:
 
 
 @cache
-def _sections() -> list[Section]:
+def _sections() -> list[ManualSection]:
     """Return the sections of all pages of the manual."""
     return [section for page in pages().values() for section in _split(page)]
 
 
-def _split(page: Page) -> Iterator[Section]:
+def _split(page: ManualPage) -> Iterator[ManualSection]:
     """Yield the sections of a page, one for each heading, with their paragraphs and stem counts."""
     parts: list[tuple[str, str, list[str]]] = [(page.title, "", [])]
     for before, token in pairwise(parser().parse(page.text)):
@@ -137,4 +137,4 @@ def _split(page: Page) -> Iterator[Section]:
             paragraphs.append(plain_text(token) or token.content)
     for title, name, paragraphs in parts:
         stems = _stems(" ".join(paragraphs)) + 5 * _stems(title) + 2 * _stems(page.title)
-        yield Section(page, title, name, paragraphs, Counter(stems))
+        yield ManualSection(page, title, name, paragraphs, Counter(stems))

@@ -10,7 +10,7 @@ from provd.admin.self_backup.survival import check_copies, is_recent, overdue
 from provd.domain.activity import Event
 from provd.domain.checks import Check
 from provd.monitoring.health.alerts import Action, Alert, Finding, Unseen
-from provd.store.admin.self_backup import Kind
+from provd.store.admin.self_backup import DestinationKind
 from provd.store.database import now
 
 NAME = "recovery"
@@ -63,7 +63,7 @@ def _gaps(recovery: SelfBackup) -> Iterator[Finding]:
     elif failing:
         # A NAS may sleep each night, and gets its backup when it wakes.
         lasting = failing - {
-            place.name for place in places if place.kind is Kind.DIRECTORY and is_recent(place, at)
+            place.name for place in places if place.kind is DestinationKind.DIRECTORY and is_recent(place, at)
         }
         yield evolve(_alert(check, "failing", Event.CONCERN_BEGAN if lasting else None), facts=lasting)
 

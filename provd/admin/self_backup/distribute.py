@@ -11,7 +11,7 @@ from attrs import frozen
 
 from provd.admin.self_backup import nodes
 from provd.admin.self_backup.file_format import HEAD, copy_of
-from provd.admin.self_backup.history import History
+from provd.admin.self_backup.history import BackupHistory
 from provd.system.ssh import Session
 
 HOLDERS = 3
@@ -19,7 +19,7 @@ HOLDERS = 3
 
 
 @frozen(kw_only=True)
-class Survey:
+class BackupSurvey:
     """Which backup files of provd the nodes have."""
 
     files: Mapping[str, Collection[str]]
@@ -29,7 +29,7 @@ class Survey:
     elsewhere: Collection[str]
     """The nodes on which provd is known not to run."""
 
-    def is_served(self, history: History) -> bool:
+    def is_served(self, history: BackupHistory) -> bool:
         """Whether enough nodes have the latest backup, and the others only its header."""
         own = [history.own(names, node) for node, names in self.files.items()]
         last = max((copy_of(name) for names in own for name in names), default="")
@@ -37,7 +37,7 @@ class Survey:
         is_enough = len(own) - len(others) == min(HOLDERS, len(own))
         return is_enough and all(names == [last + HEAD] for names in others)
 
-    def ranked(self, history: History, present: Collection[str]) -> list[str]:
+    def ranked(self, history: BackupHistory, present: Collection[str]) -> list[str]:
         """Return the nodes that have responded, those best suited to hold a backup first.
 
         The `present` holders stay, unless provd runs there.
@@ -54,7 +54,11 @@ class Survey:
 
 
 async def spread(
-    open_node: nodes.OpenNode, copy: Path, survey: Survey, history: History, present: Collection[str]
+    open_node: nodes.OpenNode,
+    copy: Path,
+    survey: BackupSurvey,
+    history: BackupHistory,
+    present: Collection[str],
 ) -> tuple[list[str], dict[str, str]]:
     """Upload the backup to the best `HOLDERS` nodes and its header to the others. Return the holders, and the
     errors by node.

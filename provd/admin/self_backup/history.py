@@ -10,7 +10,7 @@ from attrs import frozen
 
 from provd.admin.self_backup.file_format import HEAD, copy_of, obsolete_files, owner_of, time_of
 from provd.store.admin import self_backup
-from provd.store.admin.self_backup import State
+from provd.store.admin.self_backup import BackupState
 from provd.store.database import Db
 
 REMEMBERED = 1000
@@ -20,15 +20,15 @@ ANYWHERE = ""
 
 
 @frozen
-class History:
+class BackupHistory:
     """The backups that this state of provd knows, as pairs of name and place."""
 
     owner: str
-    state: State
+    state: BackupState
     known: frozenset[tuple[str, str]]
 
     @classmethod
-    def read(cls, db: Db, owner: str) -> "History":
+    def read(cls, db: Db, owner: str) -> "BackupHistory":
         """Read from the database which backups the provd with the ID `owner` knows."""
         return cls(owner, self_backup.state(db), self_backup.known_copies(db))
 
@@ -63,12 +63,12 @@ class History:
         return {place: names for place, names in by_place.items() if names}
 
 
-def newer_until(state: State) -> datetime | None:
+def newer_until(state: BackupState) -> datetime | None:
     """Return the time in the name of the latest backup that a later state wrote, or None if none is known."""
     return max((time_of(name) for names in state.newer.values() for name in names), default=None)
 
 
-def newer_places(state: State) -> list[str]:
+def newer_places(state: BackupState) -> list[str]:
     """Return the places that have a whole backup of a later state.
 
     Nodes that have only a header are left out.
@@ -76,7 +76,7 @@ def newer_places(state: State) -> list[str]:
     return sorted(at for at, names in state.newer.items() if not all(name.endswith(HEAD) for name in names))
 
 
-def blocks_new_backups(state: State) -> bool:
+def blocks_new_backups(state: BackupState) -> bool:
     """Whether this state must not write a backup, because that would hide the backups of a later state.
 
     If one of its own looks like the newest already, it does write: the next one tells a recovery that it is

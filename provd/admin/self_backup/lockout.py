@@ -36,7 +36,7 @@ ADVICE = (
 )
 
 
-class Verdict(Enum):
+class LoginVerdict(Enum):
     """What a node makes of provd's credentials."""
 
     ACCEPTED = auto()
@@ -87,7 +87,7 @@ class Lockout:
         if known.token is None or known.key is None:
             return False
         if verdicts := await self._ask_all(known.token, known.key):
-            is_refused = Verdict.REFUSED in verdicts and Verdict.ACCEPTED not in verdicts
+            is_refused = LoginVerdict.REFUSED in verdicts and LoginVerdict.ACCEPTED not in verdicts
             was_known = self.is_locked_out
             self._refused = known if is_refused else None
             if self.is_locked_out and not was_known:
@@ -97,13 +97,13 @@ class Lockout:
                 )
         return self.is_locked_out
 
-    async def _ask_all(self, token: ApiToken, key: KeyPair) -> set[Verdict]:
+    async def _ask_all(self, token: ApiToken, key: KeyPair) -> set[LoginVerdict]:
         """Try the credentials on the known nodes until one accepts them or time runs out, and return the
         verdicts.
 
         A node that provd is installing is not asked: it does not have the credentials yet.
         """
-        gone, verdicts = self.fleet.store.read(departures.gone), set[Verdict]()
+        gone, verdicts = self.fleet.store.read(departures.gone), set[LoginVerdict]()
         nodes = [node for node in self.connection.remembered() if node.name.lower() not in gone]
         undecided = trio.Event()
 
@@ -117,7 +117,7 @@ class Lockout:
                     await undecided.wait()
             with suppress(OutsideFailed):
                 verdicts.add(await self.ask(member, token, key))
-            if Verdict.ACCEPTED in verdicts:
+            if LoginVerdict.ACCEPTED in verdicts:
                 nursery.cancel_scope.cancel(reason="one node is enough")
             undecided.set()
 
@@ -127,7 +127,7 @@ class Lockout:
                     nursery.start_soon(ask, node)
         return verdicts
 
-    async def ask(self, member: KnownNode, token: ApiToken, key: KeyPair) -> Verdict:
+    async def ask(self, member: KnownNode, token: ApiToken, key: KeyPair) -> LoginVerdict:
         """Try the API token on a node and, if it is refused, the SSH key.
 
         Raises `OutsideFailed` if the node does not tell.
@@ -137,5 +137,5 @@ class Lockout:
                 api = ApiClient.at(member.address, self.verifier.api_port, client)
                 await api.use_token(token)
                 status = await api.status()
-                return Verdict.ACCEPTED if status.name and status.quorate else Verdict.NO_QUORUM
-        return Verdict.ACCEPTED if await self.verifier.accepts_key(member, key) else Verdict.REFUSED
+                return LoginVerdict.ACCEPTED if status.name and status.quorate else LoginVerdict.NO_QUORUM
+        return LoginVerdict.ACCEPTED if await self.verifier.accepts_key(member, key) else LoginVerdict.REFUSED

@@ -6,16 +6,16 @@ from pathlib import Path
 
 from attrs import evolve, frozen
 
-from provd.admin.self_backup.distribute import HOLDERS, Survey
+from provd.admin.self_backup.distribute import HOLDERS, BackupSurvey
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.text.wording import listed
 from provd.store.admin import self_backup
-from provd.store.admin.self_backup import Kind, Place
+from provd.store.admin.self_backup import DestinationKind, Place
 from provd.store.host_changes import Change
 
 
 @frozen
-class Copy:
+class LocalBackup:
     """A backup file on provd's own disk, with the marker of the changes that it includes."""
 
     file: Path
@@ -24,9 +24,9 @@ class Copy:
 
 
 def record_nodes(
-    copy: Copy | None,
+    copy: LocalBackup | None,
     members: Sequence[str],
-    survey: Survey,
+    survey: BackupSurvey,
     holders: Collection[str],
     problems: Mapping[str, str],
     change: Change,
@@ -37,8 +37,8 @@ def record_nodes(
     `copy` is None if the backup could not be written.
     """
     known = {place.name: place for place in self_backup.places(change.db)}
-    before = {name: known.get(name) or Place(name=name, kind=Kind.NODE) for name in members}
-    self_backup.forget_places(change.db, Kind.NODE)
+    before = {name: known.get(name) or Place(name=name, kind=DestinationKind.NODE) for name in members}
+    self_backup.forget_places(change.db, DestinationKind.NODE)
     for name, place in before.items():
         place = evolve(place, problem=problems.get(name, ""), is_offline=False)
         if copy is not None and name in holders:
@@ -68,7 +68,9 @@ def record_directory(path: str, new: Place | None, problem: str, change: Change)
 
 def place_of_directory(places: Iterable[Place], path: str) -> Place:
     """Return the record of the backup directory among `places`, or a new empty one."""
-    return next((place for place in places if place.name == path), Place(name=path, kind=Kind.DIRECTORY))
+    return next(
+        (place for place in places if place.name == path), Place(name=path, kind=DestinationKind.DIRECTORY)
+    )
 
 
 def _report(

@@ -12,11 +12,11 @@ from attrs import define, field, frozen
 from provd.admin.self_backup import swap
 from provd.admin.self_backup.contents import DATABASE, Contents, require_free_space
 from provd.admin.self_backup.file_format import BadCopy, OtherKey, Summary, owner_of, unpack
-from provd.admin.self_backup.history import History
+from provd.admin.self_backup.history import BackupHistory
 from provd.admin.self_backup.key import FIELD, CopyKey, KeyText, parse_recovery_key
 from provd.admin.self_backup.prepare_restore import UnpackedBackup
 from provd.admin.self_backup.search import sources_without_quorum
-from provd.admin.self_backup.sources import Fetched, Sources
+from provd.admin.self_backup.sources import BackupSources, Fetched
 from provd.admin.self_backup.write import BackupWriter
 from provd.cluster.connect.connect import ClusterConnector, ConnectRequest
 from provd.domain.errors import (
@@ -61,7 +61,7 @@ class Restored:
 class _Found:
     """Where the backups for a restore are, and which cluster provd has reached."""
 
-    sources: Sources | None = None
+    sources: BackupSources | None = None
     """The places with backups, or None if the owner has uploaded a file."""
     cluster: str = ""
     """The name of the cluster that provd has reached."""
@@ -159,7 +159,7 @@ class Restorer:
             except ClusterFailed:
                 if not state.is_outdated:  # Its API token may be outdated too, and SSH is enough.
                     raise
-        sources = Sources(self.copies.admin.open_node, self.copies.members, state.directory)
+        sources = BackupSources(self.copies.admin.open_node, self.copies.members, state.directory)
         return _Found(sources=sources, cluster=access.cluster_name)
 
     async def _choose(self, found: _Found, key: CopyKey, work: Path, by: str) -> UnpackedBackup:
@@ -170,7 +170,7 @@ class Restorer:
         if (sources := found.sources) is None:
             return await self._unpack(found, None, key, work / "state", by)
 
-        async def take(name: str, newer_than: History | None) -> tuple[Fetched, UnpackedBackup]:
+        async def take(name: str, newer_than: BackupHistory | None) -> tuple[Fetched, UnpackedBackup]:
             """Fetch the newest usable backup, and unpack it into the work folder `name`."""
             fetched = await sources.fetch_newest(key, work / "copy", newer_than)
             return fetched, await self._unpack(found, fetched, key, work / name, by)
@@ -180,7 +180,7 @@ class Restorer:
         )
         if not self.copies.state.is_outdated:
             with open_store(adoption.unpacked / DATABASE) as store:
-                history = store.read(lambda db: History.read(db, owner_of(fetched.name)))
+                history = store.read(lambda db: BackupHistory.read(db, owner_of(fetched.name)))
             if history.state.is_outdated:
                 with suppress(Refused):  # The recovered provd goes on offering them.
                     _, adoption = await take("newer", history)

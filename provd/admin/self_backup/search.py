@@ -9,7 +9,7 @@ from attrs import frozen
 from provd.admin.self_backup import nodes
 from provd.admin.self_backup.file_format import BadCopy, OtherKey, owner_of, read_summary
 from provd.admin.self_backup.key import FIELD, CopyKey
-from provd.admin.self_backup.sources import OTHER_KEY, Sources
+from provd.admin.self_backup.sources import OTHER_KEY, BackupSources
 from provd.admin.self_backup.write import BackupWriter
 from provd.cluster.connect.connect import RootLogin
 from provd.cluster.connect.ssh_ports import other_ports
@@ -126,7 +126,7 @@ async def _find_ssh_port(login: RootLogin, configured: int) -> int:
     return configured
 
 
-async def sources_without_quorum(login: RootLogin, key: CopyKey, ssh: SshSection) -> Sources:
+async def sources_without_quorum(login: RootLogin, key: CopyKey, ssh: SshSection) -> BackupSources:
     """Return the nodes as sources of backups, reached with the former provd's SSH key from the header of a
     backup.
 
@@ -156,4 +156,4 @@ async def sources_without_quorum(login: RootLogin, key: CopyKey, ssh: SshSection
         async with connect(addresses[name], port, ssh.user, pair, [host_key.line]) as session:
             yield session
 
-    return Sources(open_node, sorted(addresses))
+    return BackupSources(open_node, sorted(addresses))

@@ -10,7 +10,7 @@ from attrs import frozen
 from provd.admin.self_backup import directory, nodes
 from provd.admin.self_backup.contents import require_free_space
 from provd.admin.self_backup.file_format import HEAD, BadCopy, OtherKey, copy_of, verify
-from provd.admin.self_backup.history import History
+from provd.admin.self_backup.history import BackupHistory
 from provd.admin.self_backup.key import FIELD, CopyKey
 from provd.domain.errors import Conflict, Invalid, StoreError
 from provd.domain.recovery.paused_replication import WITHOUT_PROVD
@@ -34,7 +34,7 @@ class Fetched:
 
 
 @frozen
-class Sources:
+class BackupSources:
     """The nodes and the directory from which a backup can be fetched."""
 
     open_node: nodes.OpenNode
@@ -42,7 +42,9 @@ class Sources:
     share: str = ""
     """The backup directory, or an empty text if there is none."""
 
-    async def fetch_newest(self, key: CopyKey, target: Path, newer_than: History | None = None) -> Fetched:
+    async def fetch_newest(
+        self, key: CopyKey, target: Path, newer_than: BackupHistory | None = None
+    ) -> Fetched:
         """Download the newest backup that verifies with `key` to `target`.
 
         With `newer_than`, only backups of a later state count. Raises `Refused` and `StoreError`.

@@ -7,13 +7,13 @@ from provd import __version__
 from provd.admin.self_backup.history import newer_places, newer_until
 from provd.domain.checks import Check, warning
 from provd.domain.text.wording import listed
-from provd.store.admin.self_backup import Kind, Place, State
+from provd.store.admin.self_backup import BackupState, DestinationKind, Place
 
 NAME = "Recovery"
-TOO_OLD: Mapping[Kind, timedelta] = {
-    Kind.NODE: timedelta(days=2),
-    Kind.DIRECTORY: timedelta(days=2),
-    Kind.FILE: timedelta(days=30),
+TOO_OLD: Mapping[DestinationKind, timedelta] = {
+    DestinationKind.NODE: timedelta(days=2),
+    DestinationKind.DIRECTORY: timedelta(days=2),
+    DestinationKind.FILE: timedelta(days=30),
 }
 WOULD_NOT = "provd has no backup on another machine"
 NEEDED_OFFLINE = (
@@ -32,7 +32,7 @@ OUTDATED_ADVICE = (
 )
 
 
-def outdated_message(state: State) -> str:
+def outdated_message(state: BackupState) -> str:
     """Return the message that provd runs with an older state, with where the newer backups are and their
     time.
     """
@@ -43,7 +43,7 @@ def outdated_message(state: State) -> str:
     )
 
 
-def check_copies(state: State, places: Sequence[Place], at: datetime) -> Check | None:
+def check_copies(state: BackupState, places: Sequence[Place], at: datetime) -> Check | None:
     """Return a warning if provd's backups are overdue, on no other online machine, or failing somewhere, else
     None. It assumes that backups are on.
     """
@@ -68,7 +68,7 @@ def check_copies(state: State, places: Sequence[Place], at: datetime) -> Check |
     return None
 
 
-def overdue(state: State, places: Sequence[Place], at: datetime) -> str:
+def overdue(state: BackupState, places: Sequence[Place], at: datetime) -> str:
     """Return a message if all backups on other machines are too old, or none was made in time, else an empty
     text. The text stays the same until there is a new one.
     """
@@ -78,7 +78,7 @@ def overdue(state: State, places: Sequence[Place], at: datetime) -> str:
         return (
             f"The newest backup of provd on another machine is from {max(times):%Y-%m-%d}, which is too old"
         )
-    if state.keyed_at is not None and at - state.keyed_at > TOO_OLD[Kind.NODE]:
+    if state.keyed_at is not None and at - state.keyed_at > TOO_OLD[DestinationKind.NODE]:
         return f"{WOULD_NOT} since {state.keyed_at:%Y-%m-%d}"
     return ""
 

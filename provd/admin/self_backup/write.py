@@ -14,13 +14,19 @@ from attrs import define, evolve, field
 
 from provd.admin.self_backup import directory, nodes, swap
 from provd.admin.self_backup.contents import Contents
-from provd.admin.self_backup.distribute import Survey, spread
+from provd.admin.self_backup.distribute import BackupSurvey, spread
 from provd.admin.self_backup.file_format import file_name
-from provd.admin.self_backup.history import ANYWHERE, History, blocks_new_backups, discard_newer, remember
+from provd.admin.self_backup.history import (
+    ANYWHERE,
+    BackupHistory,
+    blocks_new_backups,
+    discard_newer,
+    remember,
+)
 from provd.admin.self_backup.jobs import COPIES, COPY_DIRECTORY
 from provd.admin.self_backup.key import CopyKey
 from provd.admin.self_backup.lockout import MESSAGE, Lockout
-from provd.admin.self_backup.places import Copy, place_of_directory, record_directory, record_nodes
+from provd.admin.self_backup.places import LocalBackup, place_of_directory, record_directory, record_nodes
 from provd.admin.self_backup.survival import OUTDATED_ADVICE, outdated_message
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.background_jobs import Record
@@ -30,7 +36,7 @@ from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.connection import ClusterConnection
 from provd.proxmox.read.survey import read_guests
 from provd.store.admin import self_backup
-from provd.store.admin.self_backup import Kind, Place, State
+from provd.store.admin.self_backup import BackupState, DestinationKind, Place
 from provd.store.background_jobs.registry import ScheduledJob
 from provd.store.database import now
 from provd.store.host_changes import Change, Fleet
@@ -77,12 +83,12 @@ class BackupWriter:
 
     Nothing that holds it waits long for the directory, except for a recovery.
     """
-    _latest: Copy | None = field(init=False, default=None)
+    _latest: LocalBackup | None = field(init=False, default=None)
     """The latest backup.
 
     All places get the same file, so a recovery from one of them finds nothing newer in another.
     """
-    _offered: Copy | None = field(init=False, default=None)
+    _offered: LocalBackup | None = field(init=False, default=None)
     """The backup that was last offered to the directory."""
     _tried: tuple[str, frozenset[str]] | None = field(init=False, default=None)
     """The change marker, and the nodes that were online, at the last attempt."""
@@ -110,7 +116,7 @@ class BackupWriter:
         )
 
     @property
-    def state(self) -> State:
+    def state(self) -> BackupState:
         """The stored settings and status of provd's backups."""
         return self.fleet.store.read_cached(self_backup.state)
 
@@ -128,9 +134,9 @@ class BackupWriter:
         return self.contents.seal.token(f"recovery/copies/{self.state.lineage}").reveal()[:8]
 
     @property
-    def history(self) -> History:
+    def history(self) -> BackupHistory:
         """The record of the backups that this state of provd knows."""
-        return self.fleet.store.read_cached(History.read, self.owner)
+        return self.fleet.store.read_cached(BackupHistory.read, self.owner)
 
     @property
     def _online(self) -> frozenset[str]:
@@ -162,13 +168,13 @@ class BackupWriter:
         return [
             evolve(place, is_elsewhere=False) if guest is not None and guest.node == place.name else place
             for place in places
-            if place.kind is not Kind.NODE or place.name in members
+            if place.kind is not DestinationKind.NODE or place.name in members
         ]
 
     @property
     def _holders(self) -> list[str]:
         """The names of the nodes that have a whole backup."""
-        return [place.name for place in self.places if place.kind is Kind.NODE and place.taken_at]
+        return [place.name for place in self.places if place.kind is DestinationKind.NODE and place.taken_at]
 
     def remains(self) -> list[str]:
         """Return a note on which nodes keep backups of provd after it disconnects, or an empty list."""
@@ -248,7 +254,7 @@ class BackupWriter:
 
         def write(change: Change) -> None:
             self_backup.update(change.db, directory=path)
-            self_backup.forget_places(change.db, Kind.DIRECTORY)
+            self_backup.forget_places(change.db, DestinationKind.DIRECTORY)
             _note(change, f"{by} set the directory for backups of provd to {path or 'none'}")
 
         await self.fleet.change(write)
@@ -257,7 +263,7 @@ class BackupWriter:
 
     # --- noticing an outdated state ---
 
-    async def observe(self, survey_seconds: float = SURVEY_SECONDS) -> Survey:
+    async def observe(self, survey_seconds: float = SURVEY_SECONDS) -> BackupSurvey:
         """List the backup files on the online nodes and in the directory, and return what the nodes have.
 
         Afterwards `state.is_outdated` says whether a place has backups of a later state.
@@ -286,7 +292,7 @@ class BackupWriter:
             files, problems = await nodes.on_named(self.admin.open_node, work, nodes.BRIEF_SECONDS)
         for node, sizes in files.items():  # Here an error of the database reaches the caller.
             await self._record_newer(node, sizes)
-        return Survey(files=files, problems=problems, elsewhere=elsewhere)
+        return BackupSurvey(files=files, problems=problems, elsewhere=elsewhere)
 
     async def search_while_off(self) -> None:
         """Search once for backups of a later state, a few minutes after the start, if backups are off.
@@ -304,7 +310,7 @@ class BackupWriter:
         """
 
         def write(change: Change) -> None:
-            history = History.read(change.db, owner)
+            history = BackupHistory.read(change.db, owner)
             self_backup.update(change.db, newer={**history.state.newer, **history.newer(files)})
             if (state := self_backup.state(change.db)).is_outdated and not history.state.is_outdated:
                 message = outdated_message(state)
@@ -483,7 +489,7 @@ class BackupWriter:
         """The places of backups as the database has them, without the corrections of `places`."""
         return self.fleet.store.read_cached(self_backup.places)
 
-    async def _distribute(self, survey: Survey, mark: str) -> Mapping[str, str]:
+    async def _distribute(self, survey: BackupSurvey, mark: str) -> Mapping[str, str]:
         """Send the latest backup to the nodes, writing one first if there is none, and record the result.
 
         Return the errors by place.
@@ -492,7 +498,7 @@ class BackupWriter:
         try:
             if copy is None:
                 self._drop_latest()
-                copy = Copy(await self._write(self._work / "latest"), now(), mark)
+                copy = LocalBackup(await self._write(self._work / "latest"), now(), mark)
         except (StoreError, OSError) as exc:
             holders, problems = list[str](), dict.fromkeys([*survey.files, *survey.problems], str(exc))
             if not problems:
@@ -590,7 +596,9 @@ class BackupWriter:
 
         def write(change: Change) -> None:
             if is_elsewhere:
-                place = Place(name="downloaded file", kind=Kind.FILE, taken_at=change.at, is_elsewhere=True)
+                place = Place(
+                    name="downloaded file", kind=DestinationKind.FILE, taken_at=change.at, is_elsewhere=True
+                )
                 self_backup.put_place(change.db, place)
             change.note(
                 NewActivity(event=Event.RECOVERY_COPIED, message=f"{by} downloaded a backup of provd")

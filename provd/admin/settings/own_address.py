@@ -30,7 +30,7 @@ def own_addresses() -> list[OwnAddress]:
         return []
     routed = _default_routes()
 
-    def rank(nic: interfaces.Interface) -> tuple[bool, int]:
+    def rank(nic: interfaces.LocalInterface) -> tuple[bool, int]:
         """Return the sort key: interfaces that are up come first, then by the metric of the default route."""
         return not nic.up, routed.get(nic.name, 1 << 32)
 

@@ -27,7 +27,7 @@ KEPT = 256
 
 
 @frozen(kw_only=True)
-class Progress:
+class DownloadProgress:
     """The progress of one machine with one file."""
 
     host_id: HostId
@@ -57,7 +57,7 @@ class Downloads:
     `finished` is called when a file is complete, or its connection was lost.
     """
 
-    def __init__(self, finished: Callable[[Progress], None]) -> None:
+    def __init__(self, finished: Callable[[DownloadProgress], None]) -> None:
         self.change_signal = ChangeSignal()
         """Notified when `current` changes, a few times a second, while `notify_changes` runs."""
         self.sent: Counter[str] = Counter()
@@ -92,7 +92,7 @@ class Downloads:
         self._changed.set()
         return Download(self, key, file, start, total if stop is None else stop)
 
-    def current(self) -> list[Progress]:
+    def current(self) -> list[DownloadProgress]:
         """Return the progress of the active downloads, oldest first."""
         active = [(key, file) for key, file in self._files.items() if file.readers]
         return sorted((_progress(key, file) for key, file in active), key=lambda progress: progress.since)
@@ -203,11 +203,11 @@ class _File:
         self.fresh = 0
 
 
-def _progress(key: Key, file: _File) -> Progress:
+def _progress(key: Key, file: _File) -> DownloadProgress:
     """Update the measured speed of a download, and return its current progress."""
     host_id, operation_id, name = key
     file.measure()
-    return Progress(
+    return DownloadProgress(
         host_id=host_id,
         operation_id=operation_id,
         name=name,

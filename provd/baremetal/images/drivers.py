@@ -13,7 +13,7 @@ from itertools import chain
 from pathlib import Path
 from typing import BinaryIO
 
-from provd.baremetal.images.iso9660 import Volume
+from provd.baremetal.images.iso9660 import IsoVolume
 from provd.baremetal.images.kernel_modules import parse_module, with_dependencies
 from provd.baremetal.images.package_files import package_files
 from provd.baremetal.images.signed_loaders import PACKAGES
@@ -71,7 +71,7 @@ def find_drivers(directory: Path) -> Path | None:
 
 
 def write_drivers(
-    file: BinaryIO, volume: Volume, kernel: bytes, target: BinaryIO, check: Callable[[], None]
+    file: BinaryIO, volume: IsoVolume, kernel: bytes, target: BinaryIO, check: Callable[[], None]
 ) -> bool:
     """Write the NIC and disk drivers of an ISO, with their firmware, to `target` as an initramfs archive.
 
@@ -107,7 +107,7 @@ def is_wanted(path: str) -> bool:
 
 
 def read_firmware(
-    file: BinaryIO, volume: Volume, names: Collection[str], check: Callable[[], None]
+    file: BinaryIO, volume: IsoVolume, names: Collection[str], check: Callable[[], None]
 ) -> Iterator[tuple[str, bytes]]:
     """Yield path and content of each named firmware file that the ISO's package `pve-firmware` has.
 

@@ -21,7 +21,7 @@ from attrs import asdict, frozen
 
 from provd.baremetal.images.disk import age, explain, require_free_space
 from provd.baremetal.images.files import KEPT_SECONDS, PIECE, move_to_trash
-from provd.baremetal.images.import_progress import Progress
+from provd.baremetal.images.import_progress import ImportProgress
 from provd.baremetal.images.installer_files import LARGEST_ISO
 from provd.config.fields import web_url
 from provd.domain.errors import BadImage, DownloadFailed, Invalid
@@ -48,7 +48,7 @@ RETRY_STATUSES = (408, 429, 500, 502, 503, 504)
 
 
 @frozen(kw_only=True)
-class Source:
+class ImageSource:
     """A file to download and import, with its expected checksum."""
 
     url: str
@@ -132,7 +132,7 @@ class Fetcher:
         self._images_dir = images_dir
         self._directory = images_dir / ".fetched"
 
-    async def fetch(self, source: Source, progress: Progress) -> Path:
+    async def fetch(self, source: ImageSource, progress: ImportProgress) -> Path:
         """Download a file or continue its download, verify its SHA-256, and return its path.
 
         Raises `DownloadFailed`, `BadImage` for another checksum, or `Refused`.
@@ -152,7 +152,7 @@ class Fetcher:
             )
         return file
 
-    async def stop(self, source: Source, *, keep_data: bool) -> None:
+    async def stop(self, source: ImageSource, *, keep_data: bool) -> None:
         """Keep this download from continuing at provd's next start. Deletes its data unless `keep_data`.
 
         Kept data is deleted after a day.
@@ -163,14 +163,14 @@ class Fetcher:
         else:
             await _in_thread(lambda: move_to_trash(directory, self._images_dir))
 
-    async def unfinished(self) -> list[Source]:
+    async def unfinished(self) -> list[ImageSource]:
         """Return the downloads that were running when provd stopped."""
 
-        def read() -> list[Source]:
+        def read() -> list[ImageSource]:
             sources = []
             for file in sorted(self._directory.glob("*/source.json")):
                 with suppress(ValueError, TypeError):
-                    sources.append(Source(**json.loads(file.read_bytes())))
+                    sources.append(ImageSource(**json.loads(file.read_bytes())))
             return sources
 
         return await _in_thread(read)
@@ -186,7 +186,7 @@ class Fetcher:
 
         await _in_thread(delete_old)
 
-    def _begin(self, source: Source, file: Path) -> int:
+    def _begin(self, source: ImageSource, file: Path) -> int:
         """Create the data file and save the download's source. Returns the number of bytes already there."""
         file.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
         file.with_name("source.json").write_text(json.dumps(asdict(source)))
@@ -194,7 +194,7 @@ class Fetcher:
         return file.stat().st_size
 
 
-async def _download(url: str, file: Path, progress: Progress) -> str:
+async def _download(url: str, file: Path, progress: ImportProgress) -> str:
     """Download what is missing of `file`, with retries, and return the SHA-256 of the whole file.
 
     Raises `DownloadFailed` if nothing ever arrives, or if repeated attempts make no progress.
@@ -220,7 +220,7 @@ async def _download(url: str, file: Path, progress: Progress) -> str:
         await trio.sleep(pause)
 
 
-async def _append(client: AsyncClient, url: str, file: Path, progress: Progress) -> None:
+async def _append(client: AsyncClient, url: str, file: Path, progress: ImportProgress) -> None:
     """Make one attempt to download the rest of `file`, and save what arrives.
 
     Raises `_Interrupted` if only a part arrived, `BadImage` above 4 GiB, and `Refused` if the disk is too

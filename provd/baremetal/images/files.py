@@ -29,7 +29,7 @@ from provd.baremetal.images.disk import age, locked, open_source, require_free_s
 from provd.baremetal.images.drivers import DRIVERS, OLD_DRIVERS, PREVIOUS_DRIVERS, write_drivers
 from provd.baremetal.images.installer_files import INITRD, ISO, KERNEL, LARGEST_ISO, FileStat, find
 from provd.baremetal.images.iso import ProxmoxIso, patched
-from provd.baremetal.images.iso9660 import Entry, Volume
+from provd.baremetal.images.iso9660 import IsoEntry, IsoVolume
 from provd.baremetal.images.signed_loaders import signed_loaders
 from provd.domain.errors import BadImage, Conflict, Invalid, NotFound
 from provd.store.images import Image
@@ -128,7 +128,7 @@ class ImageFiles:
             reused = found.size if move else min(present, found.prepared_size)
             written = found.prepared_size - reused
             require_free_space(partial, written + found.kernel.size + found.initrd.size)
-            volume = Volume(file)
+            volume = IsoVolume(file)
             extract(volume, found.kernel, partial / KERNEL)
             extract(volume, found.initrd, partial / INITRD)
             for name, content in signed_loaders(volume).items():
@@ -171,7 +171,7 @@ class ImageFiles:
         try:
             with source.open("rb") as image, draft.open("wb") as target:
                 kernel = (directory / KERNEL).read_bytes()
-                complete = write_drivers(image, Volume(image), kernel, target, check)
+                complete = write_drivers(image, IsoVolume(image), kernel, target, check)
                 sync(target)
             if complete:
                 draft.rename(directory / DRIVERS)
@@ -255,7 +255,7 @@ class ImageFiles:
                     raise BadImage(f"{directory / ISO} is damaged. {again}")
                 if iso.mode_file_offset(file) != mode_offset:
                     raise BadImage(f"{directory / ISO} has its mode file at another offset. {again}")
-                volume = Volume(file)
+                volume = IsoVolume(file)
                 for path, copy in ((iso.KERNEL, KERNEL), (iso.INITRD, INITRD)):
                     entry = volume.find(path)
                     if entry is None or not _has_same_content(volume, entry, directory / copy):
@@ -348,7 +348,7 @@ def _pieces(source: BinaryIO, found: ProxmoxIso) -> Iterator[tuple[int, bytes]]:
         yield at, piece.ljust(length, b"\0")
 
 
-def extract(volume: Volume, entry: Entry, path: Path) -> None:
+def extract(volume: IsoVolume, entry: IsoEntry, path: Path) -> None:
     """Copy a file from the ISO to `path`, and force it to disk."""
     with path.open("wb") as file:
         for piece in volume.pieces(entry):
@@ -356,7 +356,7 @@ def extract(volume: Volume, entry: Entry, path: Path) -> None:
         sync(file)
 
 
-def _has_same_content(volume: Volume, entry: Entry, path: Path) -> bool:
+def _has_same_content(volume: IsoVolume, entry: IsoEntry, path: Path) -> bool:
     """Whether the file at `path` has exactly the content of `entry` on the ISO."""
     with path.open("rb") as file:
         return all(file.read(len(piece)) == piece for piece in volume.pieces(entry)) and not file.read(1)

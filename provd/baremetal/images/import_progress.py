@@ -14,7 +14,7 @@ SMOOTHING_SECONDS = 3.0
 
 
 @define(eq=False)
-class Progress:
+class ImportProgress:
     done: int = 0
     total: int = 0
     rate: float = 0.0

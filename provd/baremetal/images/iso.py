@@ -12,7 +12,7 @@ from typing import BinaryIO
 from attrs import frozen
 
 from provd.baremetal.images.installer_mode import MODE_FILE_SIZE, version_of
-from provd.baremetal.images.iso9660 import Entry, Patch, Volume
+from provd.baremetal.images.iso9660 import IsoEntry, IsoVolume, Patch
 from provd.domain.baremetal.processors import Processor, processor_of_kernel
 from provd.domain.errors import BadImage
 from provd.domain.provisioning.products import LABELS, UNSUPPORTED, Product, installer_release
@@ -55,8 +55,8 @@ class ProxmoxIso:
     """The release, such as `9.2-1`."""
     size: int
     """Size of the original file in bytes."""
-    kernel: Entry
-    initrd: Entry
+    kernel: IsoEntry
+    initrd: IsoEntry
     patches: Sequence[Patch]
     """The changes that prepare it. All are in the image or directly after its end."""
     mode_offset: int
@@ -65,7 +65,7 @@ class ProxmoxIso:
 
 def inspect(file: BinaryIO) -> ProxmoxIso:
     """Read the properties of an ISO. Raises `BadImage` if provd cannot install from it."""
-    volume = Volume(file)
+    volume = IsoVolume(file)
     info = _read_info(volume)
     product, release = info.get("PRODUCT", ""), f"{info.get('RELEASE', '')}-{info.get('ISORELEASE', '')}"
     if product not in LABELS:
@@ -103,7 +103,7 @@ def mode_file_offset(file: BinaryIO) -> int:
 
     Raises `BadImage` if it is not there.
     """
-    volume = Volume(file)
+    volume = IsoVolume(file)
     entry = volume.find(MODE_FILE)
     if entry is None or volume.read(entry, MODE_FILE_SIZE) != PLACEHOLDER:
         raise BadImage(f"the prepared image has no /{MODE_FILE} from provd")
@@ -122,7 +122,7 @@ def patched(start: int, piece: bytes, patches: Sequence[Patch]) -> bytes:
     return piece if changed is None else bytes(changed)
 
 
-def _boot_file(volume: Volume, path: str) -> Entry:
+def _boot_file(volume: IsoVolume, path: str) -> IsoEntry:
     """Return the ISO's entry for a kernel or initrd.
 
     Raises `BadImage` if it is missing, unusable or truncated.
@@ -135,7 +135,7 @@ def _boot_file(volume: Volume, path: str) -> Entry:
     return entry
 
 
-def _read_info(volume: Volume) -> Mapping[str, str]:
+def _read_info(volume: IsoVolume) -> Mapping[str, str]:
     """Return the variables in the ISO's /.cd-info, such as PRODUCT and RELEASE. Raises `BadImage`."""
     entry = volume.find(INFO)
     if entry is None or entry.is_directory:

@@ -36,7 +36,7 @@ FILE_MODE = 0o100444
 
 
 @frozen(kw_only=True)
-class Entry:
+class IsoEntry:
     """A file or directory; `offset` and `size` are in bytes."""
 
     name: str
@@ -57,7 +57,7 @@ class Patch:
     data: bytes
 
 
-class Volume:
+class IsoVolume:
     """An open image. Raises `BadImage` if it is not an ISO image, or truncated."""
 
     def __init__(self, file: BinaryIO) -> None:
@@ -74,14 +74,14 @@ class Volume:
                 f"the image is truncated: {self.file_size} of {self.size} bytes. Download it again"
             )
         self._continuations = 0
-        self._listings: dict[int, Sequence[Entry]] = {}
+        self._listings: dict[int, Sequence[IsoEntry]] = {}
         self._skip = 0
         self._root = self._entry(self._descriptor[156:190])
         self._skip = self._rock_ridge_skip()
 
     # --- reading ---
 
-    def find(self, path: str) -> Entry | None:
+    def find(self, path: str) -> IsoEntry | None:
         """Return the file or directory at an absolute path, or None. Symbolic links are not followed."""
         here = self._root
         for name in path.strip("/").split("/"):
@@ -93,18 +93,18 @@ class Volume:
             here = matches[0]
         return here
 
-    def listing(self, path: str) -> Sequence[Entry]:
+    def listing(self, path: str) -> Sequence[IsoEntry]:
         """Return the entries of the directory at `path`. Empty if there is no such directory."""
         directory = self.find(path)
         return self._entries(directory) if directory is not None and directory.is_directory else ()
 
-    def read(self, entry: Entry, limit: int) -> bytes:
+    def read(self, entry: IsoEntry, limit: int) -> bytes:
         """Read a small file. Raises `BadImage` above `limit` bytes."""
         if entry.size > limit:
             raise BadImage(f"{entry.name} in the image is too large: {entry.size} bytes, limit {limit}")
         return b"".join(self.pieces(entry))
 
-    def pieces(self, entry: Entry) -> Iterator[bytes]:
+    def pieces(self, entry: IsoEntry) -> Iterator[bytes]:
         """Yield the content of a file in pieces of up to 1 MiB."""
         if entry.in_pieces:
             raise BadImage(f"{entry.name} in the image is larger than 4 GiB")
@@ -169,7 +169,7 @@ class Volume:
             if sector and self._read(sector * SECTOR, 1) == b"\x01":
                 yield Patch(sector * SECTOR + 2, where)
 
-    def _parent_patches(self, entries: Sequence[Entry], where: bytes) -> Iterator[Patch]:
+    def _parent_patches(self, entries: Sequence[IsoEntry], where: bytes) -> Iterator[Patch]:
         """Yield the patches that point ".." in each subdirectory of the root to the new root directory."""
         for entry in entries:
             if not entry.is_directory or _identifier(entry.record) in (ITSELF, PARENT):
@@ -206,13 +206,13 @@ class Volume:
             raise BadImage("the image has no Rock Ridge names. It is not a Proxmox installer")
         return first[at + 6]
 
-    def _entries(self, directory: Entry) -> Sequence[Entry]:
+    def _entries(self, directory: IsoEntry) -> Sequence[IsoEntry]:
         """Return the parsed entries of a directory, which are cached."""
         if directory.offset not in self._listings:
             self._listings[directory.offset] = [self._entry(record) for record in self._records(directory)]
         return self._listings[directory.offset]
 
-    def _records(self, directory: Entry) -> Iterator[bytes]:
+    def _records(self, directory: IsoEntry) -> Iterator[bytes]:
         """Yield the raw records of a directory. Raises `BadImage` if it is damaged or too large."""
         if directory.size > LARGEST_DIRECTORY:
             raise BadImage(f"the directory {directory.name or '/'} in the image has {directory.size} bytes")
@@ -226,13 +226,13 @@ class Volume:
                 yield sector[at : at + length]
                 at += length
 
-    def _entry(self, record: bytes) -> Entry:
+    def _entry(self, record: bytes) -> IsoEntry:
         """Parse a raw directory record."""
         (sector,) = struct.unpack_from("<I", record, 2)
         (size,) = struct.unpack_from("<I", record, 10)
         # An extended attribute record may precede the content.
         offset = (sector + record[1]) * SECTOR
-        return Entry(
+        return IsoEntry(
             name=self._name(record),
             offset=offset,
             size=size,

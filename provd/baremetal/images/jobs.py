@@ -16,9 +16,9 @@ from pathlib import Path
 import trio
 from attrs import define, field
 
-from provd.baremetal.images.fetch import Fetcher, Source
+from provd.baremetal.images.fetch import Fetcher, ImageSource
 from provd.baremetal.images.files import parse_name, parse_sha256
-from provd.baremetal.images.import_progress import Progress
+from provd.baremetal.images.import_progress import ImportProgress
 from provd.baremetal.images.library import ImageLibrary
 from provd.baremetal.images.tools import Tool
 from provd.baremetal.images.uploads import Upload, Uploads
@@ -66,7 +66,7 @@ class JobState(StrEnum):
 
 
 @define(eq=False, kw_only=True)
-class Job:
+class ImageJob:
     """A download, import or check of an image, running or finished."""
 
     id: int
@@ -83,7 +83,7 @@ class Job:
     tool: str | None = None
     """The resulting tool, if the file was not an ISO."""
     finished_at: datetime | None = None
-    progress: Progress = field(factory=Progress)
+    progress: ImportProgress = field(factory=ImportProgress)
     scope: trio.CancelScope = field(factory=trio.CancelScope, repr=False)
     over: trio.Event = field(factory=trio.Event, repr=False)
     cancelled_by: str = ""
@@ -97,22 +97,24 @@ class ImageJobs:
         self.uploads = uploads
         self._fetcher = Fetcher(library.directory)
         self._nursery = nursery
-        self._downloads: dict[str, Job] = {}
+        self._downloads: dict[str, ImageJob] = {}
         """The jobs that download a file, by its SHA-256."""
-        self._jobs: dict[int, Job] = {}
+        self._jobs: dict[int, ImageJob] = {}
         self._ids = count(1)
 
-    def everything(self) -> Sequence[Job]:
+    def everything(self) -> Sequence[ImageJob]:
         """Return the running and the recently finished jobs, newest first."""
         return tuple(self._jobs.values())[::-1]
 
-    def get(self, job_id: int) -> Job:
+    def get(self, job_id: int) -> ImageJob:
         """Return the job with this id. Raises `NotFound`."""
         if job_id not in self._jobs:
             raise NotFound(f"job {job_id} not found. Jobs are not kept after a restart of provd")
         return self._jobs[job_id]
 
-    def start_import(self, path: Path, *, by: str, sha256: str | None = None, name: str | None = None) -> Job:
+    def start_import(
+        self, path: Path, *, by: str, sha256: str | None = None, name: str | None = None
+    ) -> ImageJob:
         """Start a job that imports an ISO or tool from an absolute path on provd's machine.
 
         Raises `Invalid`.
@@ -124,14 +126,14 @@ class ImageJobs:
         if name:
             name = parse_name(name)
 
-        async def work(progress: Progress) -> Image | Tool:
+        async def work(progress: ImportProgress) -> Image | Tool:
             return await self.library.import_file(
                 path, path.name, by=by, sha256=sha256, name=name, progress=progress
             )
 
         return self._start(JobKind.IMPORT, path.name, by, work, no_clean_up)
 
-    def start_download(self, source: Source) -> Job:
+    def start_download(self, source: ImageSource) -> ImageJob:
         """Start a job that downloads and imports a file, unless the library has it already.
 
         If a job is already downloading the same file, returns that job.
@@ -141,7 +143,7 @@ class ImageJobs:
             return self._downloads[source.sha256]
         imported = False
 
-        async def work(progress: Progress) -> Image | Tool:
+        async def work(progress: ImportProgress) -> Image | Tool:
             nonlocal imported
             found = self.library.intact(source.sha256, source.name) or await self.library.import_file(
                 await self._fetcher.fetch(source, progress),
@@ -150,7 +152,7 @@ class ImageJobs:
                 sha256=source.sha256,
                 name=source.name,
                 move=True,
-                progress=Progress(),
+                progress=ImportProgress(),
             )
             imported = True
             if source.make_default and isinstance(found, Image):
@@ -164,11 +166,11 @@ class ImageJobs:
         self._downloads[source.sha256] = job
         return job
 
-    def start_verify(self, name: str, by: str) -> Job:
+    def start_verify(self, name: str, by: str) -> ImageJob:
         """Start a job that verifies the files of the image `name`. Raises `NotFound`."""
         self.library.named(name)
 
-        async def work(progress: Progress) -> Image:
+        async def work(progress: ImportProgress) -> Image:
             return await self.library.verify(name, by, progress)
 
         return self._start(JobKind.VERIFY, name, by, work, no_clean_up)
@@ -180,7 +182,7 @@ class ImageJobs:
             self._start_upload(upload)
         return upload
 
-    def import_upload(self, upload: Upload, name: str | None) -> Job:
+    def import_upload(self, upload: Upload, name: str | None) -> ImageJob:
         """Start a job that retries the import of a complete upload, optionally with another name.
 
         Raises `Conflict` if the file is still being uploaded or imported.
@@ -199,7 +201,7 @@ class ImageJobs:
             await self.cancel(job, by)
         await self.uploads.discard(upload)
 
-    async def cancel(self, job: Job, by: str) -> None:
+    async def cancel(self, job: ImageJob, by: str) -> None:
         """Cancel the job and wait for its end. Raises `Conflict` if it has already finished."""
         if job.state is not JobState.RUNNING:
             raise Conflict(f"job {job.id} has already finished: {job.state}")
@@ -207,7 +209,7 @@ class ImageJobs:
         job.scope.cancel(reason=f"cancelled by {by}")
         await job.over.wait()
 
-    def resume(self, downloads: Sequence[Source] = ()) -> None:
+    def resume(self, downloads: Sequence[ImageSource] = ()) -> None:
         """Import the complete uploads and continue `downloads`, after a restart of provd."""
         for upload in self.uploads.everything():
             if upload.complete:
@@ -218,10 +220,10 @@ class ImageJobs:
 
     # --- inside ---
 
-    def _start_upload(self, upload: Upload) -> Job:
+    def _start_upload(self, upload: Upload) -> ImageJob:
         """Start a job that imports a complete upload, and deletes it unless the user can fix a failure."""
 
-        async def work(progress: Progress) -> Image | Tool:
+        async def work(progress: ImportProgress) -> Image | Tool:
             return await self.library.import_file(
                 self.uploads.file(upload),
                 upload.file_name,
@@ -246,9 +248,9 @@ class ImageJobs:
         kind: JobKind,
         subject: str,
         by: str,
-        work: Callable[[Progress], Awaitable[Image | Tool]],
+        work: Callable[[ImportProgress], Awaitable[Image | Tool]],
         afterwards: Afterwards,
-    ) -> Job:
+    ) -> ImageJob:
         """Create a job and run `work`, then `afterwards`, in the background. Drops old finished jobs.
 
         Raises `Conflict` if too many jobs are running.
@@ -261,15 +263,15 @@ class ImageJobs:
         finished = [job for job in self._jobs.values() if job.state is not JobState.RUNNING]
         for old in finished[: max(0, len(finished) - KEPT)]:
             del self._jobs[old.id]
-        job = Job(id=next(self._ids), kind=kind, subject=subject, started_by=by, started_at=now())
+        job = ImageJob(id=next(self._ids), kind=kind, subject=subject, started_by=by, started_at=now())
         self._jobs[job.id] = job
         self._nursery.start_soon(self._run, job, work, afterwards, name=f"{kind} {subject}")
         return job
 
     async def _run(
         self,
-        job: Job,
-        work: Callable[[Progress], Awaitable[Image | Tool]],
+        job: ImageJob,
+        work: Callable[[ImportProgress], Awaitable[Image | Tool]],
         afterwards: Afterwards,
     ) -> None:
         """Run a job's work, log a failure or cancellation, call `afterwards`, and record the outcome."""
@@ -301,7 +303,7 @@ class ImageJobs:
             job.state, job.detail, job.finished_at = state, detail, now()
             job.over.set()
 
-    async def _report(self, job: Job, state: JobState, detail: str) -> None:
+    async def _report(self, job: ImageJob, state: JobState, detail: str) -> None:
         """Report a failure or cancellation. The library reports successes itself."""
         if state is JobState.DONE:
             return

@@ -19,7 +19,7 @@ from provd.baremetal.images import iso
 from provd.baremetal.images.disk import explain, open_source
 from provd.baremetal.images.drivers import DRIVERS
 from provd.baremetal.images.files import ImageFiles, Tick, parse_name, parse_sha256
-from provd.baremetal.images.import_progress import Progress
+from provd.baremetal.images.import_progress import ImportProgress
 from provd.baremetal.images.installer_files import ISO
 from provd.baremetal.images.tools import Tool, Tools, identify_file
 from provd.config.provisioning import Config
@@ -100,7 +100,7 @@ class ImageLibrary:
         name: str | None = None,
         make_default: bool = False,
         move: bool = False,
-        progress: Progress | None = None,
+        progress: ImportProgress | None = None,
     ) -> Image:
         """Import the ISO at an absolute path. `move` moves the file instead of copying it.
 
@@ -168,7 +168,7 @@ class ImageLibrary:
         sha256: str | None,
         name: str | None,
         move: bool = False,
-        progress: Progress,
+        progress: ImportProgress,
     ) -> Image | Tool:
         """Import an ISO like `import_iso`, or a tool under its file name."""
         if await self._in_thread(lambda: identify_file(source)) is None:
@@ -196,7 +196,7 @@ class ImageLibrary:
         await self._in_thread(lambda: self.tools.remove(name))
         await self.fleet.note(NewActivity(event=Event.IMAGE_REMOVED, message=f"{by} removed the tool {name}"))
 
-    async def verify(self, name: str, by: str, progress: Progress | None = None) -> Image:
+    async def verify(self, name: str, by: str, progress: ImportProgress | None = None) -> Image:
         """Check all files of an image. Raises `BadImage` if they have changed since the import."""
         image = self.named(name)
         tick = progress_callback(progress)
@@ -297,7 +297,7 @@ class ImageLibrary:
             raise explain(exc) from exc
 
 
-def progress_callback(progress: Progress | None) -> Tick:
+def progress_callback(progress: ImportProgress | None) -> Tick:
     """Return a callback for a worker thread that updates `progress`, and raises if its task was cancelled."""
 
     def tick(done: int, total: int) -> None:

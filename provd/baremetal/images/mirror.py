@@ -57,7 +57,7 @@ class Published:
 
 
 @frozen
-class Choice:
+class IsoChoice:
     """The ISO that was selected, and why."""
 
     iso: Published
@@ -132,7 +132,7 @@ def choose(
     processor: Processor | None = None,
     cluster: str | None = None,
     processors: Collection[Processor] = (),
-) -> Choice:
+) -> IsoChoice:
     """Select the newest ISO of `release`, else the one closest to the cluster's release, else the newest.
 
     `cluster` is the cluster's release, and `processors` are those that its nodes have reported. If they
@@ -153,14 +153,14 @@ def choose(
                 f"the mirror has no {product.label} {release} for {processor} that provd can install. "
                 f"It has {', '.join(iso.release for iso in offered)}"
             )
-        return Choice(iso, f"the newest ISO of {release}")
+        return IsoChoice(iso, f"the newest ISO of {release}")
     if cluster is None or product is not Product.PVE:
-        return Choice(offered[0], "the newest release")
+        return IsoChoice(offered[0], "the newest release")
     if iso := newest(numbers_of(cluster)[:2]):
         if reported == {processor}:
-            return Choice(iso, f"matches the cluster's {cluster}")
+            return IsoChoice(iso, f"matches the cluster's {cluster}")
         doubt = f"it runs on {' and '.join(sorted(reported))}" if reported else "its processor is unknown"
-        return Choice(iso, f"for {processor}; the cluster has {cluster}, but {doubt}")
+        return IsoChoice(iso, f"for {processor}; the cluster has {cluster}, but {doubt}")
     # A cluster should not mix major releases (pvecm(1)).
     iso = newest(numbers_of(cluster)[:1]) or offered[0]
-    return Choice(iso, f"the mirror has no ISO for the cluster's {cluster}")
+    return IsoChoice(iso, f"the mirror has no ISO for the cluster's {cluster}")

@@ -9,7 +9,7 @@ from typing import Any, BinaryIO
 
 from attrs import frozen
 
-from provd.baremetal.images.iso9660 import Entry
+from provd.baremetal.images.iso9660 import IsoEntry
 from provd.baremetal.images.signed_loaders import find_data_archive
 from provd.domain.errors import BadImage
 
@@ -24,7 +24,7 @@ class PackageFile:
 
 
 def package_files(
-    iso: BinaryIO, package: Entry, is_wanted: Callable[[str], object], check: Callable[[], None]
+    iso: BinaryIO, package: IsoEntry, is_wanted: Callable[[str], object], check: Callable[[], None]
 ) -> Iterator[PackageFile]:
     """Yield the files and symbolic links of a Debian package on the ISO whose path `is_wanted` accepts.
 

@@ -11,7 +11,7 @@ from io import BytesIO
 from lzma import LZMAError
 from typing import BinaryIO
 
-from provd.baremetal.images.iso9660 import Volume
+from provd.baremetal.images.iso9660 import IsoVolume
 from provd.domain.baremetal.boot_loaders import GRUB, SHIM
 from provd.domain.errors import BadImage
 
@@ -29,7 +29,7 @@ AR_MEMBER_HEADER = 60
 """
 
 
-def signed_loaders(volume: Volume) -> dict[str, bytes]:
+def signed_loaders(volume: IsoVolume) -> dict[str, bytes]:
     """Extract signed shim and GRUB from the ISO's packages, by file name. Empty unless the ISO has both."""
     loaders = {}
     for name, (package, path) in SOURCES.items():

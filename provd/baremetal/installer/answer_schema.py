@@ -210,7 +210,7 @@ class FirstBoot:
 
 
 @frozen(kw_only=True)
-class Answer:
+class AnswerFile:
     """A complete answer file.
 
     The installer requires three of these tables. provd needs all: without the others it learns nothing.
@@ -229,7 +229,7 @@ def validation_errors(text: str, release: Release) -> tuple[str, ...]:
     The messages quote no secrets.
     """
     try:
-        answer = parse(Answer, tomllib.loads(text), PARSER)
+        answer = parse(AnswerFile, tomllib.loads(text), PARSER)
     except InputErrors as exc:
         return tuple(f"{show_path(path)}: {reason}" for path, reason in exc.found)
     except (ValueError, RecursionError) as exc:

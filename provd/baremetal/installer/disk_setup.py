@@ -10,7 +10,7 @@ from collections.abc import Mapping, Sequence
 from itertools import product
 
 from provd.domain.baremetal.hardware import Disk
-from provd.domain.disks.names import BY_ID, Form, family, form_of
+from provd.domain.disks.names import BY_ID, NameForm, family, form_of
 from provd.domain.disks.recognition import is_unique
 from provd.domain.disks.resolution import UnclearDisk
 from provd.domain.disks.selection import DiskSelection
@@ -52,7 +52,7 @@ def disk_selector(selection: DiskSelection) -> dict[str, object]:
         )
     if selection.chosen and len(selection.chosen) == len(selection.latest.disks):
         return {"disk-list": [disk.device for disk in selection.erased]}
-    if not selection.chosen and all(form_of(name) is Form.KERNEL for name in selection.names):
+    if not selection.chosen and all(form_of(name) is NameForm.KERNEL for name in selection.names):
         return {"disk-list": list(selection.names)}
     names = ", ".join([disk.described for disk in selection.chosen] or selection.names)
     raise UnclearDisk(f"without the live system, the answer file cannot select exactly {names}")
@@ -121,9 +121,9 @@ def _filters_of_name(name: str) -> list[Patterns]:
     provd has never seen this disk, so its serial number can be the beginning of another one. Empty for any
     other kind of name.
     """
-    if form_of(name) is Form.SERIAL:
+    if form_of(name) is NameForm.SERIAL:
         return [{"ID_SERIAL_SHORT": name}, {"ID_SERIAL": f"*_{name}", "DEVLINKS": f"*_{name}_1*"}]
-    if form_of(name) is not Form.LINK:
+    if form_of(name) is not NameForm.LINK:
         return []
     bus, _, rest = name.removeprefix(BY_ID).partition("-")
     by_link: list[Patterns] = [{"DEVLINKS": f"*{name}*"}] if _COMPLETE_LINK.search(name) else []

@@ -10,7 +10,7 @@ from attrs import frozen
 
 
 @frozen(kw_only=True)
-class Entry:
+class CpioEntry:
     """A file, directory or symbolic link in an archive."""
 
     name: str
@@ -20,33 +20,33 @@ class Entry:
     links: int = 1
 
 
-def directory(name: str) -> Entry:
+def directory(name: str) -> CpioEntry:
     """Return the archive entry for a directory."""
-    return Entry(name=name, mode=stat.S_IFDIR | 0o755)
+    return CpioEntry(name=name, mode=stat.S_IFDIR | 0o755)
 
 
-def file(name: str, content: bytes, permissions: int = 0o644) -> Entry:
+def file(name: str, content: bytes, permissions: int = 0o644) -> CpioEntry:
     """Return the archive entry for a regular file."""
-    return Entry(name=name, mode=stat.S_IFREG | permissions, content=content)
+    return CpioEntry(name=name, mode=stat.S_IFREG | permissions, content=content)
 
 
-def link(name: str, target: str) -> Entry:
+def link(name: str, target: str) -> CpioEntry:
     """Return the archive entry for a symbolic link to `target`."""
-    return Entry(name=name, mode=stat.S_IFLNK | 0o777, content=target.encode())
+    return CpioEntry(name=name, mode=stat.S_IFLNK | 0o777, content=target.encode())
 
 
-def archive(entries: Iterable[Entry]) -> bytes:
+def archive(entries: Iterable[CpioEntry]) -> bytes:
     """Build a cpio archive with its trailer. Its length is a multiple of four, so that another can follow."""
-    return b"".join(map(record, [*entries, Entry(name="TRAILER!!!", mode=0)]))
+    return b"".join(map(record, [*entries, CpioEntry(name="TRAILER!!!", mode=0)]))
 
 
-def record(entry: Entry) -> bytes:
+def record(entry: CpioEntry) -> bytes:
     """Encode one entry of a cpio archive: header, content and padding."""
     content = entry.content
     return header(entry, len(content)) + content + padding(len(content))
 
 
-def header(entry: Entry, size: int) -> bytes:
+def header(entry: CpioEntry, size: int) -> bytes:
     """Encode the cpio header and name of an entry that is followed by `size` bytes of content."""
     name = entry.name.encode() + b"\0"
     # inode, mode, owner, group, links, time, size, device, device of a node, length of the name, checksum

@@ -83,7 +83,7 @@ def dhcp_timeout_archive() -> bytes:
     return cpio.archive([*init_entries(), *entries])
 
 
-def init_entries() -> list[cpio.Entry]:
+def init_entries() -> list[cpio.CpioEntry]:
     """Return cpio entries that make /init provd's, and keep the installer's as /provd/installer-init.
 
     The kernel parameter `rdinit` would do this too, but the installer copies it into the command line of the
@@ -92,8 +92,8 @@ def init_entries() -> list[cpio.Entry]:
     path does not exist yet, but remembers its inode (init/initramfs.c).
     """
 
-    def claim(name: str) -> cpio.Entry:
-        return cpio.Entry(name=name, mode=0o100755, inode=INSTALLER_INIT, links=2)
+    def claim(name: str) -> cpio.CpioEntry:
+        return cpio.CpioEntry(name=name, mode=0o100755, inode=INSTALLER_INIT, links=2)
 
     return [
         cpio.directory("provd"),

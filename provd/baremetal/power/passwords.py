@@ -6,7 +6,7 @@ from pathlib import Path
 from attrs import evolve, frozen
 
 from provd.config.provisioning import read_credential
-from provd.domain.baremetal.power import PowerFailed, Settings, expand
+from provd.domain.baremetal.power import DriverSettings, PowerFailed, expand
 from provd.domain.errors import ConfigError
 from provd.domain.hosts import Host, HostOptions
 from provd.domain.text.secrets import Secret
@@ -42,7 +42,7 @@ class PowerPasswords:
                 )
                 power.put_password(db, host.id, driver.key, sealed)
 
-    def find(self, store: Store, host: Host, driver: Settings) -> Secret:
+    def find(self, store: Store, host: Host, driver: DriverSettings) -> Secret:
         """Return a power driver's password, empty if it has none. Raises `PowerFailed` for a bad file.
 
         For a host's own driver it is in the database, otherwise in the server type or a credential file.

@@ -14,8 +14,8 @@ from provd.baremetal.power.redfish_schema import (
     BootSettings,
     Collection,
     ErrorBody,
+    RedfishSystem,
     ResetAction,
-    System,
 )
 from provd.baremetal.power.steps import power_cycle
 from provd.domain.baremetal.power import BootDeviceLocked, PowerFailed, PowerState, Redfish
@@ -98,7 +98,7 @@ class RedfishDriver:
             yield Bmc(self.settings, self.password, client)
 
 
-def boot_overrides(system: System, *, bios: bool = False) -> Iterator[tuple[str, Mapping[str, str]]]:
+def boot_overrides(system: RedfishSystem, *, bios: bool = False) -> Iterator[tuple[str, Mapping[str, str]]]:
     """Yield (path, boot settings) for each way to request a one-time PXE boot, the most common first.
 
     Supermicro falls back to BIOS mode unless the request has a mode. HPE rejects such a request. The mode
@@ -119,13 +119,13 @@ class Bmc:
     password: Secret = field(repr=False)
     client: AsyncClient
 
-    async def system(self) -> System:
+    async def system(self) -> RedfishSystem:
         """Return the BMC's only system with a reset action, or the one that the settings name.
 
         Raises `PowerFailed` unless exactly one matches.
         """
         systems = [
-            await self._get(link.path, System)
+            await self._get(link.path, RedfishSystem)
             for link in (await self._get("/redfish/v1/Systems", Collection)).members
         ]
         systems = [
@@ -162,7 +162,7 @@ class Bmc:
         kind = next((kind for kind in kinds if kind in action.allowed), kinds[0])
         self.check(await self.request("POST", action.target, json={"ResetType": kind}))
 
-    async def confirm_network_boot(self, system: System) -> None:
+    async def confirm_network_boot(self, system: RedfishSystem) -> None:
         """Read the boot override back until it shows PXE boot. Raises `PowerFailed` after a few attempts.
 
         PiKVM accepts every change and ignores it.

@@ -7,7 +7,7 @@ from cattrs import override
 
 
 @frozen(kw_only=True)
-class Reason:
+class RedfishMessage:
     """One message of an error response. HPE sends only its ID, and iLO 4 spells that key differently."""
 
     message: Annotated[str, override(rename="Message")] = ""
@@ -20,7 +20,7 @@ class Error:
     """The error in a response (DSP0266, "Error responses"). BMCs put the real reason in either field."""
 
     message: str = ""
-    info: Annotated[tuple[Reason, ...], override(rename="@Message.ExtendedInfo")] = ()
+    info: Annotated[tuple[RedfishMessage, ...], override(rename="@Message.ExtendedInfo")] = ()
 
     @property
     def text(self) -> str:
@@ -37,13 +37,13 @@ class ErrorBody:
 
 
 @frozen(kw_only=True)
-class Link:
+class RedfishLink:
     path: Annotated[str, override(rename="@odata.id")]
 
 
 @frozen(kw_only=True)
 class Collection:
-    members: Annotated[tuple[Link, ...], override(rename="Members")]
+    members: Annotated[tuple[RedfishLink, ...], override(rename="Members")]
 
 
 @frozen(kw_only=True)
@@ -70,7 +70,7 @@ class Actions:
 
 
 @frozen(kw_only=True)
-class Boot:
+class RedfishBoot:
     mode: Annotated[str | None, override(rename="BootSourceOverrideMode")] = None
     target: Annotated[str | None, override(rename="BootSourceOverrideTarget")] = None
     enabled: Annotated[str | None, override(rename="BootSourceOverrideEnabled")] = None
@@ -88,16 +88,16 @@ class Boot:
 class BootSettings:
     """A system or its settings object."""
 
-    boot: Annotated[Boot, override(rename="Boot")] = Factory(Boot)
+    boot: Annotated[RedfishBoot, override(rename="Boot")] = Factory(RedfishBoot)
 
 
 @frozen(kw_only=True)
-class Settings:
-    place: Annotated[Link | None, override(rename="SettingsObject")] = None
+class RedfishSettings:
+    place: Annotated[RedfishLink | None, override(rename="SettingsObject")] = None
 
 
 @frozen(kw_only=True)
-class System(BootSettings):
+class RedfishSystem(BootSettings):
     """The machine that a BMC controls."""
 
     path: Annotated[str, override(rename="@odata.id")]
@@ -105,7 +105,7 @@ class System(BootSettings):
     name: Annotated[str, override(rename="Name")] = ""
     uuid: Annotated[str | None, override(rename="UUID")] = None
     power_state: Annotated[str | None, override(rename="PowerState")] = None
-    settings: Annotated[Settings, override(rename="@Redfish.Settings")] = Factory(Settings)
+    settings: Annotated[RedfishSettings, override(rename="@Redfish.Settings")] = Factory(RedfishSettings)
     actions: Annotated[Actions, override(rename="Actions")] = Factory(Actions)
 
     @property

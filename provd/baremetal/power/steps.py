@@ -7,13 +7,20 @@ import trio
 
 from provd.baremetal.power.confirmation import wait_for_state
 from provd.baremetal.power.driver import Driver
-from provd.domain.baremetal.power import Commands, HttpCalls, NotSupported, PowerFailed, PowerState, Settings
+from provd.domain.baremetal.power import (
+    Commands,
+    DriverSettings,
+    HttpCalls,
+    NotSupported,
+    PowerFailed,
+    PowerState,
+)
 
 PAUSE_SECONDS = 10.0
 """The pause between off and on at an outlet: power supplies hold some charge."""
 
 
-async def power_cycle(driver: Driver, settings: Settings) -> None:
+async def power_cycle(driver: Driver, settings: DriverSettings) -> None:
     """Reset a machine in steps: off, a pause, then on.
 
     If the driver reports states but does not confirm the off state, raises `PowerFailed` after switching on.

@@ -15,7 +15,7 @@ RETRY = "“Continue” on the host's page goes on without a reinstallation."
 
 
 @frozen(kw_only=True)
-class Failure:
+class FailureReport:
     """The explanation of a failed or cancelled operation."""
 
     cause: str
@@ -35,7 +35,7 @@ def explain(
     *,
     installer_failed: bool = False,
     erased: Sequence[Activity] = (),
-) -> Failure | None:
+) -> FailureReport | None:
     """Return the cause, evidence and advice for a failed or cancelled operation, or None for any other.
 
     `ended_in` is the state in which the host failed, or None if it did not. `wipe` is that of this operation.
@@ -53,7 +53,7 @@ def explain(
         left = list(erased_data(wipe)) or left
         # It says "Nothing is erased until then".
         lines = [line for line in lines if line.event != Event.WIPE_UNDECIDED]
-    return Failure(
+    return FailureReport(
         cause=operation.reason.cause or operation.outcome,
         evidence=operation.reason.evidence,
         lines=lines,

@@ -4,7 +4,7 @@ from typing import Protocol
 
 from attrs import Factory, frozen
 
-from provd.domain.baremetal.machine_contacts import Contact
+from provd.domain.baremetal.machine_contacts import BootContact
 from provd.domain.hosts import Discovery, Mac
 from provd.domain.lifecycle import Boots
 
@@ -35,5 +35,5 @@ class BootPolicy(Protocol):
     def policy(self, mac: Mac) -> Policy:
         """Return what the machine with this MAC may boot from the network."""
 
-    def heard(self, contact: Contact) -> None:
+    def heard(self, contact: BootContact) -> None:
         """Record a contact from a machine. Repeated contacts are merged."""

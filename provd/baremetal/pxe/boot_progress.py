@@ -20,7 +20,7 @@ from attrs import Factory, define, evolve, frozen
 from provd.baremetal.progress.timeline import LOOPS, BootFacts, ExpectedContact, expected_after
 from provd.baremetal.pxe.discovered_machines import DiscoveredMachines
 from provd.domain.activity import Event, Level, NewActivity
-from provd.domain.baremetal.machine_contacts import Contact, Hop
+from provd.domain.baremetal.machine_contacts import BootContact, Hop
 from provd.domain.errors import StoreUnavailable
 from provd.domain.hosts import Discovery, Host, HostId, Mac, OperationId
 from provd.domain.lifecycle import Boots
@@ -61,7 +61,7 @@ ORDER = {hop: place for place, hop in enumerate(Hop)}
 class TimedContact:
     """A contact from a booting machine, with its time."""
 
-    contact: Contact
+    contact: BootContact
     at: datetime
 
 
@@ -76,7 +76,7 @@ class BootStep:
 
 
 @frozen(kw_only=True)
-class Missing:
+class MissingContact:
     """What should have followed a step, but did not."""
 
     after: Hop
@@ -106,7 +106,7 @@ class Boot:
 
     stations: dict[Hop, BootStep] = Factory(dict)
     latest: Hop | None = None
-    missing: dict[Hop, Missing] = Factory(dict)
+    missing: dict[Hop, MissingContact] = Factory(dict)
     """The missing steps, by the step before each. Logged once, and kept even if the step comes later."""
     firmware: str = ""
     """The firmware's own report of its type. iPXE's is the fallback: it does not know of HTTP boot."""
@@ -119,11 +119,11 @@ class CurrentBoot:
     stations: Mapping[Hop, BootStep]
     latest: Hop
     watch: Watch | None
-    missing: Missing | None
+    missing: MissingContact | None
 
 
 @define
-class Machine:
+class BootingMachine:
     """What provd has observed of the PXE boots of one MAC address."""
 
     registered: bool = False
@@ -203,7 +203,7 @@ class BootTrail:
         self._downloading = downloading
         self._stopped, self.stopped = trio.open_memory_channel[Host](MACHINES)
         """Hosts whose boot did not go on, while the installer is offered."""
-        self._machines: OrderedDict[Mac, Machine] = OrderedDict()
+        self._machines: OrderedDict[Mac, BootingMachine] = OrderedDict()
         self._lines = RateLimit(HOST_LINES, HOST_LINE_SECONDS)
         self._work = ChangeSignal()
         self._lost_due = math.inf
@@ -211,12 +211,12 @@ class BootTrail:
         self.lost = 0
         """Steps that were not logged because there were too many."""
 
-    def heard(self, contact: Contact) -> None:
+    def heard(self, contact: BootContact) -> None:
         """Record a step of a machine. Never blocks, and uses bounded memory."""
         with suppress(StoreUnavailable):  # the machine gets its answer anyway
             self._record_step(contact)
 
-    def _record_step(self, contact: Contact) -> None:
+    def _record_step(self, contact: BootContact) -> None:
         """Record a boot step, start the timer for the next one, and log it unless it is a repetition.
 
         An unregistered machine is added to the discovered machines instead. Steps above a host's rate limit
@@ -316,12 +316,12 @@ class BootTrail:
         found = self._fleet.store.read(lambda db: hosts.find_by_mac(db, [mac]))
         return found[0] if found else None
 
-    def _machine(self, mac: Mac, *, registered: bool) -> Machine:
+    def _machine(self, mac: Mac, *, registered: bool) -> BootingMachine:
         """Return the record of a MAC, created if needed, and mark it as the most recently seen.
 
         Above the limit, drops the machine that has been silent longest, unregistered ones first.
         """
-        machine = self._machines.setdefault(mac, Machine())
+        machine = self._machines.setdefault(mac, BootingMachine())
         machine.registered = registered
         self._machines.move_to_end(mac)
         if len(self._machines) > MACHINES:
@@ -330,7 +330,7 @@ class BootTrail:
             del self._machines[next(unregistered, oldest)]
         return machine
 
-    def _expect(self, machine: Machine, host: Host | None, heard: TimedContact, at: float) -> None:
+    def _expect(self, machine: BootingMachine, host: Host | None, heard: TimedContact, at: float) -> None:
         """Set the deadline for the next boot step if the host is offered the installer, else clear it."""
         before, machine.watch = machine.watch, None
         hop = heard.contact.hop
@@ -346,7 +346,7 @@ class BootTrail:
                 after=hop, expectation=expectation, since=heard.at, due=at + expectation.seconds
             )
 
-    def _count_live_boot(self, machine: Machine, host: Host) -> None:
+    def _count_live_boot(self, machine: BootingMachine, host: Host) -> None:
         """Count a boot of the live system, and warn once if the same operation has needed `LOOP_BOOTS`."""
         if (operation := self._fleet.store.read(lambda db: operations.active_on(db, host.id))) is None:
             return
@@ -399,7 +399,7 @@ class BootTrail:
             machine.watch = evolve(watch, due=trio.current_time() + watch.expectation.seconds, since=now())
             return
         message = watch.expectation.missing(self._setting(host))
-        machine.boot.missing[watch.after] = Missing(
+        machine.boot.missing[watch.after] = MissingContact(
             after=watch.after, next=watch.expectation.next, message=message, at=now()
         )
         await self._fleet.note(

@@ -14,7 +14,7 @@ from pathlib import Path
 import trio
 from attrs import Factory, define, evolve, field
 
-from provd.baremetal.images.downloads import Progress
+from provd.baremetal.images.downloads import DownloadProgress
 from provd.baremetal.images.installer_files import ISO, KERNEL, MERGED
 from provd.baremetal.images.live_file import LIVE
 from provd.baremetal.power.wake_on_lan import Lan
@@ -28,10 +28,10 @@ from provd.baremetal.pxe.ipxe.boot_files import BootFiles
 from provd.baremetal.pxe.ipxe.loaders import Loaders, identify, load_loaders
 from provd.baremetal.pxe.neighbours import Neighbours
 from provd.baremetal.pxe.tftp import server as tftp_server
-from provd.baremetal.pxe.tftp.transfer import Outcome, Read
+from provd.baremetal.pxe.tftp.transfer import Read, TransferOutcome
 from provd.config.provisioning import Config, PxeSection, ServerSection
 from provd.domain.baremetal.boot_loaders import GRUB, SHIM
-from provd.domain.baremetal.machine_contacts import Contact, Hop
+from provd.domain.baremetal.machine_contacts import BootContact, Hop
 from provd.domain.errors import ConfigError, NotFound, flatten_errors
 from provd.domain.hosts import HostId, Mac
 from provd.domain.text import wording
@@ -277,7 +277,7 @@ def url_at(server: ServerSection, address: IPv4Address) -> str:
     return server.public_url
 
 
-def report_read(boot: NetworkBoot, heard: Callable[[Contact], None], base_url: str, read: Read) -> None:
+def report_read(boot: NetworkBoot, heard: Callable[[BootContact], None], base_url: str, read: Read) -> None:
     """Count a finished TFTP transfer, and report it as a boot step unless it was a size probe.
 
     OVMF asks for the size first, then aborts.
@@ -286,14 +286,14 @@ def report_read(boot: NetworkBoot, heard: Callable[[Contact], None], base_url: s
     boot.tftp_bytes[read.outcome] += read.sent
     mac = boot.mac_of(read.peer)
     file = boot.files.find(read.name, base_url=base_url)
-    if mac is None or file is None or read.outcome is Outcome.PROBE:
+    if mac is None or file is None or read.outcome is TransferOutcome.PROBE:
         return
     if read.sent >= read.size:
         message, hop = f"downloaded {read.name} by TFTP: {amount(read.sent, read.seconds)}", file.hop
     else:
         message = f"failed to download {read.name} by TFTP ({read.sent} of {read.size} bytes): {read.reason}"
         hop = Hop.DISCOVER
-    heard(Contact(mac=mac, hop=hop, message=message, address=read.peer, loader=file.loader))
+    heard(BootContact(mac=mac, hop=hop, message=message, address=read.peer, loader=file.loader))
 
 
 def record(boot: NetworkBoot, source: tuple[str, int], target: tuple[str, int], payload: bytes) -> None:
@@ -304,7 +304,7 @@ def record(boot: NetworkBoot, source: tuple[str, int], target: tuple[str, int], 
         boot.recorder.record(mac, source=source, target=target, payload=payload)
 
 
-def report_download(fleet: Fleet, heard: Callable[[Contact], None], progress: Progress) -> None:
+def report_download(fleet: Fleet, heard: Callable[[BootContact], None], progress: DownloadProgress) -> None:
     """Report a finished or interrupted download of an installer file as a boot step of its host."""
     try:
         mac = fleet.host(HostId(progress.host_id)).mac
@@ -322,7 +322,7 @@ def report_download(fleet: Fleet, heard: Callable[[Contact], None], progress: Pr
         message, hop = f"downloaded {progress.name}: {amount(progress.total, seconds)}", Hop.INITRD
     else:
         return
-    heard(Contact(mac=mac, hop=hop, message=message, address=progress.address))
+    heard(BootContact(mac=mac, hop=hop, message=message, address=progress.address))
 
 
 def amount(size: int, seconds: float | None = None) -> str:

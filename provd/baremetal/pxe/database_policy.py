@@ -10,7 +10,7 @@ from provd.baremetal.pxe.ipxe.loaders import Loaders
 from provd.baremetal.pxe.loader_records import LoaderRecords
 from provd.config.provisioning import Unknown
 from provd.domain.baremetal.boot_loaders import SHIM
-from provd.domain.baremetal.machine_contacts import Contact, Hop
+from provd.domain.baremetal.machine_contacts import BootContact, Hop
 from provd.domain.errors import StoreUnavailable
 from provd.domain.hosts import Discovery, Host, Mac
 from provd.domain.lifecycle import Boots, State
@@ -27,7 +27,7 @@ class HostBootPolicy:
 
     _fleet: Fleet
     _unknown: Unknown
-    _tell: Callable[[Contact], None]
+    _tell: Callable[[BootContact], None]
     _loaders: Callable[[], Loaders]
     _records: LoaderRecords
     _loads: RateLimit = field(init=False, factory=lambda: RateLimit(burst=3, seconds=120))
@@ -83,7 +83,7 @@ class HostBootPolicy:
         )
         return None if chosen in loaders.x64_builds[:1] else chosen
 
-    def heard(self, contact: Contact) -> None:
+    def heard(self, contact: BootContact) -> None:
         """Follow a machine's boot loaders to detect stalls and boot loops, and pass the contact on.
 
         Contacts of provd's own DHCP probe are dropped. With `pxe.unknown: ignore`, those of unregistered

@@ -22,7 +22,7 @@ RTMGRP_LINK, RTMGRP_IPV4_IFADDR = 0x1, 0x10
 
 
 @frozen(kw_only=True)
-class Interface:
+class LocalInterface:
     name: str
     index: int
     """The interface index, as in IP_PKTINFO."""
@@ -35,7 +35,7 @@ class Interface:
     """In kernel order: the primary address first."""
 
 
-def interfaces() -> Sequence[Interface]:
+def interfaces() -> Sequence[LocalInterface]:
     """Return all network interfaces of this machine. Raises `OSError` if the kernel cannot list them."""
     addresses = psutil.net_if_addrs()
     found = []
@@ -43,7 +43,7 @@ def interfaces() -> Sequence[Interface]:
         known, flags = addresses.get(name, []), flags_of(name)
         links = [entry.address for entry in known if entry.family == socket.AF_PACKET]
         found.append(
-            Interface(
+            LocalInterface(
                 name=name,
                 index=index,
                 up=bool(flags & UP and flags & RUNNING),
@@ -72,7 +72,7 @@ def flags_of(name: str) -> int:
     return int(REQUEST.unpack_from(answer)[1])
 
 
-def find(name: str) -> Interface:
+def find(name: str) -> LocalInterface:
     """Return the interface with this name. Raises `ConfigError` with the available names if there is none."""
     everything = interfaces()
     for interface in everything:
@@ -84,7 +84,7 @@ def find(name: str) -> Interface:
     raise ConfigError(f"network interface {name!r} not found. Set pxe.interface to one of: {others}")
 
 
-def address_in(interface: Interface, subnet: IPv4Network) -> IPv4Interface:
+def address_in(interface: LocalInterface, subnet: IPv4Network) -> IPv4Interface:
     """Return the first address of the interface in `subnet`, with its own prefix.
 
     Raises `ConfigError` if there is none.

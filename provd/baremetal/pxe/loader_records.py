@@ -8,7 +8,7 @@ import trio
 from attrs import evolve, field, frozen
 
 from provd.domain.baremetal.boot_loaders import LoaderRecord
-from provd.domain.baremetal.machine_contacts import Contact
+from provd.domain.baremetal.machine_contacts import BootContact
 from provd.domain.errors import StoreUnavailable
 from provd.domain.hosts import Host, HostId, Mac
 from provd.store import hosts
@@ -32,7 +32,7 @@ class LoaderRecords:
         """Return the record of the host's present machine."""
         return self._unsaved.get((host.id, host.mac)) or self._store.read(partial(_read, host))
 
-    def heard(self, contact: Contact) -> None:
+    def heard(self, contact: BootContact) -> None:
         """Record a boot step, if the machine is registered. Never blocks."""
         with suppress(StoreUnavailable):
             for host in self._store.read(lambda db: hosts.find_by_mac(db, [contact.mac])):

@@ -19,7 +19,7 @@ def setup(no_start: bool, rollback: bool, remove: bool, purge: bool, yes: bool) 
     creates the user provd, and copies the program to /opt/provd. It changes no configuration.
     """
     from provd.setup import actions
-    from provd.setup.machine import Machine, SetupFailed
+    from provd.setup.machine import SetupFailed, SetupTarget
 
     if no_start + rollback + remove + purge > 1:
         raise WrongUse("Use only one of --no-start, --rollback, --remove and --purge")
@@ -27,10 +27,10 @@ def setup(no_start: bool, rollback: bool, remove: bool, purge: bool, yes: bool) 
         confirm("This deletes provd's configuration, database and images. Continue?", yes)
     try:
         if rollback:
-            actions.roll_back(Machine())
+            actions.roll_back(SetupTarget())
         elif remove or purge:
-            actions.remove(Machine(), purge=purge)
+            actions.remove(SetupTarget(), purge=purge)
         else:
-            actions.install(Machine(), start=not no_start)
+            actions.install(SetupTarget(), start=not no_start)
     except SetupFailed as exc:
         raise Failed(str(exc)) from exc

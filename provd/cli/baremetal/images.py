@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 import click
 from attrs import frozen
 
-from provd.baremetal.images.import_progress import Progress
+from provd.baremetal.images.import_progress import ImportProgress
 from provd.cli import views
 from provd.cli.client import Client
 from provd.cli.errors import EXIT_INTERRUPTED, Failed, WrongUse
@@ -254,12 +254,12 @@ def default(client: Client, name: str) -> None:
 
 
 @contextmanager
-def progress_bar(title: str) -> Iterator[Progress]:
-    """Yield a `Progress`, and draw it as a bar if stderr is a terminal.
+def progress_bar(title: str) -> Iterator[ImportProgress]:
+    """Yield an `ImportProgress`, and draw it as a bar if stderr is a terminal.
 
     Ctrl-C prints how to continue, and exits.
     """
-    progress = Progress()
+    progress = ImportProgress()
     try:
         if not sys.stderr.isatty():
             yield progress
@@ -267,7 +267,7 @@ def progress_bar(title: str) -> Iterator[Progress]:
         from rich.console import Console
         from rich.live import Live
 
-        with Live(Bar(title, progress), console=Console(stderr=True), transient=True):
+        with Live(TransferBar(title, progress), console=Console(stderr=True), transient=True):
             yield progress
     except KeyboardInterrupt:
         click.echo("Interrupted. To continue, run the same command within a day", err=True)
@@ -275,11 +275,11 @@ def progress_bar(title: str) -> Iterator[Progress]:
 
 
 @frozen(eq=False)
-class Bar:
+class TransferBar:
     """A progress bar with size, rate and remaining time. Rich redraws it several times a second."""
 
     title: str
-    progress: Progress
+    progress: ImportProgress
 
     def __rich__(self) -> "Table":
         from rich.progress_bar import ProgressBar

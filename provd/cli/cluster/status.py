@@ -39,14 +39,14 @@ def cluster_status(client: Client, output: str) -> None:
         raise click.exceptions.Exit(Blocked.exit_code)
 
 
-class NodeStatus(views.NodeHealthView):
+class NodeSummary(views.NodeHealthView):
     release: str | None
     guests: Sequence[views.GuestView] | None
     restart_due: bool | None
     updates_checked_at: str | None
 
 
-class ClusterStatus(TypedDict):
+class ClusterSummary(TypedDict):
     """The JSON output of `provd cluster status`."""
 
     known: bool
@@ -61,13 +61,13 @@ class ClusterStatus(TypedDict):
     votes: int | None
     expected_votes: int | None
     quorum: int | None
-    nodes: Sequence[NodeStatus]
+    nodes: Sequence[NodeSummary]
     rollout: views.RenewalView | None
     attention: Sequence[views.ConcernView]
     problems: Sequence[views.CheckView]
 
 
-def read_status(client: Client) -> ClusterStatus:
+def read_status(client: Client) -> ClusterSummary:
     """Combine the last cluster check and the health of the nodes into the result of `provd cluster status`.
 
     Unknown values are None.
@@ -123,7 +123,7 @@ def read_status(client: Client) -> ClusterStatus:
 
 def _node_status(
     client: Client, name: str, health: views.NodeHealthView | None, listed: views.MemberView | None
-) -> NodeStatus:
+) -> NodeSummary:
     """Return a node's entry of the status: its health, with its release, guests and update state added.
 
     `health` is None if provd has not checked the node. `listed` is its entry in the last cluster check.
@@ -151,7 +151,7 @@ def _node_status(
     }
 
 
-def _print_status(found: ClusterStatus) -> None:
+def _print_status(found: ClusterSummary) -> None:
     """Print the cluster's status: a summary, the table of nodes, then alerts and problems, blockers first."""
     nodes = found["nodes"]
     via = f" via {found['checked_via']}" if found["checked_via"] else ""
@@ -180,7 +180,7 @@ def _print_status(found: ClusterStatus) -> None:
         print_checks(sorted(checks, key=lambda check: check["result"] != "blocked"))
 
 
-def _quorum(found: ClusterStatus) -> str:
+def _quorum(found: ClusterSummary) -> str:
     """Describe the quorum: yes or no with the votes, or unknown with the reason."""
     if found["quorate"] is False and found["votes"] is None:
         return click.style("no", fg="red")
@@ -196,7 +196,7 @@ def _quorum(found: ClusterStatus) -> str:
     return f"{click.style('unknown', fg='yellow')}: {why}. {CHECK_NOW}"
 
 
-def _row(node: NodeStatus) -> tuple[str, ...]:
+def _row(node: NodeSummary) -> tuple[str, ...]:
     """Return a node's table row: name, health, release, guests, updates and configuration backup age."""
     guests = node["guests"]
     running = sum(guest["status"] == "running" for guest in guests or ())

@@ -13,7 +13,7 @@ from provd.cli.consents import (
     open_consents,
     to_go_on,
 )
-from provd.cli.errors import Blocked, Failed, Missing
+from provd.cli.errors import Blocked, Failed, NoSuchResource
 from provd.cli.follow import check_outcome
 from provd.cli.operations import finish
 from provd.cli.output import can_ask, choose, confirm, print_checks
@@ -117,7 +117,7 @@ class Recovery:
         }
         try:
             answer = self.client.post(f"{self.path}/recovery/check", body, returns=views.NextStepView)
-        except Missing:
+        except NoSuchResource:
             self.client.get(self.path)  # The host may have been removed.
             raise Failed(
                 "The running provd is older than this command. Upgrade and restart it, or use "

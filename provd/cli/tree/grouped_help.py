@@ -6,7 +6,7 @@ from typing import Any, NamedTuple
 import click
 
 
-class Job(NamedTuple):
+class HelpSection(NamedTuple):
     """A section of `provd --help-all`: the commands for one kind of task, with an example."""
 
     title: str
@@ -36,7 +36,7 @@ FRONT_DOORS = {
 SHOWS_ALL = "provd.help-all"
 
 ROOT_SECTIONS = (
-    Job(
+    HelpSection(
         "Look",
         "provd cluster status",
         {
@@ -49,7 +49,7 @@ ROOT_SECTIONS = (
             "manual": "Read the manual",
         },
     ),
-    Job(
+    HelpSection(
         "Set up",
         "provd cluster connect 192.168.1.11",
         {
@@ -60,7 +60,7 @@ ROOT_SECTIONS = (
             "image": "Download or import the Proxmox installer",
         },
     ),
-    Job(
+    HelpSection(
         "Install",
         "provd host install pve4 --wait",
         {
@@ -75,7 +75,7 @@ ROOT_SECTIONS = (
             "cluster rebuild": "Erase and install all nodes, one at a time",
         },
     ),
-    Job(
+    HelpSection(
         "Update",
         "provd cluster update --restart-guests",
         {
@@ -86,7 +86,7 @@ ROOT_SECTIONS = (
             "host maintenance": "Migrate the guests off a node, or back",
         },
     ),
-    Job(
+    HelpSection(
         "Recover",
         "provd host recover pve3",
         {
@@ -99,7 +99,7 @@ ROOT_SECTIONS = (
             "backup, restore": "Save provd's database to a file, or load it",
         },
     ),
-    Job(
+    HelpSection(
         "Administer",
         "provd token create grafana --role view",
         {

@@ -7,16 +7,16 @@ from attrs import evolve, frozen
 
 from provd.cluster.storage.layout import ClusterLayout, Mount, NodeLayout
 from provd.cluster.storage.location import Location
-from provd.cluster.storage.survival import Loss, Survival, survives
+from provd.cluster.storage.survival import NodeLoss, Survival, survives
 from provd.domain.baremetal.hardware import Disk
 from provd.domain.cluster.cluster import Node
 from provd.domain.disks.contents import RUNNING_SYSTEM, installer_pools
 from provd.domain.disks.recognition import find_again, stable_name
 from provd.domain.guests.condition import Place
-from provd.domain.guests.infrastructure_guests import Servers
+from provd.domain.guests.infrastructure_guests import InfrastructureGuests
 from provd.domain.hosts import Host
 from provd.host_os.config_backup.diff_versions import machine_of
-from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.restore.mounts import Devices, mounted, unescape
 from provd.proxmox.read.guests import StorageDefinition
 
@@ -25,7 +25,7 @@ from provd.proxmox.read.guests import StorageDefinition
 class DeadNode:
     """What provd knows about the disks, mounts and addresses of a dead node."""
 
-    settings: Settings | None = None
+    settings: SystemFiles | None = None
     """The contents of its configuration backup, or None if there is none."""
     new_disks: Sequence[Disk] | None = None
     """The disks of its next machine, or None if provd has not seen them."""
@@ -35,7 +35,7 @@ class DeadNode:
         self,
         name: str,
         storages: Mapping[str, StorageDefinition],
-        servers: Servers,
+        servers: InfrastructureGuests,
         members: Iterable[Node] = (),
     ) -> ClusterLayout:
         """Return the layout of its cluster, in which the other nodes only have shares and no disks."""
@@ -56,11 +56,11 @@ class DeadNode:
         """
         if location.node != name.lower():
             return Place.DATA_DISK if location.share in self._layout.mounts else Place.UNKNOWN
-        match survives(location, Loss(node=name)):
+        match survives(location, NodeLoss(node=name)):
             case Survival.NO:
                 return Place.SYSTEM_DISK
             case Survival.YES:
-                is_missing = survives(location, Loss(node=name, data_disks=self._missing)) is Survival.NO
+                is_missing = survives(location, NodeLoss(node=name, data_disks=self._missing)) is Survival.NO
                 return Place.MISSING_DISK if is_missing else Place.DATA_DISK
         return Place.UNKNOWN
 
@@ -88,7 +88,7 @@ class DeadNode:
         return frozenset(disk.device for disk in missing_disks(disks, disks, self.new_disks))
 
 
-def node_name(host: Host, old: Settings | None) -> str:
+def node_name(host: Host, old: SystemFiles | None) -> str:
     """Return a host's node name as its configuration backup spells it, or else its hostname.
 
     It is for a node that the cluster no longer lists. Hosts have names in lower case, but nodes need not.
@@ -97,7 +97,7 @@ def node_name(host: Host, old: Settings | None) -> str:
     return saved if saved.lower() == host.hostname else host.hostname
 
 
-def disks_of(old: Settings | None) -> Sequence[Disk]:
+def disks_of(old: SystemFiles | None) -> Sequence[Disk]:
     """Return the disks in a configuration backup, with their contents. Empty if they are unknown."""
     machine = machine_of(old) if old is not None else None
     if machine is None:

@@ -32,7 +32,7 @@ from provd.proxmox.read import guests as guest_reader
 from provd.proxmox.read import services
 from provd.proxmox.read.guest_config import Volume, is_runtime_path, is_true
 from provd.proxmox.read.guests import StorageDefinition, StoredGuest
-from provd.proxmox.read.probe import ClusterView, Probe, RunOn, each
+from provd.proxmox.read.probe import ClusterObservation, Probe, RunOn, each
 
 Located = tuple[Place, str]
 """Where a volume is, and a note for the owner."""
@@ -40,7 +40,7 @@ Located = tuple[Place, str]
 
 async def read_recoveries(
     run_on: RunOn,
-    view: ClusterView,
+    view: ClusterObservation,
     node: str,
     others: Collection[int] = (),
     *,
@@ -72,7 +72,7 @@ class RecoveryReader(GuestQuery):
     async def open(
         cls,
         run_on: RunOn,
-        view: ClusterView,
+        view: ClusterObservation,
         node: str,
         others: Collection[int],
         *,

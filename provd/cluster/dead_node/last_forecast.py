@@ -7,7 +7,7 @@ from attrs import evolve
 
 from provd.domain.guests.recovery_options import GuestRecovery, RecoveryOption
 from provd.domain.recovery.forecast.expendable import EXCLUDE_PATH, guests_in
-from provd.domain.recovery.forecast.result import Failure, NodeForecast, Origin, Reason, VolumeForecast
+from provd.domain.recovery.forecast.result import Failure, GapReason, NodeForecast, Origin, VolumeForecast
 from provd.domain.text.wording import age
 
 
@@ -49,7 +49,7 @@ def with_other_losses(recovery: GuestRecovery, forecast: NodeForecast | None) ->
     attached = {volume.name for volume in guest.volumes}
 
     def is_other_loss(volume: VolumeForecast) -> bool:
-        if volume.origin is not Origin.NOTHING or (volume.cause and volume.cause.reason is Reason.MISSING):
+        if volume.origin is not Origin.NOTHING or (volume.cause and volume.cause.reason is GapReason.MISSING):
             return False
         if guest.has_moved:  # A rescue has asked before it left a path behind.
             return volume.is_unused

@@ -8,22 +8,28 @@ from provd.cluster.storage.layout import ClusterLayout
 from provd.cluster.storage.location import locate
 from provd.domain.cluster.cluster import Guest
 from provd.domain.guests.condition import GuestCondition, Place
-from provd.domain.guests.infrastructure_guests import HOLD_DATA, Proof, Role, Server, Servers
-from provd.host_os.config_backup.saved_system import Settings
+from provd.domain.guests.infrastructure_guests import (
+    HOLD_DATA,
+    GuestRole,
+    InfrastructureGuests,
+    InfrastructureRole,
+    RoleEvidence,
+)
+from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.restore.services import of_settings
 from provd.proxmox.read import guests as guest_reader
 from provd.proxmox.read import services as uses
 from provd.proxmox.read.guests import StorageDefinition, StoredGuest
-from provd.proxmox.read.probe import ClusterView, Probe, each
+from provd.proxmox.read.probe import ClusterObservation, Probe, each
 
 
 def known_servers(
-    record: Servers,
+    record: InfrastructureGuests,
     guests: Sequence[StoredGuest],
     storages: Iterable[StorageDefinition],
     node: str,
-    old: Settings | None,
-) -> Servers:
+    old: SystemFiles | None,
+) -> InfrastructureGuests:
     """Return the record of infrastructure guests, updated with the present guests and storages.
 
     If the record has no service of `node`, they are taken from its configuration backup `old`.
@@ -42,7 +48,7 @@ def _unlisted(guest: StoredGuest) -> Guest:
 
 
 async def stopped_servers(
-    probe: Probe, view: ClusterView, servers: Servers, stored: Sequence[StoredGuest]
+    probe: Probe, view: ClusterObservation, servers: InfrastructureGuests, stored: Sequence[StoredGuest]
 ) -> frozenset[int]:
     """Return the IDs of the infrastructure guests that are known not to run.
 
@@ -66,7 +72,7 @@ async def stopped_servers(
 class Outage:
     """The infrastructure guests that are down, and the storages and paths that depend on them."""
 
-    servers: Servers
+    servers: InfrastructureGuests
     down: Collection[int] = ()
     """The IDs of the infrastructure guests that are known not to run."""
     layout: ClusterLayout = Factory(ClusterLayout)
@@ -79,7 +85,7 @@ class Outage:
         """
         servers = self.serving(place, node)
         is_dead = servers and all(
-            server.vmid in self.down and server.proof is not Proof.NAME for server in servers
+            server.vmid in self.down and server.proof is not RoleEvidence.NAME for server in servers
         )
         return f"its server, {servers[0].label}, does not run" if is_dead else ""
 
@@ -108,21 +114,23 @@ class Outage:
         A server that was only guessed from its name does not count, nor does a DNS server with a running
         spare.
         """
-        stopped = [server for server in self._awaited([storage], node) if server.proof is not Proof.NAME]
+        stopped = [
+            server for server in self._awaited([storage], node) if server.proof is not RoleEvidence.NAME
+        ]
         has_dns = any(
-            server.role is Role.NAME_SERVER and server.vmid not in self.down
+            server.role is InfrastructureRole.NAME_SERVER and server.vmid not in self.down
             for server in self.servers.on_the_way_to(storage)
         )
-        return any(server.role is not Role.NAME_SERVER or not has_dns for server in stopped)
+        return any(server.role is not InfrastructureRole.NAME_SERVER or not has_dns for server in stopped)
 
-    def _awaited(self, places: Iterable[str], node: str) -> tuple[Server, ...]:
+    def _awaited(self, places: Iterable[str], node: str) -> tuple[GuestRole, ...]:
         """Return the stopped guests that the node needs to reach these storages, volumes or paths."""
-        servers: list[Server] = []
+        servers: list[GuestRole] = []
         for place in places:
             servers += [*self.servers.on_the_way_to(place.partition(":")[0]), *self.serving(place, node)]
         return tuple(server for server in dict.fromkeys(servers) if server.vmid in self.down)
 
-    def serving(self, place: str, node: str) -> tuple[Server, ...]:
+    def serving(self, place: str, node: str) -> tuple[GuestRole, ...]:
         """Return the guests that serve a storage, a volume or a path, also through another node."""
         if place.startswith("/"):
             direct = self.servers.of_path(place, node)
@@ -132,5 +140,5 @@ class Outage:
             return direct
         roles = [server for vmid in location.guests for server in self.servers.of_guest(vmid)]
         # Of a guest with several roles, the one with the strongest proof stays.
-        roles.sort(key=lambda server: list(Proof).index(server.proof), reverse=True)
+        roles.sort(key=lambda server: list(RoleEvidence).index(server.proof), reverse=True)
         return tuple({server.vmid: server for server in roles if server.role in HOLD_DATA}.values())

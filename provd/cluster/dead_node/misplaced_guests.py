@@ -7,11 +7,11 @@ from attrs import evolve
 from provd.domain.guests.condition import Place
 from provd.domain.guests.recovery_options import GuestRecovery
 from provd.proxmox.read.guests import StoredGuest
-from provd.proxmox.read.probe import ClusterView
+from provd.proxmox.read.probe import ClusterObservation
 
 
 def with_advice_to_return(
-    recovery: GuestRecovery, stored: StoredGuest, home: str, view: ClusterView
+    recovery: GuestRecovery, stored: StoredGuest, home: str, view: ClusterObservation
 ) -> GuestRecovery:
     """Add the commands that move a guest's configuration back to `home`, where its disks have stayed."""
     if home not in view.online or not _needs_home(recovery, view):
@@ -36,7 +36,7 @@ def with_advice_to_return(
     return evolve(recovery, message=f"{recovery.message} {advice}{later}")
 
 
-def _needs_home(recovery: GuestRecovery, view: ClusterView) -> bool:
+def _needs_home(recovery: GuestRecovery, view: ClusterObservation) -> bool:
     """Whether a stopped guest that has moved without its disks has to go back to its old node to recover.
 
     Its old node can also have a backup or a storage that the other one lacks.

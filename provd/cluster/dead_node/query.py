@@ -11,10 +11,10 @@ from provd.cluster.storage.layout import ClusterLayout
 from provd.cluster.storage.location import Location, locate
 from provd.domain.failures import NoAnswer
 from provd.domain.guests.condition import Place
-from provd.domain.guests.infrastructure_guests import Servers
+from provd.domain.guests.infrastructure_guests import InfrastructureGuests
 from provd.proxmox.read import backups
 from provd.proxmox.read.guests import StorageDefinition, StoredGuest
-from provd.proxmox.read.probe import ClusterView, Probe
+from provd.proxmox.read.probe import ClusterObservation, Probe
 
 LISTED_TOGETHER = 100
 """For how many guests one command lists the backups. Its output has a limit."""
@@ -25,13 +25,13 @@ class GuestQuery:
     """The cluster, its storages and the cached answers for the queries about one dead node's guests."""
 
     probe: Probe
-    view: ClusterView
+    view: ClusterObservation
     node: str
     dead: DeadNode
     """What is known about the old system of `node`. It only counts while that is offline."""
     storages: Mapping[str, StorageDefinition]
     vmids: tuple[int, ...]
-    servers: Servers
+    servers: InfrastructureGuests
     down: Collection[int]
     """The guests that are known not to run."""
     is_rescue: bool = False

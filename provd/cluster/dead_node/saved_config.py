@@ -9,7 +9,7 @@ from provd.domain.cluster.config_backup import ConfigBackup
 from provd.domain.errors import Invalid, ProfileFailed, StoreError, StoreUnavailable
 from provd.domain.hosts import Host
 from provd.host_os.config_backup.read_node import SystemReader
-from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.store.database import Db
 from provd.store.host_os import config_backup
 
@@ -22,7 +22,7 @@ async def dead_node(old_system: SystemReader, host: Host, node: Node | None) -> 
 
 async def open_settings(
     old_system: SystemReader, host: Host, wanted: int | None
-) -> tuple[ConfigBackup | None, Settings | None, str]:
+) -> tuple[ConfigBackup | None, SystemFiles | None, str]:
     """Open the configuration backup that a replacement restores: the `wanted` one, or the best readable one.
 
     Returns the backup, its contents, and why the first choice is unreadable. Raises `Invalid` if the host
@@ -33,7 +33,7 @@ async def open_settings(
     )
 
 
-def known_addresses(host: Host, node: Node | None, old: Settings | None) -> frozenset[str]:
+def known_addresses(host: Host, node: Node | None, old: SystemFiles | None) -> frozenset[str]:
     """Return a node's addresses: the host's, its corosync links, and those of its saved interfaces."""
     interfaces = old.read("etc/network/interfaces") if old is not None else ""
     configured = re.findall(r"(?m)^\s*address\s+([^\s/]+)", interfaces)
@@ -43,7 +43,7 @@ def known_addresses(host: Host, node: Node | None, old: Settings | None) -> froz
 
 async def open_first_readable(
     old_system: SystemReader, choices: Sequence[ConfigBackup]
-) -> tuple[ConfigBackup | None, Settings | None, str]:
+) -> tuple[ConfigBackup | None, SystemFiles | None, str]:
     """Return the first readable configuration backup, its contents, and why the very first is unreadable.
 
     If none is readable, it returns the first one without contents.

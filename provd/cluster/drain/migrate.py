@@ -12,7 +12,7 @@ from contextlib import suppress
 import trio
 from attrs import evolve
 
-from provd.cluster.drain.placement import Placement, Refusals, Way, plan_return
+from provd.cluster.drain.placement import MigrationMode, Placement, Refusals, plan_return
 from provd.domain.activity import Event, Level
 from provd.domain.cluster.cluster import Guest
 from provd.domain.errors import ClusterFailed, DeadlinePassed, HostKeyMismatch, Incomplete, SshFailed
@@ -276,7 +276,7 @@ class GuestMigration:
         Raises `ClusterFailed` if SSH fails, or the guest does not shut down or is left stopped. Raises
         `DeadlinePassed` after `MIGRATION_SECONDS`.
         """
-        guest, target, restarts = placement.guest, placement.target, placement.way is Way.RESTARTS
+        guest, target, restarts = placement.guest, placement.target, placement.way is MigrationMode.RESTARTS
         how = f", with a restart: {placement.reason}" if restarts else ""
         await context.report(Event.GUEST_MOVES, f"migrating {guest.label} from {guest.node} to {target}{how}")
         command = leave.migrate_command(
@@ -325,14 +325,14 @@ class GuestMigration:
 async def _apply_objection(objection: Objection, placement: Placement) -> Placement:
     """Return the placement, or one in which the guest stays if `objection` gives a reason against it."""
     reason = await objection(placement.guest)
-    return Placement(placement.guest, Way.STAYS, reason) if reason else placement
+    return Placement(placement.guest, MigrationMode.STAYS, reason) if reason else placement
 
 
 def _require_places(placements: Sequence[Placement], *, may_restart: bool) -> None:
     """Raise `ClusterFailed` if a guest cannot migrate, or would have to restart without `may_restart`."""
-    prefixes = {Way.STAYS: ""}
+    prefixes = {MigrationMode.STAYS: ""}
     if not may_restart:
-        prefixes[Way.RESTARTS] = "it must restart to migrate, which was not allowed, because "
+        prefixes[MigrationMode.RESTARTS] = "it must restart to migrate, which was not allowed, because "
     problems = [
         f"{move.guest.label} cannot migrate away from {move.guest.node}: {prefixes[move.way]}{move.reason}"
         for move in placements
@@ -340,7 +340,7 @@ def _require_places(placements: Sequence[Placement], *, may_restart: bool) -> No
     ]
     if problems:
         # A migration by hand would do the very harm for which a guest stays, such as overwriting a replica.
-        stays = any(move.way is Way.STAYS for move in placements)
+        stays = any(move.way is MigrationMode.STAYS for move in placements)
         advice = "Remove the cause, then try again." if stays else MOVE_IT
         raise ClusterFailed("; ".join(problems), advice=[advice])
 

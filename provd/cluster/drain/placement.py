@@ -8,7 +8,7 @@ from types import MappingProxyType
 from attrs import evolve, frozen
 
 from provd.domain.cluster.cluster import Guest
-from provd.domain.guests.migration import Affinity, Capacity, Migration, Migrations, NewVolume, Processor
+from provd.domain.guests.migration import Affinity, Capacity, CpuModel, Migration, Migrations, NewVolume
 from provd.domain.text import wording
 
 Refusals = Mapping[tuple[int, str], str]
@@ -19,7 +19,7 @@ THIN_FACTOR = 10
 """Even with consent, the placed guests get at most so many times the free memory and thin space."""
 
 
-class Way(StrEnum):
+class MigrationMode(StrEnum):
     """How a guest gets to another node: without a shutdown, with one, or not at all."""
 
     MOVES = "migrates"
@@ -32,7 +32,7 @@ class Placement:
     """The plan for one guest: its target node and how it moves there, or why it stays."""
 
     guest: Guest
-    way: Way
+    way: MigrationMode
     reason: str = ""
     """Why it restarts or stays."""
     target: str = ""
@@ -64,7 +64,11 @@ def plan(
     def costs(placements: Sequence[Placement]) -> list[int]:
         """Return a sort key for a plan: per rank, how many guests stay, and then how many restart."""
         counts = Counter((move.way, ranks[move.guest.vmid]) for move in placements)
-        return [counts[way, rank] for way in (Way.STAYS, Way.RESTARTS) for rank in sorted({*ranks.values()})]
+        return [
+            counts[way, rank]
+            for way in (MigrationMode.STAYS, MigrationMode.RESTARTS)
+            for rank in sorted({*ranks.values()})
+        ]
 
     return min(plans, key=costs)
 
@@ -72,7 +76,7 @@ def plan(
 def plan_return(found: Migrations, node: str, *, by_ha: Collection[int] = ()) -> Sequence[Placement]:
     """Plan the migration of the guests back to `node`. A guest that could not start there stays away."""
     return [
-        Placement(move.guest, Way.STAYS, f"{node} lacks {move.missing}") if move.missing else move
+        Placement(move.guest, MigrationMode.STAYS, f"{node} lacks {move.missing}") if move.missing else move
         for move in plan(found, [node], by_ha=by_ha)
     ]
 
@@ -115,7 +119,7 @@ class _Planner:
         if migration.guest.vmid in self._by_ha:
             return 0, migration.guest.kind == "qemu", migration.guest.vmid
         ways = Counter(self._option(migration, name).way for name in _cheapest_nodes(migration, self._nodes))
-        choice = ways[Way.MOVES] or ways[Way.RESTARTS]
+        choice = ways[MigrationMode.MOVES] or ways[MigrationMode.RESTARTS]
         return (
             1,
             *migration.turn,
@@ -129,25 +133,27 @@ class _Planner:
         """Choose the best target for one guest and reserve memory and space there, or say why it stays."""
         guest, allowed = migration.guest, self._allowed(migration)
         if migration.obstacle or not self._nodes:
-            return Placement(guest, Way.STAYS, migration.obstacle or "no other node is online")
+            return Placement(guest, MigrationMode.STAYS, migration.obstacle or "no other node is online")
         if not allowed:
-            return Placement(guest, Way.STAYS, f"its HA rules exclude {', '.join(self._nodes)}")
+            return Placement(guest, MigrationMode.STAYS, f"its HA rules exclude {', '.join(self._nodes)}")
         options = [self._option(migration, name) for name in allowed]
         if guest.vmid in self._by_ha:
             # HA considers only its rules, and by default the number of services on each node.
-            unfit = [option for option in options if option.way is Way.STAYS]
+            unfit = [option for option in options if option.way is MigrationMode.STAYS]
             if unfit and unfit != options:
                 advice = "exclude that node with an HA rule"
-                return Placement(guest, Way.STAYS, f"HA chooses its target, and {_reasons(unfit)}: {advice}")
+                return Placement(
+                    guest, MigrationMode.STAYS, f"HA chooses its target, and {_reasons(unfit)}: {advice}"
+                )
             load = Counter(self._service_nodes.values())
             options = unfit or [min(options, key=lambda option: load[option.target])]
         fitted = [
             self._if_it_fits(migration, option, overcommits=migration.overcommits) for option in options
         ]
-        possible = [option for option in fitted if option.way is not Way.STAYS]
+        possible = [option for option in fitted if option.way is not MigrationMode.STAYS]
         if not possible:
             helps = any(self._if_it_fits(migration, option, overcommits=True).shortages for option in options)
-            return Placement(guest, Way.STAYS, _reasons(fitted), needs_overcommit=helps)
+            return Placement(guest, MigrationMode.STAYS, _reasons(fitted), needs_overcommit=helps)
         best = min(
             possible,
             key=lambda option: (migration.drawbacks.get(option.target, ()), self._rank(migration, option)),
@@ -183,22 +189,24 @@ class _Planner:
         """Return how the guest would move to the node `name`, or why it cannot, ignoring memory and space."""
         guest, needs = migration.guest, migration.needs
         if reason := self._why_unavailable(migration, name):
-            return Placement(guest, Way.STAYS, reason)
-        source = self._known[guest.node].processor if guest.node in self._known else Processor()
+            return Placement(guest, MigrationMode.STAYS, reason)
+        source = self._known[guest.node].processor if guest.node in self._known else CpuModel()
         target, shutdown = self._known[name], migration.shutdown
         if migration.runs and needs.changes_processor(source, target.processor):
             shutdown = shutdown or f"its CPU type is {needs.cpu_type} and {name} has another processor"
         if migration.runs and (missing := " and ".join(needs.missing(source, target, live=not shutdown))):
-            return Placement(guest, Way.STAYS, f"{name} lacks {missing}")
+            return Placement(guest, MigrationMode.STAYS, f"{name} lacks {missing}")
         missing = "" if guest.template else " and ".join(needs.missing(source, target, live=False))
         if not shutdown or (guest.vmid in self._by_ha and guest.kind == "lxc"):
-            return Placement(guest, Way.MOVES, "", name, missing)
+            return Placement(guest, MigrationMode.MOVES, "", name, missing)
         if guest.vmid in self._by_ha:
             reason = f"HA only migrates it live, but {shutdown}: stop its HA service first"
-            return Placement(guest, Way.STAYS, reason)
+            return Placement(guest, MigrationMode.STAYS, reason)
         if guest.status in ("paused", "prelaunch", "suspended"):
-            return Placement(guest, Way.STAYS, f"{shutdown}, and it cannot shut down while paused: resume it")
-        return Placement(guest, Way.RESTARTS, shutdown, name)
+            return Placement(
+                guest, MigrationMode.STAYS, f"{shutdown}, and it cannot shut down while paused: resume it"
+            )
+        return Placement(guest, MigrationMode.RESTARTS, shutdown, name)
 
     def _why_unavailable(self, migration: Migration, name: str) -> str:
         """Return why the guest cannot move to the node `name` even while it is stopped, or "" if it can."""
@@ -220,17 +228,19 @@ class _Planner:
 
         With `overcommits`, a limited shortage is accepted, and listed in the result.
         """
-        if option.way is Way.STAYS:
+        if option.way is MigrationMode.STAYS:
             return option
         name = option.target
         if migration.needs.memory > max(self._memory[name], 0):
             reason = _too_little(name, "memory", self._memory[name], migration.needs.memory)
             if not overcommits or _least_memory(migration) > self._most_memory[name]:
-                return Placement(migration.guest, Way.STAYS, reason)
+                return Placement(migration.guest, MigrationMode.STAYS, reason)
             option = evolve(option, shortages=(reason,))
         for key, size in migration.copied.items():
             if size > (free := self._room[name, key]):
-                return Placement(migration.guest, Way.STAYS, _too_little(name, f"space in {key}", free, size))
+                return Placement(
+                    migration.guest, MigrationMode.STAYS, _too_little(name, f"space in {key}", free, size)
+                )
         return self._with_storages(migration, option, overcommits=overcommits)
 
     def _with_storages(self, migration: Migration, option: Placement, *, overcommits: bool) -> Placement:
@@ -250,7 +260,7 @@ class _Planner:
                     reason = _too_little(
                         name, f"space for {volume.key}", free[largest], volume.sizes[largest]
                     )
-                    return Placement(migration.guest, Way.STAYS, reason)
+                    return Placement(migration.guest, MigrationMode.STAYS, reason)
                 reason = _too_little(
                     name, f"space in {storage} for {volume.key}", free[storage], volume.sizes[storage]
                 )
@@ -271,7 +281,7 @@ class _Planner:
         fit = -max(shares) if self._tight else max(shares)
         is_last = option.target in self._found.last_choice
         return (
-            option.way is Way.RESTARTS,
+            option.way is MigrationMode.RESTARTS,
             bool(option.missing),
             is_last,
             *self._excess(migration, option),

@@ -5,7 +5,7 @@ from types import MappingProxyType
 
 from attrs import evolve, frozen
 
-from provd.cluster.drain.placement import Placement, Refusals, Way, plan
+from provd.cluster.drain.placement import MigrationMode, Placement, Refusals, plan
 from provd.cluster.ok_to_stop.data_locations import Places
 from provd.cluster.ok_to_stop.facts import Purpose, StopFacts, StopRequest
 from provd.cluster.ok_to_stop.replies import NodeView
@@ -43,7 +43,11 @@ class GuestPlan:
     @property
     def interrupted(self) -> Sequence[Guest]:
         """The guests in `moves` that do not migrate live. A container never does."""
-        return [move.guest for move in self.moves if move.way is not Way.MOVES or move.guest.kind == "lxc"]
+        return [
+            move.guest
+            for move in self.moves
+            if move.way is not MigrationMode.MOVES or move.guest.kind == "lxc"
+        ]
 
     @property
     def restarted(self) -> Sequence[Guest]:
@@ -116,7 +120,9 @@ def _plan(places: Places, here: Sequence[Guest], refusals: Refusals, *, after_ha
         moves = plan(
             evolve(found, each=moving, last_choice=last), facts.targets, by_ha=by_ha, refusals=refusals
         )
-        stuck = [move.guest for move in moves if move.way is Way.STAYS and _may_stay(places, move.guest)]
+        stuck = [
+            move.guest for move in moves if move.way is MigrationMode.STAYS and _may_stay(places, move.guest)
+        ]
         held = [
             move.guest
             for move in moves
@@ -167,8 +173,12 @@ def _may_shut_down(places: Places, guest: Guest) -> bool:
 
 def _is_held(places: Places, move: Placement, down: Sequence[Guest]) -> bool:
     """Whether the guest cannot move, may not restart to move, or needs a storage of a guest in `down`."""
-    may_not = move.way is Way.RESTARTS and places.stop_request.guests is not Guests.RESTART
-    return move.way is Way.STAYS or may_not or any(use.place.guest in down for use in places.uses(move.guest))
+    may_not = move.way is MigrationMode.RESTARTS and places.stop_request.guests is not Guests.RESTART
+    return (
+        move.way is MigrationMode.STAYS
+        or may_not
+        or any(use.place.guest in down for use in places.uses(move.guest))
+    )
 
 
 def loses_nothing(places: Places, guest: Guest) -> bool:

@@ -20,7 +20,7 @@ _SCRIPT = f'{HEAD}{FUNCTIONS}{files(__package__).joinpath("restart.sh").read_tex
 
 
 @frozen(kw_only=True)
-class Progress:
+class RebootProgress:
     """The state of a reboot, as the node reports it."""
 
     boot_id: str
@@ -67,12 +67,12 @@ class Restart:
         job = (self.node, _listed(guests), str(round(seconds)), reboot)
         await self._call("begin", boot_id, *job, str(votes.count), _listed(votes.absent), str(votes.qdevice))
 
-    async def progress(self) -> Progress:
+    async def progress(self) -> RebootProgress:
         """Ask the node for its boot ID, and for how far the reboot and the start of its guests have got."""
         found = await self._call("state")
         if not any(found["boot"]):  # It would count as another boot.
             raise ClusterFailed(f"{self.node} did not report the ID of its boot")
-        return Progress(
+        return RebootProgress(
             boot_id="".join(found["boot"]),
             has_begun=bool(found["begun"]),
             is_busy=bool(found["busy"]),

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator
 
-from provd.cluster.drain.placement import Way
+from provd.cluster.drain.placement import MigrationMode
 from provd.cluster.drain.plan import plan_guests
 from provd.cluster.final_backup.plan import BackupPlan
 from provd.cluster.ok_to_stop.facts import StopFacts, StopRequest
@@ -72,7 +72,7 @@ def _is_unread(stop_request: StopRequest, facts: StopFacts) -> bool:
     if isinstance(facts.survey, NoAnswer) or (facts.member is not None and not facts.knows_guests):
         return True
     plan = plan_guests(stop_request, facts)
-    return bool(plan.left) or any(move.way is Way.STAYS for move in plan.moves)
+    return bool(plan.left) or any(move.way is MigrationMode.STAYS for move in plan.moves)
 
 
 def _still_off(stop_request: StopRequest, facts: StopFacts) -> Check | None:

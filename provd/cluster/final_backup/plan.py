@@ -12,7 +12,7 @@ from provd.cluster.ok_to_stop.data_locations import Places, Use
 from provd.cluster.ok_to_stop.facts import StopFacts, StopRequest
 from provd.domain.cluster.cluster import Guest, Storage
 from provd.domain.guests.final_backup import BackedUpGuest, FinalBackupPlan
-from provd.domain.guests.infrastructure_guests import Role
+from provd.domain.guests.infrastructure_guests import InfrastructureRole
 from provd.proxmox.read.guest_config import Volume
 
 
@@ -112,13 +112,16 @@ class BackupPlan:
 
     def _start_rank(self, guest: Guest) -> tuple[int, float, int]:
         """Return the sort key for a guest's start: infrastructure guests first, then `startup` order, ID."""
-        roles = (list(Role).index(server.role) for server in self.places.present_servers.of_guest(guest.vmid))
+        roles = (
+            list(InfrastructureRole).index(server.role)
+            for server in self.places.present_servers.of_guest(guest.vmid)
+        )
         config = self.places.configs[guest.vmid]
         order = config.options("startup", "order").get("order", "")
         rank = int(order) if order.isdecimal() else math.inf
         if guest.status == "stopped" and any(key.startswith("hostpci") for key in config.settings):
             rank = -1  # vzdump starts it, which fails while another machine runs with the same device.
-        return min(roles, default=len(Role)), rank, guest.vmid
+        return min(roles, default=len(InfrastructureRole)), rank, guest.vmid
 
     def _objections(self, storage: Storage) -> Iterator[str]:
         """Yield why a storage cannot hold the backups: it depends on this node or on its guests."""

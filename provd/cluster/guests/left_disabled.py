@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from provd.cluster.guests.recheck import GuestObserver
 from provd.domain.errors import ClusterFailed
 from provd.domain.guests.guest_orders import GuestOrder
-from provd.proxmox.read.probe import ClusterView
+from provd.proxmox.read.probe import ClusterObservation
 
 
 async def read(observer: GuestObserver, order: GuestOrder) -> list[str]:
@@ -20,13 +20,13 @@ async def read(observer: GuestObserver, order: GuestOrder) -> list[str]:
     if before.service(order.vmid) is None and not before.replica_nodes(order.vmid):
         return []
     try:
-        view = await ClusterView.read(context.services.admin)
+        view = await ClusterObservation.read(context.services.admin)
     except ClusterFailed:
         return ["Its HA service or replication may be disabled: see `ha-manager status` and `pvesr list`"]
     return list(sentences(view, order, context.node))
 
 
-def sentences(view: ClusterView, order: GuestOrder, home: str) -> Iterator[str]:
+def sentences(view: ClusterObservation, order: GuestOrder, home: str) -> Iterator[str]:
     """Yield sentences that say that the guest's replication stays paused, or its HA service disabled.
 
     The command that enables the service is only safe for a guest that a rescue has left with its old disks.

@@ -22,7 +22,7 @@ from provd.host_os.config_backup.read_node import SystemReader
 from provd.operations.context import Context
 from provd.proxmox.read import guests as guest_reader
 from provd.proxmox.read.guests import Run, StoredGuest
-from provd.proxmox.read.probe import AT_ONCE, ClusterView, Probe, run_on
+from provd.proxmox.read.probe import AT_ONCE, ClusterObservation, Probe, run_on
 from provd.system.ssh import Completed
 
 COMMAND_SECONDS = 600.0
@@ -42,7 +42,7 @@ async def run_on_node(context: Context, node: str, command: str) -> Completed:
 class GuestObservation:
     """One guest at one moment: the cluster, the guest's configuration, and its recovery option."""
 
-    view: ClusterView
+    view: ClusterObservation
     stored: StoredGuest
     found: GuestRecovery
 
@@ -70,7 +70,7 @@ class GuestObserver:
 
         An order with a target comes from a plan, which has just read the storages, so those are reused.
         """
-        view, dead = await ClusterView.read(context.services.admin), None
+        view, dead = await ClusterObservation.read(context.services.admin), None
         if context.node not in view.online:
             node = view.cluster.node(context.node) if view.cluster is not None else None
             dead = await dead_node(context.services[SystemReader], context.host, node)
@@ -90,7 +90,7 @@ class GuestObserver:
         If it `has_arrived`, the infrastructure guests that it needs count as running.
         """
         context, vmids = self.context, (order.vmid,)
-        view, probe = await ClusterView.read(context.services.admin), Probe(self._ask)
+        view, probe = await ClusterObservation.read(context.services.admin), Probe(self._ask)
         nodes = sorted(view.online, key=lambda node: node != order.target)
         guests = await probe.ask(nodes, guest_reader.read_guests, "", vmids)
         if isinstance(guests, NoAnswer):

@@ -24,7 +24,7 @@ from provd.operations.step import Step
 from provd.proxmox.read import guests as guest_reader
 from provd.proxmox.read.guest_config import Volume
 from provd.proxmox.read.guests import StoredGuest
-from provd.proxmox.read.probe import ClusterView
+from provd.proxmox.read.probe import ClusterObservation
 from provd.store import steps
 from provd.store.cluster import safeguards
 from provd.store.database import Db
@@ -178,7 +178,7 @@ async def _list(context: Context, *, adds: bool) -> Sequence[GuestRecovery]:
 
     Without `adds`, no guest is added to the list.
     """
-    view = await ClusterView.read(context.services.admin)
+    view = await ClusterObservation.read(context.services.admin)
     if context.node not in view.online:
         raise ClusterFailed(f"{context.node} is not online in the cluster")
     others = context.store.read(lambda db: known_guests(db, context.host_id))

@@ -23,7 +23,7 @@ from provd.domain.activity import Event, Level
 from provd.domain.errors import ClusterFailed, SshFailed
 from provd.domain.guests.guest_orders import GuestAction, GuestOrder
 from provd.domain.guests.guest_progress import NOT_STARTED, GuestProgress, GuestStage
-from provd.domain.guests.infrastructure_guests import HOLD_DATA, NETWORK, Server, Servers
+from provd.domain.guests.infrastructure_guests import HOLD_DATA, NETWORK, GuestRole, InfrastructureGuests
 from provd.operations.context import Context
 from provd.proxmox.read.probe import each
 from provd.store.guests import guest_progress
@@ -45,15 +45,15 @@ async def carry_out(
         interrupted = {move.guest.vmid: move for move in await unfinished.read(context)}
         observer = await GuestObserver.open(context, wanted)
         jobs = {
-            order.vmid: Job(rank, order, GuestActions(context, observer, order, declared_off))
+            order.vmid: QueuedOrder(rank, order, GuestActions(context, observer, order, declared_off))
             for rank, order in enumerate(in_order(wanted, observer.first.servers))
         }
-        problems = await Schedule(context, observer, jobs, interrupted).run()
+        problems = await OrderQueue(context, observer, jobs, interrupted).run()
     unsettled = await unfinished.settle_all(context, waits_for={order.vmid for order in wanted})
     return [*problems, unsettled] if unsettled else problems
 
 
-def in_order(orders: Sequence[GuestOrder], servers: Servers) -> Iterator[GuestOrder]:
+def in_order(orders: Sequence[GuestOrder], servers: InfrastructureGuests) -> Iterator[GuestOrder]:
     """Yield the orders that start infrastructure guests, by their roles, and then the others as given.
 
     Each order follows those that it needs.
@@ -79,7 +79,7 @@ def in_order(orders: Sequence[GuestOrder], servers: Servers) -> Iterator[GuestOr
 
 
 @define(eq=False)
-class Job:
+class QueuedOrder:
     """One guest's order in a schedule, with its rank and its outcome."""
 
     rank: int
@@ -93,19 +93,19 @@ class Job:
 
 
 @frozen(eq=False)
-class Schedule:
+class OrderQueue:
     """Runs the orders of several guests concurrently, with limits per node, each after those it needs."""
 
     context: Context
     observer: GuestObserver
-    jobs: Mapping[int, Job]
+    jobs: Mapping[int, QueuedOrder]
     interrupted: Mapping[int, UnfinishedMove]
     _restores: defaultdict[str, PriorityLimiter] = Factory(lambda: defaultdict(lambda: PriorityLimiter(1)))
     _starts: defaultdict[str, PriorityLimiter] = Factory(
         lambda: defaultdict(lambda: PriorityLimiter(STARTS_AT_ONCE))
     )
-    _asking: defaultdict[tuple[str, Server], trio.Lock] = Factory(lambda: defaultdict(trio.Lock))
-    _silences: dict[tuple[str, Server], str] = Factory(dict)
+    _asking: defaultdict[tuple[str, GuestRole], trio.Lock] = Factory(lambda: defaultdict(trio.Lock))
+    _silences: dict[tuple[str, GuestRole], str] = Factory(dict)
     _watching_ha: trio.Lock = Factory(trio.Lock)
     _began: float = Factory(trio.current_time)
 
@@ -129,7 +129,7 @@ class Schedule:
                 await nursery.start(self._run_job, job)
         return [f"{job.actions.label}: {job.problem}" for job in pending if job.problem]
 
-    async def _run_job(self, job: Job, *, task_status: trio.TaskStatus[None]) -> None:
+    async def _run_job(self, job: QueuedOrder, *, task_status: trio.TaskStatus[None]) -> None:
         """Carry out one guest's order, record a failure in the job, and release the jobs that wait for it.
 
         A job that waits for no other one is in its queue before the next one begins.
@@ -148,7 +148,7 @@ class Schedule:
         job.tried.set()
         job.ended.set()
 
-    async def _carry_out(self, job: Job) -> None:
+    async def _carry_out(self, job: QueuedOrder) -> None:
         """Wait for what the guest depends on, move or restore it, and start it if the order says so."""
         order, actions = job.order, job.actions
         node = order.target or self.context.node
@@ -178,7 +178,7 @@ class Schedule:
         await actions.show(GuestStage.DONE, node, await self._wait_for_own_answer(job, node))
 
     @asynccontextmanager
-    async def _restore_slot(self, job: Job, node: str) -> AsyncIterator[None]:
+    async def _restore_slot(self, job: QueuedOrder, node: str) -> AsyncIterator[None]:
         """Let the node restore only this guest, until the block ends or the restore stalls."""
         vmid, run = job.order.vmid, partial(run_on_node, self.context, node)
         title = f"the restore of {job.actions.label} on {node}"
@@ -188,10 +188,10 @@ class Schedule:
                 yield
 
     @property
-    def _servers(self) -> Servers:
+    def _servers(self) -> InfrastructureGuests:
         return self.observer.first.servers
 
-    async def _may_restore(self, job: Job) -> bool:
+    async def _may_restore(self, job: QueuedOrder) -> bool:
         """Whether the job still has to restore its guest, and so needs the node's only restore slot.
 
         A guest whose restore has ended meanwhile must not wait for the next one.
@@ -200,7 +200,7 @@ class Schedule:
             return False
         return job.order.action is GuestAction.RESTORE
 
-    async def _wait_for_ha(self, job: Job) -> None:
+    async def _wait_for_ha(self, job: QueuedOrder) -> None:
         """In a rescue, wait until HA has recovered the guest from the dead node, if it is going to."""
         vmid, node = job.order.vmid, self.context.node
         if job.order.target and ha.will_recover(self.observer.first.view.service(vmid), node):
@@ -208,7 +208,7 @@ class Schedule:
             async with self._watching_ha:  # HA recovers all at once, so one of them polls.
                 await ha.wait_for_recovery(self.context, vmid, self._began + ha.RECOVERY_SECONDS)
 
-    async def _wait_for_data(self, job: Job, node: str) -> None:
+    async def _wait_for_data(self, job: QueuedOrder, node: str) -> None:
         """Wait until the earlier guests that serve this guest's disks or backup have started and answer.
 
         Only a failure of a guest in the order's `after` raises `ClusterFailed`. If another one fails, the
@@ -236,7 +236,7 @@ class Schedule:
             if (reasons := [why for server, why in silences.items() if server.vmid == vmid]) and all(reasons):
                 raise ClusterFailed(reasons[0])
 
-    def _used_servers(self, order: GuestOrder, node: str) -> Iterator[Server]:
+    def _used_servers(self, order: GuestOrder, node: str) -> Iterator[GuestRole]:
         """Yield the guests that serve this guest's disks, bind mounts or backup."""
         guest, defined = self.observer.guests.get(order.vmid), self.observer.first.storages
         names = [order.backup]
@@ -254,7 +254,7 @@ class Schedule:
         for path in (name for name in names if name.startswith("/")):
             yield from self._servers.of_path(path, node)
 
-    def _earlier(self, job: Job, servers: Iterable[Server]) -> list[Server]:
+    def _earlier(self, job: QueuedOrder, servers: Iterable[GuestRole]) -> list[GuestRole]:
         """Return those of the infrastructure guests that this schedule starts before `job`."""
         pairs = ((server, self.jobs.get(server.vmid)) for server in servers)
         return [
@@ -263,13 +263,13 @@ class Schedule:
             if other is not None and other.rank < job.rank and other.order.starts
         ]
 
-    async def _wait(self, job: Job, event: trio.Event, name: str) -> None:
+    async def _wait(self, job: QueuedOrder, event: trio.Event, name: str) -> None:
         """Wait for the event, and show meanwhile that the guest waits for `name`."""
         if not event.is_set():
             await job.actions.show(GuestStage.WAITING, detail=f"waiting for {name}")
             await event.wait()
 
-    async def _wait_for_own_answer(self, job: Job, node: str) -> str:
+    async def _wait_for_own_answer(self, job: QueuedOrder, node: str) -> str:
         """Wait until the services of a started infrastructure guest answer, and return why any does not.
 
         No answer is no failure, because a firewall may drop the probe.
@@ -285,7 +285,7 @@ class Schedule:
         ]
         return "; ".join(filter(None, await self._wait_for_answers(job, node, roles)))
 
-    async def _wait_for_answers(self, job: Job, node: str, servers: Sequence[Server]) -> list[str]:
+    async def _wait_for_answers(self, job: QueuedOrder, node: str, servers: Sequence[GuestRole]) -> list[str]:
         """Wait until these servers answer the node, and return for each why it does not, or ""."""
         if not servers:
             return []
@@ -294,7 +294,7 @@ class Schedule:
         await job.actions.show(GuestStage.WAITING, node)
         return silences
 
-    async def _why_no_answer(self, node: str, server: Server) -> str:
+    async def _why_no_answer(self, node: str, server: GuestRole) -> str:
         """Wait until a server answers the node, and return why it does not, or an empty string.
 
         All guests on a node share one wait, and its result.

@@ -14,7 +14,7 @@ from provd.domain.guests.guest_orders import GuestTask, finding_of, is_open
 from provd.domain.guests.recovery_options import GuestRecovery
 from provd.domain.hosts import Host, HostId
 from provd.host_os.config_backup.read_node import SystemReader
-from provd.proxmox.read.probe import ClusterView, run_on
+from provd.proxmox.read.probe import ClusterObservation, run_on
 from provd.store import hosts, operations
 from provd.store.database import Db
 from provd.store.guests import guest_orders
@@ -84,7 +84,7 @@ class TaskList:
         if not adds and not read(lambda db: guest_orders.of(db, host_id)):
             return
         try:
-            view = await ClusterView.read(self.old_system.admin)
+            view = await ClusterObservation.read(self.old_system.admin)
         except ClusterFailed as exc:
             last_node = f"If no node is left, `provd host replace {host.hostname} --dry-run` lists its guests"
             raise ClusterFailed(f"{str(exc).removesuffix('.')}. {last_node}") from exc

@@ -27,24 +27,24 @@ def restore_probe(vmid: int) -> str:
 
 
 @frozen
-class Progress:
+class TransferProgress:
     moved_bytes: int = 0
     log_bytes: int = 0
 
-    def differs_from(self, earlier: "Progress") -> bool:
+    def differs_from(self, earlier: "TransferProgress") -> bool:
         """Whether the log has changed since `earlier`, or more than `IDLE_BYTES` have moved."""
         return self.log_bytes != earlier.log_bytes or abs(self.moved_bytes - earlier.moved_bytes) > IDLE_BYTES
 
 
-async def read_progress(run: Run, probe: str) -> Progress | None:
+async def read_progress(run: Run, probe: str) -> TransferProgress | None:
     """Return how far the transfer is, or None if it does not run. Raises `ClusterFailed` and `SshFailed`."""
     match = re.search(r"(?m)^progress ([0-9]{1,20}) ([0-9]{1,20})$", await output_of(run, probe))
-    return Progress(int(match[1]), int(match[2])) if match else None
+    return TransferProgress(int(match[1]), int(match[2])) if match else None
 
 
 async def wait_until_stalled(run: Run, probe: str) -> None:
     """Return after `STALLED_SECONDS` without progress. A node that does not answer shows none."""
-    last = Progress()
+    last = TransferProgress()
     with trio.move_on_after(STALLED_SECONDS) as timeout:
         while True:
             await trio.sleep(POLL_SECONDS)

@@ -6,7 +6,7 @@ from importlib.resources import files
 import trio
 
 from provd.cluster.infrastructure_guests.wait import POLL_SECONDS, TRY_SECONDS, why_unreachable
-from provd.domain.guests.infrastructure_guests import NETWORK, Role, Server
+from provd.domain.guests.infrastructure_guests import NETWORK, GuestRole, InfrastructureRole
 from provd.domain.hosts import HostId
 from provd.operations.context import Context
 from provd.proxmox.ssh.shell import shell
@@ -27,12 +27,12 @@ _RESOLVES = files(__package__).joinpath("resolves.sh").read_text()
 _REPOSITORIES = files(__package__).joinpath("repositories.sh").read_text()
 
 
-def dead_servers(context: Context) -> Sequence[Server]:
+def dead_servers(context: Context) -> Sequence[GuestRole]:
     """Return the infrastructure guests that went down with the host of the operation."""
     return context.store.read(lambda db: servers_of(db, context.host_id))
 
 
-def servers_of(db: Db, host_id: HostId) -> Sequence[Server]:
+def servers_of(db: Db, host_id: HostId) -> Sequence[GuestRole]:
     """Return the infrastructure guests that are down with the host.
 
     They had died with it at its last replacement, or were shut down for a final backup.
@@ -42,7 +42,7 @@ def servers_of(db: Db, host_id: HostId) -> Sequence[Server]:
     return [*died, *(server for guest in backed_up.values() if guest.ran for server in guest.serves)]
 
 
-def mark_servers_unfinished(db: Db, host_id: HostId, servers: Sequence[Server]) -> None:
+def mark_servers_unfinished(db: Db, host_id: HostId, servers: Sequence[GuestRole]) -> None:
     """Record unfinished steps to start these infrastructure guests: network ones, and the others."""
     for step, is_network in ((START_NETWORK, True), (START_SERVERS, False)):
         if names := [str(server) for server in servers if (server.role in NETWORK) is is_network]:
@@ -69,7 +69,7 @@ async def why_no_uplink(context: Context) -> str:
         silent = [
             server
             for server in servers
-            if server.role is Role.GATEWAY and await why_unreachable(context.run, server)
+            if server.role is InfrastructureRole.GATEWAY and await why_unreachable(context.run, server)
         ]
         if not silent and await resolves(context):
             return ""

@@ -28,7 +28,7 @@ from provd.host_os.restore.operation_plan import restore_plan
 from provd.host_os.scripts import HELPERS
 from provd.operations.context import Context
 from provd.operations.step import Step
-from provd.proxmox.read.versions import Installed, installed_command, parse_installed
+from provd.proxmox.read.versions import InstalledVersions, installed_command, parse_installed
 from provd.proxmox.ssh.shell import shell
 from provd.store import steps, unfinished_steps
 from provd.store.database import Db, now
@@ -45,7 +45,7 @@ UNFINISHED = "provd has not seen it reach the package versions of the cluster."
 
 
 @frozen(kw_only=True)
-class Plan:
+class UpgradePlan:
     """A simulated upgrade of the new system, with its checks."""
 
     found: Updates
@@ -197,7 +197,7 @@ def _missed(context: Context, db: Db) -> Versions:
     return stored_lags.wanted(db, context.host_id, steps.last_planned(db, context.host_id, *NEW_SYSTEM_STEPS))
 
 
-async def read_installed(context: Context) -> Installed:
+async def read_installed(context: Context) -> InstalledVersions:
     """Read the package versions, holds and sources that are installed on the host."""
     return parse_installed(await _run(context, installed_command()))
 
@@ -209,7 +209,7 @@ async def _run(context: Context, command: str, stdin: bytes = b"") -> Completed:
     raise ClusterFailed(f"{context.node} did not answer within {duration(READ_SECONDS)}")
 
 
-async def _install(context: Context, own: Installed, wanted: Versions) -> tuple[bool, list[str]]:
+async def _install(context: Context, own: InstalledVersions, wanted: Versions) -> tuple[bool, list[str]]:
     """Upgrade the host towards the `wanted` versions with apt, unless that is blocked or would not help.
 
     Returns whether apt has run, and sentences about what was in its way.
@@ -244,14 +244,14 @@ async def _install(context: Context, own: Installed, wanted: Versions) -> tuple[
     return True, [*obstacles, *await _follow(context)]
 
 
-async def _plan(context: Context, own: Installed, wanted: Versions, *, limited: bool) -> Plan:
+async def _plan(context: Context, own: InstalledVersions, wanted: Versions, *, limited: bool) -> UpgradePlan:
     """Simulate an upgrade on the host: with the version caps if `limited`, else after `apt update`."""
     updates = parse_updates(await _run(context, commands.read_command(refresh=not limited, limited=limited)))
     after = {
         **own.versions,
         **{package.name: package.new for package in updates.packages if package.old and package.new},
     }
-    return Plan(
+    return UpgradePlan(
         found=updates, limited=limited, checks=check_updates(context.node, updates), left=lags(after, wanted)
     )
 
@@ -321,7 +321,7 @@ async def _keep_drivers(context: Context, updates: Updates) -> None:
     await context.report(Event.UPDATE_NOTE, message, Level.WARNING)
 
 
-async def _holds_and_pins(context: Context, own: Installed, behind: Sequence[Lag]) -> list[str]:
+async def _holds_and_pins(context: Context, own: InstalledVersions, behind: Sequence[Lag]) -> list[str]:
     """Return sentences about the owner's apt holds and pins that keep these packages behind."""
     names = {lag.name for lag in behind}
     pinned = version_cap.parse_offers((await _run(context, version_cap.offers_command(names))).stdout).pinned

@@ -3,14 +3,14 @@
 from collections.abc import Collection, Mapping, Sequence
 
 from provd.domain.cluster.cluster import Cluster, Node
-from provd.domain.cluster.config_backup import Membership
+from provd.domain.cluster.config_backup import ClusterEntry
 from provd.domain.cluster.links import HostAddress, assign, corosync_links, ip_or_none
 from provd.domain.cluster.quorum import Quorum, quorum_during_join
 from provd.domain.errors import JoinFailed
 from provd.domain.hosts import IPAddress
 
 
-def joining_votes(cluster: Cluster, hostname: str, membership: Membership) -> int:
+def joining_votes(cluster: Cluster, hostname: str, membership: ClusterEntry) -> int:
     """Return the votes with which a host joins. An entry that it has already keeps its votes."""
     entry = cluster.node(hostname)
     return entry.votes if entry is not None else membership.votes_to_join

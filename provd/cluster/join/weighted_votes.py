@@ -65,7 +65,7 @@ async def _restore(context: Context) -> str:
     A repair takes the lock only for this step. A join has it already, and keeps it.
     """
     context, lock = await context.with_password(), context.services[MembershipLock]
-    step = profile_steps.Step(
+    step = profile_steps.SetupStep(
         title="votes",
         take=partial(_raise_votes, context),
         advice="When all nodes are online, repair the host",

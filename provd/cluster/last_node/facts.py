@@ -14,7 +14,7 @@ from provd.domain.checks import Check, blocked, impossible, ok, warning
 from provd.domain.cluster.config_backup import ConfigBackup
 from provd.domain.errors import ProfileFailed, StoreError, StoreUnavailable
 from provd.domain.guests.condition import GONE, GuestCondition, Place, VolumeCondition
-from provd.domain.guests.infrastructure_guests import Servers
+from provd.domain.guests.infrastructure_guests import InfrastructureGuests
 from provd.domain.guests.recovery_options import GuestRecovery, RecoveryOption, recovery_of
 from provd.domain.hosts import Host
 from provd.domain.recovery.last_node import Revival
@@ -247,7 +247,7 @@ def saved_recoveries(
     node: str,
     dead: DeadNode,
     at: datetime,
-    record: Servers,
+    record: InfrastructureGuests,
 ) -> list[GuestRecovery]:
     """Return the recovery option of each guest of a dead node, judged only by the saved configuration.
 

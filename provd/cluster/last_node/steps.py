@@ -119,7 +119,7 @@ def _old_system_error(context: Context) -> CannotInstall:
 
 
 @frozen
-class LastNode:
+class LastNodeRestore:
     """Takes the place of the join for a host that restores its cluster as the only node."""
 
     revival: Revival

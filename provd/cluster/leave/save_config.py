@@ -7,7 +7,7 @@ from provd.cluster.ceph.steps import START_CEPH, STOP_CEPH
 from provd.cluster.join.weighted_votes import RESTORE_VOTES, own_votes
 from provd.cluster.leave.leave import ClusterLeave
 from provd.domain.activity import Event, Level
-from provd.domain.cluster.config_backup import ConfigBackup, Membership, NodeFacts
+from provd.domain.cluster.config_backup import ClusterEntry, ConfigBackup, NodeFacts
 from provd.domain.errors import ClusterFailed, Incomplete, ProfileFailed, SshFailed
 from provd.domain.hosts import Host
 from provd.domain.lifecycle import ANSWERED
@@ -15,7 +15,7 @@ from provd.domain.operations import Operation, OperationOptions
 from provd.domain.provisioning.restore import Restore
 from provd.host_os.config_backup.collect import READ_SECONDS
 from provd.host_os.config_backup.read_node import SystemReader
-from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.operations.context import Context
 from provd.operations.step import Step, Undo
 from provd.store.host_changes import Change
@@ -32,7 +32,7 @@ def begin_config_backup(change: Change, host: Host, operation: Operation, option
     """
     node, db = options.member, change.db
     assert node is not None
-    entry = Membership(
+    entry = ClusterEntry(
         nodeid=node.nodeid,
         votes=own_votes(db, host.id, node.votes),
         links=dict(node.links),
@@ -99,7 +99,7 @@ async def _is_usable(context: Context, backup: ConfigBackup) -> bool:
         return False
 
 
-async def _read(context: Context) -> Settings | None:
+async def _read(context: Context) -> SystemFiles | None:
     """Read the configuration files of the node's old system.
 
     A failure raises `ProfileFailed`. If the operator knew that they may be lost, it logs a warning and

@@ -17,17 +17,22 @@ from provd.cluster.storage.location import (
     locate_server,
     locate_service,
 )
-from provd.cluster.storage.survival import Loss, Survival, survives
+from provd.cluster.storage.survival import NodeLoss, Survival, survives
 from provd.domain.cluster.cluster import Guest, Storage
 from provd.domain.disks.contents import RUNNING_SYSTEM
 from provd.domain.disks.recognition import differ
-from provd.domain.guests.infrastructure_guests import Role, Servers, Service, canonical_ip
+from provd.domain.guests.infrastructure_guests import (
+    InfrastructureGuests,
+    InfrastructureRole,
+    Service,
+    canonical_ip,
+)
 from provd.proxmox.read.guest_config import GuestConfig, Volume, holds_data
 from provd.proxmox.read.services import of_storages
 
 
 @frozen(kw_only=True)
-class Place:
+class Dependency:
     """How a storage, volume or path depends on the node that stops. By default, it does not."""
 
     on_node: bool = False
@@ -49,7 +54,7 @@ class Use:
     name: str
     """A volume or a path."""
     storage: str = ""
-    place: Place
+    place: Dependency
     stays_behind: bool
     """Whether a migration moves the guest without it."""
     is_data: bool
@@ -78,12 +83,12 @@ class Places:
         return {storage.id: storage for storage in survey.storages or ()} if survey is not None else {}
 
     @cached_property
-    def servers(self) -> Servers:
+    def servers(self) -> InfrastructureGuests:
         """The infrastructure guests of the cluster."""
         return self.facts.servers()
 
     @cached_property
-    def present_servers(self) -> Servers:
+    def present_servers(self) -> InfrastructureGuests:
         """The infrastructure guests, also for storages and services that are newer than the record."""
         services = [*self.facts.own_services(), *of_storages(self.storages.values())]
         return self.servers.seeing(services=map(self._layout.resolve, services))
@@ -164,24 +169,24 @@ class Places:
                     is_linked=is_linked(mount.path),
                 )
 
-    def is_lost(self, place: Place) -> bool:
+    def is_lost(self, place: Dependency) -> bool:
         """Whether the data in this place is lost for good: the node is removed or its disk is erased."""
         is_removed = self.stop_request.purpose is Purpose.REMOVAL
         return place.on_node and (is_removed or (self.stop_request.erases and not place.is_kept))
 
-    def of_server(self, storage: Storage, seen_from: str) -> Place:
+    def of_server(self, storage: Storage, seen_from: str) -> Dependency:
         """Return how a storage on a file server, or on top of such a one, depends on the node that stops."""
         return self._place(locate_server(storage, seen_from, self._layout))
 
-    def of_backups(self, storage: Storage) -> Place:
+    def of_backups(self, storage: Storage) -> Dependency:
         """Return how the backups that the node writes to this storage depend on the node."""
         return self.of_own_volume(backups_in(storage.id))
 
-    def of_own_volume(self, name: str) -> Place:
+    def of_own_volume(self, name: str) -> Dependency:
         """Return how a volume on the node that no guest has, or a whole storage, depends on the node."""
         return self._place(locate(name, self.facts.name, self._layout))
 
-    def of_address(self, address: str, role: Role | None) -> Place:
+    def of_address(self, address: str, role: InfrastructureRole | None) -> Dependency:
         """Return a place that tells whether this address belongs to the node, or to one of its guests."""
         return self._place(locate_service(Service(role=role, host=address), "", "", self._layout))
 
@@ -195,7 +200,7 @@ class Places:
             return volume.name if volume.name.startswith("/") else ""
         return storage.path_of(volume.name) if storage.is_directory else ""
 
-    def _of_volume(self, volume: Volume, storage: Storage | None, node: str) -> Place:
+    def _of_volume(self, volume: Volume, storage: Storage | None, node: str) -> Dependency:
         """Return how a volume of a guest on `node` depends on the node that stops."""
         path, own, ours = self._path(volume), self._view(node), self._view(self.facts.name)
         # A migration that trusted the claim `shared` has left the file behind.
@@ -205,22 +210,22 @@ class Places:
         is_marked_device = storage is None and volume.shared and path.startswith("/dev/")
         return self._place(evolve(location, may_be_shared=True) if is_marked_device else location)
 
-    def _place(self, location: Location) -> Place:
+    def _place(self, location: Location) -> Dependency:
         """Classify a location: on the node that stops, served by one of its guests, or independent."""
         serving = [guest for guest in self.facts.guests if guest.vmid in location.guests]
         if serving and not (location.node and location.is_exported_by(self.facts.name)):
-            return Place(guest=serving[0])
+            return Dependency(guest=serving[0])
         for target in map(self._place, location.targets):
             if target.on_node or target.guest:
                 return target
         if not location.needs(self.facts.name):
-            return Place(unknown_server=location.unknown_server)
+            return Dependency(unknown_server=location.unknown_server)
         is_kept = survives(location, self._loss) is Survival.YES
         # The claim holds, unless the disk is erased or provd has failed to read the disks.
         is_unread = self.stop_request.erases and self.facts.machine is not None and not self.facts.contents
         if location.may_be_shared and (is_kept or (location.on_system_disk is None and not is_unread)):
-            return Place()
-        return Place(on_node=True, is_kept=is_kept)
+            return Dependency()
+        return Dependency(on_node=True, is_kept=is_kept)
 
     @cached_property
     def _layout(self) -> ClusterLayout:
@@ -238,15 +243,15 @@ class Places:
         return evolve(unread, nodes=nodes)
 
     @cached_property
-    def _loss(self) -> Loss:
+    def _loss(self) -> NodeLoss:
         """The disks that the node loses, with each one that is in doubt. A move loses the system disks."""
         name, contents, chosen = self.facts.name, self.facts.contents, self.stop_request.erased_disks
         if self.stop_request.is_move:
             knows_system = any(RUNNING_SYSTEM in held for held in contents.values())
-            return Loss(node=name, is_whole_machine=not knows_system)
+            return NodeLoss(node=name, is_whole_machine=not knows_system)
         present = self.facts.machine.disks if self.facts.machine is not None else ()
         others = {disk.device for disk in present if all(differ(disk, erased) for erased in chosen)}
-        return Loss(
+        return NodeLoss(
             node=name,
             data_disks=frozenset(contents.keys() - others),
             is_whole_machine=self.stop_request.erases and not chosen,

@@ -15,7 +15,7 @@ from provd.domain.cluster.cluster import Cluster, Guest, Node, Survey
 from provd.domain.disks.contents import Content
 from provd.domain.failures import NoAnswer
 from provd.domain.guests.final_backup import FinalBackupPlan
-from provd.domain.guests.infrastructure_guests import Servers, Service
+from provd.domain.guests.infrastructure_guests import InfrastructureGuests, Service
 from provd.domain.guests.migration import NO_GUESTS, Migrations
 from provd.domain.operations import Guests
 from provd.proxmox.read.fencing import Fencing
@@ -230,10 +230,10 @@ class StopFacts:
         """The nodes that are in HA maintenance. Empty if that is unknown."""
         return (self.survey.ha_maintenance if isinstance(self.survey, Survey) else None) or frozenset()
 
-    def servers(self) -> Servers:
+    def servers(self) -> InfrastructureGuests:
         """Return the recorded infrastructure guests, updated with the guests as they are now."""
         if (survey := self.node_survey) is None:
-            return Servers()
+            return InfrastructureGuests()
         configs = self.configs if isinstance(self.configs, Mapping) else {}
         now = {guest.vmid: guest for guest in candidates(survey.guests or (), configs, survey.servers)}
         return survey.servers.seeing(now.values()).only(now)

@@ -253,7 +253,10 @@ class Gate:
         await self._require_no_failback(context, await self._copies(context, avoid=""), {vmid: node})
 
     async def _require_no_failback(
-        self, context: OperationContext, copies: Sequence[protected_volumes.Copy], homes: Mapping[int, str]
+        self,
+        context: OperationContext,
+        copies: Sequence[protected_volumes.ProtectedCopy],
+        homes: Mapping[int, str],
     ) -> None:
         """Raise `ClusterFailed` if an HA rule would move a guest from its node in `homes` onto its copy."""
         if copies := [copy for copy in copies if copy.vmid in homes]:
@@ -261,7 +264,9 @@ class Gate:
             if check := protected_volumes.preferred_by_ha(copies, homes, rules):
                 raise ClusterFailed(conditions.explained(check))
 
-    async def _copies(self, context: OperationContext, *, avoid: str) -> Sequence[protected_volumes.Copy]:
+    async def _copies(
+        self, context: OperationContext, *, avoid: str
+    ) -> Sequence[protected_volumes.ProtectedCopy]:
         """Return the protected replicas on the targets of disabled replication jobs.
 
         If the jobs cannot be read, there are none, because an operator can override that. It raises

@@ -4,7 +4,7 @@ from collections.abc import Callable, Collection, Sequence
 
 from attrs import evolve
 
-from provd.cluster.drain.placement import Placement, Way
+from provd.cluster.drain.placement import MigrationMode, Placement
 from provd.cluster.drain.plan import GuestPlan, plan_guests
 from provd.cluster.ok_to_stop.data_locations import Places
 from provd.cluster.ok_to_stop.facts import Purpose, StopFacts, StopRequest
@@ -56,7 +56,7 @@ def guests(stop_request: StopRequest, facts: StopFacts) -> Check | None:
     check = _not_moved(stop_request, facts, plan.left) if plan.left else _moved(stop_request, facts, plan)
     if check is not None and check.blocks and not stop_request.leaves:
         can_choose = stop_request.purpose is Purpose.RESTART and not stop_request.shuts_down and check.guests
-        if can_choose and any(move.way is Way.STAYS for move in plan.moves):
+        if can_choose and any(move.way is MigrationMode.STAYS for move in plan.moves):
             return evolve(check, advice=f"{SHUT_DOWN} {check.advice}".rstrip())
         more = SHUT_DOWN if can_choose else "A guest that you shut down can stay."
         return evolve(check, advice=f"{check.advice} {more}".lstrip())
@@ -185,8 +185,8 @@ def _moved(stop_request: StopRequest, facts: StopFacts, plan: GuestPlan) -> Chec
         f"{move.guest.described} {move.way}{move.target and ' to '}{move.target}" for move in plan.moves
     ]
     evidence = listed(places, 20)
-    stuck = [move for move in plan.moves if move.way is Way.STAYS]
-    restarting = [move for move in plan.moves if move.way is Way.RESTARTS]
+    stuck = [move for move in plan.moves if move.way is MigrationMode.STAYS]
+    restarting = [move for move in plan.moves if move.way is MigrationMode.RESTARTS]
     unallowed = [] if stop_request.guests is Guests.RESTART else restarting
     if stuck or unallowed:
         messages, advice = [], []

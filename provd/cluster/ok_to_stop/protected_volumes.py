@@ -9,7 +9,7 @@ from collections.abc import Collection, Mapping, Sequence
 
 from attrs import evolve, field, frozen
 
-from provd.cluster.drain.placement import Way
+from provd.cluster.drain.placement import MigrationMode
 from provd.cluster.drain.plan import is_endangered, plan_guests
 from provd.cluster.ok_to_stop.data_locations import Places
 from provd.cluster.ok_to_stop.facts import Purpose, StopFacts, StopRequest
@@ -27,7 +27,7 @@ NAME = "set aside"
 
 
 @frozen
-class Copy:
+class ProtectedCopy:
     """A protected replica or old volume of a guest on a node."""
 
     vmid: int
@@ -40,16 +40,16 @@ class Copy:
     """The guest as people read it, if the cluster lists it. It is the same copy with or without it."""
 
 
-def replicas_of_disabled_jobs(jobs: Collection[ReplicationJob], away: Away) -> list[Copy]:
+def replicas_of_disabled_jobs(jobs: Collection[ReplicationJob], away: Away) -> list[ProtectedCopy]:
     """Return the replicas on the targets of disabled replication jobs.
 
     Jobs that are being removed, or that provd has only suspended while their target is away, do not count.
     """
     kept = (job for job in jobs if job.disabled and not job.removing and job.id not in away.suspended_jobs)
-    return [Copy(job.guest, job.target, f"pvesr enable {job.id}") for job in kept]
+    return [ProtectedCopy(job.guest, job.target, f"pvesr enable {job.id}") for job in kept]
 
 
-def copies_on(name: str, survey: Survey | NoAnswer | None, away: Away) -> list[Copy]:
+def copies_on(name: str, survey: Survey | NoAnswer | None, away: Away) -> list[ProtectedCopy]:
     """Return the protected copies on the node `name`: replicas of disabled or paused jobs, and old volumes.
 
     The old disks of a guest outlive its job, and provd's record also counts if the jobs are unknown.
@@ -61,12 +61,12 @@ def copies_on(name: str, survey: Survey | NoAnswer | None, away: Away) -> list[C
     explained |= {guest.vmid for guest in guests if guest.node.lower() == name.lower()}
     is_unread = survey is not None and (known is None or known.replication is None)
     copies += [
-        Copy(vmid, name, f"provd host volumes {host} --give-up {vmid}", volume)
+        ProtectedCopy(vmid, name, f"provd host volumes {host} --give-up {vmid}", volume)
         for host, vmid, volume in sorted(away.old_volumes, key=lambda entry: entry[:2])
         if host == name.lower()
     ]
     copies += [
-        Copy(vmid, name, f"provd host unfinished {host} --dismiss {paused_replication_step(vmid)}")
+        ProtectedCopy(vmid, name, f"provd host unfinished {host} --dismiss {paused_replication_step(vmid)}")
         for host, vmid in sorted(away.set_aside)
         if vmid not in explained
         and (
@@ -107,7 +107,7 @@ def moved_by_ha(stop_request: StopRequest, facts: StopFacts) -> Check | None:
             for service in survey.ha_services
             if facts.is_this_host(service.node) and not service.stays
         }
-    vmids -= {move.guest.vmid for move in plan.moves if move.way is not Way.STAYS}
+    vmids -= {move.guest.vmid for move in plan.moves if move.way is not MigrationMode.STAYS}
     vmids -= {guest.vmid for guest in (*plan.shut_down, *plan.sitting_out)}
     others = facts.rest.nodes if facts.rest is not None else ()
     copies = [
@@ -121,13 +121,13 @@ def moved_by_ha(stop_request: StopRequest, facts: StopFacts) -> Check | None:
     return overwritten_by_ha(copies) if copies else None
 
 
-def overwritten_by_ha(copies: Sequence[Copy]) -> Check:
+def overwritten_by_ha(copies: Sequence[ProtectedCopy]) -> Check:
     """Return the check that refuses because a migration by HA would overwrite these copies."""
     return refusal(copies, "would be overwritten if HA migrated the guest there")
 
 
 def preferred_by_ha(
-    copies: Sequence[Copy], homes: Mapping[int, str], rules: Mapping[int, Affinity]
+    copies: Sequence[ProtectedCopy], homes: Mapping[int, str], rules: Mapping[int, Affinity]
 ) -> Check | None:
     """Return a refusal if an HA rule would move a guest to the node with its protected copy, or else None.
 
@@ -146,7 +146,7 @@ def preferred_by_ha(
     return evolve(check, advice=f"{check.advice} {keep}")
 
 
-def erased(copies: Sequence[Copy]) -> Check | None:
+def erased(copies: Sequence[ProtectedCopy]) -> Check | None:
     """Return a refusal because these protected copies may be erased, or None without any.
 
     It is for a machine on which provd cannot find out which disks they are on.
@@ -154,7 +154,7 @@ def erased(copies: Sequence[Copy]) -> Check | None:
     return refusal(copies, _AT_RISK) if copies else None
 
 
-def refusal(copies: Sequence[Copy], outcome: str) -> Check:
+def refusal(copies: Sequence[ProtectedCopy], outcome: str) -> Check:
     """Return an unforceable check that says what would happen to these copies, and how to discard them."""
     commands = " and ".join(dict.fromkeys(f"`{copy.discard_command}`" for copy in copies))
     return impossible(
@@ -164,7 +164,7 @@ def refusal(copies: Sequence[Copy], outcome: str) -> Check:
     )
 
 
-def _is_lost(places: Places, copy: Copy) -> bool:
+def _is_lost(places: Places, copy: ProtectedCopy) -> bool:
     """Whether this protected copy may be erased, or leaves the cluster with the node.
 
     A replica is on the same storages as its guest.
@@ -184,7 +184,7 @@ def _is_lost(places: Places, copy: Copy) -> bool:
     return not pools or any(places.is_lost(places.of_own_volume(pool.id)) for pool in pools)
 
 
-def _named(copies: Sequence[Copy]) -> str:
+def _named(copies: Sequence[ProtectedCopy]) -> str:
     """Return one phrase that names each copy by its guest and node."""
     places = dict.fromkeys((copy.label or f"guest {copy.vmid}", copy.node) for copy in copies)
     return listed([f"the volumes of {guest} on {node}" for guest, node in places], 20)

@@ -4,9 +4,9 @@ from collections.abc import Mapping, Sequence
 
 from attrs import evolve, field, frozen
 
-from provd.cluster.drain.placement import Way
+from provd.cluster.drain.placement import MigrationMode
 from provd.cluster.drain.plan import GuestPlan, loses_nothing, plan_guests
-from provd.cluster.ok_to_stop.data_locations import Place, Places, Use
+from provd.cluster.ok_to_stop.data_locations import Dependency, Places, Use
 from provd.cluster.ok_to_stop.facts import Purpose, StopFacts, StopRequest
 from provd.domain.checks import Check, blocked, ok, unknown, warning
 from provd.domain.cluster.cluster import Guest
@@ -21,7 +21,7 @@ class ProvidedStorage:
     """A storage or directory that the node or one of its guests provides to others."""
 
     title: str
-    place: Place
+    place: Dependency
     uses: list[Use] = field(factory=list)
     has_backups: bool = False
 
@@ -31,10 +31,10 @@ def provided(places: Places) -> Sequence[ProvidedStorage]:
 
     It includes those whose server provd cannot tell from the node and its guests.
     """
-    facts, found = places.facts, dict[tuple[str, Place], ProvidedStorage]()
+    facts, found = places.facts, dict[tuple[str, Dependency], ProvidedStorage]()
     for storage in places.storages.values():
         place = places.of_server(storage, facts.name)
-        if place != Place() and not storage.disabled:
+        if place != Dependency() and not storage.disabled:
             title = f"the storage {storage.id}"
             found[title, place] = ProvidedStorage(title, place, has_backups="backup" in storage.content)
     survey = facts.node_survey
@@ -42,7 +42,7 @@ def provided(places: Places) -> Sequence[ProvidedStorage]:
         for use in places.uses(guest):
             # The check `guests` has the devices and directories of the node's own guests.
             is_own = use.place.on_node and facts.is_this_host(guest.node)
-            if use.place != Place() and not (is_own and not (use.stays_behind and use.storage)):
+            if use.place != Dependency() and not (is_own and not (use.stays_behind and use.storage)):
                 title = f"the storage {use.storage}" if use.storage else f"{use.name} of {guest.node}"
                 found.setdefault((title, use.place), ProvidedStorage(title, use.place)).uses.append(use)
     return list(found.values())
@@ -125,7 +125,7 @@ def _problem(places: Places, plan: GuestPlan, share: ProvidedStorage) -> Check |
     return None
 
 
-def _is_lost(places: Places, plan: GuestPlan, place: Place) -> bool:
+def _is_lost(places: Places, plan: GuestPlan, place: Dependency) -> bool:
     """Whether the data in this place is lost for good.
 
     That of a file server in a guest is lost with the guest.
@@ -134,7 +134,9 @@ def _is_lost(places: Places, plan: GuestPlan, place: Place) -> bool:
         return places.is_lost(place)
     if place.guest in plan.sitting_out:
         return False
-    moves = any(move.guest.vmid == place.guest.vmid and move.way is not Way.STAYS for move in plan.moves)
+    moves = any(
+        move.guest.vmid == place.guest.vmid and move.way is not MigrationMode.STAYS for move in plan.moves
+    )
     is_removed = places.stop_request.purpose is Purpose.REMOVAL
     return places.stop_request.leaves and not moves and (is_removed or not loses_nothing(places, place.guest))
 

@@ -4,14 +4,14 @@ from collections.abc import Iterable
 
 from attrs import evolve, frozen
 
-from provd.cluster.drain.placement import Way
+from provd.cluster.drain.placement import MigrationMode
 from provd.cluster.drain.plan import plan_guests
-from provd.cluster.ok_to_stop.data_locations import Place, Places
+from provd.cluster.ok_to_stop.data_locations import Dependency, Places
 from provd.cluster.ok_to_stop.facts import StopFacts, StopRequest
 from provd.cluster.ok_to_stop.replies import Votes
 from provd.domain.cluster.cluster import Cluster
 from provd.domain.cluster.quorum import RequiredVotes
-from provd.domain.guests.infrastructure_guests import Role
+from provd.domain.guests.infrastructure_guests import InfrastructureRole
 
 
 @frozen(kw_only=True)
@@ -37,10 +37,10 @@ def dependent_votes(stop_request: StopRequest, facts: StopFacts) -> DependentVot
     if facts.rest is None or not facts.is_online:
         return DependentVotes()
     places, plan = Places(stop_request, facts), plan_guests(stop_request, facts)
-    moving = {move.guest.vmid for move in plan.moves if move.way is not Way.STAYS}
+    moving = {move.guest.vmid for move in plan.moves if move.way is not MigrationMode.STAYS}
     moving |= {guest.vmid for guest in plan.busy}
 
-    def stopping_guest(found: Iterable[Place]) -> str:
+    def stopping_guest(found: Iterable[Dependency]) -> str:
         """Describe the first guest behind these places that runs and stops with the node.
 
         Empty without one.
@@ -51,8 +51,8 @@ def dependent_votes(stop_request: StopRequest, facts: StopFacts) -> DependentVot
         return ""
 
     votes = facts.votes if isinstance(facts.votes, Votes) else Votes(spare=0)
-    route = [places.of_address(address, Role.QDEVICE) for address in votes.qdevice_route]
-    route += [places.of_address(address, Role.GATEWAY) for address in votes.qdevice_routers]
+    route = [places.of_address(address, InfrastructureRole.QDEVICE) for address in votes.qdevice_route]
+    route += [places.of_address(address, InfrastructureRole.GATEWAY) for address in votes.qdevice_routers]
     server = facts.name if any(place.on_node for place in route) else stopping_guest(route)
     nested = {
         node.name: guest

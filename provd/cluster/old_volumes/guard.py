@@ -25,7 +25,7 @@ from provd.proxmox.commands.leave import ignore_command
 from provd.proxmox.read import guests
 from provd.proxmox.read.guest_config import GuestConfig
 from provd.proxmox.read.guests import StoredGuest
-from provd.proxmox.read.probe import ClusterView
+from provd.proxmox.read.probe import ClusterObservation
 from provd.store.cluster import paused_replication
 from provd.store.host_changes import Change, Fleet
 from provd.store.recovery import discarded_old_data
@@ -53,7 +53,7 @@ class ReplicationGuard:
 
         Their jobs to other nodes go on. Old data that the owner has discarded is not kept.
         """
-        view, errors = await ClusterView.read(self.admin), []
+        view, errors = await ClusterObservation.read(self.admin), []
         discarded = self.fleet.store.read(discarded_old_data.everyone)
         jobs = [
             job
@@ -83,7 +83,7 @@ class ReplicationGuard:
         If it `takes_from_ha`, HA ignores the guest first.
         """
         async with self._locks[guest.vmid]:
-            view = await ClusterView.read(self.admin)
+            view = await ClusterObservation.read(self.admin)
             existing = view.jobs_of(guest.vmid)
             await self._update_record(guest, existing)
             if not (jobs := [job for job in existing if job.id in job_ids]):
@@ -107,7 +107,7 @@ class ReplicationGuard:
     def has_paused_jobs(self, vmid: int) -> bool:
         return (paused := self._paused(vmid)) is not None and bool(paused.jobs)
 
-    async def take_from_ha(self, view: ClusterView, service: HaService) -> bool:
+    async def take_from_ha(self, view: ClusterObservation, service: HaService) -> bool:
         """Let HA ignore the service if its guest has paused jobs, and return whether it has."""
         async with self._locks[service.vmid]:
             if not self.has_paused_jobs(service.vmid):
@@ -117,13 +117,13 @@ class ReplicationGuard:
             await self._set_ignored(view, service.sid)
             return True
 
-    async def _ignore(self, view: ClusterView, vmid: int) -> None:
+    async def _ignore(self, view: ClusterObservation, vmid: int) -> None:
         """Let HA ignore the guest, if its record asks for that. HA refuses it in the state `error`."""
         paused, service = self._paused(vmid), view.service(vmid)
         if paused and paused.ignored_service and service and service.state != "error":
             await self._set_ignored(view, service.sid)
 
-    async def _set_ignored(self, view: ClusterView, sid: str) -> None:
+    async def _set_ignored(self, view: ClusterObservation, sid: str) -> None:
         """Give an HA service the state `ignored`, which `resume` undoes.
 
         HA knows nothing of replicas. It would start the guest from a volume that no job updates, also while
@@ -131,7 +131,7 @@ class ReplicationGuard:
         """
         await guests.output_of(partial(self._any_node.run, view.online), ignore_command(sid))
 
-    async def finish_pauses(self, view: ClusterView) -> None:
+    async def finish_pauses(self, view: ClusterObservation) -> None:
         """Remove the jobs that an operation has only disabled, if a migration could run them."""
         for vmid in self.fleet.store.read(records.unprotected):
             if not self._locks[vmid].locked():
@@ -148,7 +148,7 @@ class ReplicationGuard:
         async with self._locks[vmid]:
             if self._paused(vmid) is None:
                 return
-            view = await ClusterView.read(self.admin)
+            view = await ClusterObservation.read(self.admin)
             guest, run = await self._guest(view, vmid), partial(self._any_node.run, view.online)
             # A guest whose restore fails goes back to its dead node, so its record must not follow it yet.
             # Its lock prevents a migration, but not the run of a job that is marked for removal.
@@ -185,7 +185,7 @@ class ReplicationGuard:
 
         It has to be repeated if provd is busy with a guest, or without quorum: /etc/pve can be old then.
         """
-        if self.has_adopted or not (await ClusterView.read(self.admin)).is_quorate:
+        if self.has_adopted or not (await ClusterObservation.read(self.admin)).is_quorate:
             return
         found = await self._undo_files.read(self.admin)
         vmids = {undo.paused.vmid for undo in found if not self._undo_files.is_known(undo)}
@@ -203,7 +203,7 @@ class ReplicationGuard:
         """Add the guest's jobs that only /etc/pve knows to its record, and drop those that are back."""
         found = await self._undo_files.read(self.admin)  # Its jobs may have come back meanwhile.
         if job_ids := self._undo_files.removed_without_file(found).get(vmid):
-            for job in (await ClusterView.read(self.admin)).jobs_of(vmid):
+            for job in (await ClusterObservation.read(self.admin)).jobs_of(vmid):
                 if job.id in job_ids and (paused := self._paused(vmid)) and paused.is_back(job):
                     await self.fleet.change(partial(records.save, paused.without_job(job.id)))
         for undo in found:
@@ -214,12 +214,12 @@ class ReplicationGuard:
     async def update_undo_files(self) -> None:
         """Make the files in /etc/pve agree with the database, for each guest that provd is not busy with."""
         vmids = self._undo_files.outdated_guests()
-        if vmids and self.has_adopted and (view := await ClusterView.read(self.admin)).is_quorate:
+        if vmids and self.has_adopted and (view := await ClusterObservation.read(self.admin)).is_quorate:
             for vmid in (vmid for vmid in vmids if not self._locks[vmid].locked()):
                 async with self._locks[vmid]:
                     await self._undo_files.update(vmid, partial(self._any_node.run, view.online))
 
-    async def _try_to_write_undo(self, view: ClusterView, vmid: int) -> None:
+    async def _try_to_write_undo(self, view: ClusterObservation, vmid: int) -> None:
         """Write the undo of a guest's jobs to /etc/pve. A failure must not keep a job running.
 
         The database has the undo already, and `update_undo_files` reports the failure.
@@ -247,7 +247,7 @@ class ReplicationGuard:
         """
         if vmid not in self.fleet.store.read(records.unprotected):
             return {}
-        if not self.has_adopted and (await ClusterView.read(self.admin)).is_quorate:
+        if not self.has_adopted and (await ClusterObservation.read(self.admin)).is_quorate:
             async with self._locks[vmid]:
                 await self._adopt_undo_files_of(vmid)
         await self._adopt(vmid)
@@ -262,7 +262,7 @@ class ReplicationGuard:
         disk.
         """
         async with self._locks[vmid]:
-            view = await ClusterView.read(self.admin)
+            view = await ClusterObservation.read(self.admin)
             guest, paused = await self._guest(view, vmid), self._paused(vmid)
             if guest and _is_moved_by_ha(view, guest):
                 raise ClusterFailed(f"HA is moving {guest.label} (state: {ha_state(view, vmid)})")
@@ -309,7 +309,7 @@ class ReplicationGuard:
     async def _adopt(self, vmid: int) -> None:
         """Record the jobs that an earlier release has disabled."""
         async with self._locks[vmid]:
-            view = await ClusterView.read(self.admin) if self._is_unrecorded(vmid) else None
+            view = await ClusterObservation.read(self.admin) if self._is_unrecorded(vmid) else None
             if view is not None and (guest := await self._guest(view, vmid)):
                 staying = (job for job in view.jobs_of(vmid) if not job.removing)
                 jobs = [evolve(job, disabled=False) for job in staying if job.disabled]
@@ -332,7 +332,9 @@ class ReplicationGuard:
             await self.fleet.change(partial(records.save, paused))
         return paused
 
-    def _to_remove(self, view: ClusterView, vmid: int, *, is_leaving: bool = False) -> list[ReplicationJob]:
+    def _to_remove(
+        self, view: ClusterObservation, vmid: int, *, is_leaving: bool = False
+    ) -> list[ReplicationJob]:
         """Return the guest's paused jobs that still exist and could run, and so have to be removed.
 
         A job could run if its source is online, if HA is about to move its guest, or if that `is_leaving`.
@@ -345,7 +347,7 @@ class ReplicationGuard:
         """Return the record of the guest's paused replication jobs, or None without one."""
         return self.fleet.store.read(paused_replication.by_guest).get(vmid)
 
-    async def _guest(self, view: ClusterView, vmid: int) -> StoredGuest | None:
+    async def _guest(self, view: ClusterObservation, vmid: int) -> StoredGuest | None:
         """Read the guest's configuration on any online node. None if it is gone. Raises without quorum."""
         if not view.is_quorate:
             raise ClusterFailed("the cluster has no quorum")
@@ -354,7 +356,7 @@ class ReplicationGuard:
         )
 
 
-def _is_moved_by_ha(view: ClusterView, guest: StoredGuest) -> bool:
+def _is_moved_by_ha(view: ClusterObservation, guest: StoredGuest) -> bool:
     """Whether HA is moving the guest. A live migration with snapshots does not count without its job.
 
     Proxmox VE refuses that, and HA repeats it until the job is back.

@@ -15,7 +15,7 @@ from provd.domain.errors import ClusterFailed, Conflict, SshFailed
 from provd.domain.recovery.paused_replication import PausedJob, PausedReplication
 from provd.proxmox.read import guests
 from provd.proxmox.read.guests import StoredGuest
-from provd.proxmox.read.probe import ClusterView
+from provd.proxmox.read.probe import ClusterObservation
 from provd.proxmox.ssh.shell import shell
 from provd.store.cluster import paused_replication
 
@@ -24,7 +24,7 @@ from provd.store.cluster import paused_replication
 class Resumption:
     """One attempt for a guest that was deleted, or that has all its disks on an online node."""
 
-    view: ClusterView
+    view: ClusterObservation
     volumes: GuestVolumes
     filling: defaultdict[str, trio.Lock]
     """A lock for each node, so that no two guests count on the same free space."""
@@ -143,7 +143,7 @@ class Resumption:
         paused = self._paused
         if not (paused.copying or paused.ignored_service):
             return
-        view = await ClusterView.read(self.volumes.admin)
+        view = await ClusterObservation.read(self.volumes.admin)
         paused = evolve(paused, copying=await self._still_copying(view, guest))
         if self._paused.copying and not paused.copying:
             await self._note(guest.node, f"provd no longer waits for a replica of {guest.label}")
@@ -156,7 +156,7 @@ class Resumption:
             paused = evolve(paused, ignored_service="")
         await self._save(paused)
 
-    async def _still_copying(self, view: ClusterView, guest: StoredGuest) -> tuple[PausedJob, ...]:
+    async def _still_copying(self, view: ClusterObservation, guest: StoredGuest) -> tuple[PausedJob, ...]:
         """Return the jobs that are back and have made no replica yet. One that is off is not awaited."""
         active = {job.id: job.target for job in view.jobs_of(guest.vmid) if job.is_active}
         jobs = [evolve(job, target=active[job.id]) for job in self._paused.copying if job.id in active]

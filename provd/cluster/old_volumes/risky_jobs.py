@@ -8,14 +8,16 @@ from provd.domain.cluster.cluster import ReplicationJob
 from provd.domain.errors import ClusterFailed, SshFailed
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.read.guests import read_jobs_with_snapshots
-from provd.proxmox.read.probe import ClusterView
+from provd.proxmox.read.probe import ClusterObservation
 
 FENCED = ("fence", "recovery")
 """The states in which HA takes a service from its node, even if that node is back."""
 SNAPSHOTS_SECONDS = 5.0
 
 
-async def find_reversed_jobs(admin: ClusterAdmin, view: ClusterView, node: str) -> list[ReplicationJob]:
+async def find_reversed_jobs(
+    admin: ClusterAdmin, view: ClusterObservation, node: str
+) -> list[ReplicationJob]:
     """Return the jobs that point at this offline node because their guests have left it without a migration.
 
     Such a job has no run from its present source. Raises `ClusterFailed` if a source does not tell.
@@ -47,7 +49,7 @@ async def _without_new_jobs(
     return suspects
 
 
-def will_reverse(view: ClusterView, job: ReplicationJob) -> bool:
+def will_reverse(view: ClusterObservation, job: ReplicationJob) -> bool:
     """Whether HA is about to start the job's guest from a replica, which reverses the job's direction.
 
     If the HA master has died, HA shows no `fence` before that.
@@ -56,6 +58,6 @@ def will_reverse(view: ClusterView, job: ReplicationJob) -> bool:
     return state in FENCED or (state == "started" and job.source not in view.online)
 
 
-def ha_state(view: ClusterView, vmid: int) -> str:
+def ha_state(view: ClusterObservation, vmid: int) -> str:
     """Return the state of the guest's HA service, or an empty string if it has none."""
     return service.state if (service := view.service(vmid)) else ""

@@ -13,7 +13,7 @@ from provd.domain.recovery.paused_replication import RESERVE_PERCENT, Dataset
 from provd.domain.text.wording import size
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.read.guests import StorageDefinition, StoredGuest, read_guests
-from provd.proxmox.read.probe import ClusterView
+from provd.proxmox.read.probe import ClusterObservation
 from provd.proxmox.read.resources import read_space
 
 
@@ -91,7 +91,7 @@ class RoomReader:
 
     async def _promised(self, pool: str, *, except_for: int) -> int:
         """Return the bytes that the jobs of other guests still have to copy into the pool in full."""
-        view = await ClusterView.read(self.admin)
+        view = await ClusterObservation.read(self.admin)
         vmids = {job.guest for job in view.jobs or () if job.target == self.node and not job.removing}
         vmids.discard(except_for)
         promised = 0

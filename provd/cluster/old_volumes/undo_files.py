@@ -30,7 +30,7 @@ LIST_COMMAND = shell(_SCRIPT, "list")
 
 
 @frozen
-class Undo:
+class UndoFile:
     """The content of one file."""
 
     paused: PausedReplication
@@ -47,21 +47,21 @@ class Undo:
         return self.jobs[0].id
 
 
-def save_command(undos: Iterable[Undo], removed: Iterable[str]) -> tuple[str, bytes]:
+def save_command(undos: Iterable[UndoFile], removed: Iterable[str]) -> tuple[str, bytes]:
     """Return the command and its input that write these files, and remove those of the `removed` jobs."""
     lines = "".join(f"{undo.job_id} {to_ascii_json(undo)}\n" for undo in undos)
     return shell(_SCRIPT, "save", *sorted(removed)), lines.encode()
 
 
-def parse_undos(output: str) -> list[Undo]:
+def parse_undos(output: str) -> list[UndoFile]:
     """Parse the output of `LIST_COMMAND`."""
     return [undo for line in output.splitlines() if (undo := _parse_undo(line))]
 
 
-def _parse_undo(line: str) -> Undo | None:
+def _parse_undo(line: str) -> UndoFile | None:
     """Parse the content of a file. If provd has not written it, log that and return None."""
     try:
-        undo = from_json(line, Undo)
+        undo = from_json(line, UndoFile)
     except (ValueError, Invalid, BaseValidationError):
         undo = None
     if undo and len(undo.jobs) == 1 and re.fullmatch(rf"{undo.paused.vmid}-[0-9]+", undo.job_id):
@@ -75,27 +75,27 @@ class UndoFiles:
     """Reads and writes the files. It only removes those that this provd has written or adopted."""
 
     store: Store
-    _known: dict[int, dict[str, Undo]] = field(init=False, factory=dict)
+    _known: dict[int, dict[str, UndoFile]] = field(init=False, factory=dict)
     """What the files have, by guest and job."""
     _foreign: set[str] = field(init=False, factory=set)
     """The jobs whose files are about another guest with the same ID. The next start may adopt them."""
     are_adopted: bool = field(init=False, default=False)
 
-    async def read(self, admin: ClusterAdmin) -> list[Undo]:
+    async def read(self, admin: ClusterAdmin) -> list[UndoFile]:
         """Return the content of all files. Raises `ClusterFailed`."""
         return parse_undos((await admin.run(LIST_COMMAND)).stdout)
 
-    def is_known(self, undo: Undo) -> bool:
+    def is_known(self, undo: UndoFile) -> bool:
         return undo.job_id in self._known.get(undo.paused.vmid, {})
 
-    def remember(self, undo: Undo) -> None:
+    def remember(self, undo: UndoFile) -> None:
         """Note that the database has adopted this file, so that it goes with its job's record."""
         self._known.setdefault(undo.paused.vmid, {})[undo.job_id] = undo
 
-    def leave_alone(self, undo: Undo) -> None:
+    def leave_alone(self, undo: UndoFile) -> None:
         self._foreign.add(undo.job_id)
 
-    def removed_without_file(self, found: Iterable[Undo]) -> dict[int, set[str]]:
+    def removed_without_file(self, found: Iterable[UndoFile]) -> dict[int, set[str]]:
         """Return, by guest, the jobs that the database has as removed, and that have no file.
 
         If such a job exists, it may have come back since the database was saved.
@@ -125,18 +125,18 @@ class UndoFiles:
             raise ClusterFailed(f"cannot note its paused jobs in /etc/pve: {one_line(done.stderr.strip())}")
         self._known[vmid] = wanted
 
-    def _wanted(self, vmid: int) -> dict[str, Undo]:
+    def _wanted(self, vmid: int) -> dict[str, UndoFile]:
         """Return what the files of a guest should have, by job."""
 
-        def read(db: Db) -> dict[str, Undo]:
+        def read(db: Db) -> dict[str, UndoFile]:
             if (paused := paused_replication.by_guest(db).get(vmid)) is None:
                 return {}
             listed = (host.hostname for host in records.listed_on(db, vmid))
             hosts = tuple(sorted({*listed, *paused.unlisted_hosts}))
             empty = paused.without_jobs()
             # `is_gone` only matters where there is no file, so it needs no further write.
-            undos = [Undo(empty.with_job(evolve(job, is_gone=False)), hosts) for job in paused.jobs]
-            undos += [Undo(empty.with_job_back(job), hosts) for job in paused.copying]
+            undos = [UndoFile(empty.with_job(evolve(job, is_gone=False)), hosts) for job in paused.jobs]
+            undos += [UndoFile(empty.with_job_back(job), hosts) for job in paused.copying]
             return {undo.job_id: undo for undo in undos if undo.job_id not in self._foreign}
 
         return self.store.read(read)

@@ -12,7 +12,7 @@ from provd.cluster.old_volumes.records import ended_discards, forget_ended_disca
 from provd.domain.background_jobs import BackgroundJob, Record
 from provd.domain.errors import ClusterFailed, SshFailed
 from provd.domain.health import Contact
-from provd.proxmox.read.probe import ClusterView
+from provd.proxmox.read.probe import ClusterObservation
 from provd.store import operations
 from provd.store.background_jobs.deferrals import cluster_deferral, host_deferral
 from provd.store.background_jobs.registry import ScheduledJob
@@ -109,7 +109,7 @@ class OldVolumeWatch:
         error = await self._update_undo_files()
         waiting = self.fleet.store.read_cached(unprotected)
         if waiting or self._discarded:
-            view = await ClusterView.read(self.guard.admin)
+            view = await ClusterObservation.read(self.guard.admin)
             if self._has_ended_discards(view.online):
                 await self.fleet.change(partial(forget_ended_discards, view.online))
             await self.fleet.authority.observe()

@@ -32,7 +32,7 @@ async def _export(context: Context) -> str:
 
 async def _connect(context: Context) -> str:
     """Connect the node to the cluster's QDevice, with the certificates of another node."""
-    step = profile_steps.Step(
+    step = profile_steps.SetupStep(
         title="QDevice",
         take=partial(connect.connect, export=partial(_export, context)),
         advice="Check `pvecm status` and `journalctl -u corosync-qdevice` on the host",

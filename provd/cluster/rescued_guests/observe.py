@@ -20,7 +20,7 @@ from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.read import guests as guest_reader
 from provd.proxmox.read.guest_config import GuestConfig
 from provd.proxmox.read.guests import StorageDefinition, StoredGuest
-from provd.proxmox.read.probe import ClusterView, Probe, T, each, run_on
+from provd.proxmox.read.probe import ClusterObservation, Probe, T, each, run_on
 from provd.proxmox.read.resources import read_offers
 
 
@@ -28,7 +28,7 @@ from provd.proxmox.read.resources import read_offers
 class HomeObservation:
     """The cluster, the node that is back, and the guests' configurations at one moment."""
 
-    view: ClusterView
+    view: ClusterObservation
     home: HomeNode
     configs: Mapping[int, StoredGuest]
     """The configurations of all guests of the cluster."""
@@ -64,7 +64,7 @@ async def observe_home(admin: ClusterAdmin, host: Host, guests: Sequence[Rescued
 
     Raises `ClusterFailed`, and `Conflict` if the host is not online or the cluster has no quorum.
     """
-    view, probe = await ClusterView.read(admin), Probe(partial(run_on, admin))
+    view, probe = await ClusterObservation.read(admin), Probe(partial(run_on, admin))
     listed = view.cluster.node(host.hostname) if view.cluster is not None else None
     if view.cluster is None or listed is None or not listed.online:
         advice = f"{'Start it, or use' if listed else 'Use'} `provd host replace {host.hostname}`"
@@ -152,7 +152,7 @@ def _has_disks(storage: StorageDefinition) -> bool:
 
 
 def _uses(
-    guest: StoredGuest, node: str, view: ClusterView, storages: Mapping[str, StorageDefinition]
+    guest: StoredGuest, node: str, view: ClusterObservation, storages: Mapping[str, StorageDefinition]
 ) -> Iterator[str]:
     """Yield the guest's volumes that are in use on `node`: its own there, shared ones, and active replicas.
 

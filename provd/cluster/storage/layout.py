@@ -11,7 +11,7 @@ from provd.domain.baremetal.hardware import Disk
 from provd.domain.cluster.cluster import Storage
 from provd.domain.disks.contents import Content
 from provd.domain.disks.system_disk import is_system_device
-from provd.domain.guests.infrastructure_guests import Servers, Service
+from provd.domain.guests.infrastructure_guests import InfrastructureGuests, Service
 from provd.proxmox.read.services import FILE_SERVER, server_of
 
 
@@ -94,7 +94,7 @@ class ClusterLayout:
     """The storages of a cluster, its infrastructure guests, and the layouts of its nodes."""
 
     storages: Mapping[str, Storage] = MappingProxyType({})
-    servers: Servers = Factory(Servers)
+    servers: InfrastructureGuests = Factory(InfrastructureGuests)
     nodes: Mapping[str, NodeLayout] = MappingProxyType({})
     """The nodes that were read, by name in lower case."""
     _identified: dict[Service, tuple[Service, tuple[int, ...]]] = field(init=False, factory=dict)

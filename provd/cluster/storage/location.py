@@ -16,7 +16,7 @@ from provd.domain.disks.file_systems import is_shared_without_server
 from provd.domain.disks.names import whole_disk
 from provd.domain.disks.recognition import is_called
 from provd.domain.disks.system_disk import SYSTEM_MOUNTS
-from provd.domain.guests.infrastructure_guests import Role, Service
+from provd.domain.guests.infrastructure_guests import InfrastructureRole, Service
 from provd.proxmox.read.services import of_storage
 
 MOST_HOPS = 3
@@ -118,7 +118,7 @@ def locate_path(path: str, node: str, layout: ClusterLayout, hops: int = 0) -> L
         return Location(node=node)
     if mount.storage:
         return evolve(locate_server(layout.storages[mount.storage], node, layout, hops), share=point)
-    service = Service(role=Role.STORAGE, host=mount.server)
+    service = Service(role=InfrastructureRole.STORAGE, host=mount.server)
     return evolve(locate_service(service, mount.export, node, layout, hops), share=point)
 
 

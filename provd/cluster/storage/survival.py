@@ -9,7 +9,7 @@ from provd.cluster.storage.location import Location
 
 
 @frozen(kw_only=True)
-class Loss:
+class NodeLoss:
     """What a node loses, by a failure or because provd erases it. That always includes its system disk."""
 
     node: str
@@ -20,7 +20,7 @@ class Loss:
 
 
 class Survival(Enum):
-    """Whether data still exists after a `Loss`."""
+    """Whether data still exists after a `NodeLoss`."""
 
     YES = auto()
     NO = auto()
@@ -30,7 +30,7 @@ class Survival(Enum):
     """It survives if the volumes of the guest that serves it do."""
 
 
-def survives(location: Location, loss: Loss) -> Survival:
+def survives(location: Location, loss: NodeLoss) -> Survival:
     """Return whether the data still exists after the loss. It can be out of reach all the same."""
     if location.guests and all(vmid in loss.guests for vmid in location.guests):
         return Survival.WITH_GUEST

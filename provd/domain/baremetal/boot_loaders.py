@@ -5,7 +5,7 @@ from typing import Self
 
 from attrs import evolve, frozen
 
-from provd.domain.baremetal.machine_contacts import Contact, Hop
+from provd.domain.baremetal.machine_contacts import BootContact, Hop
 
 SHIM, GRUB = "shimx64.efi", "grubx64.efi"
 """shim loads GRUB by this name, from its own directory."""
@@ -38,7 +38,7 @@ class LoaderRecord:
         has_changed = self.secure_boot not in (None, is_on)
         return evolve(self, secure_boot=is_on, is_current=True, stalled=() if has_changed else self.stalled)
 
-    def after(self, contact: Contact) -> Self:
+    def after(self, contact: BootContact) -> Self:
         """Return the record after a step of a PXE boot."""
         match contact.hop:
             case Hop.DISCOVER | Hop.BOOT_SERVER if not contact.loader:

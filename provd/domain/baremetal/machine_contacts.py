@@ -33,7 +33,7 @@ class Hop(StrEnum):
 
 
 @frozen(kw_only=True)
-class Contact:
+class BootContact:
     """A machine reached `hop`. `message` is one sentence without the machine's name."""
 
     mac: Mac

@@ -94,7 +94,7 @@ def differs(attribute: "attrs.Attribute[Any]", value: object) -> bool:
 
 
 @frozen(kw_only=True)
-class Settings:
+class DriverSettings:
     """The settings that all power drivers share.
 
     In all texts, `{hostname}`, `{hostname_underscores}` and `{mac}` stand for those of the host.
@@ -132,11 +132,11 @@ class Settings:
         )
 
 
-S = TypeVar("S", bound=Settings)
+S = TypeVar("S", bound=DriverSettings)
 
 
 @frozen(kw_only=True)
-class Redfish(Settings):
+class Redfish(DriverSettings):
     """The BMC of a server, or a PiKVM."""
 
     driver: Literal["redfish"] = "redfish"
@@ -159,7 +159,7 @@ class Redfish(Settings):
 
 
 @frozen(kw_only=True)
-class Ipmi(Settings):
+class Ipmi(DriverSettings):
     """An older BMC."""
 
     driver: Literal["ipmi"] = "ipmi"
@@ -180,7 +180,7 @@ class Ipmi(Settings):
 
 
 @frozen(kw_only=True)
-class Amt(Settings):
+class Amt(DriverSettings):
     """Intel AMT, part of vPro."""
 
     driver: Literal["amt"] = "amt"
@@ -199,7 +199,7 @@ class Amt(Settings):
 
 
 @frozen(kw_only=True)
-class Fence(Settings):
+class Fence(DriverSettings):
     """One of the programs in Debian's package fence-agents."""
 
     driver: Literal["fence"] = "fence"
@@ -222,7 +222,7 @@ class Fence(Settings):
 
 
 @frozen(kw_only=True)
-class HttpCalls(Settings):
+class HttpCalls(DriverSettings):
     """The HTTP API of a smart plug or a home automation server. Actions without a URL are not available."""
 
     driver: Literal["http"] = "http"
@@ -262,7 +262,7 @@ class HttpCalls(Settings):
 
 
 @frozen(kw_only=True)
-class Commands(Settings):
+class Commands(DriverSettings):
     """Programs of the operator, with their arguments. What has no command is not possible."""
 
     driver: Literal["command"] = "command"
@@ -295,7 +295,7 @@ class Commands(Settings):
 
 
 @frozen(kw_only=True)
-class WakeOnLan(Settings):
+class WakeOnLan(DriverSettings):
     """Can only switch a machine on."""
 
     driver: Literal["wake-on-lan"] = "wake-on-lan"

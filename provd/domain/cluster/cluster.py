@@ -14,7 +14,7 @@ from attrs import evolve, field, frozen
 
 from provd.domain.baremetal.processors import Processor
 from provd.domain.errors import Invalid
-from provd.domain.guests.infrastructure_guests import Servers
+from provd.domain.guests.infrastructure_guests import InfrastructureGuests
 from provd.domain.hosts import IPAddress
 from provd.domain.text.wording import guest_label
 
@@ -367,7 +367,7 @@ class Survey:
     """Those of `unseen` for which provd has no permission. Others may be readable in a minute."""
     expected_back: frozenset[str] = frozenset()
     """Nodes that running operations add, remove or keep offline."""
-    servers: Servers = field(factory=Servers, eq=False)
+    servers: InfrastructureGuests = field(factory=InfrastructureGuests, eq=False)
     """provd's own record of the infrastructure guests at that moment."""
 
     def runs_ceph(self, node: Node) -> bool:

@@ -45,7 +45,7 @@ class CephServices:
 
 
 @frozen(kw_only=True)
-class Membership:
+class ClusterEntry:
     """A node's entry in the cluster."""
 
     nodeid: int | None = None
@@ -71,7 +71,7 @@ class NodeFacts:
     It is stored as plain JSON, so each field needs a default, and none may be secret.
     """
 
-    membership: Membership = Membership()
+    membership: ClusterEntry = ClusterEntry()
     ceph: CephServices = CephServices()
     restore: Restore = Restore.ESSENTIALS
     """How much of the configuration backup the operator wants back."""

@@ -20,7 +20,7 @@ _RENAMED = re.compile(r"-OLD-\w+$")
 
 
 @frozen
-class Obstacle:
+class DiskObstacle:
     disk: Disk
     """A kept disk beside which the new system may not come up."""
     reason: str
@@ -49,10 +49,10 @@ class NewSystem:
         same_disks = bool(system) and system <= set(erased) and not loses_group
         return cls(volume=volume, bios=bios, same_disks=same_disks)
 
-    def obstacles(self, erased: Sequence[Disk], kept: Sequence[Disk]) -> list[Obstacle]:
+    def obstacles(self, erased: Sequence[Disk], kept: Sequence[Disk]) -> list[DiskObstacle]:
         """Return the kept disks beside which the new system may not boot, each with the reason."""
         reasons = ((disk, self._clash(disk, erased, kept) or self._boot_order(disk)) for disk in kept)
-        return [Obstacle(disk, reason) for disk, reason in reasons if reason]
+        return [DiskObstacle(disk, reason) for disk, reason in reasons if reason]
 
     def changes(self, erased: Sequence[Disk], kept: Sequence[Disk]) -> Iterator[str]:
         """Yield warnings about kept disks that do not stop the boot: a renamed volume, or an old system."""

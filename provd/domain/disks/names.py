@@ -20,7 +20,7 @@ SYSTEM_DISK = "system disk"
 _RULE = re.compile(r"(smallest|largest|system(?=[ _-]+disk$))(?:[ _-]+(disk|nvme|ssd|hdd))?")
 
 
-class Form(Enum):
+class NameForm(Enum):
     KERNEL = auto()
     """`/dev/sda`. Linux gives out these names in a different order at each boot."""
     LINK = auto()
@@ -58,11 +58,11 @@ def parse_disk(text: str) -> str:
     )
 
 
-def form_of(name: str) -> Form:
+def form_of(name: str) -> NameForm:
     """Return whether a canonical disk name is a kernel name, a link, a serial number or a rule."""
     if name.startswith("/"):
-        return Form.LINK if name.startswith(BY_ID) else Form.KERNEL
-    return Form.RULE if _RULE.fullmatch(name) else Form.SERIAL
+        return NameForm.LINK if name.startswith(BY_ID) else NameForm.KERNEL
+    return NameForm.RULE if _RULE.fullmatch(name) else NameForm.SERIAL
 
 
 def is_emmc_or_sd(name: str) -> bool:

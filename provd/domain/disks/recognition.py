@@ -4,7 +4,7 @@ import re
 from collections.abc import Sequence
 
 from provd.domain.baremetal.hardware import Disk
-from provd.domain.disks.names import BY_ID, Form, form_of, parse_disk
+from provd.domain.disks.names import BY_ID, NameForm, form_of, parse_disk
 from provd.domain.errors import Invalid
 
 _PLACEHOLDER = re.compile(r"0*|f+|0?1234567(8(90?(a|ab|abc|abcd|abcde|abcdef)?)?)?|unknown|none")
@@ -53,7 +53,7 @@ def stable_name(disk: Disk, among: Sequence[Disk]) -> str:
 def _is_serial(text: str) -> bool:
     """Whether a plan would read this text as a serial number, and not as a path, link or rule."""
     try:
-        return form_of(parse_disk(text)) is Form.SERIAL
+        return form_of(parse_disk(text)) is NameForm.SERIAL
     except Invalid:
         return False
 
@@ -91,9 +91,9 @@ def _may_be(disk: Disk, later: Disk) -> bool:
 def is_called(disk: Disk, name: str) -> bool:
     """Whether the kernel name, link or serial number `name` fits this disk."""
     match form_of(name):
-        case Form.LINK:
+        case NameForm.LINK:
             return name in disk.links or _fits_link(disk, name.removeprefix(BY_ID))
-        case Form.SERIAL:
+        case NameForm.SERIAL:
             return _plain(name) in _identifiers(disk) or name == disk.serial_id
         case _:
             return name == disk.device

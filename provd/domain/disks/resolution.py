@@ -4,7 +4,7 @@ from collections import Counter
 from collections.abc import Iterable, Sequence
 
 from provd.domain.baremetal.hardware import Disk
-from provd.domain.disks.names import SYSTEM_DISK, Form, family, form_of, is_emmc_or_sd
+from provd.domain.disks.names import SYSTEM_DISK, NameForm, family, form_of, is_emmc_or_sd
 from provd.domain.disks.recognition import is_called
 from provd.domain.errors import CannotInstall
 
@@ -32,13 +32,13 @@ def check_usable(names: Iterable[str]) -> None:
 
 def resolve(names: Sequence[str], disks: Sequence[Disk]) -> tuple[Disk, ...]:
     """Return one disk for each serial number, link, kernel name or rule in `names`. Raises `UnclearDisk`."""
-    by_form = {form: [name for name in names if form_of(name) is form] for form in Form}
-    found = [_only(name, disks) for name in (*by_form[Form.SERIAL], *by_form[Form.LINK])]
-    for kind in dict.fromkeys(map(family, by_form[Form.KERNEL])):
-        wanted = [name for name in by_form[Form.KERNEL] if family(name) == kind]
+    by_form = {form: [name for name in names if form_of(name) is form] for form in NameForm}
+    found = [_only(name, disks) for name in (*by_form[NameForm.SERIAL], *by_form[NameForm.LINK])]
+    for kind in dict.fromkeys(map(family, by_form[NameForm.KERNEL])):
+        wanted = [name for name in by_form[NameForm.KERNEL] if family(name) == kind]
         system = [disk for disk in disks if disk.system and family(disk.device) == kind and disk not in found]
         found += _by_kernel_names(wanted, system, disks)
-    for rule, count in Counter(by_form[Form.RULE]).items():
+    for rule, count in Counter(by_form[NameForm.RULE]).items():
         found += _by_rule(rule, count, [disk for disk in disks if disk not in found])
     if twice := [disk for disk in found if found.count(disk) > 1]:
         raise UnclearDisk(f"{twice[0].described} is named twice")

@@ -7,8 +7,8 @@ from attrs import Factory, evolve, frozen
 
 from provd.domain.baremetal.hardware import Disk
 from provd.domain.disks.contents import in_words
-from provd.domain.disks.kept import NewSystem, Obstacle
-from provd.domain.disks.names import Form, form_of, is_emmc_or_sd
+from provd.domain.disks.kept import DiskObstacle, NewSystem
+from provd.domain.disks.names import NameForm, form_of, is_emmc_or_sd
 from provd.domain.disks.recognition import find_again, is_called, stable_name
 from provd.domain.disks.resolution import (
     MissingDisk,
@@ -135,7 +135,7 @@ class DiskSelection:
     @property
     def is_provisional(self) -> bool:
         """Whether a disk that provd has not seen could change what the names mean."""
-        is_relative = any(form_of(name) in (Form.RULE, Form.KERNEL) for name in self.names)
+        is_relative = any(form_of(name) in (NameForm.RULE, NameForm.KERNEL) for name in self.names)
         return is_relative and not self.by_operator and not all(disk.system for disk in self.chosen)
 
     def _check_complete(self, chosen: Sequence[Disk], found: DiskList) -> None:
@@ -168,7 +168,7 @@ class DiskSelection:
             raise UnclearDisk(
                 f"{disk.described} {_data(disk)}, and its name can belong to another disk at each boot"
             )
-        stable = [name for name in self.names if form_of(name) in (Form.SERIAL, Form.LINK)]
+        stable = [name for name in self.names if form_of(name) in (NameForm.SERIAL, NameForm.LINK)]
         for disk in chosen:
             is_spared = self._is_spared(disk) or (self.spares_used and not disk.blank)
             if is_spared and not _is_among(disk, stable):
@@ -251,7 +251,7 @@ class DiskSelection:
         return f"{reasons}. The installation will erase {erased}. Decide whether to also erase {too}"
 
     @property
-    def obstacles(self) -> list[Obstacle]:
+    def obstacles(self) -> list[DiskObstacle]:
         """The kept disks that may stop the new system from booting, and that an operator has not decided
         about.
 

@@ -6,7 +6,7 @@ from enum import StrEnum
 
 from attrs import Factory, frozen
 
-from provd.domain.guests.infrastructure_guests import Server
+from provd.domain.guests.infrastructure_guests import GuestRole
 from provd.domain.text.wording import guest_label
 
 
@@ -176,10 +176,10 @@ class GuestCondition:
     """For a restore of `backup` on its own node."""
     start_obstacles: Sequence[str] = ()
     """Why it would refuse to start the guest, as sentences."""
-    serves: tuple[Server, ...] = ()
-    disks_wait_for: tuple[Server, ...] = ()
+    serves: tuple[GuestRole, ...] = ()
+    disks_wait_for: tuple[GuestRole, ...] = ()
     """The guests that do not run, and without which one of its volumes cannot be reached."""
-    backups_wait_for: tuple[Server, ...] = ()
+    backups_wait_for: tuple[GuestRole, ...] = ()
     """The same for the storages that may have a backup. It can be among them itself."""
 
     def is_off_on_purpose(self, stopped: Collection[int]) -> bool:

@@ -10,7 +10,7 @@ from attrs import frozen
 from provd.domain.cluster.cluster import program_of
 from provd.domain.errors import Invalid
 from provd.domain.guests.guest_orders import GuestAction, GuestOrder
-from provd.domain.guests.infrastructure_guests import Server
+from provd.domain.guests.infrastructure_guests import GuestRole
 from provd.domain.text.wording import guest_label
 
 
@@ -23,7 +23,7 @@ class BackedUpGuest:
     """What it uses (`GuestConfig.belongings`), as the checks have judged it."""
     erased: tuple[str, ...] = ()
     """The keys of the volumes that its backup must have. Empty: it needs none."""
-    serves: tuple[Server, ...] = ()
+    serves: tuple[GuestRole, ...] = ()
     since: str = ""
     """The `run_name` of the operation that has first shut it down."""
     ran: bool = False

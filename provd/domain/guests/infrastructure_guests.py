@@ -1,8 +1,8 @@
 """Infrastructure guests: the routers, DNS servers and other servers that the nodes need.
 
-No API says which guests these are, and `Servers.guests_at` is the only rule for it. provd stores what it has
-seen, and not the result. So the same rule applies to the record, to what the last checks before a node leaves
-see, and to the static addresses of guests that were never recorded.
+No API says which guests these are, and `InfrastructureGuests.guests_at` is the only rule for it. provd stores
+what it has seen, and not the result. So the same rule applies to the record, to what the last checks before a
+node leaves see, and to the static addresses of guests that were never recorded.
 """
 
 import re
@@ -20,7 +20,7 @@ from attrs import Factory, evolve, field, frozen
 from provd.domain.text.wording import guest_label
 
 
-class Role(StrEnum):
+class InfrastructureRole(StrEnum):
     """What an infrastructure guest serves as, in the order in which they should start."""
 
     GATEWAY = "gateway"
@@ -37,12 +37,14 @@ class Role(StrEnum):
         )
 
 
-NETWORK = (Role.GATEWAY, Role.NAME_SERVER)
-HOLD_DATA = (Role.STORAGE, Role.BACKUP_SERVER)
+NETWORK = (InfrastructureRole.GATEWAY, InfrastructureRole.NAME_SERVER)
+HOLD_DATA = (InfrastructureRole.STORAGE, InfrastructureRole.BACKUP_SERVER)
 
 _TELLING_NAMES = {
-    Role.GATEWAY: re.compile(r"(?i)opnsense|pfsense|openwrt|vyos|ipfire|router|firewall|gateway|\bdhcp"),
-    Role.NAME_SERVER: re.compile(r"(?i)pi-?hole|adguard|\bdns"),
+    InfrastructureRole.GATEWAY: re.compile(
+        r"(?i)opnsense|pfsense|openwrt|vyos|ipfire|router|firewall|gateway|\bdhcp"
+    ),
+    InfrastructureRole.NAME_SERVER: re.compile(r"(?i)pi-?hole|adguard|\bdns"),
 }
 """Guest names that suggest a role.
 
@@ -50,7 +52,7 @@ A router that has its own NICs shows their addresses in no configuration, so onl
 """
 
 
-class Proof(StrEnum):
+class RoleEvidence(StrEnum):
     """The evidence that a guest provides a service. The strongest comes first."""
 
     OWNER = "owner"
@@ -64,7 +66,7 @@ class Proof(StrEnum):
 class Service:
     """Something on the network that a node uses. It is stored as JSON, so a new field needs a default."""
 
-    role: Role | None
+    role: InfrastructureRole | None
     """None: any machine, like another node."""
     host: str = ""
     """A name or an address, as it is configured."""
@@ -107,7 +109,7 @@ class Service:
 
 
 @frozen(kw_only=True)
-class Candidate:
+class KnownGuest:
     """A guest, with the MAC and IP addresses by which it can be recognized."""
 
     vmid: int
@@ -124,19 +126,19 @@ class Candidate:
     def label(self) -> str:
         return guest_label(self.kind, self.vmid, self.name)
 
-    def proof_for(self, service: Service) -> Proof | None:
+    def proof_for(self, service: Service) -> RoleEvidence | None:
         """Return the evidence that this guest provides the service: MAC, IP address or name.
 
         None: there is none.
         """
         if service.macs & (self.configured | self.reported):
-            return Proof.MAC
+            return RoleEvidence.MAC
         if service.macs:
             # A guest that is off does not answer, so another machine has taken over its address.
-            return Proof.ADDRESS if service.addresses & self.configured and not self.is_off else None
+            return RoleEvidence.ADDRESS if service.addresses & self.configured and not self.is_off else None
         if service.addresses & (self.configured | self.reported):
-            return Proof.ADDRESS
-        return Proof.NAME if service.label and service.label == self.name.lower() else None
+            return RoleEvidence.ADDRESS
+        return RoleEvidence.NAME if service.label and service.label == self.name.lower() else None
 
 
 @frozen(kw_only=True)
@@ -144,17 +146,17 @@ class Correction:
     """The owner's statement that a guest has a role or, with `is_denied`, does not have it."""
 
     vmid: int
-    role: Role
+    role: InfrastructureRole
     is_denied: bool = False
     storage: str = ""
     address: str = ""
 
 
 @frozen(kw_only=True)
-class Server:
+class GuestRole:
     """One role of an infrastructure guest."""
 
-    role: Role
+    role: InfrastructureRole
     vmid: int
     kind: str = field(default="", eq=False)
     """`qemu` or `lxc`. Records of earlier releases lack it."""
@@ -164,7 +166,7 @@ class Server:
     storage: str = ""
     path: str = ""
     """The mount point, if the nodes mount it without Proxmox VE."""
-    proof: Proof = Proof.ADDRESS
+    proof: RoleEvidence = RoleEvidence.ADDRESS
 
     @property
     def label(self) -> str:
@@ -186,17 +188,17 @@ class Server:
 
 
 @frozen(kw_only=True, slots=False)
-class Servers:
+class InfrastructureGuests:
     """The record of services, guests and corrections from which the infrastructure guests follow."""
 
     services: tuple[Service, ...] = ()
-    candidates: Mapping[int, Candidate] = Factory(dict)
+    candidates: Mapping[int, KnownGuest] = Factory(dict)
     """All guests but the templates."""
     corrections: tuple[Correction, ...] = ()
     read_at: datetime | None = None
 
     @cached_property
-    def all(self) -> tuple[Server, ...]:
+    def all(self) -> tuple[GuestRole, ...]:
         """Every role of every infrastructure guest, in the order of the roles."""
         found = [server for service in self.services for server in self.of_service(service)]
         for extra in self._without_service():
@@ -205,11 +207,11 @@ class Servers:
                 found.append(extra)
         return _ordered(found)
 
-    def of_guest(self, vmid: int) -> tuple[Server, ...]:
+    def of_guest(self, vmid: int) -> tuple[GuestRole, ...]:
         """Return the roles that this guest has."""
         return tuple(server for server in self.all if server.vmid == vmid)
 
-    def of_storage(self, storage: str, node: str = "") -> tuple[Server, ...]:
+    def of_storage(self, storage: str, node: str = "") -> tuple[GuestRole, ...]:
         """Return the guests that serve this storage, optionally only as `node` mounts it.
 
         A directory can be on a share on one node, and on a disk on another.
@@ -219,7 +221,7 @@ class Servers:
             server for server in found if not (node and server.path) or self.of_path(server.path, node)
         )
 
-    def of_path(self, path: str, node: str) -> tuple[Server, ...]:
+    def of_path(self, path: str, node: str) -> tuple[GuestRole, ...]:
         """Return the guests that serve a directory of that node, like the source of a bind mount."""
         mounts = [
             service for service in self.services if service.node == node.lower() and not service.storage
@@ -232,31 +234,31 @@ class Servers:
         managed = re.match(r"/mnt/pve/([^/]+)", path)
         return self.of_storage(managed[1]) if managed else ()
 
-    def on_the_way_to(self, storage: str) -> tuple[Server, ...]:
+    def on_the_way_to(self, storage: str) -> tuple[GuestRole, ...]:
         """Return the router guests in front of the storage's server, and the DNS server guests that it needs.
 
         DNS servers only count if all of them are guests.
         """
-        found: list[Server] = []
+        found: list[GuestRole] = []
         for service in (service for service in self.services if service.storage == storage):
             if service.via:
-                found += self.of_service(Service(role=Role.GATEWAY, host=service.via))
+                found += self.of_service(Service(role=InfrastructureRole.GATEWAY, host=service.via))
             resolvers = (
                 other
                 for other in self.services
-                if (other.role, other.node) == (Role.NAME_SERVER, service.node)
+                if (other.role, other.node) == (InfrastructureRole.NAME_SERVER, service.node)
             )
             if service.needs_dns and all(each := [self.of_service(resolver) for resolver in resolvers]):
                 found += [server for servers in each for server in servers]
         return _ordered(found)
 
-    def of_service(self, service: Service) -> tuple[Server, ...]:
-        """Return the guests that provide this service, each as a `Server` with the service's role."""
+    def of_service(self, service: Service) -> tuple[GuestRole, ...]:
+        """Return the guests that provide this service, each as a `GuestRole` with the service's role."""
         assert service.role is not None, "a server has a role"
         # An IPv4 address comes first.
         address = min(self.completed(service).addresses, key=lambda ip: (":" in ip, ip), default="")
         return tuple(
-            Server(
+            GuestRole(
                 role=service.role,
                 vmid=vmid,
                 kind=self.candidates[vmid].kind,
@@ -269,24 +271,24 @@ class Servers:
             for vmid, proof in self.guests_at(service).items()
         )
 
-    def guests_at(self, service: Service) -> dict[int, Proof]:
+    def guests_at(self, service: Service) -> dict[int, RoleEvidence]:
         """Return the IDs of the guests that provide the service, each with its evidence.
 
         The owner's correction counts most, then the strongest proof, and then a guest that runs.
         """
         service = self.completed(service)
         if added := [correction.vmid for correction in self._added if self._is_about(correction, service)]:
-            return dict.fromkeys(added, Proof.OWNER)
+            return dict.fromkeys(added, RoleEvidence.OWNER)
         if not service.host:
             return {}
         found = [
-            ((list(Proof).index(proof), guest.is_off), guest.vmid, proof)
+            ((list(RoleEvidence).index(proof), guest.is_off), guest.vmid, proof)
             for guest in self._candidates_for(service)
             if (proof := guest.proof_for(service)) and not self._is_denied(guest.vmid, service.role)
         ]
         return {vmid: proof for rank, vmid, proof in found if rank == min(found)[0]}
 
-    def without_address(self, role: Role) -> set[int]:
+    def without_address(self, role: InfrastructureRole) -> set[int]:
         """Return the guests of which only MAC addresses are known, and that are not denied this role.
 
         They could have the role behind a router, where only an IP address would tell.
@@ -315,7 +317,7 @@ class Servers:
         macs = (mac for address in service.addresses for mac in self._macs.get(address, ()))
         return evolve(service, macs=frozenset(macs))
 
-    def seeing(self, candidates: Iterable[Candidate] = (), services: Iterable[Service] = ()) -> Self:
+    def seeing(self, candidates: Iterable[KnownGuest] = (), services: Iterable[Service] = ()) -> Self:
         """Return the record updated with the guests and services that provd sees now.
 
         A guest keeps what only the record knows about it.
@@ -344,7 +346,7 @@ class Servers:
         )
 
     @cached_property
-    def locked_in(self) -> tuple[Candidate, ...]:
+    def locked_in(self) -> tuple[KnownGuest, ...]:
         """The guests of which no backup can be read without the guest itself, even indirectly."""
         needs = {
             vmid: [self.needed_for(storage) for storage in guest.backups_on]
@@ -364,9 +366,13 @@ class Servers:
     def needed_for(self, storage: str) -> frozenset[int]:
         """Return the guests without which the storage cannot be read. Redundant DNS servers do not count."""
         servers = (*self.of_storage(storage), *self.on_the_way_to(storage))
-        has_spare = len({server.vmid for server in servers if server.role is Role.NAME_SERVER}) > 1
+        has_spare = (
+            len({server.vmid for server in servers if server.role is InfrastructureRole.NAME_SERVER}) > 1
+        )
         return frozenset(
-            server.vmid for server in servers if not (has_spare and server.role is Role.NAME_SERVER)
+            server.vmid
+            for server in servers
+            if not (has_spare and server.role is InfrastructureRole.NAME_SERVER)
         )
 
     @cached_property
@@ -379,20 +385,20 @@ class Servers:
         return macs
 
     @cached_property
-    def _candidate_index(self) -> Mapping[str, Mapping[int, Candidate]]:
+    def _candidate_index(self) -> Mapping[str, Mapping[int, KnownGuest]]:
         """The guests for each MAC address, IP address and lower-case name, by position in `candidates`."""
-        index: dict[str, dict[int, Candidate]] = {}
+        index: dict[str, dict[int, KnownGuest]] = {}
         for position, guest in enumerate(self.candidates.values()):
             for key in {*guest.configured, *guest.reported, guest.name.lower()}:
                 index.setdefault(key, {})[position] = guest
         return index
 
-    def _candidates_for(self, service: Service) -> list[Candidate]:
+    def _candidates_for(self, service: Service) -> list[KnownGuest]:
         """Return the guests that share an address or a name with the service, in the order of `candidates`.
 
-        `Candidate.proof_for` finds no evidence for any other guest.
+        `KnownGuest.proof_for` finds no evidence for any other guest.
         """
-        matches: dict[int, Candidate] = {}
+        matches: dict[int, KnownGuest] = {}
         for key in {*service.macs, *service.addresses, service.label} - {""}:
             matches.update(self._candidate_index.get(key, {}))
         return [matches[position] for position in sorted(matches)]
@@ -402,7 +408,7 @@ class Servers:
         """The owner's corrections that give an existing guest a role."""
         return [entry for entry in self.corrections if not entry.is_denied and entry.vmid in self.candidates]
 
-    def _is_denied(self, vmid: int, role: Role | None) -> bool:
+    def _is_denied(self, vmid: int, role: InfrastructureRole | None) -> bool:
         """Whether the owner has said that the guest does not have this role."""
         return any(entry.is_denied and (entry.vmid, entry.role) == (vmid, role) for entry in self.corrections)
 
@@ -416,41 +422,51 @@ class Servers:
         if added.storage:
             same = (other for other in self.services if other.storage == added.storage)
             return added.storage == service.storage or any(other.names & service.names for other in same)
-        return added.address in service.names if added.address else added.role is not Role.NAME_SERVER
+        return (
+            added.address in service.names
+            if added.address
+            else added.role is not InfrastructureRole.NAME_SERVER
+        )
 
-    def _without_service(self) -> Iterator[Server]:
+    def _without_service(self) -> Iterator[GuestRole]:
         """Yield the roles that need no observed service: those set by the owner, or guessed from a guest's
         name.
         """
         for correction in self._added:
-            yield Server(
+            yield GuestRole(
                 role=correction.role,
                 vmid=correction.vmid,
                 kind=self.candidates[correction.vmid].kind,
                 name=self.candidates[correction.vmid].name,
                 address=correction.address,
                 storage=correction.storage,
-                proof=Proof.OWNER,
+                proof=RoleEvidence.OWNER,
             )
         for vmid, guest in self.candidates.items():
             for role, names in _TELLING_NAMES.items():
                 if names.search(guest.name) and not self._is_denied(vmid, role):
-                    yield Server(role=role, vmid=vmid, kind=guest.kind, name=guest.name, proof=Proof.NAME)
+                    yield GuestRole(
+                        role=role, vmid=vmid, kind=guest.kind, name=guest.name, proof=RoleEvidence.NAME
+                    )
 
 
-def _ordered(servers: Iterable[Server]) -> tuple[Server, ...]:
+def _ordered(servers: Iterable[GuestRole]) -> tuple[GuestRole, ...]:
     """Sort the servers by role and ID, and remove duplicates.
 
     Several nodes see the same server, and the entry with the strongest proof stays.
     """
 
-    def rank(server: Server) -> tuple[int, int, int]:
+    def rank(server: GuestRole) -> tuple[int, int, int]:
         """Return the sort key: the order of the role, the guest's ID, and the strength of the proof."""
-        return list(Role).index(server.role), server.vmid, list(Proof).index(server.proof)
+        return (
+            list(InfrastructureRole).index(server.role),
+            server.vmid,
+            list(RoleEvidence).index(server.proof),
+        )
 
-    unique: dict[Server, Server] = {}
+    unique: dict[GuestRole, GuestRole] = {}
     for server in sorted(servers, key=rank):
-        unique.setdefault(evolve(server, proof=Proof.NAME), server)
+        unique.setdefault(evolve(server, proof=RoleEvidence.NAME), server)
     return tuple(unique.values())
 
 

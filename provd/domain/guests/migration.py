@@ -18,7 +18,7 @@ _HOST_TYPE = re.compile(r"host|max|custom-.*")
 
 
 @frozen(kw_only=True)
-class Processor:
+class CpuModel:
     vendor: str = ""
     model: str = ""
     """The same for all processors of one design. Empty: unknown."""
@@ -32,7 +32,7 @@ class Capacity:
 
     memory: int = 0
     """Free bytes."""
-    processor: Processor = Processor()
+    processor: CpuModel = CpuModel()
     interfaces: frozenset[str] = frozenset()
     """Its network interfaces, including bridges and VNets."""
     snippets: frozenset[str] = frozenset()
@@ -58,7 +58,7 @@ class Needs:
     optional_paths: frozenset[str] = frozenset()
     """Those of them without which it starts."""
 
-    def missing(self, source: Processor, target: Capacity, *, live: bool) -> Iterator[str]:
+    def missing(self, source: CpuModel, target: Capacity, *, live: bool) -> Iterator[str]:
         """Yield what the target node lacks for this guest: bridges, snippets, paths or a fitting CPU."""
         yield from (f"the bridge {name}" for name in sorted(self.bridges - target.interfaces))
         for name in sorted(self.snippets - target.snippets):
@@ -68,7 +68,7 @@ class Needs:
         if not self._runs_on(source, target.processor):
             yield f"a processor for the CPU type {self.cpu_type}"
 
-    def _runs_on(self, source: Processor, target: Processor) -> bool:
+    def _runs_on(self, source: CpuModel, target: CpuModel) -> bool:
         """Whether the guest's CPU type, which runs on `source`, also runs on the processor `target`."""
         if flag := _FLAG_OF_TYPE.get(self.cpu_type):
             return flag in target.flags or flag not in source.flags
@@ -76,7 +76,7 @@ class Needs:
             return True
         return source.vendor == target.vendor
 
-    def changes_processor(self, source: Processor, target: Processor) -> bool:
+    def changes_processor(self, source: CpuModel, target: CpuModel) -> bool:
         """Whether the guest may see another processor, which can crash it while it runs."""
         return bool(_HOST_TYPE.fullmatch(self.cpu_type)) and (source != target or not source.model)
 

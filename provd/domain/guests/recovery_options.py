@@ -16,7 +16,7 @@ from provd.domain.guests.condition import (
     split_volumes,
 )
 from provd.domain.guests.data_sources import rank_sources
-from provd.domain.guests.infrastructure_guests import HOLD_DATA, Proof
+from provd.domain.guests.infrastructure_guests import HOLD_DATA, RoleEvidence
 from provd.domain.text.wording import age
 
 
@@ -220,7 +220,7 @@ def _doubts(guest: GuestCondition, option: RecoveryOption) -> Iterator[str]:
 
 def _role_sentences(guest: GuestCondition) -> list[str]:
     """Return a sentence that names the guest's infrastructure roles, if it has any. Guesses do not count."""
-    jobs = dict.fromkeys(server.job for server in guest.serves if server.proof is not Proof.NAME)
+    jobs = dict.fromkeys(server.job for server in guest.serves if server.proof is not RoleEvidence.NAME)
     return [f"It is {' and '.join(jobs)}."] if jobs else []
 
 
@@ -245,7 +245,7 @@ def _way_to_copies(guest: GuestCondition) -> Iterator[str]:
         if any(server.role in HOLD_DATA for server in guest.backups_wait_for):
             yield _survivors(guest)
         yield "`provd manual backup-server` shows how to reach the backups. Never remove and add the storage."
-    elif any(server.proof is Proof.NAME for server in guest.backups_wait_for):
+    elif any(server.proof is RoleEvidence.NAME for server in guest.backups_wait_for):
         yield (
             "By its name, this guest may serve that storage. If it does, restore or start the guest from "
             "what provd has found. Otherwise make the storage readable first, because it may have newer data."

@@ -13,7 +13,7 @@ from collections.abc import Mapping
 
 from attrs import frozen
 
-from provd.domain.disks.names import Form, form_of
+from provd.domain.disks.names import NameForm, form_of
 from provd.domain.disks.names import parse_disk as parse_disk
 from provd.domain.errors import Invalid
 from provd.domain.hosts import Mac, StaticAddress
@@ -236,7 +236,7 @@ def _check_disks(plan: InstallPlan) -> None:
     if not plan.disks:
         raise Invalid("no disk is selected", "disks")
     for disk, times in Counter(plan.disks).items():
-        if times > 1 and form_of(disk) is not Form.RULE:
+        if times > 1 and form_of(disk) is not NameForm.RULE:
             raise Invalid(f"{disk} is named {times} times", "disks")
     count = len(plan.disks)
     if not levels:

@@ -57,7 +57,7 @@ Dataset = Annotated[
 ]
 
 
-class Content(StrEnum):
+class StorageContent(StrEnum):
     """What a storage may hold."""
 
     IMAGES = "images"
@@ -73,12 +73,12 @@ class Content(StrEnum):
 
 
 @frozen(kw_only=True)
-class Storage:
+class ProfileStorage:
     """A storage of Proxmox VE on what exists on the host. provd never creates a pool or file system."""
 
     id: ConfigId
     """The name of the storage in Proxmox VE."""
-    content: tuple[Content, ...]
+    content: tuple[StorageContent, ...]
     """A list of what it may hold."""
     pool: Dataset | None = None
     """An existing ZFS pool or dataset."""
@@ -143,7 +143,7 @@ class Profile:
     """The addresses of up to three DNS servers."""
     pci_passthrough: tuple[PciId, ...] | None = None
     """Devices that guests use instead of the host, like `[10de:2684]`. The type needs `gpu: true`."""
-    storage: tuple[Storage, ...] | None = None
+    storage: tuple[ProfileStorage, ...] | None = None
     """A list of storages to define in Proxmox VE. Each needs one of `pool`, `path` and `vgname`."""
     acme: Acme | None = None
     """Where the host gets the certificate for its name."""

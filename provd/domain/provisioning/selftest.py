@@ -61,7 +61,7 @@ def disks_for(filesystem: str, raid: str | None, count: int) -> int:
 
 
 @frozen(kw_only=True)
-class Place:
+class VmPlace:
     """Where the virtual machine runs."""
 
     node: str
@@ -114,7 +114,7 @@ class Selftest:
     """The plan of a test installation, as the checks have decided it."""
 
     model: Model
-    place: Place
+    place: VmPlace
     vm: Vm
     memory_mib: int
     image_id: int | None

@@ -7,7 +7,7 @@ from attrs import frozen
 from provd.domain.baremetal.hardware import Hardware, Link
 from provd.domain.baremetal.identity import HostIdentity
 from provd.domain.errors import Invalid
-from provd.domain.guests.infrastructure_guests import Server
+from provd.domain.guests.infrastructure_guests import GuestRole
 from provd.domain.hosts import Mac
 from provd.domain.provisioning.layout import Layout
 from provd.domain.recovery.last_node import Revival
@@ -56,7 +56,7 @@ class Replacement:
     restores: tuple[GuestRestore, ...] = ()
     stopped: tuple[int, ...] = ()
     """The guests that were off when the node was last seen."""
-    servers: tuple[Server, ...] = ()
+    servers: tuple[GuestRole, ...] = ()
     """The roles of the guests that have died with the node."""
     starts: tuple[int, ...] = ()
     """Those of them that provd starts, in order."""

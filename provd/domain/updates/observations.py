@@ -12,7 +12,7 @@ from provd.domain.updates.results import GuestResult, Interruption, UpdateResult
 
 
 @frozen(kw_only=True)
-class GuestTask:
+class ObservedTask:
     """A task that started, stopped or migrated a guest.
 
     It is from the task log of Proxmox VE, which also has what HA did, and what happened while provd was off.
@@ -36,7 +36,7 @@ class Observation:
     unfinished: tuple[str, ...] = ()
     offered: Mapping[str, str] | None = None
     """Configuration files beside which a package has put its version, with the identity of that version."""
-    tasks: tuple[GuestTask, ...] | None = None
+    tasks: tuple[ObservedTask, ...] | None = None
     """The oldest first."""
     is_busy: bool = False
     """This operation's apt or dpkg still runs."""
@@ -153,7 +153,7 @@ def _has_new_process(observed: Observations, vmid: int) -> bool:
     return None not in (old, new) and old != new
 
 
-def _new_tasks(observed: Observations, vmid: int) -> list[GuestTask] | None:
+def _new_tasks(observed: Observations, vmid: int) -> list[ObservedTask] | None:
     """Return the guest's tasks that had not ended at the first observation. None: a task log is unread."""
     if observed.first.tasks is None or observed.last is None or observed.last.tasks is None:
         return None
@@ -161,7 +161,7 @@ def _new_tasks(observed: Observations, vmid: int) -> list[GuestTask] | None:
     return [task for task in observed.last.tasks if task.vmid == vmid and task.upid not in old]
 
 
-def _by_tasks(guest: Guest, tasks: Sequence[GuestTask] | None) -> Interruption | None:
+def _by_tasks(guest: Guest, tasks: Sequence[ObservedTask] | None) -> Interruption | None:
     """Return how the guest was interrupted according to its tasks, or None if they show no interruption."""
     if tasks is None or any(task.ended is None for task in tasks):
         return Interruption.UNKNOWN
@@ -178,13 +178,13 @@ def _by_tasks(guest: Guest, tasks: Sequence[GuestTask] | None) -> Interruption |
     return Interruption.UNKNOWN if guest.kind == "lxc" and tasks else None
 
 
-def _off_seconds(tasks: Sequence[GuestTask]) -> int | None:
+def _off_seconds(tasks: Sequence[ObservedTask]) -> int | None:
     """Return the guest's total downtime according to its successful tasks, or None if it is unknown."""
     gaps = list(_downtimes([task for task in tasks if task.succeeded]))
     return None if None in gaps or not gaps else sum(filter(None, gaps))
 
 
-def _downtimes(tasks: Sequence[GuestTask]) -> Iterator[int | None]:
+def _downtimes(tasks: Sequence[ObservedTask]) -> Iterator[int | None]:
     """Yield the seconds from each shutdown of a guest until its next start has finished.
 
     Yields None for a downtime whose beginning or end has no task, as after a crash.

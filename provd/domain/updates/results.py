@@ -164,7 +164,7 @@ def change_words(package: Package) -> str:
 
 
 @frozen
-class Attempt:
+class UpdateAttempt:
     """One operation on one node."""
 
     operation: Operation
@@ -207,7 +207,7 @@ class UpdateRun:
     ended_at: datetime | None = None
     reason: str = ""
     """Why it was skipped, has failed or is not complete, without full stop."""
-    attempts: tuple[Attempt, ...] = ()
+    attempts: tuple[UpdateAttempt, ...] = ()
     """The oldest first. A node that was tried again has several."""
     not_reached: tuple[str, ...] = ()
     """The nodes of a rollout that have had no attempt."""
@@ -257,7 +257,7 @@ class UpdateRun:
 
 
 @frozen(kw_only=True)
-class History:
+class UpdateHistory:
     runs: tuple[UpdateRun, ...] = ()
     """The newest first."""
     has_more: bool = False

@@ -123,7 +123,7 @@ class RunResult(StrEnum):
 
 
 @frozen(kw_only=True)
-class Run:
+class ScheduledRun:
     at: datetime
     result: RunResult
     message: str

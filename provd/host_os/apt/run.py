@@ -142,6 +142,6 @@ async def _result(context: Context, state: str) -> str:
     raise UpdateFailed(f"apt {how} on {node}", evidence=errors[-5:], advice=[REPAIR.format(node=node)])
 
 
-def update_progress(context: Context) -> updates.Progress:
+def update_progress(context: Context) -> updates.UpdateProgress:
     """Return what the operation may do to its node, and how far its update has come."""
     return context.store.read(lambda db: updates.progress(db, context.operation.id))

@@ -39,7 +39,7 @@ _SERIES = re.compile(r"proxmox-(?:kernel|headers)-(\d+\.\d+)(?![\w.-])")
 
 
 @frozen
-class Offers:
+class OfferedVersions:
     """The package versions that a node's repositories offer, and the owner's pins."""
 
     versions: Mapping[str, Sequence[str]]
@@ -55,7 +55,7 @@ def offers_command(names: Iterable[str]) -> str:
     return shell(_OFFERS, *names)
 
 
-def parse_offers(output: str) -> Offers:
+def parse_offers(output: str) -> OfferedVersions:
     """Parse the output of `offers_command`: the available versions, the pinned packages and the kernel
     series.
     """
@@ -67,10 +67,10 @@ def parse_offers(output: str) -> Offers:
         fields = dict(re.findall(r"(?m)^(Package|Version|Depends): (.*)$", paragraph))
         if len(fields) == 3 and (found := _SERIES.search(fields["Depends"])):
             series[fields["Package"], fields["Version"]] = found[1]
-    return Offers(dict(versions), frozenset(re.findall(r"(?m)^ +(\S+) -> ", output)), series)
+    return OfferedVersions(dict(versions), frozenset(re.findall(r"(?m)^ +(\S+) -> ", output)), series)
 
 
-def cap_preferences(wanted: Versions, offers: Offers, sources: Mapping[str, str]) -> str:
+def cap_preferences(wanted: Versions, offers: OfferedVersions, sources: Mapping[str, str]) -> str:
     """Return apt preferences that ban all above the oldest offered version that is at least the `wanted` one.
 
     They also ban other kernel series. They name source packages, from `sources`, because the packages of one
@@ -89,7 +89,9 @@ def cap_preferences(wanted: Versions, offers: Offers, sources: Mapping[str, str]
     )
 
 
-def _other_series(wanted: Versions, offers: Offers, installed: Iterable[str]) -> set[tuple[str, str]]:
+def _other_series(
+    wanted: Versions, offers: OfferedVersions, installed: Iterable[str]
+) -> set[tuple[str, str]]:
     """Return the versions of the default kernel and headers that would add a series that no node has."""
     theirs, own = (
         {found[1] for found in map(_SERIES.match, names) if found} for names in (wanted, installed)

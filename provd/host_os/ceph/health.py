@@ -71,7 +71,7 @@ class _GroupMap:
 
 
 @frozen
-class Status:
+class CephStatus:
     """The output of `ceph status`."""
 
     health: _Health
@@ -122,13 +122,13 @@ class Status:
         return one_line("; ".join([self.health.status, *(message for _, message in shown)]), 500)
 
 
-async def read_status(run: Run) -> Status:
+async def read_status(run: Run) -> CephStatus:
     """Run `ceph status` on a node, and parse its output. Raises `ProfileFailed`."""
     done = await run(osds.status_command())
     if done.exit_status != 0:
         raise ProfileFailed(cause(done))
     try:
-        return parse(Status, json.loads(done.stdout), "ceph status")
+        return parse(CephStatus, json.loads(done.stdout), "ceph status")
     except (ValueError, ClusterFailed) as exc:
         raise ProfileFailed(f"the output of `ceph status` cannot be read: {exc}") from exc
 

@@ -29,7 +29,7 @@ from provd.proxmox.ssh.shell import shell
 from provd.store import hosts
 from provd.store.database import Db, Store, now
 from provd.store.host_os import archives, content
-from provd.store.host_os.content import Reader, Writer
+from provd.store.host_os.content import ChunkReader, Writer
 from provd.system.keys import Seal
 from provd.system.ssh import Completed, OutputStream, Session
 
@@ -76,7 +76,7 @@ class Archives:
 
         Blocks: iterate in a worker thread. Raises `StoreError`.
         """
-        return trees.read(Reader(self.path, self.seal), archive.tree, seen)
+        return trees.read(ChunkReader(self.path, self.seal), archive.tree, seen)
 
     def taken_by(self, host: Host, operation: Operation) -> Archive | None:
         """Return the archive that an operation has made of a host, or None. Raises `StoreError`."""
@@ -161,7 +161,7 @@ class Archives:
         Raises `ContentDamaged` if a checksum, the file count or the size differs.
         """
         files = size = 0
-        for _, entry in trees.read(Reader(self.path, self.seal), tree):
+        for _, entry in trees.read(ChunkReader(self.path, self.seal), tree):
             digest = sha256()
             for piece in entry.pieces():
                 trio.from_thread.check_cancelled()

@@ -19,7 +19,7 @@ MOST_SIMILAR = 5
 
 
 @define
-class Item:
+class ListedFile:
     """A file or link, or a folder with the sums of all that is below it."""
 
     path: str
@@ -42,12 +42,12 @@ class Item:
 
 
 @frozen
-class Listing:
+class FolderListing:
     """A path in one archive or configuration backup, with one page of its direct children."""
 
     saved: Saved
-    item: Item
-    children: Sequence[Item]
+    item: ListedFile
+    children: Sequence[ListedFile]
     """The items directly below it, sorted by name."""
     has_more: bool
 
@@ -123,7 +123,7 @@ async def find(
     limit: int = 0,
     *,
     hints: bool = True,
-) -> Listing:
+) -> FolderListing:
     """Return the listing of a path in the first archive or configuration backup of `among` that has it.
 
     It has up to `limit` children, which follow the name `after`. Raises `NotFound`, whose message with
@@ -161,7 +161,7 @@ async def search(files: SavedFiles, among: Sequence[Saved], path: str, limit: in
     return Matches(found, unread)
 
 
-async def other_copies(files: SavedFiles, host: Host, shown: Listing) -> list[Listing]:
+async def other_copies(files: SavedFiles, host: Host, shown: FolderListing) -> list[FolderListing]:
     """List the shown path in the host's other archives and newest configuration backup, where they have it.
 
     An identical file is left out. An archive has only a part of a folder, and a later rebuild archives what
@@ -187,18 +187,18 @@ def _archives_and_newest(among: Sequence[Saved]) -> Sequence[Saved]:
 
 async def _list(
     files: SavedFiles, saved: Saved, path: str, after: str, limit: int, lacking: set[bytes] | None = None
-) -> Listing:
+) -> FolderListing:
     """List a path in one archive or configuration backup, with up to `limit` children after the name `after`.
 
     It keeps only the names of one page in memory. `lacking` has the list chunks of versions without the path,
     which are skipped.
     """
-    item, prefix = Item(path), f"{path}/" if path else ""
-    children: dict[str, Item] = {}
+    item, prefix = ListedFile(path), f"{path}/" if path else ""
+    children: dict[str, ListedFile] = {}
     async for batch in files.entries(saved, path, lacking):
         for below, entry in batch:
             item.add(below, entry)
             if (name := below[len(prefix) :].partition("/")[0]) > after:
-                children.setdefault(name, Item(prefix + name)).add(below, entry)
+                children.setdefault(name, ListedFile(prefix + name)).add(below, entry)
         children = {name: children[name] for name in sorted(children)[: limit + 1]}
-    return Listing(saved, item, list(children.values())[:limit], len(children) > limit)
+    return FolderListing(saved, item, list(children.values())[:limit], len(children) > limit)

@@ -11,12 +11,12 @@ from provd.domain.errors import ProfileFailed
 from provd.domain.provisioning.restore import Restore
 from provd.domain.text.untrusted_json import one_line
 from provd.host_os.config_backup import paths, tar, transfer
-from provd.host_os.config_backup.paths import Topic
-from provd.host_os.config_backup.saved_system import Settings, listing
+from provd.host_os.config_backup.paths import FileTopic
+from provd.host_os.config_backup.saved_system import SystemFiles, listing
 from provd.host_os.config_backup.tar import parents
 from provd.host_os.config_backup.unpackaged_files import (
     DiskFile,
-    Kind,
+    FileKind,
     empty_directories,
     is_built_link,
     read_disk_files,
@@ -69,19 +69,19 @@ _MEASURE_SECONDS = {Detail.SIZES: 15, Detail.RUNNING: 100}
 """The time limit for measuring the data outside the system's directories, and again for package checksums."""
 
 
-async def read_settings(run: Run, detail: Detail = Detail.RUNNING) -> Settings:
+async def read_settings(run: Run, detail: Detail = Detail.RUNNING) -> SystemFiles:
     """Read the configuration files of a running system, the files that they refer to, and facts about it.
 
     Files that are as their package ships them are left out. Files over the size limits are only listed, in
     provd/skipped. Raises `ProfileFailed`.
     """
     entries = await transfer.read_facts(run, _DESCRIBE, detail)
-    system = Settings(dict(entries))
+    system = SystemFiles(dict(entries))
     orphans = packages.choose(system, Restore.EVERYTHING, system.release).on(PackageOutcome.NO_SOURCE)
     entries |= await read_disk_files(
         run, system, [package.name for package in orphans], _MEASURE_SECONDS.get(detail, 0)
     )
-    listed = {**system.sizes("files"), **_restorable_sizes(Settings(dict(entries)))}
+    listed = {**system.sizes("files"), **_restorable_sizes(SystemFiles(dict(entries)))}
     unchanged = {*system.lines("provd/packaged"), *paths.untouched(system)}
     # A package can bring the key of its own source.
     unchanged = {path for path in unchanged if not _OTHERS_KEY.match(path)}
@@ -97,61 +97,61 @@ async def read_settings(run: Run, detail: Detail = Detail.RUNNING) -> Settings:
         Without `additions`, only those of the operator's additions are read that decide what is restored.
         """
         entries["provd/files"] = listing({path: size for path, size in sizes.items() if not kept.has(path)})
-        topics = await trio.to_thread.run_sync(paths.topics, Settings(entries))
+        topics = await trio.to_thread.run_sync(paths.topics, SystemFiles(entries))
         fitting = within_limits({path: sizes.get(path, 0) for path in topics}, topics)
         entries["provd/skipped"] = listing({path: sizes.get(path, 0) for path in topics.keys() - fitting})
         wanted = {
             path
             for path in fitting - requested
-            if additions or topics[path] is not Topic.ADDITIONS or paths.ALWAYS_READ.fullmatch(path)
+            if additions or topics[path] is not FileTopic.ADDITIONS or paths.ALWAYS_READ.fullmatch(path)
         }
         requested.update(wanted)
         entries.update(await transfer.fetch(run, wanted))
         for path in wanted - entries.keys():
-            if topics[path] not in (Topic.ADDITIONS, Topic.INSTALLATION):
+            if topics[path] not in (FileTopic.ADDITIONS, FileTopic.INSTALLATION):
                 raise ProfileFailed(f"/{one_line(path)} could not be read")
             sizes.pop(path, None)  # It has gone since it was listed.
 
     for _ in range(REFERENCE_DEPTH):
         await fetch(additions=False)
-        references = paths.references(Settings(entries))
+        references = paths.references(SystemFiles(entries))
         patterns = {name for name in references if not kept.has(name) and name not in entries} - searched
         if not patterns:
             break
         searched |= patterns
-        found = Settings(await transfer.read_facts(run, _FIND, *sorted(filter(str.isprintable, patterns))))
+        found = SystemFiles(await transfer.read_facts(run, _FIND, *sorted(filter(str.isprintable, patterns))))
         named = {interfaces.resolve("", path): size for path, size in found.sizes("files").items()}
         sizes |= {
             path: size
             for path, size in named.items()
-            if path not in unchanged or references.get(path) is Topic.APT
+            if path not in unchanged or references.get(path) is FileTopic.APT
         }
     if detail is not Detail.SIZES:
         await fetch(additions=True)
     if detail is Detail.RUNNING:
-        entries.update(await transfer.fetch(run, empty_directories(Settings(entries))))
+        entries.update(await transfer.fetch(run, empty_directories(SystemFiles(entries))))
     entries["provd/files"] = listing({path: size for path, size in sizes.items() if not kept.has(path)})
     # A file that was named through a linked directory comes back in a real one.
     directories = {parent for path in entries for parent in parents(path)}
-    return Settings(
+    return SystemFiles(
         {path: entry for path, entry in entries.items() if entry.is_directory or path not in directories}
     )
 
 
-def _restorable_sizes(system: Settings) -> Mapping[str, int]:
+def _restorable_sizes(system: SystemFiles) -> Mapping[str, int]:
     """Return the size of each file on the system disks that a configuration backup can restore, by path."""
 
     def is_restorable(path: str, file: DiskFile) -> bool:
         if not paths.SAVED.fullmatch(path):
             return False
-        is_plain = file.kind in (Kind.FILE, Kind.LINK, Kind.PACKAGED)
-        is_setting = file.kind in (Kind.ORPHANED, Kind.MODIFIED) and path.startswith("etc/")
+        is_plain = file.kind in (FileKind.FILE, FileKind.LINK, FileKind.PACKAGED)
+        is_setting = file.kind in (FileKind.ORPHANED, FileKind.MODIFIED) and path.startswith("etc/")
         return (is_plain or is_setting) and not is_built_link(path, file)
 
     return {path: file.size for path, file in stock(system).items() if is_restorable(path, file)}
 
 
-def within_limits(sizes: Mapping[str, int], topics: Mapping[str, Topic]) -> set[str]:
+def within_limits(sizes: Mapping[str, int], topics: Mapping[str, FileTopic]) -> set[str]:
     """Return the paths that fit into the size and count limits of a configuration backup.
 
     Essential files come first, then those in /etc, then those nearest to the root directory.
@@ -159,7 +159,7 @@ def within_limits(sizes: Mapping[str, int], topics: Mapping[str, Topic]) -> set[
 
     def rank(path: str) -> tuple[bool, bool, int, int, str]:
         return (
-            topics[path] is Topic.ADDITIONS,
+            topics[path] is FileTopic.ADDITIONS,
             not path.startswith("etc/"),
             path.count("/"),
             sizes[path],
@@ -169,7 +169,7 @@ def within_limits(sizes: Mapping[str, int], topics: Mapping[str, Topic]) -> set[
     chosen: set[str] = set()
     room = tar.LARGEST_CONTENT
     for path in sorted(sizes, key=rank):
-        is_personal = topics[path] is Topic.ADDITIONS and path.startswith(("root/", "home/"))
+        is_personal = topics[path] is FileTopic.ADDITIONS and path.startswith(("root/", "home/"))
         limit = LARGEST_PERSONAL_FILE if is_personal else tar.LARGEST_FILE
         if sizes[path] <= min(limit, room) and len(chosen) < tar.MOST_FILES:
             chosen.add(path)

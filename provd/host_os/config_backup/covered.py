@@ -2,13 +2,13 @@
 
 from collections.abc import Iterable, Mapping, Sequence
 
-from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.saved_system import SystemFiles
 
 _TOP, _MARK = "run/provd-hidden/", ".hidden/"
 """The parts of a hidden file's path in an archive. uncover.sh mounts the hidden directories there."""
 
 
-def sizes(system: Settings) -> Mapping[str, int]:
+def sizes(system: SystemFiles) -> Mapping[str, int]:
     """Return the sizes of the data that mounts hide, by its path in an archive.
 
     There is one directory for each mount point, and each large file is listed apart from it.

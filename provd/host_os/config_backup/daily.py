@@ -10,7 +10,7 @@ from attrs import evolve, frozen
 
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.background_jobs import Record
-from provd.domain.cluster.config_backup import CONFIG_BACKUP_JOB, ConfigBackup, Membership, NodeFacts
+from provd.domain.cluster.config_backup import CONFIG_BACKUP_JOB, ClusterEntry, ConfigBackup, NodeFacts
 from provd.domain.errors import (
     ClusterFailed,
     Conflict,
@@ -31,7 +31,7 @@ from provd.host_os.config_backup.etc_pve.save import (
     with_cluster_files,
 )
 from provd.host_os.config_backup.read_node import SystemReader
-from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.config_backup.tar import Files
 from provd.host_os.restore.address import address_of
 from provd.host_os.restore.preview import shown
@@ -150,7 +150,7 @@ class DailyConfigBackups:
             await files.verify()  # The new content may have healed them.
         return ""
 
-    async def _note_address(self, host: Host, system: Settings, at: datetime) -> None:
+    async def _note_address(self, host: Host, system: SystemFiles, at: datetime) -> None:
         """Mark the host's `address` option as used if the running node has that address already.
 
         Such an option is then not taken as a request for another address.
@@ -214,7 +214,7 @@ class DailyConfigBackups:
         return [operation.id for operation in operations.latest(db, 1, host_id=host_id)]
 
     async def _compare(
-        self, host_id: HostId, system: Settings, cluster: Files, facts: NodeFacts
+        self, host_id: HostId, system: SystemFiles, cluster: Files, facts: NodeFacts
     ) -> tuple[ConfigBackup | None, list[str], list[str]]:
         """Compare a node's current configuration with its newest readable regular configuration backup.
 
@@ -244,7 +244,7 @@ class DailyConfigBackups:
         return None, unread or ["for the first time"], []
 
 
-async def read_running_node(old_system: SystemReader, host: Host) -> tuple[Settings, Files, NodeFacts]:
+async def read_running_node(old_system: SystemReader, host: Host) -> tuple[SystemFiles, Files, NodeFacts]:
     """Read all that a configuration backup has from an online node: its settings, /etc/pve and its facts.
 
     It verifies that the node has the host's MAC address. The caller sets the deadline. Raises
@@ -263,7 +263,7 @@ async def read_running_node(old_system: SystemReader, host: Host) -> tuple[Setti
         risks = parse_risks(await session.run(risks_command(node.name)))
         system = await read_settings(session.run)
         cluster = await read_cluster_files(session.run)
-    entry = Membership(nodeid=node.nodeid, votes=node.votes, links=dict(node.links))
+    entry = ClusterEntry(nodeid=node.nodeid, votes=node.votes, links=dict(node.links))
     own = old_system.store.read(lambda db: _own_guests(db, host, risks.guests))
     facts = NodeFacts(membership=entry, ceph=system.ceph, guests=own)
     return with_machine(system, machine), cluster, facts

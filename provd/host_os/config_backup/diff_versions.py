@@ -8,8 +8,8 @@ from provd.domain.cluster.config_backup import NodeFacts
 from provd.domain.disks.contents import in_words
 from provd.domain.text.untrusted_json import one_line
 from provd.host_os.config_backup import paths
-from provd.host_os.config_backup.paths import Topic
-from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.paths import FileTopic
+from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.config_backup.tar import Entry
 from provd.host_os.config_backup.unpackaged_files import stock
 from provd.host_os.restore import network
@@ -25,18 +25,18 @@ _DATA = re.compile(r"(?!(boot|etc|home|root|tmp|usr|var)/)[^/]+/[^/]+(?=/)|var/(
 _VOLATILE = re.compile(r"etc/\.git/.*|.*(\.log|_history|known_hosts(\.old)?|\.viminfo|\.pyc)", re.DOTALL)
 
 
-def with_machine(system: Settings, machine: Machine) -> Settings:
+def with_machine(system: SystemFiles, machine: Machine) -> SystemFiles:
     """Return the settings with the description of the hardware added, as provd/machine.json."""
-    return Settings({**system.entries, _MACHINE: Entry.of(to_json(machine))})
+    return SystemFiles({**system.entries, _MACHINE: Entry.of(to_json(machine))})
 
 
-def machine_of(system: Settings) -> Machine | None:
+def machine_of(system: SystemFiles) -> Machine | None:
     """Return the hardware description in a configuration backup, or None if a rebuild took that backup."""
     text = system.read(_MACHINE)
     return PARSER.structure(json.loads(text), Machine) if text else None
 
 
-def changes(old: Settings, old_facts: NodeFacts, new: Settings, new_facts: NodeFacts) -> list[str]:
+def changes(old: SystemFiles, old_facts: NodeFacts, new: SystemFiles, new_facts: NodeFacts) -> list[str]:
     """Describe how two configuration backups differ, one line per kind, like `changed files: /etc/hosts`."""
     before, after = _inventory(old, old_facts), _inventory(new, new_facts)
     by_kind: dict[str, Collection[str]] = {}
@@ -51,17 +51,17 @@ def changes(old: Settings, old_facts: NodeFacts, new: Settings, new_facts: NodeF
     return [*lines, *_other_changes(old, old_facts, new, new_facts)]
 
 
-def lost_essentials(old: Settings, new: Settings) -> list[str]:
+def lost_essentials(old: SystemFiles, new: SystemFiles) -> list[str]:
     """Return the paths of the files that `old` has and `new` lacks, although a node may need them."""
     topics = paths.topics(old)
     return sorted(
         one_line(f"/{path}")
         for path in _tracked_files(old) - new.files.keys()
-        if topics[path] not in (Topic.ADDITIONS, Topic.INSTALLATION)
+        if topics[path] not in (FileTopic.ADDITIONS, FileTopic.INSTALLATION)
     )
 
 
-def _tracked_files(system: Settings) -> set[str]:
+def _tracked_files(system: SystemFiles) -> set[str]:
     """Return the paths of the files whose changes count: all but logs, histories and installation state.
 
     Root's public SSH key always counts.
@@ -69,11 +69,12 @@ def _tracked_files(system: Settings) -> set[str]:
     return {
         path
         for path in system.files
-        if path == ROOT_KEY or not (_VOLATILE.fullmatch(path) or paths.topic_of(path) is Topic.INSTALLATION)
+        if path == ROOT_KEY
+        or not (_VOLATILE.fullmatch(path) or paths.topic_of(path) is FileTopic.INSTALLATION)
     }
 
 
-def _inventory(system: Settings, facts: NodeFacts) -> Mapping[str, frozenset[str]]:
+def _inventory(system: SystemFiles, facts: NodeFacts) -> Mapping[str, frozenset[str]]:
     """Return the names of a node's guests, disks, NICs, packages, files and more, by title, for comparing."""
     machine = machine_of(system)
     disks = machine.identity.disks if machine is not None else ()
@@ -103,7 +104,9 @@ def _inventory(system: Settings, facts: NodeFacts) -> Mapping[str, frozenset[str
     }
 
 
-def _other_changes(old: Settings, old_facts: NodeFacts, new: Settings, new_facts: NodeFacts) -> Iterator[str]:
+def _other_changes(
+    old: SystemFiles, old_facts: NodeFacts, new: SystemFiles, new_facts: NodeFacts
+) -> Iterator[str]:
     """Yield a line for each change of the cluster membership, release, disk layout or machine."""
     if old_facts.membership != new_facts.membership:
         yield "another node ID, number of votes or corosync link"

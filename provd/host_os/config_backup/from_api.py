@@ -6,7 +6,7 @@ from urllib.parse import quote
 from attrs import evolve
 
 from provd.domain.provisioning.layout import Layout
-from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.config_backup.tar import Entry
 from provd.host_os.restore import interfaces
 from provd.proxmox.api.client import ApiClient
@@ -24,7 +24,7 @@ _FILE = re.compile(
 )
 
 
-async def read_report(member: ApiClient, node: str) -> Settings:
+async def read_report(member: ApiClient, node: str) -> SystemFiles:
     """Read a node's settings through the API, from its system report, DNS and time.
 
     Raises `ClusterFailed`.
@@ -34,15 +34,15 @@ async def read_report(member: ApiClient, node: str) -> Settings:
     return parse(report, dns, time, f"{member.name}{path}")
 
 
-def layout(system: Settings, hostname: str, known: Layout) -> Layout:
+def layout(system: SystemFiles, hostname: str, known: Layout) -> Layout:
     """Return `known` with the domain from the system's /etc/hosts and its time zone, where it has them."""
     full = re.search(rf"(?mi)^[^#\n]*\s{re.escape(hostname)}\.([a-z0-9.-]+)", system.read("etc/hosts"))
     timezone = system.read("provd/timezone") or known.timezone
     return evolve(known, domain=full[1].lower() if full else known.domain, timezone=timezone)
 
 
-def parse(report: object, dns: object, time: object, asked: str) -> Settings:
-    """Build `Settings` from the API's replies with a node's system report, DNS settings and time zone.
+def parse(report: object, dns: object, time: object, asked: str) -> SystemFiles:
+    """Build `SystemFiles` from the API's replies with a node's system report, DNS settings and time zone.
 
     Raises `ClusterFailed`, which names the request `asked`, if the report is invalid or has no network file.
     """
@@ -84,4 +84,4 @@ def parse(report: object, dns: object, time: object, asked: str) -> Settings:
         "guests": [text for command, text in output.items() if re.search(r"/(qemu-server|lxc)/", command)],
     }
     files |= {f"provd/{name}": "\n".join(lines) for name, lines in facts.items()}
-    return Settings({path: Entry.of(text) for path, text in files.items()})
+    return SystemFiles({path: Entry.of(text) for path, text in files.items()})

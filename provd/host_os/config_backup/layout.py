@@ -6,7 +6,7 @@ from importlib.resources import files
 from provd.domain.errors import ProfileFailed
 from provd.host_os.apt.replies import named_facts
 from provd.host_os.config_backup.diff_versions import with_machine
-from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.config_backup.tar import Entry
 from provd.proxmox.read.machine import describe_command, parse_machine
 from provd.proxmox.ssh.shell import shell
@@ -15,7 +15,7 @@ from provd.system.ssh import Completed
 _SCRIPT = files(__package__).joinpath("layout.sh").read_text()
 
 
-async def read_layout(run: Callable[[str], Awaitable[Completed]]) -> Settings:
+async def read_layout(run: Callable[[str], Awaitable[Completed]]) -> SystemFiles:
     """Return a node's disks, mounts and addresses in the form of a configuration backup.
 
     Raises `OutsideFailed`.
@@ -27,4 +27,4 @@ async def read_layout(run: Callable[[str], Awaitable[Completed]]) -> Settings:
     entries = {
         path: Entry.of("".join(f"{line}\n" for line in lines[path])) for path in lines.keys() - {"end"}
     }
-    return with_machine(Settings(entries), machine)
+    return with_machine(SystemFiles(entries), machine)

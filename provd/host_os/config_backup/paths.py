@@ -5,14 +5,14 @@ from collections.abc import Iterator, Mapping
 from enum import StrEnum
 from hashlib import md5
 
-from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.config_backup.tar import Entry, encode
 from provd.host_os.restore import interfaces
 
 SSHD_CONFIG = re.compile(r"etc/ssh/sshd_config(\.d/.*\.conf)?")
 
 
-class Topic(StrEnum):
+class FileTopic(StrEnum):
     """What a file is for. The value is shown to people."""
 
     INSTALLATION = "files of the old installation"
@@ -38,8 +38,8 @@ LVM = "etc/lvm/lvm.conf"
 _UNITS = r"etc/systemd/system/([^/]+/)?"
 
 # The first match counts.
-_PATTERNS: Mapping[Topic, str] = {
-    Topic.INSTALLATION: rf"""
+_PATTERNS: Mapping[FileTopic, str] = {
+    FileTopic.INSTALLATION: rf"""
         etc/(hostname|mailname|machine-id|hostid|localtime|timezone|adjtime|mtab|issue|subscription|shells)
         | etc/(ld\.so\.cache|aliases\.db|ca-certificates\.conf|mailcap|blkid\.tab|\.updated|.*\.lock)
         | etc/(passwd|group|g?shadow|sub[ug]id)- | .*\.(dpkg|ucf|provd)-\w+
@@ -58,32 +58,32 @@ _PATTERNS: Mapping[Topic, str] = {
         | root/(\.ssh/(authorized_keys|id_rsa|id_rsa\.pub)|\.rnd|\.forward|\.lesshst|\.wget-hsts)
         | usr/local/man
     """,
-    Topic.MERGED: rf"""
+    FileTopic.MERGED: rf"""
         etc/(fstab|crypttab|passwd|group|g?shadow|kernel/cmdline|default/grub(\.d/.*)?)
         | {_UNITS}[^/]+\.(auto)?mount
     """,
-    Topic.NIC_NAMES: r"(etc|usr/local/lib)/systemd/network/[^/]+\.link",
-    Topic.NETWORK: rf"""
+    FileTopic.NIC_NAMES: r"(etc|usr/local/lib)/systemd/network/[^/]+\.link",
+    FileTopic.NETWORK: rf"""
         etc/(network|frr|wireguard|iproute2|wpa_supplicant|dhcp)/.*
         | etc/default/(openvswitch-switch|pveproxy)
         | {_UNITS}(frr|wg-quick@.*)\.service(\.d/.*)?
     """,
-    Topic.NAMES: r"etc/(hosts|resolv\.conf)",
-    Topic.TIME: r"etc/chrony/.*",
-    Topic.NODE: r"etc/pve/nodes/.*",
-    Topic.SNIPPETS: r"var/lib/vz/snippets/.*",
-    Topic.KEYS: r"etc/cryptsetup-keys\.d/.*",
-    Topic.STORAGE: rf"""
+    FileTopic.NAMES: r"etc/(hosts|resolv\.conf)",
+    FileTopic.TIME: r"etc/chrony/.*",
+    FileTopic.NODE: r"etc/pve/nodes/.*",
+    FileTopic.SNIPPETS: r"var/lib/vz/snippets/.*",
+    FileTopic.KEYS: r"etc/cryptsetup-keys\.d/.*",
+    FileTopic.STORAGE: rf"""
         etc/(iscsi|multipath|nvme|mdadm)/.* | etc/(multipath\.conf|zfs/vdev_id\.conf|auto\..*)
         | {_UNITS}zfs-(import@|load-?key).*
     """,
-    Topic.GUESTS: r"etc/(sub[ug]id|vzdump\.conf) | usr/share/kvm/.*",
-    Topic.KERNEL: r"""
+    FileTopic.GUESTS: r"etc/(sub[ug]id|vzdump\.conf) | usr/share/kvm/.*",
+    FileTopic.KERNEL: r"""
         etc/(modules|sysctl\.conf|sysfs\.conf|initramfs-tools/modules)
         | etc/(modprobe|modules-load|sysctl|sysfs|udev/rules)\.d/.*
     """,
-    Topic.SOURCES: r"etc/apt/sources\.list(\.d/.*)?",
-    Topic.APT: r"""
+    FileTopic.SOURCES: r"etc/apt/sources\.list(\.d/.*)?",
+    FileTopic.APT: r"""
         etc/apt/(keyrings/.*|trusted\.gpg.*|auth\.conf.*|preferences.*|apt\.conf\.d/.*proxy.*)
         | usr/share/keyrings/.* | var/lib/dkms/mok\.\w+
     """,
@@ -133,12 +133,14 @@ _NOT_OWN = re.compile(
 _PATH = re.compile(r"(?<![\w/.:$}-])/(\w[\w./@+-]*\w)")
 
 
-def topic_of(path: str) -> Topic:
+def topic_of(path: str) -> FileTopic:
     """Return what a file is for, by its path alone. A path that no pattern matches is an addition."""
-    return next((topic for topic, pattern in _COMPILED.items() if pattern.fullmatch(path)), Topic.ADDITIONS)
+    return next(
+        (topic for topic, pattern in _COMPILED.items() if pattern.fullmatch(path)), FileTopic.ADDITIONS
+    )
 
 
-def references(system: Settings) -> Mapping[str, Topic]:
+def references(system: SystemFiles) -> Mapping[str, FileTopic]:
     """Return shell patterns for the files that essential settings refer to, each with its topic.
 
     They include the targets of links. Paths of the system itself, like /usr/bin, are left out, except for the
@@ -147,48 +149,51 @@ def references(system: Settings) -> Mapping[str, Topic]:
     named = {path.lstrip("/"): topic for path, topic in _references(system)}
     for path, entry in system.files.items():
         topic = named.get(path) or topic_of(path)
-        if entry.link and topic not in (Topic.INSTALLATION, Topic.MERGED, Topic.ADDITIONS):
+        if entry.link and topic not in (FileTopic.INSTALLATION, FileTopic.MERGED, FileTopic.ADDITIONS):
             named.setdefault(interfaces.resolve(path, entry.link), topic)
     keys = {
-        key for path in system.files if topic_of(path) is Topic.SOURCES for key in signing_keys(system, path)
+        key
+        for path in system.files
+        if topic_of(path) is FileTopic.SOURCES
+        for key in signing_keys(system, path)
     }
     return {path: topic for path, topic in named.items() if path in keys or not _NOT_OWN.match(path)}
 
 
-def _references(system: Settings) -> Iterator[tuple[str, Topic]]:
+def _references(system: SystemFiles) -> Iterator[tuple[str, FileTopic]]:
     """Yield each path or pattern that network, udev, mount, apt or storage settings name, with its topic."""
     for path in interfaces.files(system):
-        yield from ((name, Topic.NETWORK) for name in _PATH.findall("\n".join(system.lines(path))))
-    yield from ((pattern, Topic.NETWORK) for pattern in interfaces.sourced_patterns(system))
+        yield from ((name, FileTopic.NETWORK) for name in _PATH.findall("\n".join(system.lines(path))))
+    yield from ((pattern, FileTopic.NETWORK) for pattern in interfaces.sourced_patterns(system))
     for path in system.files:
         if path.startswith(("etc/udev/rules.d/", "etc/modprobe.d/", "etc/vzdump.conf")):
             yield from ((name, topic_of(path)) for name in _PATH.findall("\n".join(system.lines(path))))
         elif path in ("etc/fstab", "etc/crypttab") or path.endswith(".mount"):
             option = r"(?i)\b(?:cred|credentials|secretfile|identityfile|keyscript|header)=(/[^,\s]+)"
-            yield from ((name, Topic.KEYS) for name in re.findall(option, system.read(path)))
+            yield from ((name, FileTopic.KEYS) for name in re.findall(option, system.read(path)))
         elif path.startswith("etc/apt/apt.conf"):
             program = re.findall(r'(?i)Proxy-?Auto-?Detect\s+"(/[^"]+)"', "\n".join(system.lines(path)))
-            yield from ((name, Topic.APT) for name in program)
-        elif topic_of(path) is Topic.SOURCES:
-            yield from ((key, Topic.APT) for key in signing_keys(system, path))
-    yield from ((key, Topic.KEYS) for _, _, key in system.rows("etc/crypttab", 3) if key.startswith("/"))
-    yield from ((key, Topic.KEYS) for key in re.findall(r"file://(/.*)", system.read("provd/zfs-keys")))
+            yield from ((name, FileTopic.APT) for name in program)
+        elif topic_of(path) is FileTopic.SOURCES:
+            yield from ((key, FileTopic.APT) for key in signing_keys(system, path))
+    yield from ((key, FileTopic.KEYS) for _, _, key in system.rows("etc/crypttab", 3) if key.startswith("/"))
+    yield from ((key, FileTopic.KEYS) for key in re.findall(r"file://(/.*)", system.read("provd/zfs-keys")))
     for directory in system.lines("provd/directories"):
-        yield f"{directory.rstrip('/')}/snippets/*", Topic.SNIPPETS
+        yield f"{directory.rstrip('/')}/snippets/*", FileTopic.SNIPPETS
 
 
-def signing_keys(system: Settings, path: str) -> list[str]:
+def signing_keys(system: SystemFiles, path: str) -> list[str]:
     """Return the paths of the `signed-by` keys in an apt source file, without the leading slash."""
     named = re.findall(r"(?i)signed-by(?:=([^\s\]]+)|: *(.+))", "\n".join(system.lines(path)))
     return [key[1:] for pair in named for key in re.split(r"[,\s]+", "".join(pair)) if key.startswith("/")]
 
 
-def untouched(system: Settings) -> set[str]:
+def untouched(system: SystemFiles) -> set[str]:
     """Return the files that are as the installer left them, although no package records their content."""
     return set(filter(STOCK.fullmatch, system.lines("provd/older")))
 
 
-def topics(system: Settings) -> Mapping[str, Topic]:
+def topics(system: SystemFiles) -> Mapping[str, FileTopic]:
     """Return the topic of each file by path, also of those whose content was not read.
 
     An addition that an essential setting refers to gets the topic of that setting.
@@ -197,17 +202,19 @@ def topics(system: Settings) -> Mapping[str, Topic]:
     for pattern, topic in references(system).items():
         for path in interfaces.matching(by_path, pattern):
             # The keys of CephFS are among the files that a join writes.
-            if by_path[path] is Topic.ADDITIONS or (topic is Topic.KEYS and path.startswith("etc/ceph/")):
+            if by_path[path] is FileTopic.ADDITIONS or (
+                topic is FileTopic.KEYS and path.startswith("etc/ceph/")
+            ):
                 by_path[path] = topic
     for path, entry in system.files.items():
-        if path.startswith("etc/apt/apt.conf") and by_path[path] is Topic.ADDITIONS:
-            by_path[path] = Topic.APT if _CHOOSES_VERSIONS.search(entry.text) else Topic.ADDITIONS
+        if path.startswith("etc/apt/apt.conf") and by_path[path] is FileTopic.ADDITIONS:
+            by_path[path] = FileTopic.APT if _CHOOSES_VERSIONS.search(entry.text) else FileTopic.ADDITIONS
     plain = encode(_LVM_FILTER.sub("", system.read(LVM)))
     if md5(plain, usedforsecurity=False).hexdigest() == system.defaults.get(LVM) and LVM in by_path:
-        by_path[LVM] = Topic.INSTALLATION
+        by_path[LVM] = FileTopic.INSTALLATION
     if (ssh_config := system.files.get(_ROOT_SSH_CONFIG)) and ssh_config.text == _PROXMOX_CIPHERS:
-        by_path[_ROOT_SSH_CONFIG] = Topic.INSTALLATION
-    return by_path | dict.fromkeys(interfaces.files(system), Topic.INTERFACES)
+        by_path[_ROOT_SSH_CONFIG] = FileTopic.INSTALLATION
+    return by_path | dict.fromkeys(interfaces.files(system), FileTopic.INTERFACES)
 
 
 def is_package_link(path: str, entry: Entry) -> bool:
@@ -218,7 +225,7 @@ def is_package_link(path: str, entry: Entry) -> bool:
     return bool(entry.link and re.match(r"lib/|usr/(lib|share)/", interfaces.resolve(path, entry.link)))
 
 
-def needed_by_unit(system: Settings, path: str) -> list[str]:
+def needed_by_unit(system: SystemFiles, path: str) -> list[str]:
     """Return the files that a systemd unit runs, reads or activates, or that its link points to.
 
     The result is empty for other files.

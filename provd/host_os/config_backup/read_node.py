@@ -14,12 +14,12 @@ from provd.host_os.config_backup.archives import Archives
 from provd.host_os.config_backup.collect import Detail, read_settings
 from provd.host_os.config_backup.etc_pve.save import own_part
 from provd.host_os.config_backup.from_api import read_report
-from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.config_backup.stored_files import ConfigBackupFiles
 from provd.host_os.profile.apply import HostProfiles
 from provd.host_os.profile.current_settings import Present, read_current_settings
 from provd.host_os.restore import network
-from provd.host_os.restore.plan import Plan
+from provd.host_os.restore.plan import RestorePlan
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.connection import ClusterConnection
 from provd.proxmox.context import OperationContext
@@ -44,7 +44,7 @@ class SystemReader:
         async with self.admin.open_node(host.hostname) as session:
             return await read_current_settings(session.run, host.options)
 
-    async def settings(self, context: OperationContext, snapshot: ConfigBackup | None) -> Settings | None:
+    async def settings(self, context: OperationContext, snapshot: ConfigBackup | None) -> SystemFiles | None:
         """Load the node's own files from a configuration backup, or return None if there are none.
 
         Raises `Incomplete` if they are damaged or encrypted with another key.
@@ -60,7 +60,7 @@ class SystemReader:
             message = f"the configuration backup of the old system is {problem}"
             raise context.incomplete(Event.SETTINGS_MISSING, message) from exc
 
-    async def open(self, snapshot: ConfigBackup) -> Settings:
+    async def open(self, snapshot: ConfigBackup) -> SystemFiles:
         """Load the node's own files from a configuration backup, without the cluster's files in /etc/pve.
 
         They are adapted to other NICs if the backup has a mapping for them. Raises `StoreError` and
@@ -69,7 +69,7 @@ class SystemReader:
         old = own_part(await self.snapshots.open(snapshot))
         return old if snapshot.facts.cards is None else network.with_nics(old, snapshot.facts.cards)
 
-    async def read(self, node: str, password: Secret | None, detail: Detail = Detail.RUNNING) -> Settings:
+    async def read(self, node: str, password: Secret | None, detail: Detail = Detail.RUNNING) -> SystemFiles:
         """Read the settings of a running node over SSH, or through the API if provd has no SSH key.
 
         The caller sets the deadline. Raises `ClusterFailed`, `SshFailed` and `ProfileFailed`.
@@ -79,7 +79,9 @@ class SystemReader:
         async with self.admin.open_node(node) as session:
             return await read_settings(session.run, detail)
 
-    def plan(self, host: Host, old: Settings, restore: Restore, archive_room: int | None = None) -> Plan:
+    def plan(
+        self, host: Host, old: SystemFiles, restore: Restore, archive_room: int | None = None
+    ) -> RestorePlan:
         """Build the plan of what a rebuild restores from the `old` system.
 
         What the options of the host or its server type set does not come from the old system. If
@@ -97,7 +99,9 @@ class SystemReader:
             configured.add("etc/modprobe.d/zfs.conf")
         if host.layout is not None and (server_type is None or server_type.lvm == DEFAULT_LVM):
             root_size = host.layout.lvm.maxroot
-        plan = Plan(old, restore, self.profiles.of(host), frozenset(configured), root_size, archive_room)
+        plan = RestorePlan(
+            old, restore, self.profiles.of(host), frozenset(configured), root_size, archive_room
+        )
         if plan.is_clean and self.needs_free_repository(host):
             return evolve(plan, profile=evolve(plan.profile, repositories=Repositories.NO_SUBSCRIPTION))
         return plan

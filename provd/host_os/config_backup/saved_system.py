@@ -13,7 +13,7 @@ _NUMBER = re.compile(r"[0-9]{1,20}")
 
 
 @frozen(slots=False)
-class Settings:
+class SystemFiles:
     """The files of a system, and facts about it as provd/NAME. All names and contents are untrusted."""
 
     entries: Files = field(repr=False)
@@ -77,5 +77,5 @@ class Settings:
 
 
 def listing(sizes: Mapping[str, int]) -> Entry:
-    """Return a file that lists these sizes and paths, in the format that `Settings.sizes` reads."""
+    """Return a file that lists these sizes and paths, in the format that `SystemFiles.sizes` reads."""
     return Entry.of("".join(f"{size} {path}\0" for path, size in sizes.items()))

@@ -25,7 +25,7 @@ DIRECTORY: ContextVar[Path | None] = ContextVar("spool directory", default=None)
 
 
 @frozen
-class Body:
+class SpooledContent:
     """Content that is not in memory."""
 
     size: int
@@ -38,7 +38,7 @@ class Body:
 class Spool:
     """Temporary storage for file contents: in memory up to a limit, and then in an encrypted file.
 
-    The file has no name and a key of its own. It lasts as long as a `Body` refers to it.
+    The file has no name and a key of its own. It lasts as long as a `SpooledContent` refers to it.
     """
 
     def __init__(self) -> None:
@@ -46,8 +46,9 @@ class Spool:
         self._seal = Seal(os.urandom(MASTER_BYTES))
         self._file: IO[bytes] | None = None
 
-    def keep(self, size: int, pieces: Iterable[bytes]) -> bytes | Body:
-        """Store a file's content. Returns the bytes if they fit in memory, or else a `Body` that reads them.
+    def keep(self, size: int, pieces: Iterable[bytes]) -> bytes | SpooledContent:
+        """Store a file's content. Returns the bytes if they fit in memory, or else a `SpooledContent` that
+        reads them.
 
         Blocks: call in a worker thread. Raises `ProfileFailed` if the disk cannot be written.
         """
@@ -58,7 +59,7 @@ class Spool:
         for piece in pieces:
             digest.update(piece)
             places.append(self._append(self._seal.seal(piece, "spool")))
-        return Body(size, digest.hexdigest(), partial(self._read, places))
+        return SpooledContent(size, digest.hexdigest(), partial(self._read, places))
 
     def _append(self, sealed: bytes) -> tuple[int, int]:
         """Append an encrypted piece to the temporary file, and return its offset and length there."""

@@ -11,13 +11,13 @@ from provd.domain.cluster.config_backup import ConfigBackup
 from provd.domain.errors import ContentDamaged, ProfileFailed, StoreError, StoreUnavailable
 from provd.domain.text.untrusted_json import one_line
 from provd.host_os.config_backup import paths, trees
-from provd.host_os.config_backup.paths import Topic
-from provd.host_os.config_backup.saved_system import Settings, listing
+from provd.host_os.config_backup.paths import FileTopic
+from provd.host_os.config_backup.saved_system import SystemFiles, listing
 from provd.host_os.config_backup.spool import CHUNK, IN_MEMORY
 from provd.host_os.config_backup.tar import Entry, in_order, unpack
 from provd.store.database import Db, Store
 from provd.store.host_os import config_backup, content
-from provd.store.host_os.content import Reader, Writer
+from provd.store.host_os.content import ChunkReader, Writer
 from provd.system.keys import Seal
 
 
@@ -30,7 +30,7 @@ class ConfigBackupFiles:
     _writing: trio.Lock = field(init=False, factory=trio.Lock)
 
     @asynccontextmanager
-    async def saving(self, system: Settings) -> AsyncIterator[int]:
+    async def saving(self, system: SystemFiles) -> AsyncIterator[int]:
         """Store the files of a system, and yield the ID of their tree while holding the write lock.
 
         The block has to assign the tree to a configuration backup, or the files are deleted again.
@@ -49,11 +49,11 @@ class ConfigBackupFiles:
         """
         files = trio.from_thread.run_sync(self.store.read, lambda db: config_backup.files(db, snapshot.id))
         if isinstance(files, int):
-            yield from trees.read(Reader(self.store.path, self.seal), files, seen)
+            yield from trees.read(ChunkReader(self.store.path, self.seal), files, seen)
         else:
             yield from in_order(unpack(self.seal.open(*files)))
 
-    async def open(self, snapshot: ConfigBackup) -> Settings:
+    async def open(self, snapshot: ConfigBackup) -> SystemFiles:
         """Load a configuration backup, verify all its content, and record any damage.
 
         Additions that are damaged are left out, and listed in `provd/damaged`. Backups share their content,
@@ -75,7 +75,7 @@ class ConfigBackupFiles:
             with suppress(StoreUnavailable):
                 await self.store.write(partial(content.set_damaged, tree=backup.tree, damaged=True))
 
-    def _load(self, backup: ConfigBackup) -> Settings:
+    def _load(self, backup: ConfigBackup) -> SystemFiles:
         """Read and verify all files of a configuration backup, and keep the smallest ones in memory. Blocks.
 
         Raises `ContentDamaged` if a fact or an essential file is damaged. Other damaged files are left out,
@@ -94,10 +94,10 @@ class ConfigBackupFiles:
                     raise
                 damaged[path] = files.pop(path).size
         if not damaged:
-            return Settings(files)
-        topics = paths.topics(system := Settings({**files, "provd/damaged": listing(damaged)}))
+            return SystemFiles(files)
+        topics = paths.topics(system := SystemFiles({**files, "provd/damaged": listing(damaged)}))
         for path in damaged:
-            if topics.get(path, paths.topic_of(path)) not in (Topic.ADDITIONS, Topic.INSTALLATION):
+            if topics.get(path, paths.topic_of(path)) not in (FileTopic.ADDITIONS, FileTopic.INSTALLATION):
                 raise ContentDamaged(f"the copy of /{one_line(path)} is damaged")
         return system
 
@@ -132,5 +132,5 @@ class ConfigBackupFiles:
         if not self.store.read(config_backup.trees):
             return
         async with self._writing:
-            damaged = await trio.to_thread.run_sync(Reader(self.store.path, self.seal).damaged_trees)
+            damaged = await trio.to_thread.run_sync(ChunkReader(self.store.path, self.seal).damaged_trees)
             await self.store.write(record)

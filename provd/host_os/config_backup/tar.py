@@ -14,7 +14,7 @@ from attrs import evolve, field, frozen
 from provd.domain.errors import ProfileFailed
 from provd.domain.text import wording
 from provd.domain.text.untrusted_json import one_line
-from provd.host_os.config_backup.spool import CHUNK, Body, Spool
+from provd.host_os.config_backup.spool import CHUNK, Spool, SpooledContent
 
 LARGEST_CONTENT = 64 << 20
 """The limit for all saved files together."""
@@ -33,16 +33,16 @@ _OWNING_GROUP = re.compile(r"(?m)^group::([r-])([w-])([x-])$")
 _END = bytes(tarfile.BLOCKSIZE)
 
 
-def _digest(content: bytes | Body) -> str:
+def _digest(content: bytes | SpooledContent) -> str:
     """Return the SHA-256 of content in memory or on disk, in hexadecimal."""
-    return content.digest if isinstance(content, Body) else sha256(content).hexdigest()
+    return content.digest if isinstance(content, SpooledContent) else sha256(content).hexdigest()
 
 
 @frozen
 class Entry:
     """A file, symbolic link or directory."""
 
-    _content: bytes | Body = field(default=b"", eq=_digest)
+    _content: bytes | SpooledContent = field(default=b"", eq=_digest)
     mode: int = 0o644
     """The permission bits. With an ACL, the bits of the group are its mask."""
     link: str = ""
@@ -67,7 +67,7 @@ class Entry:
 
     @property
     def size(self) -> int:
-        return self._content.size if isinstance(self._content, Body) else len(self._content)
+        return self._content.size if isinstance(self._content, SpooledContent) else len(self._content)
 
     @property
     def digest(self) -> str:
@@ -77,14 +77,16 @@ class Entry:
     def pieces(self) -> Iterator[bytes]:
         """Yield the content in pieces of at most `CHUNK` bytes. Blocks if it is not in memory."""
         content = self._content
-        if isinstance(content, Body):
+        if isinstance(content, SpooledContent):
             return content.pieces()
         return (content[start : start + CHUNK] for start in range(0, len(content), CHUNK))
 
     @property
     def content(self) -> bytes:
         """The whole content, loaded into memory. Use it only for small files."""
-        return b"".join(self._content.pieces()) if isinstance(self._content, Body) else self._content
+        return (
+            b"".join(self._content.pieces()) if isinstance(self._content, SpooledContent) else self._content
+        )
 
     @property
     def text(self) -> str:

@@ -10,9 +10,9 @@ from collections.abc import Iterable, Iterator
 from functools import partial
 from hashlib import sha256
 
-from provd.host_os.config_backup.spool import CHUNK, Body
+from provd.host_os.config_backup.spool import CHUNK, SpooledContent
 from provd.host_os.config_backup.tar import Entry
-from provd.store.host_os.content import Reader, Writer
+from provd.store.host_os.content import ChunkReader, Writer
 
 SHORTEST_LIST_CHUNK = 1 << 12
 LINES_PER_CHUNK = 64
@@ -30,7 +30,7 @@ def write(writer: Writer, entries: Iterable[tuple[str, Entry, Iterable[bytes]]])
     return writer.finish([writer.put(chunk) for chunk in _cut(lines)])
 
 
-def read(reader: Reader, tree: int, seen: set[bytes] | None = None) -> Iterator[tuple[str, Entry]]:
+def read(reader: ChunkReader, tree: int, seen: set[bytes] | None = None) -> Iterator[tuple[str, Entry]]:
     """Yield the paths and entries of a tree, in the order of writing. An entry reads its content on demand.
 
     `seen` collects the chunks of the list, and those in it are left out. Versions share most of their list,
@@ -43,7 +43,7 @@ def read(reader: Reader, tree: int, seen: set[bytes] | None = None) -> Iterator[
             continue
         for line in reader.chunk(chunk_id).splitlines():
             path, fields, size, digest, ids = json.loads(line)
-            yield path, Entry(Body(size, digest, partial(_pieces, reader, ids)), **fields)
+            yield path, Entry(SpooledContent(size, digest, partial(_pieces, reader, ids)), **fields)
         if seen is not None:
             seen.add(chunk_id)
 
@@ -87,6 +87,6 @@ def _store_entry(writer: Writer, path: str, entry: Entry, content: Iterable[byte
     return json.dumps([path, fields, size, digest.hexdigest(), ids], separators=(",", ":")).encode() + b"\n"
 
 
-def _pieces(reader: Reader, ids: Iterable[str]) -> Iterator[bytes]:
+def _pieces(reader: ChunkReader, ids: Iterable[str]) -> Iterator[bytes]:
     """Yield the content of the chunks with these hexadecimal IDs."""
     return (reader.chunk(bytes.fromhex(chunk_id)) for chunk_id in ids)

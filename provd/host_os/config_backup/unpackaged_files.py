@@ -10,8 +10,8 @@ from attrs import frozen
 from provd.domain.errors import ProfileFailed
 from provd.domain.text.untrusted_json import one_line
 from provd.host_os.config_backup import covered, paths, transfer
-from provd.host_os.config_backup.paths import Topic
-from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.paths import FileTopic
+from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.config_backup.tar import Files, is_below, parents
 from provd.host_os.restore import mounts
 from provd.host_os.scripts import Run
@@ -31,7 +31,7 @@ _ALTERNATIVE = "*"
 """Stands in place of a package name for a link that belongs to update-alternatives."""
 
 
-class Kind(StrEnum):
+class FileKind(StrEnum):
     """The type of a listed file, and how it relates to the installed packages."""
 
     FILE = "f"
@@ -53,7 +53,7 @@ class Kind(StrEnum):
 class DiskFile:
     """A record in the list of files on the system disks."""
 
-    kind: Kind
+    kind: FileKind
     size: int = 0
     links: int = 1
     """The number of hard links."""
@@ -61,7 +61,7 @@ class DiskFile:
     """The package that has the file, or the target of the link."""
 
 
-async def read_disk_files(run: Run, system: Settings, orphans: Collection[str], seconds: int) -> Files:
+async def read_disk_files(run: Run, system: SystemFiles, orphans: Collection[str], seconds: int) -> Files:
     """List the files on a host's system disks that no package brings back, and the data that mounts hide.
 
     Returns the lists as facts in provd/. `orphans` are the packages that no source offers. `seconds` is the
@@ -79,7 +79,7 @@ async def read_disk_files(run: Run, system: Settings, orphans: Collection[str], 
     depths |= dict.fromkeys(mounts.storage_directories(system), 2)
     apart = "\n".join(f"{path.count('/') + 1 + more} {path}/" for path, more in sorted(depths.items()))
     facts = await transfer.read_facts(run, _SCRIPT, str(seconds), " ".join(sorted(orphans)), apart, *patterns)
-    for error in Settings(facts).lines("provd/errors"):
+    for error in SystemFiles(facts).lines("provd/errors"):
         # A file server that is down fails at its mount point.
         if not error.endswith("No such file or directory") and not any(
             f"./{path}'" in error for path in skipped
@@ -91,19 +91,19 @@ async def read_disk_files(run: Run, system: Settings, orphans: Collection[str], 
     return {path: entry for path, entry in facts.items() if path != "provd/errors"}
 
 
-def mount_points(system: Settings) -> Sequence[str]:
+def mount_points(system: SystemFiles) -> Sequence[str]:
     """Return the sorted mount points without the leading slash, except /, /etc/pve and the kernel's."""
     targets = (target.lstrip("/") for target in mounts.mounted(system))
     return sorted(target for target in targets if target and target.isprintable() and _is_on_disk(target))
 
 
-def separately_listed_paths(system: Settings) -> Sequence[str]:
+def separately_listed_paths(system: SystemFiles) -> Sequence[str]:
     """Return the mount points and large files inside directories that are listed only with a total size.
 
     Those totals leave them out. The result also has the large files that mounts hide.
     """
     listed = stock(system)
-    large = (path for path, file in listed.items() if file.kind is not Kind.TREE and file.size >= LARGE)
+    large = (path for path, file in listed.items() if file.kind is not FileKind.TREE and file.size >= LARGE)
     hidden = [path for path in covered.sizes(system) if not path.endswith("/")]
     return hidden + [
         path
@@ -122,7 +122,7 @@ def _is_on_disk(path: str) -> bool:
     return not any(is_below(path, top) for top in _NO_DISK)
 
 
-def stock(system: Settings) -> Mapping[str, DiskFile]:
+def stock(system: SystemFiles) -> Mapping[str, DiskFile]:
     """Return the listed files of the system disks by path, as `read_disk_files` has recorded them.
 
     The result is empty if a release without such a list saved the system.
@@ -130,20 +130,22 @@ def stock(system: Settings) -> Mapping[str, DiskFile]:
     found: dict[str, DiskFile] = {}
     for record in system.read("provd/stock").split("\0"):
         if row := _RECORD.fullmatch(record):  # A later record of a path says more than an earlier one.
-            found[row[5]] = DiskFile(Kind(row[1]), int(row[2]), int(row[3]), row[4].removeprefix("-"))
+            found[row[5]] = DiskFile(FileKind(row[1]), int(row[2]), int(row[3]), row[4].removeprefix("-"))
     return found
 
 
 def is_built_link(path: str, found: DiskFile) -> bool:
     """Whether a file is a link that update-alternatives or update-ca-certificates has made."""
-    return found.package == _ALTERNATIVE or (found.kind is Kind.LINK and path.startswith("etc/ssl/certs/"))
+    return found.package == _ALTERNATIVE or (
+        found.kind is FileKind.LINK and path.startswith("etc/ssl/certs/")
+    )
 
 
-def empty_directories(system: Settings) -> Sequence[str]:
+def empty_directories(system: SystemFiles) -> Sequence[str]:
     """Return the empty directories of a system that can be restored."""
-    empty = (path for path, file in stock(system).items() if file.kind is Kind.EMPTY_DIRECTORY)
+    empty = (path for path, file in stock(system).items() if file.kind is FileKind.EMPTY_DIRECTORY)
     return [
         path
         for path in empty
-        if paths.SAVED.fullmatch(f"{path}/") and paths.topic_of(f"{path}/") is not Topic.INSTALLATION
+        if paths.SAVED.fullmatch(f"{path}/") and paths.topic_of(f"{path}/") is not FileTopic.INSTALLATION
     ]

@@ -17,7 +17,7 @@ from provd.domain.provisioning.products import Product
 from provd.domain.provisioning.profile import NO_PROFILE, Profile
 from provd.domain.text.wording import duration
 from provd.host_os.network import read_management
-from provd.host_os.profile.steps import Step
+from provd.host_os.profile.steps import SetupStep
 from provd.host_os.scripts import Run
 from provd.proxmox.context import OperationContext
 from provd.proxmox.ssh.host import HostSsh
@@ -63,7 +63,7 @@ class HostProfiles:
 
 
 async def run_profile_steps(
-    context: OperationContext, run: Run, steps: Sequence[Step], verb: str = "setting up"
+    context: OperationContext, run: Run, steps: Sequence[SetupStep], verb: str = "setting up"
 ) -> str:
     """Run those profile steps on the host that this operation has not run yet, and return a summary.
 
@@ -91,7 +91,7 @@ async def run_profile_steps(
     return summary
 
 
-async def _run_step(context: OperationContext, run: Run, step: Step) -> None:
+async def _run_step(context: OperationContext, run: Run, step: SetupStep) -> None:
     """Run one profile step within its time limit, and record its outcome.
 
     A failure is only logged as a warning, because the host works without the step.

@@ -11,7 +11,7 @@ from provd.domain.hosts import HostOptions, StaticAddress
 from provd.domain.provisioning.network import Management, Special
 from provd.domain.provisioning.profile import NO_PROFILE, Profile
 from provd.domain.text.input_parser import InputErrors, new_parser, parse, show_path
-from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.config_backup.tar import Entry
 from provd.host_os.restore import network as restored
 from provd.host_os.restore.interfaces import MAIN, stanzas
@@ -77,7 +77,7 @@ async def read_current_settings(run: Run, options: HostOptions) -> Present:
     network, resolv, former_resolv, tunnelled, ntp, arguments, free, included = output
     renamed = restored.renamed(network, {nic.name: nic.new_name for nic in await read_nics(run)})
     texts = {MAIN: renamed, restored.RESOLV: resolv, restored.BEFORE_TAILSCALE: former_resolv}
-    system = Settings(
+    system = SystemFiles(
         {path: Entry.of(text) for path, text in (texts | {"provd/tunnelled": tunnelled}).items()}
     )
     dns = restored.dns_servers(system)

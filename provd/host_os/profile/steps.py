@@ -16,12 +16,12 @@ from provd.host_os.network import set_up_network
 from provd.host_os.profile import own_script
 from provd.host_os.restore.data_disks import data_pools, import_data_disks
 from provd.host_os.restore.mounts import unescape
-from provd.host_os.restore.plan import Plan
+from provd.host_os.restore.plan import RestorePlan
 from provd.host_os.scripts import Run, run_script
 
 
 @frozen(kw_only=True)
-class Step:
+class SetupStep:
     """One part of the setup of a host, such as its DNS servers or its packages."""
 
     title: str
@@ -40,9 +40,9 @@ class Step:
     """Whether it needs the package repositories."""
 
 
-def network_step(interfaces: Sequence[Interface]) -> Step:
+def network_step(interfaces: Sequence[Interface]) -> SetupStep:
     """Return the step that gives a host these interfaces, and rolls back if provd then cannot reach it."""
-    return Step(
+    return SetupStep(
         title="network",
         take=partial(set_up_network, interfaces=interfaces),
         advice="The host keeps the network of the installer. The new file is "
@@ -51,7 +51,7 @@ def network_step(interfaces: Sequence[Interface]) -> Step:
     )
 
 
-def data_disks_step(plan: Plan | None, later: Collection[str] = ()) -> Step:
+def data_disks_step(plan: RestorePlan | None, later: Collection[str] = ()) -> SetupStep:
     """Return the step that imports the old system's ZFS pools and restores its mounts.
 
     The mount points in `later` only get their entries, because their servers do not run yet.
@@ -60,7 +60,7 @@ def data_disks_step(plan: Plan | None, later: Collection[str] = ()) -> Step:
     mounts = [
         evolve(mount, was_mounted=False) if unescape(mount.target) in later else mount for mount in mounts
     ]
-    return Step(
+    return SetupStep(
         title="data disks",
         take=partial(import_data_disks, mounts=mounts, pools=pools),
         advice="The data is untouched. Check `zpool import` and /etc/fstab on the host",
@@ -68,9 +68,9 @@ def data_disks_step(plan: Plan | None, later: Collection[str] = ()) -> Step:
     )
 
 
-def ceph_step(profile: Profile, old: CephServices) -> Step:
+def ceph_step(profile: Profile, old: CephServices) -> SetupStep:
     """Return the step that installs Ceph on a rebuilt node, and brings back its OSDs and `old` daemons."""
-    return Step(
+    return SetupStep(
         title="Ceph",
         take=start_ceph(old.release, old.daemons, profile.repositories or Repositories.NO_SUBSCRIPTION),
         advice="The data of its OSDs is untouched. Continue as in `provd manual cluster-types`",
@@ -79,21 +79,21 @@ def ceph_step(profile: Profile, old: CephServices) -> Step:
     )
 
 
-def free_repository_step() -> Step:
+def free_repository_step() -> SetupStep:
     """Return the step that switches a host to the no-subscription repository.
 
     It downloads nothing, so a cluster can be created without the internet.
     """
-    return Step(
+    return SetupStep(
         title="package repositories",
         take=lambda run: run_script(run, scripts.SOURCES + 'echo "$1"\n', Repositories.NO_SUBSCRIPTION),
         advice="In Proxmox VE, select the node, then Updates → Repositories, and add No-Subscription",
     )
 
 
-def script_step(path: Path) -> Step:
+def script_step(path: Path) -> SetupStep:
     """Return the step that runs the operator's own script on the host."""
-    return Step(
+    return SetupStep(
         title="script",
         take=partial(own_script.run_on_host, path=path),
         advice="Its output is in /var/log/provd-script.log on the host",
@@ -102,7 +102,7 @@ def script_step(path: Path) -> Step:
     )
 
 
-def steps_of(profile: Profile) -> Iterator[Step]:
+def steps_of(profile: Profile) -> Iterator[SetupStep]:
     """Yield a step for each setting that a profile has, in the order in which they run.
 
     An operation adds the steps for the network, the data disks, Ceph and the operator's script separately.
@@ -113,19 +113,19 @@ def steps_of(profile: Profile) -> Iterator[Step]:
         return lambda run: run_script(run, text, *values)
 
     if profile.dns:
-        yield Step(
+        yield SetupStep(
             title="DNS servers",
             take=script(scripts.DNS, *map(str, profile.dns)),
             advice="Check /etc/resolv.conf on the host",
         )
     if profile.ntp:
-        yield Step(
+        yield SetupStep(
             title="time servers",
             take=script(scripts.NTP, *profile.ntp),
             advice="Check `systemctl status chrony` on the host",
         )
     if profile.repositories is not None:
-        yield Step(
+        yield SetupStep(
             title="package repositories",
             take=script(scripts.REPOSITORIES, profile.repositories, profile.subscription_key or ""),
             advice="A reinstalled server has a new server ID: reissue its subscription key in Proxmox's shop"
@@ -136,7 +136,7 @@ def steps_of(profile: Profile) -> Iterator[Step]:
         )
     if profile.packages or profile.microcode:
         microcode = "microcode" if profile.microcode else ""
-        yield Step(
+        yield SetupStep(
             title="packages",
             take=script(scripts.PACKAGES, microcode, *(profile.packages or ())),
             advice="Check the names of the packages, and that the host can reach its repositories",
@@ -144,21 +144,21 @@ def steps_of(profile: Profile) -> Iterator[Step]:
             seconds=1200,
         )
     if profile.kernel_arguments:
-        yield Step(
+        yield SetupStep(
             title="kernel arguments",
             take=script(scripts.DROP_INSTALLER_ARGUMENTS + scripts.KERNEL, *profile.kernel_arguments),
             advice="Check /etc/default/grub.d and /etc/kernel/cmdline on the host",
             seconds=300,
         )
     if profile.pci_passthrough:
-        yield Step(
+        yield SetupStep(
             title="PCI passthrough",
             take=script(scripts.PASSTHROUGH, ",".join(profile.pci_passthrough)),
             advice="Check /etc/modprobe.d/provd-passthrough.conf on the host",
             seconds=300,
         )
     if profile.ssh_keys:
-        yield Step(
+        yield SetupStep(
             title="SSH keys",
             take=script(scripts.SSH_KEYS, *profile.ssh_keys),
             advice="Check the files in /root/.ssh on the host",
@@ -168,14 +168,14 @@ def steps_of(profile: Profile) -> Iterator[Step]:
         options = ["--content", ",".join(storage.content)]
         if storage.thinpool is not None:
             options += ["--thinpool", storage.thinpool]
-        yield Step(
+        yield SetupStep(
             title=f"storage {storage.id}",
             take=script(scripts.STORAGE, storage.id, storage.type, source, *options),
             advice="Create what is missing on the host, then add it in Proxmox VE: Datacenter → Storage",
             state=State.JOINING,
         )
     if profile.acme is not None:
-        yield Step(
+        yield SetupStep(
             title="ACME certificate",
             take=script(scripts.ACME, profile.acme.account, profile.acme.plugin or "standalone"),
             advice="Check the account and the plugin in Proxmox VE: Datacenter → ACME. Then order the "

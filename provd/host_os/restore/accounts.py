@@ -4,7 +4,7 @@ import re
 from collections.abc import Iterable, Mapping, Sequence
 from itertools import chain, count
 
-from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.saved_system import SystemFiles
 
 Table = dict[str, list[str]]
 
@@ -12,14 +12,14 @@ SHADOW = "etc/shadow"
 _COLUMNS = {"etc/passwd": 7, SHADOW: 9, "etc/group": 4, "etc/gshadow": 4}
 
 
-def names(system: Settings) -> tuple[Sequence[str], Sequence[str]]:
+def names(system: SystemFiles) -> tuple[Sequence[str], Sequence[str]]:
     """Return the names of a system's users and groups in two lists: those of people, and system accounts."""
     rows = [*_table(system, "etc/passwd").values(), *_table(system, "etc/group").values()]
     people = [row[0] for row in rows if re.fullmatch(r"[1-5]?\d{4}|\d{6,}", row[2])]
     return people, [row[0] for row in rows if row[0] not in people]
 
 
-def root_shell(system: Settings) -> str:
+def root_shell(system: SystemFiles) -> str:
     """Return root's login shell, or an empty text if it is unknown.
 
     It is not restored: provd could not log in if that shell were missing.
@@ -27,18 +27,18 @@ def root_shell(system: Settings) -> str:
     return _table(system, "etc/passwd").get("root", [""])[-1]
 
 
-def has_root_password(system: Settings) -> bool:
+def has_root_password(system: SystemFiles) -> bool:
     """Whether the system has a password hash for root. A locked account has none."""
     return _table(system, SHADOW).get("root", ["", ""])[1].startswith("$")
 
 
-def with_root_password(old: Settings, shadow: Iterable[str]) -> str:
+def with_root_password(old: SystemFiles, shadow: Iterable[str]) -> str:
     """Return these lines of /etc/shadow as text, with the line for root from the old system."""
     others = (line for line in shadow if not line.startswith("root:"))
     return "".join(f"{line}\n" for line in (":".join(_table(old, SHADOW)["root"]), *others))
 
 
-def merged(old: Settings, new: Settings) -> Mapping[str, str]:
+def merged(old: SystemFiles, new: SystemFiles) -> Mapping[str, str]:
     """Merge the old users and groups into the new system's passwd, group, shadow and gshadow files.
 
     Returns the text of each file that changes, by path. An account keeps its ID, unless the new system uses
@@ -76,7 +76,7 @@ def _add(table: Table, old: Table) -> None:
             table[name] = [*row[:2], next(free) if row[2] in taken else row[2], *row[3:]]
 
 
-def _table(system: Settings, path: str) -> Table:
+def _table(system: SystemFiles, path: str) -> Table:
     """Return the fields of each well-formed line in a file like /etc/passwd, by account name."""
     rows = (line.split(":") for line in system.lines(path))
     return {row[0]: row for row in rows if len(row) == _COLUMNS[path]}

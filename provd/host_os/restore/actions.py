@@ -1,4 +1,4 @@
-"""Carries out a `Plan` on the new system, over SSH.
+"""Carries out a `RestorePlan` on the new system, over SSH.
 
 Each action reads the system first and changes only what differs, so it can run again. It returns what it
 changed, and raises `ProfileFailed`.
@@ -16,16 +16,16 @@ from provd.domain.provisioning.profile import Repositories
 from provd.host_os import scripts
 from provd.host_os.config_backup import paths, transfer
 from provd.host_os.config_backup.collect import Detail, read_settings
-from provd.host_os.config_backup.paths import SSHD_CONFIG, Topic
-from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.paths import SSHD_CONFIG, FileTopic
+from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.config_backup.tar import Entry, Files, encode, pack, parents
 from provd.host_os.network import ATTEMPT_SECONDS, NETWORK_IN_USE, try_network
 from provd.host_os.restore import compare, interfaces, network, software
 from provd.host_os.restore.apt import install
 from provd.host_os.restore.kernel import drivers
-from provd.host_os.restore.kernel.drivers import Driver
+from provd.host_os.restore.kernel.drivers import KernelDriver
 from provd.host_os.restore.kernel.next_boot import keep_nic_drivers
-from provd.host_os.restore.plan import OLD_SUFFIX, Plan
+from provd.host_os.restore.plan import OLD_SUFFIX, RestorePlan
 from provd.host_os.restore.preview import shown
 from provd.host_os.scripts import Run, run_script
 
@@ -155,19 +155,26 @@ echo "applied the networks of the cluster"
 """
 
 _ACCOUNTS = re.compile(r"etc/(passwd|group|g?shadow)")
-_NO_RESTART = (Topic.NAMES, Topic.SNIPPETS, Topic.GUESTS, Topic.KEYS, Topic.SOURCES, Topic.APT)
+_NO_RESTART = (
+    FileTopic.NAMES,
+    FileTopic.SNIPPETS,
+    FileTopic.GUESTS,
+    FileTopic.KEYS,
+    FileTopic.SOURCES,
+    FileTopic.APT,
+)
 _NEEDED_UNITS = re.compile(
     r"ssh|corosync|networking|pve-cluster|pve-ha-|pveproxy|pvedaemon|proxmox-first|zfs|ceph"
 )
 
 
-async def restore_packages(run: Run, plan: Plan) -> str:
+async def restore_packages(run: Run, plan: RestorePlan) -> str:
     """Restore the user accounts, apt's sources, keys and pins, and the packages. Returns what it changed.
 
     Users come first, so that packages find them with their old IDs. Pins come with their sources.
     """
     new = await read_settings(run, Detail.FILES)
-    first = (Topic.SOURCES, Topic.APT)
+    first = (FileTopic.SOURCES, FileTopic.APT)
     files = _missing(plan, new, lambda path, topic: topic in first or bool(_ACCOUNTS.fullmatch(path)))
     await _write(run, plan, files)
     # In a repair, they may be those that Ceph has just been installed from.
@@ -175,7 +182,7 @@ async def restore_packages(run: Run, plan: Plan) -> str:
         await run_script(run, _REMOVE, *surplus)
     changes = [f"/{path}" for path in files]
     entries = {path: entry for path, entry in {**new.entries, **files}.items() if path not in surplus}
-    if plan.repositories not in (None, software.repositories(Settings(entries))):
+    if plan.repositories not in (None, software.repositories(SystemFiles(entries))):
         await run_script(run, scripts.SOURCES, str(plan.repositories))
         changes.append(f"the repository {plan.repositories}")
     if plan.profile.subscription_key:
@@ -186,14 +193,14 @@ async def restore_packages(run: Run, plan: Plan) -> str:
     return shown([*await install.restore(run, plan, new), *changes])
 
 
-async def restore_files(run: Run, plan: Plan) -> str:
+async def restore_files(run: Run, plan: RestorePlan) -> str:
     """Restore the old files, DKMS drivers, disabled units, kernel arguments and size of the root volume.
 
     Other actions restore the package sources, the network, /etc/pve and the settings of sshd. Returns what it
     changed. Raises `ProfileFailed` also if a driver cannot be built, or a NIC would lose its driver.
     """
     new = await read_settings(run, Detail.FILES)
-    others = (Topic.SOURCES, Topic.INTERFACES, Topic.NIC_NAMES, Topic.NODE)
+    others = (FileTopic.SOURCES, FileTopic.INTERFACES, FileTopic.NIC_NAMES, FileTopic.NODE)
     files = _missing(plan, new, lambda path, topic: topic not in others and not _is_late(plan, path))
     if marks := _marks(plan, files):
         await run_script(run, _MARK, *marks)
@@ -217,15 +224,15 @@ async def restore_files(run: Run, plan: Plan) -> str:
     return shown(changes)
 
 
-def _marks(plan: Plan, files: Files) -> Sequence[str]:
+def _marks(plan: RestorePlan, files: Files) -> Sequence[str]:
     """Return what must happen for these files to take effect, like `locales`, `initramfs` or `restart`."""
     topics = {_topic(plan, path) for path in files if path.startswith("etc/")}
     marks = [mark for mark, source in _BUILT_FROM.items() if any(map(source.fullmatch, files))]
     marks += ["restart"] if topics.difference(_NO_RESTART) or "initramfs" in marks else []
-    return marks + (["initramfs"] if topics & {Topic.KERNEL, Topic.STORAGE} else [])
+    return marks + (["initramfs"] if topics & {FileTopic.KERNEL, FileTopic.STORAGE} else [])
 
 
-def _units_to_disable(plan: Plan, new: Settings) -> Sequence[str]:
+def _units_to_disable(plan: RestorePlan, new: SystemFiles) -> Sequence[str]:
     """Return the units that were disabled on the old system and are enabled on the new one.
 
     Those that a node needs are left out. Unless the plan restores everything, only dnsmasq counts.
@@ -236,7 +243,9 @@ def _units_to_disable(plan: Plan, new: Settings) -> Sequence[str]:
     return sorted(unit for unit in disabled if not _NEEDED_UNITS.match(unit))
 
 
-async def _restore_boot(run: Run, plan: Plan, new: Settings, unbuilt: Sequence[Driver]) -> Sequence[str]:
+async def _restore_boot(
+    run: Run, plan: RestorePlan, new: SystemFiles, unbuilt: Sequence[KernelDriver]
+) -> Sequence[str]:
     """Restore the kernel arguments, and grow the root volume to its old size. Returns what it changed.
 
     Arguments that blacklist a module in favor of an `unbuilt` driver are left out.
@@ -250,19 +259,19 @@ async def _restore_boot(run: Run, plan: Plan, new: Settings, unbuilt: Sequence[D
     return changes
 
 
-async def restore_network(run: Run, plan: Plan) -> str:
+async def restore_network(run: Run, plan: RestorePlan) -> str:
     """Restore the old NIC names and network files, and return what it changed.
 
     The files are written only after provd has reached the host with their network.
     """
     await await_rename(run)  # provd may have been restarted during it.
     new = await read_settings(run, Detail.FILES)
-    links = _missing(plan, new, lambda _, topic: topic is Topic.NIC_NAMES)
+    links = _missing(plan, new, lambda _, topic: topic is FileTopic.NIC_NAMES)
     if names := network.renames(plan.nic_mapping, new):
         new = await rename_nics(run, new, plan.nic_mapping, links)
     else:
         await _write(run, plan, links)
-    if files := _missing(plan, new, lambda _, topic: topic is Topic.INTERFACES):
+    if files := _missing(plan, new, lambda _, topic: topic is FileTopic.INTERFACES):
         text = interfaces.flattened(network.with_new_address(plan.old, new))
         await try_network(run, encode(text), sufficient=sorted(compare.expected_interfaces(plan)))
         # The trial has replaced the main file, even if only an included one was missing.
@@ -276,20 +285,20 @@ async def restore_network(run: Run, plan: Plan) -> str:
     )
 
 
-async def check_network(run: Run, plan: Plan) -> str:
+async def check_network(run: Run, plan: RestorePlan) -> str:
     """Run `restore_network` on a node whose network must stay as it is.
 
     Raises `ProfileFailed` instead if that would rename a NIC or change a network file.
     """
     new = await read_settings(run, Detail.FILES)
     if network.renames(plan.nic_mapping, new) or _missing(
-        plan, new, lambda _, kind: kind is Topic.INTERFACES
+        plan, new, lambda _, kind: kind is FileTopic.INTERFACES
     ):
         raise ProfileFailed(NETWORK_IN_USE)
     return await restore_network(run, plan)
 
 
-async def rename_nics(run: Run, new: Settings, wanted: Mapping[str, str], links: Files) -> Settings:
+async def rename_nics(run: Run, new: SystemFiles, wanted: Mapping[str, str], links: Files) -> SystemFiles:
     """Rename the NICs of a running system, write the link files, and return its settings afterwards.
 
     `wanted` has the names by MAC address, which `links` pin. Raises `ProfileFailed` if a NIC keeps another
@@ -329,7 +338,7 @@ async def apply_sdn(run: Run) -> str:
     return await run_script(run, _SDN)
 
 
-async def restore_services(run: Run, plan: Plan) -> str:
+async def restore_services(run: Run, plan: RestorePlan) -> str:
     """Restore the node's files in /etc/pve, start its mounts and units, and restore the settings of sshd.
 
     It also restores an /etc/resolv.conf that needs those units. All this needs the cluster, or could have
@@ -337,7 +346,7 @@ async def restore_services(run: Run, plan: Plan) -> str:
     """
     new = await read_settings(run, Detail.UNITS)
     # A file that the cluster has kept may have been edited since.
-    shared = _missing(plan, new, lambda path, topic: topic is Topic.NODE and path not in new.files)
+    shared = _missing(plan, new, lambda path, topic: topic is FileTopic.NODE and path not in new.files)
     for path, entry in sorted(shared.items()):
         await run_script(run, _WRITE_SHARED, path, stdin=entry.content)
     stopped = compare.stopped_units(plan, new)
@@ -355,7 +364,7 @@ async def restore_services(run: Run, plan: Plan) -> str:
     return shown(f"/{path}" for path in (*shared, *ssh))
 
 
-def _is_late(plan: Plan, path: str) -> bool:
+def _is_late(plan: RestorePlan, path: str) -> bool:
     """Whether a file is restored last, because it could cut the new system off before its services run.
 
     These are the settings of sshd, and an /etc/resolv.conf whose DNS server needs such a service.
@@ -363,19 +372,19 @@ def _is_late(plan: Plan, path: str) -> bool:
     return bool(SSHD_CONFIG.fullmatch(path)) or (path == network.RESOLV and plan.has_late_dns_server)
 
 
-def _topic(plan: Plan, path: str) -> Topic:
+def _topic(plan: RestorePlan, path: str) -> FileTopic:
     """Return the topic of a file that is restored. A `.dpkg-old` file has that of its original."""
     return plan.topics.get(path.removesuffix(OLD_SUFFIX)) or paths.topic_of(path)
 
 
-def _missing(plan: Plan, new: Settings, wanted: Callable[[str, Topic], bool]) -> Files:
+def _missing(plan: RestorePlan, new: SystemFiles, wanted: Callable[[str, FileTopic], bool]) -> Files:
     """Return the files that the new system still lacks, and whose path and topic `wanted` accepts."""
     return {
         path: entry for path, entry in plan.missing_files(new).items() if wanted(path, _topic(plan, path))
     }
 
 
-async def _write(run: Run, plan: Plan, files: Files) -> None:
+async def _write(run: Run, plan: RestorePlan, files: Files) -> None:
     """Upload files to the new system, with their parent directories as the old system had them.
 
     Links to files of packages are removed again if they lead nowhere.
@@ -390,7 +399,7 @@ async def _write(run: Run, plan: Plan, files: Files) -> None:
     await transfer.upload(run, {**directories, **files}, links)
 
 
-async def _write_and_verify(run: Run, plan: Plan, files: Files) -> Sequence[str]:
+async def _write_and_verify(run: Run, plan: RestorePlan, files: Files) -> Sequence[str]:
     """Upload files and the old empty directories, read the files back, and return the paths that differ.
 
     This cannot wait for the final comparison: a restored job may change them.

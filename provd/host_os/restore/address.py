@@ -12,7 +12,7 @@ from attrs import evolve, frozen
 from provd.domain.cluster.cluster import Node
 from provd.domain.cluster.config_backup import ConfigBackup
 from provd.domain.hosts import Host, IPAddress, StaticAddress
-from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.restore import network
 
 
@@ -34,7 +34,7 @@ class AddressChoice:
 
 
 def choose_address(
-    host: Host, system: Settings | None, snapshot: ConfigBackup | None, member: Node | None
+    host: Host, system: SystemFiles | None, snapshot: ConfigBackup | None, member: Node | None
 ) -> AddressChoice:
     """Choose a node's management address from its `address` option, its settings and corosync.conf.
 
@@ -71,7 +71,7 @@ def choose_address(
     return choice
 
 
-def address_of(system: Settings, option: StaticAddress | None) -> StaticAddress | None:
+def address_of(system: SystemFiles, option: StaticAddress | None) -> StaticAddress | None:
     """Return a system's management address, with the values of `option` as far as the system still has them.
 
     Returns None if the system has no static address with a gateway.

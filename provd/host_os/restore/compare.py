@@ -6,14 +6,14 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 
 from provd.domain.text.untrusted_json import one_line
 from provd.host_os.config_backup import paths
-from provd.host_os.config_backup.paths import Topic
-from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.paths import FileTopic
+from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.restore import coverage, mounts, network, software
 from provd.host_os.restore.apt.packages import PackageOutcome, installed
 from provd.host_os.restore.coverage import Coverage
 from provd.host_os.restore.data_disks import data_pools
 from provd.host_os.restore.kernel.drivers import drivers
-from provd.host_os.restore.plan import OLD_SUFFIX, Plan
+from provd.host_os.restore.plan import OLD_SUFFIX, RestorePlan
 
 Differences = Mapping[str, Sequence[str]]
 """The names of what is missing, by a title for people."""
@@ -28,7 +28,7 @@ _REWRITTEN = re.compile(
 _ENABLED = re.compile(r"etc/systemd/system/[^/]+\.(?:wants|requires)/(\w[\w.@:\\-]*)", re.ASCII)
 
 
-def differences(plan: Plan, new: Settings) -> Differences:
+def differences(plan: RestorePlan, new: SystemFiles) -> Differences:
     """Return what the plan restores but the new system lacks or does not run, as sorted names by kind."""
     old, chosen, present = plan.old, plan.packages(new.release), installed(new)
     kernel = new.read("provd/next-kernel").strip()
@@ -65,7 +65,7 @@ def from_json(text: str) -> Differences:
     return {titles.get(kind, kind): names for kind, names in json.loads(text).items() if names}
 
 
-def _different_files(plan: Plan, new: Settings) -> Iterable[str]:
+def _different_files(plan: RestorePlan, new: SystemFiles) -> Iterable[str]:
     """Yield the paths of the files that should have been restored, but are missing or differ.
 
     Files that a running system rewrites count only if they are missing. Links to files of packages never do.
@@ -81,32 +81,32 @@ def _different_files(plan: Plan, new: Settings) -> Iterable[str]:
         # Ceph's installation, SDN and ACME write these after provd has.
         is_rewritten = (
             _REWRITTEN.fullmatch(path)
-            or (topic is Topic.ADDITIONS and path.startswith(("root/", "home/")))
-            or (topic is Topic.SOURCES and "ceph" in f"{path} {entry.text}")
-            or (topic is Topic.NODE and plan.profile.acme is not None and path.endswith("/config"))
+            or (topic is FileTopic.ADDITIONS and path.startswith(("root/", "home/")))
+            or (topic is FileTopic.SOURCES and "ceph" in f"{path} {entry.text}")
+            or (topic is FileTopic.NODE and plan.profile.acme is not None and path.endswith("/config"))
         )
         if not (is_rewritten and path in new.files) and not paths.is_package_link(path, entry):
             yield path
 
 
-def expected_interfaces(plan: Plan) -> frozenset[str]:
+def expected_interfaces(plan: RestorePlan) -> frozenset[str]:
     """Return the interfaces that existed on the old system and that its restored network or SDN defines."""
     configured = {stanza.name for stanza in network.stanzas(plan.old) if plan.has_network}
     return plan.old.names("interfaces") & (configured | network.sdn_names(plan.old))
 
 
-def _expected_addresses(plan: Plan, new: Settings) -> set[str]:
+def _expected_addresses(plan: RestorePlan, new: SystemFiles) -> set[str]:
     """Return the IP addresses that were active on the old system and that its restored network files set."""
     configured = network.addresses(network.with_new_address(plan.old, new)) if plan.has_network else ()
     return {str(address.ip) for address in configured} & _addresses(plan.old)
 
 
-def _addresses(system: Settings) -> set[str]:
+def _addresses(system: SystemFiles) -> set[str]:
     """Return the IP addresses that were active on a system when it was read."""
     return set(re.findall(r" inet6? ([0-9a-f.:]+)", system.read("provd/addresses")))
 
 
-def _missing_mounts(plan: Plan, new: Settings) -> set[str]:
+def _missing_mounts(plan: RestorePlan, new: SystemFiles) -> set[str]:
     """Return the mount points that should be mounted on the new system but are not, or lack their entry."""
     wanted = {mount.target for mount in plan.mounts}
     automatic = {
@@ -123,17 +123,17 @@ def _missing_mounts(plan: Plan, new: Settings) -> set[str]:
     return unmounted | (wanted - {mount.target for mount in mounts.mounts(new)})
 
 
-def _data_pools(system: Settings) -> frozenset[str]:
+def _data_pools(system: SystemFiles) -> frozenset[str]:
     """Return a system's ZFS pools except its root pool, or none if they were not read."""
     return data_pools(system) or frozenset()
 
 
-def _active_storages(system: Settings) -> set[str]:
+def _active_storages(system: SystemFiles) -> set[str]:
     """Return the names of the Proxmox VE storages that are active on a system."""
     return {name for name, _, status in system.rows("provd/storages", 3) if status == "active"}
 
 
-def _broken_links(system: Settings) -> set[str]:
+def _broken_links(system: SystemFiles) -> set[str]:
     """Return the disconnected corosync links, like `link 0 to node 2`, from `corosync-cfgtool -s`."""
     return {
         f"link {number} to node {node}"
@@ -147,7 +147,7 @@ def enabled_units(files: Iterable[str]) -> set[str]:
     return {unit[1] for path in files if (unit := _ENABLED.fullmatch(path))}
 
 
-def stopped_units(plan: Plan, new: Settings) -> Sequence[str]:
+def stopped_units(plan: RestorePlan, new: SystemFiles) -> Sequence[str]:
     """Return the units that ran on the old system and are enabled on the new one, but do not run there."""
     return sorted(
         (plan.old.names("units") & enabled_units(new.files.keys() & plan.topics)) - new.names("units")

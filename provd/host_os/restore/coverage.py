@@ -10,12 +10,12 @@ from enum import StrEnum
 from attrs import evolve, frozen
 
 from provd.host_os.config_backup import covered, paths
-from provd.host_os.config_backup.paths import Topic
+from provd.host_os.config_backup.paths import FileTopic
 from provd.host_os.config_backup.tar import is_below
-from provd.host_os.config_backup.unpackaged_files import DiskFile, Kind, is_built_link
+from provd.host_os.config_backup.unpackaged_files import DiskFile, FileKind, is_built_link
 from provd.host_os.restore import mounts
 from provd.host_os.restore.apt.packages import PINNED_KERNEL
-from provd.host_os.restore.plan import NOT_CHOSEN, TOO_LARGE, Plan
+from provd.host_os.restore.plan import NOT_CHOSEN, TOO_LARGE, RestorePlan
 
 
 class Coverage(StrEnum):
@@ -105,16 +105,18 @@ _INSTALLER_DATASETS = re.compile(r"[^/]+(/(ROOT(/pve-1)?|data|var-lib-vz))?")
 _VOLUME = re.compile(r"(?:vm|base|subvol|basevol)-(\d+)-[^/.@]+")
 
 
-def files(plan: Plan, release: str) -> Mapping[str, DiskItem]:
+def files(plan: RestorePlan, release: str) -> Mapping[str, DiskItem]:
     """Return for each file of the old system whether it is restored, archived, only backed up, or lost.
 
     A path that ends with a slash is a whole directory. The most important files get the space in the archive.
     `release` is the Debian release of the new system.
     """
-    present = {path: DiskFile(Kind.FILE, size) for path, size in plan.old.sizes("listed").items()}
-    present |= dict.fromkeys(plan.old.files.keys() - present.keys(), DiskFile(Kind.FILE))
-    present |= {path: file for path, file in plan.stock.items() if file.kind is not Kind.DELETED}
-    present |= {path: DiskFile(Kind.FILE, size) for path, size in plan.skipped.items() if path not in present}
+    present = {path: DiskFile(FileKind.FILE, size) for path, size in plan.old.sizes("listed").items()}
+    present |= dict.fromkeys(plan.old.files.keys() - present.keys(), DiskFile(FileKind.FILE))
+    present |= {path: file for path, file in plan.stock.items() if file.kind is not FileKind.DELETED}
+    present |= {
+        path: DiskFile(FileKind.FILE, size) for path, size in plan.skipped.items() if path not in present
+    }
     packaged, saved = (
         set(plan.old.lines("provd/packaged")),
         plan.old.sizes("files").keys() | plan.old.files.keys(),
@@ -124,8 +126,8 @@ def files(plan: Plan, release: str) -> Mapping[str, DiskItem]:
         path: evolve(_classify_file(plan, release, path, file, is_known=path in known), size=file.size)
         for path, file in present.items()
         if path in saved
-        or file.kind in (Kind.ORPHANED, Kind.MODIFIED)
-        or not (file.kind is Kind.PACKAGED or path in packaged)
+        or file.kind in (FileKind.ORPHANED, FileKind.MODIFIED)
+        or not (file.kind is FileKind.PACKAGED or path in packaged)
     }
     items.update(_covered(plan))
     room = plan.archive_room
@@ -144,7 +146,7 @@ def unarchived(found: Mapping[str, DiskItem]) -> frozenset[str]:
     return frozenset(path for path, item in found.items() if item.lacks_room and not item.is_usual)
 
 
-def to_archive(plan: Plan) -> Selection:
+def to_archive(plan: RestorePlan) -> Selection:
     """Select the paths that a rebuild archives.
 
     If they fit, it also selects the files that are restored only if the Debian release stays the same.
@@ -178,7 +180,9 @@ def _by_importance(items: Mapping[str, DiskItem]) -> Sequence[str]:
     return sorted((path for path, item in items.items() if item.fate is Coverage.ARCHIVE), key=rank)
 
 
-def _classify_file(plan: Plan, release: str, path: str, found: DiskFile, *, is_known: bool) -> DiskItem:
+def _classify_file(
+    plan: RestorePlan, release: str, path: str, found: DiskFile, *, is_known: bool
+) -> DiskItem:
     """Decide what a file is, and whether it is restored, archived or lost, regardless of the archive's size.
 
     `is_known` means that it is among the saved files, or is as the installer left it.
@@ -191,34 +195,40 @@ def _classify_file(plan: Plan, release: str, path: str, found: DiskFile, *, is_k
     if path in plan.empty_directories:
         return DiskItem("empty directories", Coverage.BACK, is_usual=True)
     if any(is_below(path, directory) for directory in plan.guest_directories):
-        return DiskItem(MOUNTED, Coverage.ARCHIVE, breaks=found.kind is not Kind.EMPTY_DIRECTORY)
+        return DiskItem(MOUNTED, Coverage.ARCHIVE, breaks=found.kind is not FileKind.EMPTY_DIRECTORY)
     if setting is not None:
         return setting
-    if found.kind is Kind.MODIFIED:
+    if found.kind is FileKind.MODIFIED:
         return DiskItem(MODIFIED, Coverage.ARCHIVE)
-    if found.kind is Kind.ORPHANED:
+    if found.kind is FileKind.ORPHANED:
         return DiskItem("files of packages that no source offers", Coverage.ARCHIVE)
-    if found.kind is Kind.SPECIAL or is_built_link(path, found):
+    if found.kind is FileKind.SPECIAL or is_built_link(path, found):
         return _CACHE
-    if found.kind is not Kind.EMPTY_DIRECTORY and (stored := _classify_storage_file(plan, path)):
+    if found.kind is not FileKind.EMPTY_DIRECTORY and (stored := _classify_storage_file(plan, path)):
         return stored
     if path.startswith(("tmp/", "var/tmp/")) and found.size >= LARGE:
         return DiskItem(DATA, Coverage.ARCHIVE)
     place = _place(path)
-    if place is not None and (place.is_usual or found.kind is not Kind.EMPTY_DIRECTORY):
+    if place is not None and (place.is_usual or found.kind is not FileKind.EMPTY_DIRECTORY):
         return place
-    is_own = is_known or (found.kind is Kind.LINK and bool(found.package))
-    return _OWN if is_own or found.kind is Kind.EMPTY_DIRECTORY else DiskItem(DATA, Coverage.ARCHIVE)
+    is_own = is_known or (found.kind is FileKind.LINK and bool(found.package))
+    return _OWN if is_own or found.kind is FileKind.EMPTY_DIRECTORY else DiskItem(DATA, Coverage.ARCHIVE)
 
 
-def _classify_setting(plan: Plan, release: str, path: str, found: DiskFile) -> DiskItem:
+def _classify_setting(plan: RestorePlan, release: str, path: str, found: DiskFile) -> DiskItem:
     """Classify a file that the plan covers: it is restored, or archived with the reason in its title."""
     topic, obstacle = plan.topics[path], plan.obstacle(path, release)
     if not obstacle:
-        is_named = topic in (Topic.NODE, Topic.SNIPPETS, Topic.KEYS, Topic.ADDITIONS, Topic.SOURCES)
+        is_named = topic in (
+            FileTopic.NODE,
+            FileTopic.SNIPPETS,
+            FileTopic.KEYS,
+            FileTopic.ADDITIONS,
+            FileTopic.SOURCES,
+        )
         return DiskItem(topic if is_named else SYSTEM_SETTINGS, Coverage.BACK)
     # Packages enable their units with such links.
-    if found.kind is Kind.LINK and found.package and topic is Topic.ADDITIONS:
+    if found.kind is FileKind.LINK and found.package and topic is FileTopic.ADDITIONS:
         return _OWN
     needed = mounts.used_by_guests(plan.old, r":(snippets/[^,\s]+)")
     needed |= {"etc/subuid"} if mounts.used_by_guests(plan.old, "^lxc.idmap") else set()
@@ -226,12 +236,12 @@ def _classify_setting(plan: Plan, release: str, path: str, found: DiskFile) -> D
         topic if obstacle == NOT_CHOSEN else f"{topic}, {obstacle}",
         Coverage.ARCHIVE,
         is_usual=plan.is_replaced(path, release)
-        or (found.kind is Kind.FILE and not found.size and path in plan.stock),
-        breaks=path.endswith(tuple(needed)) or (topic is Topic.KEYS and obstacle == TOO_LARGE),
+        or (found.kind is FileKind.FILE and not found.size and path in plan.stock),
+        breaks=path.endswith(tuple(needed)) or (topic is FileTopic.KEYS and obstacle == TOO_LARGE),
     )
 
 
-def _classify_storage_file(plan: Plan, path: str) -> DiskItem | None:
+def _classify_storage_file(plan: RestorePlan, path: str) -> DiskItem | None:
     """Classify a guest backup or disk image in the directory of a storage. Returns None for other files."""
     for directory in plan.storage_directories:
         if path.startswith(f"{directory}/dump/"):
@@ -242,7 +252,7 @@ def _classify_storage_file(plan: Plan, path: str) -> DiskItem | None:
     return None
 
 
-def _classify_volume(plan: Plan, place: str, name: str) -> DiskItem | None:
+def _classify_volume(plan: RestorePlan, place: str, name: str) -> DiskItem | None:
     """Classify a guest volume as a disk in use, a replica, or unused. Returns None if it is not named like
     one.
 
@@ -263,7 +273,7 @@ def _classify_volume(plan: Plan, place: str, name: str) -> DiskItem | None:
     return _REPLICA if volume[1] in plan.old.names("replicas") else _UNUSED
 
 
-def _covered(plan: Plan) -> Iterator[tuple[str, DiskItem]]:
+def _covered(plan: RestorePlan) -> Iterator[tuple[str, DiskItem]]:
     """Yield the archive path and item for the data that mounts hide.
 
     It is archived, unless it is like a cache.
@@ -279,7 +289,7 @@ def _place(path: str) -> DiskItem | None:
     return next((item for pattern, item in _COMPILED if pattern.fullmatch(path)), None)
 
 
-def volumes(plan: Plan) -> Iterator[tuple[str, DiskItem]]:
+def volumes(plan: RestorePlan) -> Iterator[tuple[str, DiskItem]]:
     """Yield the name and outcome of each ZFS dataset and logical volume on the erased disks, mounted or not.
 
     The ZFS snapshots of a dataset follow it as `NAME@*`.

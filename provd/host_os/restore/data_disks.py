@@ -8,9 +8,9 @@ from collections.abc import Collection, Iterator, Sequence
 from importlib.resources import files
 
 from provd.domain.errors import ProfileFailed
-from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.config_backup.tar import encode
-from provd.host_os.restore.mounts import Devices, Mount, unescape
+from provd.host_os.restore.mounts import Devices, FstabEntry, unescape
 from provd.host_os.scripts import Run, run_script
 
 LONGEST_RESULT = 1500
@@ -39,14 +39,16 @@ fi
 """
 
 
-def data_pools(system: Settings) -> frozenset[str] | None:
+def data_pools(system: SystemFiles) -> frozenset[str] | None:
     """Return the ZFS pools that a system had imported, except its root pool, or None if that is unknown."""
     if "provd/zfs-pools" not in system.entries:
         return None
     return system.names("zfs-pools") - {Devices.of(system).root_pool}
 
 
-async def import_data_disks(run: Run, mounts: Sequence[Mount], pools: Collection[str] | None = None) -> str:
+async def import_data_disks(
+    run: Run, mounts: Sequence[FstabEntry], pools: Collection[str] | None = None
+) -> str:
     """Import the ZFS `pools` on the new system, and restore its `mounts`. `pools` is from `data_pools`.
 
     Returns the pools, directories and units. If any fails, it tries the rest, and then raises
@@ -63,7 +65,9 @@ async def import_data_disks(run: Run, mounts: Sequence[Mount], pools: Collection
     return ", ".join(filter(None, results))
 
 
-def _scripts(mounts: Sequence[Mount], pools: Collection[str] | None) -> Iterator[tuple[Sequence[str], str]]:
+def _scripts(
+    mounts: Sequence[FstabEntry], pools: Collection[str] | None
+) -> Iterator[tuple[Sequence[str], str]]:
     """Yield the script that imports the pools, then one per mount, each with its arguments and its input."""
     yield (_IMPORT, "unknown" if pools is None else "listed", "\n".join(sorted(pools or ()))), ""
     for mount in mounts:

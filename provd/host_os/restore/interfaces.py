@@ -10,7 +10,7 @@ from ipaddress import ip_interface
 from attrs import frozen
 
 from provd.domain.provisioning.network import IPInterface
-from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.saved_system import SystemFiles
 
 MAIN = "etc/network/interfaces"
 SDN = "etc/network/interfaces.d/sdn"
@@ -66,26 +66,26 @@ def stanzas(text: str) -> Sequence[Stanza]:
     return blocks
 
 
-def sourced_patterns(system: Settings) -> Iterator[str]:
+def sourced_patterns(system: SystemFiles) -> Iterator[str]:
     """Yield the path pattern of each `source` and `source-directory` line in a system's network files."""
     for path in files(system):
         for line in _SOURCE.finditer(system.read(path)):
             yield _pattern(path, line)
 
 
-def files(system: Settings) -> Sequence[str]:
+def files(system: SystemFiles) -> Sequence[str]:
     """Return the paths of /etc/network/interfaces and of all files that it includes."""
     seen: list[str] = []
     _flatten(system, MAIN, seen)
     return seen
 
 
-def flattened(system: Settings) -> str:
+def flattened(system: SystemFiles) -> str:
     """Return the text of /etc/network/interfaces, with the included files in place of its `source` lines."""
     return _flatten(system, MAIN, [])
 
 
-def _flatten(system: Settings, path: str, seen: list[str]) -> str:
+def _flatten(system: SystemFiles, path: str, seen: list[str]) -> str:
     """Return a network file's text with its includes expanded, and add each file that it reads to `seen`.
 
     It follows links. A file that is missing or was seen already gives an empty text.

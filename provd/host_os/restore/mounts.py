@@ -8,7 +8,7 @@ from typing import Any
 from attrs import evolve, frozen
 
 from provd.domain.disks.system_disk import SYSTEM_MOUNTS, is_system_device
-from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.config_backup.tar import encode, parents
 from provd.proxmox.read.guest_config import GuestConfig
 
@@ -20,7 +20,7 @@ _UNIT = re.compile(r"etc/systemd/system/(\w[\w.@\\-]*\.(?:auto)?mount)")
 
 
 @frozen(kw_only=True)
-class Mount:
+class FstabEntry:
     """An entry of /etc/fstab or /etc/crypttab, or a mount unit of systemd."""
 
     source: str
@@ -52,7 +52,7 @@ class Devices:
     root_pool: str
 
     @classmethod
-    def of(cls, old: Settings) -> "Devices":
+    def of(cls, old: SystemFiles) -> "Devices":
         """Collect a system's block devices from its `lsblk` output, and find those on its system disks."""
         root = mounted(old).get("/", "")
         pool = root.partition("/")[0]
@@ -75,7 +75,7 @@ class Devices:
         """Whether the source of a mount is on the system disks, which a rebuild erases."""
         return is_system_device(source, self.system, self.root_pool)
 
-    def carry(self, mount: Mount) -> Mount:
+    def carry(self, mount: FstabEntry) -> FstabEntry:
         """Adapt a mount to the new system: use the UUID for a name like /dev/sdb1, or set why it is not
         restored.
         """
@@ -101,7 +101,7 @@ class KeptDirectories:
     """For each mount point, whether its data survives a rebuild."""
 
     @classmethod
-    def of(cls, old: Settings) -> "KeptDirectories":
+    def of(cls, old: SystemFiles) -> "KeptDirectories":
         """Determine for each mount point of a system, except its own, whether a rebuild keeps its data."""
         devices = Devices.of(old)
         return cls(
@@ -136,17 +136,17 @@ def _names(device: Mapping[str, Any]) -> Iterator[str]:
         yield "/dev/" + re.sub(r"--?", lambda dash: "-" if dash[0] == "--" else "/", device["name"])
 
 
-def mounted(system: Settings) -> Mapping[str, str]:
+def mounted(system: SystemFiles) -> Mapping[str, str]:
     """Return the source of each directory that was mounted when the system was read, by mount point."""
     return {unescape(target): source for target, source in system.rows("provd/mounts", 2)}
 
 
-def used_by_guests(system: Settings, pattern: str) -> set[str]:
+def used_by_guests(system: SystemFiles, pattern: str) -> set[str]:
     """Return all matches of a regular expression in the configurations of the node's guests."""
     return set(re.findall(pattern, system.read("provd/guests"), re.MULTILINE))
 
 
-def guest_directories(system: Settings) -> frozenset[str]:
+def guest_directories(system: SystemFiles) -> frozenset[str]:
     """Return the directories of the node that its containers bind-mount, without the leading slash."""
     raw = GuestConfig.parse(system.read("provd/guests").replace("\n", "\t")).paths()
     bound = {
@@ -155,7 +155,7 @@ def guest_directories(system: Settings) -> frozenset[str]:
     return frozenset(used_by_guests(system, r"^mp\d+: /([^,\n]*[^,/\n])") | bound)
 
 
-def storage_directories(system: Settings) -> frozenset[str]:
+def storage_directories(system: SystemFiles) -> frozenset[str]:
     """Return the paths of the node's directory storages, including var/lib/vz, without the leading slash."""
     return frozenset({LOCAL, *(path.strip("/") for path in system.lines("provd/directories"))})
 
@@ -171,7 +171,7 @@ def unescape(path: str) -> str:
     )
 
 
-def mounts(old: Settings) -> Iterator[Mount]:
+def mounts(old: SystemFiles) -> Iterator[FstabEntry]:
     """Yield the entries of /etc/fstab and the mount units that the installer did not set up.
 
     Each is adapted to the new system, or has a `problem` that says why it is not restored.
@@ -180,14 +180,14 @@ def mounts(old: Settings) -> Iterator[Mount]:
     for source, target, kind, options, _, check in old.rows("etc/fstab", 6):
         if kind and target not in SYSTEM_MOUNTS and not (kind == "swap" and devices.is_erased(source)):
             yield devices.carry(
-                Mount(source=source, target=target, type=kind, options=options, check=check or "0")
+                FstabEntry(source=source, target=target, type=kind, options=options, check=check or "0")
             )
     for path, entry in sorted(old.files.items()):
         if (unit := _UNIT.fullmatch(path)) and not entry.link:
             keys = dict(re.findall(r"(?m)^(What|Where) *= *(.*\S)", entry.text))
             is_enabled = any(link.endswith(f".wants/{unit[1]}") for link in old.files)
             yield devices.carry(
-                Mount(
+                FstabEntry(
                     options="" if is_enabled else "noauto",
                     source=keys.get("What", ""),
                     target=keys.get("Where", ""),
@@ -197,11 +197,11 @@ def mounts(old: Settings) -> Iterator[Mount]:
             )
 
 
-def encrypted(old: Settings) -> Iterator[Mount]:
+def encrypted(old: SystemFiles) -> Iterator[FstabEntry]:
     """Yield the volumes in /etc/crypttab, each with its line for the new system as `text`."""
     devices = Devices.of(old)
     for name, source, key, options in old.rows("etc/crypttab", 4):
-        volume = devices.carry(Mount(source=source, target=name))
+        volume = devices.carry(FstabEntry(source=source, target=name))
         yield evolve(volume, text=f"{name} {volume.source} {key or 'none'} {_with_nofail(options)}")
 
 

@@ -9,7 +9,7 @@ from attrs import evolve
 
 from provd.domain.hosts import IPAddress, StaticAddress
 from provd.domain.provisioning.network import IPInterface
-from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.config_backup.tar import Entry, Files, encode
 from provd.host_os.restore import interfaces
 from provd.host_os.restore.uplinks import Uplink, uplinks
@@ -28,27 +28,27 @@ _MAC = re.compile(r"(?<![\w:])(?:[0-9a-f]{2}:){5}[0-9a-f]{2}(?![\w:])", re.IGNOR
 _NAMES_NICS = re.compile(r"(etc|usr/local/lib)/systemd/network/.*|etc/(network|udev/rules\.d)/.*")
 
 
-def stanzas(system: Settings) -> Sequence[interfaces.Stanza]:
+def stanzas(system: SystemFiles) -> Sequence[interfaces.Stanza]:
     """Return the `iface` blocks of a system's /etc/network/interfaces and of the files that it includes."""
     return interfaces.stanzas(interfaces.flattened(system))
 
 
-def uses_open_vswitch(system: Settings) -> bool:
+def uses_open_vswitch(system: SystemFiles) -> bool:
     """Whether a system's network needs Open vSwitch, which the installer does not have."""
     return any(stanza.values("ovs-type") for stanza in stanzas(system))
 
 
-def sdn_names(system: Settings) -> set[str]:
+def sdn_names(system: SystemFiles) -> set[str]:
     """Return the names of the interfaces that SDN has configured on a system."""
     return {stanza.name for stanza in interfaces.stanzas(system.read(interfaces.SDN))}
 
 
-def addresses(system: Settings) -> Sequence[IPInterface]:
+def addresses(system: SystemFiles) -> Sequence[IPInterface]:
     """Return all addresses that a system's network files configure."""
     return [address for stanza in stanzas(system) for address in stanza.addresses]
 
 
-def nic_names(system: Settings) -> Mapping[str, str]:
+def nic_names(system: SystemFiles) -> Mapping[str, str]:
     """Return the names of a system's NICs by MAC address.
 
     An address that several NICs share is left out, because it cannot pin a name.
@@ -58,7 +58,7 @@ def nic_names(system: Settings) -> Mapping[str, str]:
     return {mac: name for name, mac in nics if macs.count(mac) == 1}
 
 
-def with_nics(old: Settings, macs: Mapping[str, str]) -> Settings:
+def with_nics(old: SystemFiles, macs: Mapping[str, str]) -> SystemFiles:
     """Return the old settings adapted to other NICs. `macs` has the MAC address of the NIC for each name.
 
     The addresses in network, udev and link files are replaced. A link file that names a NIC without matching
@@ -78,15 +78,15 @@ def with_nics(old: Settings, macs: Mapping[str, str]) -> Settings:
             entries[path] = evolve(entry, content=encode(text))
     entries["provd/cards"] = Entry.of("".join(f"{name} {mac}\n" for name, mac in macs.items()))
     entries[_OTHER_NICS] = Entry.of("")
-    return Settings(entries)
+    return SystemFiles(entries)
 
 
-def has_other_nics(system: Settings) -> bool:
+def has_other_nics(system: SystemFiles) -> bool:
     """Whether `with_nics` has adapted these settings to another machine than they come from."""
     return _OTHER_NICS in system.entries
 
 
-def used_nics(system: Settings) -> frozenset[str]:
+def used_nics(system: SystemFiles) -> frozenset[str]:
     """Return the names of the NICs that have an address, or are part of a bridge, bond or VLAN."""
     used: set[str] = set()
     for stanza in stanzas(system):
@@ -118,7 +118,7 @@ def link_files(names: Mapping[str, str], own: Files) -> Files:
     return files
 
 
-def renames(names: Mapping[str, str], new: Settings) -> Mapping[str, str]:
+def renames(names: Mapping[str, str], new: SystemFiles) -> Mapping[str, str]:
     """Map the current name of each NIC to rename to its wanted one. `names` has those by MAC address."""
     return {name: names[mac] for mac, name in nic_names(new).items() if names.get(mac, name) != name}
 
@@ -128,7 +128,7 @@ def renamed(text: str, names: Mapping[str, str]) -> str:
     return re.sub(r"[\w-]+", lambda word: names.get(word[0]) or word[0], text)
 
 
-def management(system: Settings) -> tuple[IPInterface, str] | None:
+def management(system: SystemFiles) -> tuple[IPInterface, str] | None:
     """Return the address that has the default route, and its gateway, or None. IPv4 is preferred."""
     routes = [
         (address, gateway)
@@ -140,7 +140,7 @@ def management(system: Settings) -> tuple[IPInterface, str] | None:
     return min(routes, key=lambda route: route[0].version, default=None)
 
 
-def static_address(system: Settings) -> StaticAddress | None:
+def static_address(system: SystemFiles) -> StaticAddress | None:
     """Return a system's management address, gateway and DNS server as an option for the installer.
 
     The gateway stands in for a missing DNS server. Returns None if there is no valid address with a gateway.
@@ -158,17 +158,17 @@ def static_address(system: Settings) -> StaticAddress | None:
         return None
 
 
-def dns_servers(system: Settings, path: str = RESOLV) -> Sequence[str]:
+def dns_servers(system: SystemFiles, path: str = RESOLV) -> Sequence[str]:
     """Return the DNS servers in a system's /etc/resolv.conf, or in another such file."""
     return [server for key, server in system.rows(path, 2) if key == "nameserver"]
 
 
-def needs_service(system: Settings, server: str) -> bool:
+def needs_service(system: SystemFiles, server: str) -> bool:
     """Whether a DNS server is reached only through a program on the node, or through a tunnel."""
     return bool(_OWN_SERVER.fullmatch(server)) or server in system.names("tunnelled")
 
 
-def uses_tailscale(system: Settings) -> bool:
+def uses_tailscale(system: SystemFiles) -> bool:
     """Whether a system uses Tailscale's DNS server.
 
     Tailscale's login is in /var/lib, and so is not restored.
@@ -176,7 +176,7 @@ def uses_tailscale(system: Settings) -> bool:
     return any(map(_TAILSCALE.fullmatch, dns_servers(system)))
 
 
-def early_dns_servers(system: Settings) -> Sequence[str]:
+def early_dns_servers(system: SystemFiles) -> Sequence[str]:
     """Return the DNS servers that a new system can reach before anything is restored.
 
     With Tailscale, these include the servers that it has replaced.
@@ -188,7 +188,7 @@ def early_dns_servers(system: Settings) -> Sequence[str]:
     return [server for server in every if not needs_service(system, server)]
 
 
-def management_ports(system: Settings) -> frozenset[str]:
+def management_ports(system: SystemFiles) -> frozenset[str]:
     """Return the NICs that carry the management address without a VLAN tag."""
     address = management(system)
     return frozenset(
@@ -196,12 +196,12 @@ def management_ports(system: Settings) -> frozenset[str]:
     )
 
 
-def management_nics(system: Settings) -> frozenset[str]:
+def management_nics(system: SystemFiles) -> frozenset[str]:
     """Return the NICs that carry the management address: those without a VLAN tag, or else those with one."""
     return management_ports(system) or frozenset(uplink.card for uplink in management_uplinks(system, None))
 
 
-def uplinks_to(system: Settings, address: IPAddress) -> frozenset[Uplink]:
+def uplinks_to(system: SystemFiles, address: IPAddress) -> frozenset[Uplink]:
     """Return the uplinks of the interface with this address, or else of the interfaces in its network."""
     every = stanzas(system)
     near = [stanza for stanza in every if any(address in own.network for own in stanza.addresses)]
@@ -211,7 +211,7 @@ def uplinks_to(system: Settings, address: IPAddress) -> frozenset[Uplink]:
     return frozenset(uplink for uplink in found if uplink.card in nic_names(system).values()) or found
 
 
-def management_uplinks(system: Settings, known: IPAddress | None) -> frozenset[Uplink]:
+def management_uplinks(system: SystemFiles, known: IPAddress | None) -> frozenset[Uplink]:
     """Return the uplinks that carry the management address, or else those of the interfaces with DHCP.
 
     `known` is the node's address in the cluster. It counts if no interface has a gateway.
@@ -223,7 +223,7 @@ def management_uplinks(system: Settings, known: IPAddress | None) -> frozenset[U
     return (address and uplinks_to(system, address)) or frozenset(leased)
 
 
-def with_new_address(old: Settings, new: Settings) -> Settings:
+def with_new_address(old: SystemFiles, new: SystemFiles) -> SystemFiles:
     """Return the old settings with the new system's management address and gateway in place of the old ones.
 
     This changes the network files and /etc/hosts. Nothing changes if the old system had the new IP address
@@ -241,10 +241,10 @@ def with_new_address(old: Settings, new: Settings) -> Settings:
         text = re.sub(rf"(?<![\w.:]){ip}(?![\w.])", str(after[0].ip), text)
         text = re.sub(rf"(gateway\s+){re.escape(before[1])}(?!\S)", lambda line: line[1] + after[1], text)
         entries[path] = evolve(entries[path], content=encode(text))
-    return Settings(entries)
+    return SystemFiles(entries)
 
 
-def hosts(old: Settings, new: Settings) -> str:
+def hosts(old: SystemFiles, new: SystemFiles) -> str:
     """Return the merged /etc/hosts: the new system's lines with new names, followed by the old file.
 
     So new names, such as another domain, take precedence. A new file that has all old lines stays as it is.

@@ -3,11 +3,11 @@
 from attrs import evolve
 
 from provd.host_os.config_backup.read_node import SystemReader
-from provd.host_os.restore.plan import Plan
+from provd.host_os.restore.plan import RestorePlan
 from provd.operations.context import Context
 
 
-async def restore_plan(context: Context) -> Plan | None:
+async def restore_plan(context: Context) -> RestorePlan | None:
     """Return what the new system gets from the configuration backup.
 
     The result is None if no files were saved, or if the host joins no cluster, which leaves its identity

@@ -13,14 +13,14 @@ from provd.domain.provisioning.network import IPInterface
 from provd.domain.provisioning.profile import NO_PROFILE, Profile, Repositories
 from provd.domain.provisioning.restore import Restore
 from provd.host_os.config_backup import paths
-from provd.host_os.config_backup.paths import Topic
-from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.paths import FileTopic
+from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.config_backup.tar import Entry, Files, encode, is_below, parents
-from provd.host_os.config_backup.unpackaged_files import DiskFile, Kind, empty_directories, stock
+from provd.host_os.config_backup.unpackaged_files import DiskFile, FileKind, empty_directories, stock
 from provd.host_os.restore import accounts, interfaces, mounts, network, software
 from provd.host_os.restore.apt.packages import PINNED_KERNEL, PackageOutcome, Packages, choose
-from provd.host_os.restore.kernel.drivers import Driver, blacklisted, drivers, without_blacklists
-from provd.host_os.restore.mounts import Mount
+from provd.host_os.restore.kernel.drivers import KernelDriver, blacklisted, drivers, without_blacklists
+from provd.host_os.restore.mounts import FstabEntry
 
 OLD_SUFFIX = ".dpkg-old"
 """The suffix of an old file that is put beside the new one.
@@ -49,10 +49,10 @@ _ANY_RELEASE = re.compile(r"(?!etc/).*|etc/(aliases|environment|hosts\.\w+|motd|
 
 
 @frozen(slots=False)
-class Plan:
+class RestorePlan:
     """Which files, packages, drivers, mounts and network settings of an old system a rebuild restores."""
 
-    old: Settings
+    old: SystemFiles
     restore: Restore
     profile: Profile = NO_PROFILE
     configured: frozenset[str] = frozenset()
@@ -77,11 +77,13 @@ class Plan:
         return self.keep_root_password and self.can_keep_root_password
 
     @cached_property
-    def topics(self) -> Mapping[str, Topic]:
+    def topics(self) -> Mapping[str, FileTopic]:
         """The topic of each old file that can be restored as a whole, by path."""
         every = paths.topics(self.old)
         return {
-            path: topic for path, topic in every.items() if topic not in (Topic.INSTALLATION, Topic.MERGED)
+            path: topic
+            for path, topic in every.items()
+            if topic not in (FileTopic.INSTALLATION, FileTopic.MERGED)
         }
 
     @cached_property
@@ -95,7 +97,7 @@ class Plan:
         return stock(self.old)
 
     @cached_property
-    def drivers(self) -> Sequence[Driver]:
+    def drivers(self) -> Sequence[KernelDriver]:
         """The old system's drivers that did not come with its kernel, such as those from DKMS."""
         return drivers(self.old)
 
@@ -126,7 +128,7 @@ class Plan:
             partial(choose, self.old, self.restore, named=self.profile.packages or (), closed=closed)
         )
 
-    def lost_drivers(self, release: str) -> Sequence[Driver]:
+    def lost_drivers(self, release: str) -> Sequence[KernelDriver]:
         """Return the old system's added drivers that are not restored on this Debian release.
 
         Their package, their source files or the kernel headers do not come back.
@@ -136,7 +138,7 @@ class Plan:
             "-headers-" in package.name for package in chosen.on(PackageOutcome.NO_SOURCE)
         ) and not any("-headers-" in package.name for package in chosen.on(PackageOutcome.CARRIED))
 
-        def comes_back(driver: Driver) -> bool:
+        def comes_back(driver: KernelDriver) -> bool:
             """Whether a driver can be built again, from its package or from its restored source files."""
             if lacks_headers:
                 return False
@@ -147,12 +149,12 @@ class Plan:
 
         return [driver for driver in self.drivers if not comes_back(driver)]
 
-    def kept_drivers(self, release: str) -> Sequence[Driver]:
+    def kept_drivers(self, release: str) -> Sequence[KernelDriver]:
         """Return the old system's added drivers that are restored on this Debian release."""
         lost = self.lost_drivers(release)
         return [driver for driver in self.drivers if driver not in lost]
 
-    def needs_driver(self, path: str, among: Iterable[Driver]) -> bool:
+    def needs_driver(self, path: str, among: Iterable[KernelDriver]) -> bool:
         """Whether an old file in /etc/modprobe.d blacklists a kernel module that one of these drivers
         replaces.
         """
@@ -253,7 +255,7 @@ class Plan:
         return without_blacklists(plain, self.lost_drivers(self.old.release))
 
     @property
-    def mounts(self) -> Sequence[Mount]:
+    def mounts(self) -> Sequence[FstabEntry]:
         """The old system's mounts that are restored, each with whether it was mounted."""
         active = mounts.mounted(self.old)
         return [
@@ -265,9 +267,9 @@ class Plan:
     def obstacle(self, path: str, release: str) -> str:
         """Return why a file is not restored on that release of Debian, or an empty text if it is."""
         topic = self.topics[path]
-        is_source = topic is Topic.SOURCES
+        is_source = topic is FileTopic.SOURCES
         is_official = is_source and software.is_official(self.old, path)
-        is_addition = topic is Topic.ADDITIONS or (is_source and not is_official)
+        is_addition = topic is FileTopic.ADDITIONS or (is_source and not is_official)
         if self.is_clean or (is_addition and not self.has_additions):
             return NOT_CHOSEN
         if path in self.skipped:
@@ -288,7 +290,7 @@ class Plan:
 
         The preview then says how they differ.
         """
-        return self.obstacle(path, release) == CONFIGURED or self.topics[path] is Topic.NIC_NAMES
+        return self.obstacle(path, release) == CONFIGURED or self.topics[path] is FileTopic.NIC_NAMES
 
     def _missing_dependency(self, path: str, release: str) -> str:
         """Return why a file is not restored because something that belongs to it is not, or an empty text.
@@ -304,20 +306,20 @@ class Plan:
             and (network.uses_tailscale(old) or not self.has_additions)
         ):
             return NO_NAME_SERVER
-        if topic is Topic.APT and paths.topic_of(path) is not Topic.APT:
+        if topic is FileTopic.APT and paths.topic_of(path) is not FileTopic.APT:
             users = [file for file in software.source_files(old) if path in paths.signing_keys(old, file)]
             return NOT_CHOSEN if users and all(self.obstacle(file, release) for file in users) else ""
-        if topic is Topic.SOURCES and not all(
+        if topic is FileTopic.SOURCES and not all(
             map(mounts.KeptDirectories.of(old).has, software.local_sources(old, path))
         ):
             return NO_TARGET
-        if topic is Topic.SOURCES and self.skipped.keys() & paths.signing_keys(old, path):
+        if topic is FileTopic.SOURCES and self.skipped.keys() & paths.signing_keys(old, path):
             return NO_KEY
         if path.startswith("usr/src/") and any(
             is_below(path, driver.source) for driver in self.lost_drivers(release)
         ):
             return TOO_LARGE
-        if topic is Topic.ADDITIONS and not self._has_targets(path, release, PARTS_DEPTH):
+        if topic is FileTopic.ADDITIONS and not self._has_targets(path, release, PARTS_DEPTH):
             return NO_TARGET
         return ""
 
@@ -327,8 +329,12 @@ class Plan:
 
         It follows these up to `depth` levels.
         """
-        found = self.stock.get(path, DiskFile(Kind.FILE))
-        if found.kind is Kind.LINK and found.package and not self.packages(release).comes_back(found.package):
+        found = self.stock.get(path, DiskFile(FileKind.FILE))
+        if (
+            found.kind is FileKind.LINK
+            and found.package
+            and not self.packages(release).comes_back(found.package)
+        ):
             return False
         for part in paths.needed_by_unit(self.old, path) if depth else ():
             if part in self.topics:
@@ -343,7 +349,7 @@ class Plan:
         found = self.stock.get(path)
         return (
             found is not None
-            and found.kind in (Kind.FILE, Kind.TREE, Kind.ORPHANED)
+            and found.kind in (FileKind.FILE, FileKind.TREE, FileKind.ORPHANED)
             and not path.startswith(("etc/", "var/"))
         )
 
@@ -365,30 +371,30 @@ class Plan:
         """
         profile = self.profile
         named: Mapping[str, object] = {
-            Topic.INTERFACES: profile.network,
-            Topic.NIC_NAMES: profile.network,
-            Topic.TIME: profile.ntp,
+            FileTopic.INTERFACES: profile.network,
+            FileTopic.NIC_NAMES: profile.network,
+            FileTopic.TIME: profile.ntp,
             "etc/resolv.conf": profile.dns,
             "etc/modprobe.d/provd-passthrough.conf": profile.pci_passthrough,
             KEYS: profile.ssh_keys,
         }
         return path in self.configured or named.get(path, named.get(self.topics[path])) is not None
 
-    def conflicts(self, new: Settings) -> Sequence[str]:
+    def conflicts(self, new: SystemFiles) -> Sequence[str]:
         """Return the files that the owner has changed and that the new system's package has changed too.
 
         The new system keeps its own version of them.
         """
         return [path for path in self._restored_paths(new) if self._is_conflict(path, new)]
 
-    def _is_conflict(self, path: str, new: Settings) -> bool:
+    def _is_conflict(self, path: str, new: SystemFiles) -> bool:
         """Whether an old file must not replace the new system's version, because the default has changed.
 
         Without checksums from the packages, this is assumed for most additions if the Debian release differs.
         """
         old, topic = self.old, self.topics[path]
         # The network has to work, and FRR reads the files of its earlier releases.
-        if topic in (Topic.SOURCES, Topic.INTERFACES) or path.startswith("etc/frr/"):
+        if topic in (FileTopic.SOURCES, FileTopic.INTERFACES) or path.startswith("etc/frr/"):
             return False
         if old.files[path].link or old.files[path].matches(new.files.get(path)):
             return False
@@ -396,9 +402,9 @@ class Plan:
             return old.defaults[path] != new.defaults[path]
         exists = path in new.files or path in new.defaults or bool(paths.STOCK.fullmatch(path))
         is_other = old.release != new.release
-        return exists and is_other and topic is Topic.ADDITIONS and not _ANY_RELEASE.fullmatch(path)
+        return exists and is_other and topic is FileTopic.ADDITIONS and not _ANY_RELEASE.fullmatch(path)
 
-    def _restored_paths(self, new: Settings) -> Sequence[str]:
+    def _restored_paths(self, new: SystemFiles) -> Sequence[str]:
         """Return the paths of the old files that are restored, without those that the new system's packages
         own.
         """
@@ -411,7 +417,7 @@ class Plan:
             if path in self.old.files and path not in packaged and not self.obstacle(path, new.release)
         ]
 
-    def surplus_sources(self, new: Settings) -> Sequence[str]:
+    def surplus_sources(self, new: SystemFiles) -> Sequence[str]:
         """Return the installer's apt source files that the old system did not have, so that they can be
         removed.
 
@@ -428,7 +434,7 @@ class Plan:
             if software.is_official(new, path) and (has_debian or not software.has_debian(new, path))
         ]
 
-    def missing_files(self, new: Settings) -> Files:
+    def missing_files(self, new: SystemFiles) -> Files:
         """Return the files that still have to be written to the new system, by path. Empty once it is
         restored.
 
@@ -439,7 +445,9 @@ class Plan:
             path + (OLD_SUFFIX if self._is_conflict(path, new) else ""): old.files[path]
             for path in self._restored_paths(new)
         }
-        own_links = {path: entry for path, entry in files.items() if self.topics.get(path) is Topic.NIC_NAMES}
+        own_links = {
+            path: entry for path, entry in files.items() if self.topics.get(path) is FileTopic.NIC_NAMES
+        }
         files |= network.link_files(self.nic_mapping, own_links)
         for path, text in self._merged(old, new, files).items():
             files[path] = evolve(new.files.get(path) or old.files[path], content=encode(text), link="")
@@ -454,7 +462,7 @@ class Plan:
             if not _has(new, path, entry) and unread.get(path) != (entry.size or len(entry.link))
         }
 
-    def _merged(self, old: Settings, new: Settings, files: Files) -> Mapping[str, str]:
+    def _merged(self, old: SystemFiles, new: SystemFiles, files: Files) -> Mapping[str, str]:
         """Return the text of each file that combines lines of both systems, by path.
 
         These are the account files, /etc/hosts, root's authorized_keys2 and /etc/crypttab.
@@ -476,7 +484,7 @@ class Plan:
         return texts
 
 
-def _has(system: Settings, path: str, entry: Entry) -> bool:
+def _has(system: SystemFiles, path: str, entry: Entry) -> bool:
     """Whether a system has this file already, as a file that was read or as the default of its package."""
     if path in system.files or path in system.lines("provd/deleted"):
         return entry.matches(system.files.get(path))
@@ -484,7 +492,7 @@ def _has(system: Settings, path: str, entry: Entry) -> bool:
     return default is not None and default == md5(entry.content, usedforsecurity=False).hexdigest()
 
 
-def _with_lines(system: Settings, path: str, lines: Iterable[str]) -> str:
+def _with_lines(system: SystemFiles, path: str, lines: Iterable[str]) -> str:
     """Return the text of a system's file, with those of `lines` appended that it lacks."""
     added = [line for line in lines if line not in system.lines(path)]
     return "".join(f"{line}\n" for line in [*system.read(path).splitlines(), *added])

@@ -1,4 +1,4 @@
-"""Describes a `Plan` before the operator confirms it: what comes back, what changes, and what is lost."""
+"""Describes a `RestorePlan` before the operator confirms it: what comes back, what changes, and what is lost."""
 
 import re
 from collections import Counter, defaultdict
@@ -13,14 +13,14 @@ from provd.domain.provisioning.profile import Repositories
 from provd.domain.text import wording
 from provd.domain.text.untrusted_json import one_line
 from provd.host_os.config_backup import covered, paths
-from provd.host_os.config_backup.paths import Topic
+from provd.host_os.config_backup.paths import FileTopic
 from provd.host_os.config_backup.tar import is_below, parents
-from provd.host_os.config_backup.unpackaged_files import Kind
+from provd.host_os.config_backup.unpackaged_files import FileKind
 from provd.host_os.restore import accounts, coverage, interfaces, mounts, network, software
 from provd.host_os.restore.apt.packages import PINNED_KERNEL, PackageOutcome
 from provd.host_os.restore.coverage import Coverage, DiskItem
 from provd.host_os.restore.kernel.drivers import nics_of
-from provd.host_os.restore.plan import CONFIGURED, NO_NAME_SERVER, OLD_SUFFIX, Plan
+from provd.host_os.restore.plan import CONFIGURED, NO_NAME_SERVER, OLD_SUFFIX, RestorePlan
 
 MOST_SHOWN = 6
 
@@ -42,7 +42,7 @@ FEW = 10
 
 
 @frozen
-class Item:
+class PreviewItem:
     """One line of the preview: a title, with the names and total size of what it covers."""
 
     title: str
@@ -63,18 +63,18 @@ class Item:
 
 
 @frozen
-class Forecast:
+class RestorePreview:
     """What a rebuild restores, changes, loses, archives, or leaves only in the configuration backup."""
 
-    comes_back: list[Item] = Factory(list)
-    changes: list[Item] = Factory(list)
-    lost: list[Item] = Factory(list)
-    archived: list[Item] = Factory(list)
+    comes_back: list[PreviewItem] = Factory(list)
+    changes: list[PreviewItem] = Factory(list)
+    lost: list[PreviewItem] = Factory(list)
+    archived: list[PreviewItem] = Factory(list)
     unarchived: set[str] = Factory(set)
     """The paths that are lost because the archive has no room for them."""
-    saved: list[Item] = Factory(list)
+    saved: list[PreviewItem] = Factory(list)
 
-    def of(self, fate: Coverage) -> list[Item]:
+    def of(self, fate: Coverage) -> list[PreviewItem]:
         """Return the list of the items with this outcome, which the caller may change."""
         return {
             Coverage.BACK: self.comes_back,
@@ -91,12 +91,12 @@ def shown(names: Iterable[str]) -> str:
     return ", ".join(map(one_line, every[:MOST_SHOWN])) + more
 
 
-def forecast(plan: Plan, release: str, installer_arguments: Iterable[str] = ()) -> Forecast:
+def forecast(plan: RestorePlan, release: str, installer_arguments: Iterable[str] = ()) -> RestorePreview:
     """Build the preview of what a rebuild with this plan restores, changes, archives and loses.
 
     `release` is the code name of Debian in the new system, which keeps the `installer_arguments`.
     """
-    preview = Forecast()
+    preview = RestorePreview()
     _add_network(plan, preview)
     _add_mounts(plan, preview)
     _add_files(plan, release, preview)
@@ -107,7 +107,7 @@ def forecast(plan: Plan, release: str, installer_arguments: Iterable[str] = ()) 
         _add_unreadable(plan, preview)
     elif "provd/stock" not in plan.old.entries:
         preview.lost.append(
-            Item(
+            PreviewItem(
                 "all data outside /etc, /root, /home and /usr/local, "
                 "which this configuration backup does not list"
             )
@@ -118,14 +118,19 @@ def forecast(plan: Plan, release: str, installer_arguments: Iterable[str] = ()) 
 
 
 def _add(
-    items: list[Item], title: str, names: Iterable[str], *, breaks: bool = False, is_usual: bool = False
+    items: list[PreviewItem],
+    title: str,
+    names: Iterable[str],
+    *,
+    breaks: bool = False,
+    is_usual: bool = False,
 ) -> None:
     """Append an item with this title and the distinct `names` to `items`, unless there are no names."""
     if unique := tuple(dict.fromkeys(map(one_line, names))):
-        items.append(Item(one_line(title), unique, None, breaks, is_usual))
+        items.append(PreviewItem(one_line(title), unique, None, breaks, is_usual))
 
 
-def _add_network(plan: Plan, preview: Forecast) -> None:
+def _add_network(plan: RestorePlan, preview: RestorePreview) -> None:
     """Add to the preview which interfaces, NIC names and SDN networks are restored, change or are lost."""
     sdn = network.sdn_names(plan.old)
     stanzas = [stanza for stanza in network.stanzas(plan.old) if stanza.options and stanza.name not in sdn]
@@ -155,7 +160,7 @@ def _add_network(plan: Plan, preview: Forecast) -> None:
     _add(preview.comes_back, "SDN", sorted(sdn))
 
 
-def _lost_lines(plan: Plan, stanzas: Iterable[interfaces.Stanza]) -> Iterator[str]:
+def _lost_lines(plan: RestorePlan, stanzas: Iterable[interfaces.Stanza]) -> Iterator[str]:
     """Yield the options of these old interfaces that neither the profile nor the installer writes."""
     static, written = network.static_address(plan.old), ""
     if static is not None and plan.profile.network is not None:
@@ -170,7 +175,7 @@ def _lost_lines(plan: Plan, stanzas: Iterable[interfaces.Stanza]) -> Iterator[st
                 yield f"{stanza.name}: {key} {value}"
 
 
-def _add_mounts(plan: Plan, preview: Forecast) -> None:
+def _add_mounts(plan: RestorePlan, preview: RestorePreview) -> None:
     """Add to the preview which mounts and encrypted volumes are restored or lost, and lost root mount
     options.
     """
@@ -196,7 +201,7 @@ def _add_mounts(plan: Plan, preview: Forecast) -> None:
             _add(preview.lost, f"{title}, because {problem}" if problem else title, targets, breaks=breaks)
 
 
-def _add_disk_items(preview: Forecast, items: Iterable[tuple[str, DiskItem]]) -> None:
+def _add_disk_items(preview: RestorePreview, items: Iterable[tuple[str, DiskItem]]) -> None:
     """Group named files and volumes by title and outcome, and add one item per group to the preview."""
     groups: defaultdict[DiskItem, dict[str, int]] = defaultdict(dict)
     for name, item in items:
@@ -214,7 +219,7 @@ def _add_disk_items(preview: Forecast, items: Iterable[tuple[str, DiskItem]]) ->
         title = f"{group.title}, {NO_ROOM}" if group.lacks_room else group.title
         if group.fate is Coverage.SAVED:
             title += f", {ONLY_SAVED}"
-        preview.of(group.fate).append(Item(title, tuple(names), size, group.breaks, group.is_usual))
+        preview.of(group.fate).append(PreviewItem(title, tuple(names), size, group.breaks, group.is_usual))
 
 
 def _by_directory(files: Mapping[str, DiskItem]) -> Mapping[str, DiskItem]:
@@ -236,7 +241,7 @@ def _by_directory(files: Mapping[str, DiskItem]) -> Mapping[str, DiskItem]:
     return grouped
 
 
-def _add_files(plan: Plan, release: str, preview: Forecast) -> None:
+def _add_files(plan: RestorePlan, release: str, preview: RestorePreview) -> None:
     """Add to the preview what becomes of the old files and volumes, and which changes to files are undone."""
     old, files = plan.old, coverage.files(plan, release)
     hidden = covered.sizes(old)
@@ -255,17 +260,17 @@ def _add_files(plan: Plan, release: str, preview: Forecast) -> None:
         servers = (server for server in network.dns_servers(old) if network.needs_service(old, server))
         _add(preview.lost, LOST_NAME_SERVERS, servers)
 
-    def of_kind(kind: Kind) -> list[str]:
+    def of_kind(kind: FileKind) -> list[str]:
         return sorted(path for path, file in plan.stock.items() if file.kind is kind)
 
-    deleted = [path for path in old.lines("provd/deleted") if paths.topic_of(path) is not Topic.SOURCES]
+    deleted = [path for path in old.lines("provd/deleted") if paths.topic_of(path) is not FileTopic.SOURCES]
     linked = [
         path
         for path, file in plan.stock.items()
         if file.links > 1 and path in files and files[path].fate is Coverage.BACK
     ]
     for title, changed in (
-        ("deleted files that their packages install again", [*deleted, *of_kind(Kind.DELETED)]),
+        ("deleted files that their packages install again", [*deleted, *of_kind(FileKind.DELETED)]),
         ("hard links that become copies", sorted(linked)),
     ):
         _add(preview.changes, title, (f"/{path}" for path in changed))
@@ -278,7 +283,7 @@ def _add_files(plan: Plan, release: str, preview: Forecast) -> None:
     _add(preview.changes, title, sorted([*touched, *old.lines("provd/overrides")]), is_usual=True)
 
 
-def _add_packages(plan: Plan, release: str, preview: Forecast) -> None:
+def _add_packages(plan: RestorePlan, release: str, preview: RestorePreview) -> None:
     """Add to the preview which packages are restored or lost, and which change their version or hold."""
     chosen = plan.packages(release)
     used = {name for package in chosen.every.values() for name in package.uses}
@@ -295,7 +300,7 @@ def _add_packages(plan: Plan, release: str, preview: Forecast) -> None:
             items = preview.comes_back if chosen.comes_back(listed[0].name) else preview.lost
             names = tuple(one_line(str(package)) for package in listed)
             items.append(
-                Item(course, names, is_usual=course in (PackageOutcome.BASE, PackageOutcome.DECIDED))
+                PreviewItem(course, names, is_usual=course in (PackageOutcome.BASE, PackageOutcome.DECIDED))
             )
     _add(
         preview.lost,
@@ -328,7 +333,9 @@ def _add_packages(plan: Plan, release: str, preview: Forecast) -> None:
     )
 
 
-def _add_software(plan: Plan, release: str, installer_arguments: Iterable[str], preview: Forecast) -> None:
+def _add_software(
+    plan: RestorePlan, release: str, installer_arguments: Iterable[str], preview: RestorePreview
+) -> None:
     """Add to the preview what becomes of boot settings, drivers, repository, subscription and accounts."""
     old = plan.old
     arguments = software.kernel_arguments(old)
@@ -354,10 +361,12 @@ def _add_software(plan: Plan, release: str, installer_arguments: Iterable[str], 
         _add(preview.comes_back if before is after else preview.changes, "repository", [after])
     if "etc/subscription" in old.files and not plan.profile.subscription_key:
         preview.lost.append(
-            Item("the subscription: reissue its key, and set subscription_key in the profile")
+            PreviewItem("the subscription: reissue its key, and set subscription_key in the profile")
         )
     if (shell := accounts.root_shell(old)) and not shell.endswith("/bash"):
-        preview.changes.append(Item(f"the login shell of root becomes bash instead of {one_line(shell)}"))
+        preview.changes.append(
+            PreviewItem(f"the login shell of root becomes bash instead of {one_line(shell)}")
+        )
     if plan.is_clean and old.source == "ssh":
         added = (f"/{path}" for path in software.of_installer(release) if path not in old.files)
         _add(preview.changes, "package sources that the installer adds", added)
@@ -370,11 +379,11 @@ def _add_software(plan: Plan, release: str, installer_arguments: Iterable[str], 
     if old.release and release != old.release and not plan.is_clean:
         title = f"Debian {one_line(old.release)} becomes {release}, with its own package sources"
         preview.changes.append(
-            Item(f"{title}. A changed file that is new too is put beside it as *{OLD_SUFFIX}")
+            PreviewItem(f"{title}. A changed file that is new too is put beside it as *{OLD_SUFFIX}")
         )
 
 
-def _add_unmeasured(plan: Plan, preview: Forecast) -> None:
+def _add_unmeasured(plan: RestorePlan, preview: RestorePreview) -> None:
     """Add to the preview, as lost, what provd could not list or check on the old system.
 
     It may be a backup, or the data of a container.
@@ -382,14 +391,16 @@ def _add_unmeasured(plan: Plan, preview: Forecast) -> None:
     late = plan.old.names("unmeasured")
     if "sizes" in late:
         title = "more data on the system disk, which provd could not list in time (the next check is faster)"
-        preview.lost.append(Item(title, breaks=True))
+        preview.lost.append(PreviewItem(title, breaks=True))
     if "checksums" in late:
-        preview.lost.append(Item("changes to the files of packages, which provd could not find in time"))
+        preview.lost.append(
+            PreviewItem("changes to the files of packages, which provd could not find in time")
+        )
     if "provd/not-uncovered" in plan.old.entries:
-        preview.lost.append(Item(f"any {coverage.COVERED}: provd could not look there"))
+        preview.lost.append(PreviewItem(f"any {coverage.COVERED}: provd could not look there"))
 
 
-def _add_unreadable(plan: Plan, preview: Forecast) -> None:
+def _add_unreadable(plan: RestorePlan, preview: RestorePreview) -> None:
     """Add to the preview, as lost, what provd cannot read through the API when it has no SSH key."""
     unread = (
         "snippets",
@@ -407,11 +418,13 @@ def _add_unreadable(plan: Plan, preview: Forecast) -> None:
         breaks=True,
     )
     if plan.has_network and not plan.nic_mapping:
-        preview.lost.append(Item("the names of the network cards, which the network files need", breaks=True))
+        preview.lost.append(
+            PreviewItem("the names of the network cards, which the network files need", breaks=True)
+        )
     named = [
         f"/{pattern}"
         for pattern, topic in paths.references(plan.old).items()
-        if topic is not Topic.APT
+        if topic is not FileTopic.APT
         and not is_below(pattern, "etc/network/interfaces.d")
         and pattern not in plan.old.files
     ]

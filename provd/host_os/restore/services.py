@@ -4,14 +4,14 @@ from collections.abc import Collection
 
 from provd.domain.cluster.cluster import Storage
 from provd.domain.guests.infrastructure_guests import Service
-from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.restore.mounts import mounts, unescape
 from provd.proxmox.read import services
 
 _NETWORK_FILES = ("etc/network/interfaces", "etc/resolv.conf")
 
 
-def of_settings(node: str, settings: Settings, storages: Collection[Storage]) -> list[Service]:
+def of_settings(node: str, settings: SystemFiles, storages: Collection[Storage]) -> list[Service]:
     """Return the network services that a node uses, from its network files, DNS settings, mounts and
     storages.
     """

@@ -4,7 +4,7 @@ import re
 from collections.abc import Sequence
 
 from provd.domain.provisioning.profile import Repositories
-from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.restore import interfaces
 
 _SOURCES = re.compile(r"etc/apt/sources\.list(\.d/[^/]+\.(list|sources))?")
@@ -26,22 +26,22 @@ def of_installer(release: str) -> Sequence[str]:
     return [f"etc/apt/sources.list.d/{name}.sources" for name in ("debian", "pve-enterprise", "ceph")]
 
 
-def source_files(system: Settings) -> Sequence[str]:
+def source_files(system: SystemFiles) -> Sequence[str]:
     """Return the paths of a system's apt source files."""
     return list(filter(_SOURCES.fullmatch, system.files))
 
 
-def is_official(system: Settings, path: str) -> bool:
+def is_official(system: SystemFiles, path: str) -> bool:
     """Whether a file has sources of Debian or Proxmox."""
     return path == "etc/apt/sources.list" or bool(OFFICIAL.search(system.read(path)))
 
 
-def fits_release(system: Settings, path: str, release: str) -> bool:
+def fits_release(system: SystemFiles, path: str, release: str) -> bool:
     """Whether a file names no other release of Debian."""
     return set(_DEBIAN.findall("\n".join(system.lines(path)))) <= {release}
 
 
-def repositories(system: Settings) -> Repositories | None:
+def repositories(system: SystemFiles) -> Repositories | None:
     """Return the Proxmox VE repository that a system has enabled, or None if it has none.
 
     The test repository counts as no-subscription, which wins over enterprise.
@@ -52,7 +52,7 @@ def repositories(system: Settings) -> Repositories | None:
     return Repositories.ENTERPRISE if "pve-enterprise" in active else None
 
 
-def is_switched(system: Settings, path: str, wanted: Repositories) -> bool:
+def is_switched(system: SystemFiles, path: str, wanted: Repositories) -> bool:
     """Whether a file has a source of Proxmox that the choice of a repository turns on or off."""
     if wanted is Repositories.NO_SUBSCRIPTION and "//enterprise.proxmox.com/" in _active(system, path):
         return True
@@ -60,25 +60,25 @@ def is_switched(system: Settings, path: str, wanted: Repositories) -> bool:
     return wanted is not repositories(system) and bool(has_repository)
 
 
-def has_debian(system: Settings, path: str) -> bool:
+def has_debian(system: SystemFiles, path: str) -> bool:
     """Whether an apt source file surely enables Debian's main repository for the system's release."""
     suite = rf"(?<![\w-]){re.escape(system.release)}(?![\w-])"
     return bool(re.search(rf"\.debian\.org/debian/?\s+(Suites:.*)?{suite}", _active(system, path)))
 
 
-def local_sources(system: Settings, path: str) -> Sequence[str]:
+def local_sources(system: SystemFiles, path: str) -> Sequence[str]:
     """Return the local directories that the enabled `file:` and `copy:` sources of an apt source file use."""
     return re.findall(r"\b(?:file|copy):/+(\S+)", _active(system, path))
 
 
-def _active(system: Settings, path: str) -> str:
+def _active(system: SystemFiles, path: str) -> str:
     """Return the text of an apt source file without comments and disabled sources."""
     paragraphs = system.read(path).split("\n\n")
     active = "\n".join(block for block in paragraphs if not re.search(r"(?mi)^Enabled: *(no|false|0)", block))
     return re.sub("#.*", "", active)
 
 
-def kernel_arguments(system: Settings) -> Sequence[str]:
+def kernel_arguments(system: SystemFiles) -> Sequence[str]:
     """Return the arguments of the running kernel, followed by others that the boot loader has for the next
     boot.
 
@@ -95,7 +95,7 @@ def kernel_arguments(system: Settings) -> Sequence[str]:
     return words + [word for word in _words(configured) if word not in words]
 
 
-def running_arguments(system: Settings) -> Sequence[str]:
+def running_arguments(system: SystemFiles) -> Sequence[str]:
     """Return the arguments that the kernel has booted with, without those of the installation."""
     return _words(system.read("provd/cmdline"))
 

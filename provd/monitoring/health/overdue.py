@@ -6,7 +6,7 @@ from datetime import datetime, timedelta
 from attrs import evolve
 
 from provd.domain.activity import Event
-from provd.domain.background_jobs import BackgroundJob, JobStatus, Verdict
+from provd.domain.background_jobs import BackgroundJob, JobStatus, JobVerdict
 from provd.domain.checks import Check, blocked
 from provd.domain.health import Status
 from provd.domain.hosts import Host
@@ -31,10 +31,12 @@ def of_background_jobs(
     Other jobs that are not on time yield `Unseen`, because only a success ends such an alert.
     """
     known = {key for finding in others if isinstance(finding, Alert) for key in _explained_by(finding)}
-    known |= {(status.job.name, status.subject) for status in statuses if status.verdict is Verdict.OVERDUE}
+    known |= {
+        (status.job.name, status.subject) for status in statuses if status.verdict is JobVerdict.OVERDUE
+    }
     by_name = {host.hostname: host for host in hosts}
     errors: set[tuple[str, str]] = set()
-    behind = [status for status in statuses if status.verdict is not Verdict.ON_TIME]
+    behind = [status for status in statuses if status.verdict is not JobVerdict.ON_TIME]
     for status in sorted(behind, key=lambda status: status.record.late_since or status.record.gap_since):
         job, error = status.job, (status.subject, status.record.error)
         causes = job.covered_by if job.is_vital else (*job.covered_by, *COMMON_CAUSES)
@@ -45,7 +47,7 @@ def of_background_jobs(
         )
         # A node that refuses SSH fails several jobs alike. Programs may wait for an event of its own.
         is_repeated = job.of_nodes and error in errors and job.event is Event.CONCERN_BEGAN
-        if status.verdict is not Verdict.OVERDUE or is_covered or is_repeated:
+        if status.verdict is not JobVerdict.OVERDUE or is_covered or is_repeated:
             yield Unseen(name=job.name, subject=status.subject)
             continue
         if status.record.error:

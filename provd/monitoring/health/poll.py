@@ -18,7 +18,7 @@ FIRST_SECONDS, ALL_SECONDS = 5.0, 15.0
 
 
 @frozen(kw_only=True)
-class Answer:
+class NodeAnswer:
     """What one node says about the cluster."""
 
     name: str
@@ -36,7 +36,7 @@ class Answer:
 class Poll:
     """The result of asking the nodes which of them are online. The names of nodes are in lower case."""
 
-    answers: dict[str, Answer] = Factory(dict)
+    answers: dict[str, NodeAnswer] = Factory(dict)
     running: set[str] = Factory(set)
     """The nodes that have shown their certificate."""
     refusals: dict[str, str] = Factory(dict)
@@ -51,13 +51,13 @@ class Poll:
         return next(iter(self.refusals.values()), "")
 
     @property
-    def best(self) -> Answer | None:
+    def best(self) -> NodeAnswer | None:
         """The most trustworthy answer: that of the majority, else of the largest part of the cluster.
 
         An old list comes last. It is None if no node answered.
         """
 
-        def rank(answer: Answer) -> tuple[bool, bool, int]:
+        def rank(answer: NodeAnswer) -> tuple[bool, bool, int]:
             """Return the sort key of an answer: its quorum, whether its list is confirmed, and how many nodes
             are.
             """
@@ -66,7 +66,7 @@ class Poll:
 
         return max(self.answers.values(), key=rank, default=None)
 
-    def _confirmed(self, answer: Answer) -> frozenset[str]:
+    def _confirmed(self, answer: NodeAnswer) -> frozenset[str]:
         """Return those nodes that the answer calls online and that can be trusted to be: with quorum, all of
         them.
 
@@ -114,12 +114,12 @@ async def poll(connection: ClusterConnection, before: ClusterStatus | None = Non
         if not status.is_of_cluster:
             raise ClusterFailed(f"{api.node_name} is not in a cluster, or its corosync has not started")
         result.running.add(name)
-        result.answers[name] = Answer(name=name, status=status)
+        result.answers[name] = NodeAnswer(name=name, status=status)
         if status.is_like(before):
             return
         with suppress(ClusterFailed):
             closed = frozenset(node.lower() for node in await read_ha_maintenance(api))
-            result.answers[name] = Answer(name=name, status=status, ha_maintenance=closed)
+            result.answers[name] = NodeAnswer(name=name, status=status, ha_maintenance=closed)
 
     async def ask_only(member: KnownNode) -> None:
         """Check the certificate of this node and ask it for the cluster status.

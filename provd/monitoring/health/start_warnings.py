@@ -15,7 +15,7 @@ from provd.domain.health import Contact, Reading
 from provd.domain.recovery.paused_replication import WITHOUT_PROVD
 from provd.domain.text.wording import listed
 from provd.proxmox.admin import ClusterAdmin
-from provd.proxmox.read.probe import ClusterView
+from provd.proxmox.read.probe import ClusterObservation
 from provd.store.database import Store
 from provd.store.recovery import discarded_old_data
 
@@ -62,7 +62,7 @@ class StartWarnings:
 
     async def _read(self, offline: Collection[str]) -> dict[str, str]:
         """Return the warning of each offline node that provd can judge. Raises `ClusterFailed`."""
-        view = await ClusterView.read(self.admin, avoid=offline)
+        view = await ClusterObservation.read(self.admin, avoid=offline)
         if not view.is_quorate:  # HA then begins no recovery, and the node may bring the quorum back.
             view = evolve(view, services=[service for service in view.services if service.state in FENCED])
         warnings = {}
@@ -71,7 +71,7 @@ class StartWarnings:
                 warnings[node.lower()] = await self._warning(view, node)
         return warnings
 
-    async def _warning(self, view: ClusterView, node: str) -> str:
+    async def _warning(self, view: ClusterObservation, node: str) -> str:
         """Return what a start of the node would discard, with the way to keep it. Raises `ClusterFailed`."""
         turned = await find_reversed_jobs(self.admin, view, node)
         jobs = [*turned, *(job for job in view.jobs or () if job.source == node and will_reverse(view, job))]

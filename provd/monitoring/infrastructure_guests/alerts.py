@@ -4,12 +4,12 @@ from collections.abc import Iterator
 
 from attrs import evolve
 
-from provd.domain.guests.infrastructure_guests import Servers
+from provd.domain.guests.infrastructure_guests import InfrastructureGuests
 from provd.domain.text.wording import listed
 from provd.monitoring.health.alerts import CHECK_CLUSTER, Alert
 
 
-def own_backup_alerts(record: Servers) -> Iterator[Alert]:
+def own_backup_alerts(record: InfrastructureGuests) -> Iterator[Alert]:
     """Yield an alert for each infrastructure guest whose backups can only be read while that guest runs."""
     for guest in record.locked_in:
         advice = (

@@ -9,10 +9,10 @@ from provd.domain.cluster.cluster import Survey
 from provd.domain.errors import Invalid, NotFound
 from provd.domain.guests.infrastructure_guests import (
     HOLD_DATA,
-    Candidate,
     Correction,
-    Role,
-    Servers,
+    InfrastructureGuests,
+    InfrastructureRole,
+    KnownGuest,
     canonical_ip,
 )
 from provd.proxmox.read import services
@@ -22,7 +22,7 @@ from provd.store.host_changes import Change, Fleet
 
 @frozen(kw_only=True)
 class CorrectionRequest:
-    role: Role
+    role: InfrastructureRole
     denied: bool = False
     """The guest does not have this role, whatever provd finds."""
     storage: str = ""
@@ -48,7 +48,7 @@ async def correct(
             return True
         return old != new and old.is_denied == new.is_denied
 
-    def edit(record: Servers) -> Servers:
+    def edit(record: InfrastructureGuests) -> InfrastructureGuests:
         """Return the record with the new correction, in place of equal or contradicting ones.
 
         Raises `NotFound` for an unknown guest.
@@ -56,7 +56,7 @@ async def correct(
         if vmid not in record.candidates:
             if vmid not in names:
                 raise NotFound(f"provd knows no guest {vmid}. If it is new, run `provd cluster check`")
-            record = record.seeing([Candidate(vmid=vmid, name=names[vmid])])
+            record = record.seeing([KnownGuest(vmid=vmid, name=names[vmid])])
         kept = [old for old in record.corrections if stays(old)]
         return evolve(record, corrections=(*kept, new))
 
@@ -67,7 +67,7 @@ async def correct(
 async def reset(fleet: Fleet, vmid: int, by: str) -> None:
     """Remove all of the owner's corrections for a guest. Raises `NotFound` if it has none."""
 
-    def edit(record: Servers) -> Servers:
+    def edit(record: InfrastructureGuests) -> InfrastructureGuests:
         """Return the record without the guest's corrections. Raises `NotFound` if it has none."""
         if (kept := tuple(old for old in record.corrections if old.vmid != vmid)) == record.corrections:
             raise NotFound(f"guest {vmid} has no correction. See `provd cluster servers`")
@@ -99,7 +99,9 @@ def _parse(vmid: int, request: CorrectionRequest, survey: Survey | None) -> Corr
     return Correction(vmid=vmid, role=role, is_denied=request.denied, storage=storage, address=address)
 
 
-async def _change(fleet: Fleet, edit: Callable[[Servers], Servers], message: str) -> None:
+async def _change(
+    fleet: Fleet, edit: Callable[[InfrastructureGuests], InfrastructureGuests], message: str
+) -> None:
     """Apply `edit` to the stored record of infrastructure guests, and log `message`, in one transaction."""
 
     def write(change: Change) -> None:

@@ -8,7 +8,7 @@ from urllib.parse import quote
 from attrs import evolve
 
 from provd.domain.cluster.cluster import Guest, Storage
-from provd.domain.guests.infrastructure_guests import Role, Service, canonical_ip
+from provd.domain.guests.infrastructure_guests import InfrastructureRole, Service, canonical_ip
 from provd.host_os.apt.replies import named_facts
 from provd.host_os.restore.mounts import unescape
 from provd.proxmox.api.client import ApiClient
@@ -59,7 +59,9 @@ async def locate(run: Run, node: str, services: Collection[Service]) -> list[Ser
         return evolve(service, macs=macs, via=via, needs_dns=service.host in facts["dns"])
 
     routers = sorted({line.partition(" ")[2] for line in facts["via"]})
-    on_the_way = [Service(role=Role.GATEWAY, host=router, node=node.lower()) for router in routers]
+    on_the_way = [
+        Service(role=InfrastructureRole.GATEWAY, host=router, node=node.lower()) for router in routers
+    ]
     return [located(service) for service in dict.fromkeys((*services, *on_the_way))]
 
 

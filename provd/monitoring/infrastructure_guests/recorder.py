@@ -18,7 +18,7 @@ from provd.domain.background_jobs import Record
 from provd.domain.cluster.cluster import Guest, Storage, Survey
 from provd.domain.errors import ClusterFailed, SshFailed, StoreUnavailable
 from provd.domain.failures import NoAnswer
-from provd.domain.guests.infrastructure_guests import Candidate, Proof, Servers, Service
+from provd.domain.guests.infrastructure_guests import InfrastructureGuests, KnownGuest, RoleEvidence, Service
 from provd.domain.text.wording import listed
 from provd.monitoring.health.ssh_checks import AT_ONCE, POOLS, READ_SECONDS
 from provd.monitoring.infrastructure_guests import probe
@@ -27,7 +27,7 @@ from provd.proxmox.connection import ClusterConnection
 from provd.proxmox.read import backups, services
 from provd.proxmox.read import guests as guest_reader
 from provd.proxmox.read.guest_config import GuestConfig
-from provd.proxmox.read.probe import ClusterView, Probe, each, run_on
+from provd.proxmox.read.probe import ClusterObservation, Probe, each, run_on
 from provd.store import operations
 from provd.store.background_jobs.deferrals import cluster_deferral, node_deferral
 from provd.store.background_jobs.registry import ScheduledJob
@@ -120,7 +120,7 @@ class InfrastructureRecorder:
                 return str(exc)
             return min(gaps, default="")
 
-    async def _read(self, survey: Survey, gaps: list[str]) -> Servers:
+    async def _read(self, survey: Survey, gaps: list[str]) -> InfrastructureGuests:
         """Return the record of infrastructure guests, updated from the guests' configurations, the nodes'
         services and the backups.
 
@@ -128,7 +128,7 @@ class InfrastructureRecorder:
         """
         if survey.cluster is None or survey.guests is None or survey.storages is None:
             raise ClusterFailed("the cluster does not list its guests and storages")
-        online, probe = ClusterView.of(survey).online, Probe(partial(run_on, self.admin))
+        online, probe = ClusterObservation.of(survey).online, Probe(partial(run_on, self.admin))
         stored = await probe.ask(
             online, guest_reader.read_guests, "", tuple(guest.vmid for guest in survey.guests)
         )
@@ -172,8 +172,8 @@ class InfrastructureRecorder:
         return {"": services.of_provd() + services.of_storages(storages), **dict(sorted(seen.items()))}
 
     async def _with_addresses(
-        self, record: Servers, guests: Sequence[Guest], configs: Mapping[int, GuestConfig]
-    ) -> Servers:
+        self, record: InfrastructureGuests, guests: Sequence[Guest], configs: Mapping[int, GuestConfig]
+    ) -> InfrastructureGuests:
         """Return the record with the addresses that running guests report, asking only if a local service
         matches no guest's configuration.
 
@@ -216,7 +216,7 @@ class InfrastructureRecorder:
             await each(ask, asked)
         return evolve(record, candidates=candidates)
 
-    async def _save(self, record: Servers) -> None:
+    async def _save(self, record: InfrastructureGuests) -> None:
         """Store the record with the owner's current corrections, and log it if the guests that the nodes
         depend on have changed.
         """
@@ -234,16 +234,16 @@ class InfrastructureRecorder:
 
 
 def merge_services(
-    record: Servers,
+    record: InfrastructureGuests,
     seen: Mapping[str, Sequence[Service]],
     nodes: Collection[str],
     storages: Collection[Storage],
-) -> Servers:
+) -> InfrastructureGuests:
     """Return the record with the services that were just `seen` on the nodes.
 
     A node that was not seen keeps its services, unless the others have found them somewhere else.
     """
-    current = Servers(services=tuple(service for found in seen.values() for service in found))
+    current = InfrastructureGuests(services=tuple(service for found in seen.values() for service in found))
     unseen = {node.lower() for node in nodes} - seen.keys()
     enabled = {storage.id for storage in storages if not storage.disabled}
     kept = [
@@ -259,7 +259,9 @@ def merge_services(
     )
 
 
-async def _with_backups(record: Servers, probe: Probe, survey: Survey, gaps: list[str]) -> Servers:
+async def _with_backups(
+    record: InfrastructureGuests, probe: Probe, survey: Survey, gaps: list[str]
+) -> InfrastructureGuests:
     """Return the record with the storages that hold a backup of each guest.
 
     It checks only guests that a backup storage needs, because a listing can wake disks up.
@@ -268,12 +270,15 @@ async def _with_backups(record: Servers, probe: Probe, survey: Survey, gaps: lis
         storage for storage in survey.storages or () if "backup" in storage.content and not storage.disabled
     ]
     vmids = tuple(sorted({vmid for storage in storages for vmid in record.needed_for(storage.id)}))
-    homes, online = {guest.vmid: guest.node for guest in survey.guests or ()}, ClusterView.of(survey).online
+    homes, online = (
+        {guest.vmid: guest.node for guest in survey.guests or ()},
+        ClusterObservation.of(survey).online,
+    )
     running = {
         guest.vmid for guest in survey.guests or () if guest.status == "running" and guest.node in online
     }
 
-    async def holds(guest: Candidate, storage: Storage) -> bool:
+    async def holds(guest: KnownGuest, storage: Storage) -> bool:
         """Whether the storage has an intact backup of the guest.
 
         If it cannot be listed now, the recorded answer stays.
@@ -288,7 +293,7 @@ async def _with_backups(record: Servers, probe: Probe, survey: Survey, gaps: lis
                 gaps.append(f"{storage.id} does not list its backups ({found.reason})")
         return storage.id in guest.backups_on
 
-    async def read(guest: Candidate) -> Candidate:
+    async def read(guest: KnownGuest) -> KnownGuest:
         """Return the guest with the IDs of the storages that hold a backup of it."""
         asked = storages if guest.vmid in vmids else []
         answers = zip(asked, await each(partial(holds, guest), asked), strict=True)
@@ -307,8 +312,8 @@ def _outline(survey: Survey) -> Hashable:
     )
 
 
-def _names(record: Servers) -> list[str]:
+def _names(record: InfrastructureGuests) -> list[str]:
     """Return the sorted descriptions of the infrastructure guests, without those that are only guessed from
     their name.
     """
-    return sorted({str(server) for server in record.all if server.proof is not Proof.NAME})
+    return sorted({str(server) for server in record.all if server.proof is not RoleEvidence.NAME})

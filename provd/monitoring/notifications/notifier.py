@@ -22,7 +22,7 @@ from attrs import evolve, frozen
 from provd.config.notify import NotifyTarget
 from provd.config.provisioning import Config, read_credential
 from provd.domain.activity import Activity, Event, Level, NewActivity
-from provd.domain.background_jobs import BackgroundJob, Verdict
+from provd.domain.background_jobs import BackgroundJob, JobVerdict
 from provd.domain.errors import ConfigError, Invalid, NotFound, NotificationFailed, StoreUnavailable
 from provd.domain.hosts import OperationId
 from provd.domain.notifications import ENDS, Topic
@@ -39,7 +39,7 @@ from provd.store.change_signal import ChangeSignal
 from provd.store.database import Db, now, timestamp
 from provd.store.host_changes import Change, Fleet
 from provd.store.monitoring import notifications
-from provd.store.monitoring.notifications import Progress
+from provd.store.monitoring.notifications import DeliveryProgress
 from provd.store.retry import retry_delay
 from provd.system.http_client import open_client
 
@@ -61,7 +61,7 @@ NOTIFY = BackgroundJob(
 
 
 @frozen(kw_only=True)
-class Target:
+class Recipient:
     """A recipient of notifications, with the topics that it subscribes to."""
 
     name: str
@@ -72,7 +72,7 @@ class Target:
     """The key that signs the requests to a webhook, or None for an apprise URL."""
 
 
-def read_targets(config: Config, credentials: Path | None) -> Sequence[Target]:
+def read_targets(config: Config, credentials: Path | None) -> Sequence[Recipient]:
     """Return the configured notification targets, with their secrets from files or systemd credentials.
 
     Raises `ConfigError`.
@@ -80,7 +80,7 @@ def read_targets(config: Config, credentials: Path | None) -> Sequence[Target]:
     return [read_target(name, section, credentials) for name, section in config.notify.items()]
 
 
-def read_target(name: str, section: NotifyTarget, credentials: Path | None) -> Target:
+def read_target(name: str, section: NotifyTarget, credentials: Path | None) -> Recipient:
     """Build a notification target, reading its URL or webhook secret from the section, a file or a systemd
     credential. Raises `ConfigError`.
     """
@@ -102,14 +102,14 @@ def read_target(name: str, section: NotifyTarget, credentials: Path | None) -> T
             key = webhook.parse_key(secret)
         except Invalid as exc:
             raise ConfigError(f"notify.{name}: the secret {exc}") from exc
-    return Target(name=name, topics=frozenset(section.events), url=url, key=key)
+    return Recipient(name=name, topics=frozenset(section.events), url=url, key=key)
 
 
 class Notifier:
     """Delivers the events of the activity log to all notification targets."""
 
-    def __init__(self, fleet: Fleet, targets: Sequence[Target], dashboard_url: str) -> None:
-        self.targets: Mapping[str, Target] = {target.name: target for target in targets}
+    def __init__(self, fleet: Fleet, targets: Sequence[Recipient], dashboard_url: str) -> None:
+        self.targets: Mapping[str, Recipient] = {target.name: target for target in targets}
         self._fleet = fleet
         self._dashboard_url = dashboard_url
         _, self._newest = fleet.store.read(activity.bounds)
@@ -122,14 +122,14 @@ class Notifier:
         self._replaced = ChangeSignal()
         fleet.background_jobs.add(ScheduledJob(NOTIFY, subjects=lambda: self.targets))
 
-    def use(self, targets: Sequence[Target]) -> None:
+    def use(self, targets: Sequence[Recipient]) -> None:
         """Replace the targets. A new one gets the problems that exist, and what happens from now on."""
         if (by_name := {target.name: target for target in targets}) != self.targets:
             self.targets = by_name
             _, self._newest = self._fleet.store.read(activity.bounds)
             self._replaced.notify()
 
-    def progress(self) -> Mapping[str, Progress]:
+    def progress(self) -> Mapping[str, DeliveryProgress]:
         """Return how far the delivery to each target has come, by name.
 
         It is from memory if possible, because the database may be unavailable.
@@ -142,7 +142,7 @@ class Notifier:
         """Whether there are targets for alerts, and the delivery to each one is overdue."""
         jobs = self._fleet.background_jobs.statuses_of(NOTIFY)
         verdicts = {job.verdict for job in jobs if Topic.ATTENTION in self.targets[job.subject].topics}
-        return verdicts == {Verdict.OVERDUE}
+        return verdicts == {JobVerdict.OVERDUE}
 
     async def serve(self) -> None:
         """Deliver notifications until cancelled."""
@@ -177,7 +177,7 @@ class Notifier:
             await self._note_success(outbox)
         self._works.notify()
 
-    def _outbox(self, target: Target, before: Target | None) -> Outbox:
+    def _outbox(self, target: Recipient, before: Recipient | None) -> Outbox:
         """Return the outbox for a target: the existing one if it is the same as `before`, else a new one that
         continues its progress.
 
@@ -187,7 +187,7 @@ class Notifier:
         if target == before and target.name in self._outboxes:
             return self._outboxes[target.name]
         topics = frozenset(map(str, target.topics))
-        progress = self.progress().get(target.name) or Progress(
+        progress = self.progress().get(target.name) or DeliveryProgress(
             target=target.name, last_id=self._newest, topics=topics
         )
         if progress.topics and progress.topics != topics:
@@ -199,7 +199,7 @@ class Notifier:
             fleet=self._fleet, one_by_one=target.key is not None, progress=evolve(progress, topics=topics)
         )
 
-    async def _serve_target(self, target: Target) -> None:
+    async def _serve_target(self, target: Recipient) -> None:
         """Deliver the outbox of one target until cancelled, retrying failures with growing pauses."""
         outbox, attempts = self._outboxes[target.name], 0
         while True:
@@ -227,7 +227,7 @@ class Notifier:
             with trio.move_on_after(pause):
                 await works.wait()
 
-    async def _deliver(self, target: Target, batch: Batch) -> None:
+    async def _deliver(self, target: Recipient, batch: Batch) -> None:
         """Send a batch to the target: as one apprise message, or its first event as a webhook request.
 
         Raises `NotificationFailed`.
@@ -322,7 +322,7 @@ def operation_of(db: Db, operation_id: OperationId | None) -> Operation | None:
     return operations.get(db, operation_id) if operation_id is not None else None
 
 
-async def post(target: Target, message_id: str, document: Mapping[str, object]) -> None:
+async def post(target: Recipient, message_id: str, document: Mapping[str, object]) -> None:
     """Send the document to a webhook target as signed JSON. Raises `NotificationFailed`."""
     assert target.key is not None, "it is a webhook"
     async with open_client() as client:

@@ -15,7 +15,7 @@ from provd.monitoring.notifications.messages import MOST_LISTED
 from provd.store import activity
 from provd.store.database import now
 from provd.store.host_changes import Fleet
-from provd.store.monitoring.notifications import Progress
+from provd.store.monitoring.notifications import DeliveryProgress
 
 OLDEST = timedelta(days=1)
 """The age after which people get only the number of the events that expire."""
@@ -43,7 +43,7 @@ class Outbox:
 
     fleet: Fleet
     one_by_one: bool
-    progress: Progress
+    progress: DeliveryProgress
     _from_memory: frozenset[str] = field(init=False, default=frozenset())
     """The rows that were delivered before the database had them."""
     _named: set[str] = field(init=False, factory=set)

@@ -7,7 +7,7 @@ from attrs import evolve
 
 from provd.domain.activity import Event
 from provd.domain.text.wording import capitalized
-from provd.domain.updates.results import RECORDED_KINDS, Attempt, Interruption
+from provd.domain.updates.results import RECORDED_KINDS, Interruption, UpdateAttempt
 from provd.monitoring.notifications.messages import News
 from provd.store import operations
 from provd.store.database import Db
@@ -32,13 +32,13 @@ def with_result(db: Db, news: News) -> News:
     return evolve(news, text="\n".join([news.text, *lines]))
 
 
-def _listed(attempts: Sequence[Attempt]) -> list[str]:
+def _listed(attempts: Sequence[UpdateAttempt]) -> list[str]:
     """Return one line with the result of each host, up to `LONGEST_LIST` characters, and a count of the rest.
 
     A host with a guest that is not back comes first, so that it is not cut off.
     """
 
-    def are_back(attempt: Attempt) -> bool:
+    def are_back(attempt: UpdateAttempt) -> bool:
         """Whether no guest has stayed down after this attempt."""
         return all(guest.interruption is not Interruption.NOT_BACK for guest in attempt.result.guests or ())
 

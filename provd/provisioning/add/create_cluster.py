@@ -14,7 +14,7 @@ from provd.domain.errors import Conflict, Invalid, ProvdError
 from provd.domain.hosts import HostId
 from provd.domain.operations import Operation
 from provd.domain.provisioning.products import Product
-from provd.provisioning.preflight.facts import Facts
+from provd.provisioning.preflight.facts import RebuildFacts
 from provd.provisioning.preflight.run import PreflightReport, run_checks
 from provd.provisioning.rebuild.start import RebuildRequest, RebuildStarter, check_selection
 from provd.proxmox.access import ClusterAccess
@@ -48,7 +48,7 @@ class ClusterCreator:
     fleet: Fleet
     rebuilds: RebuildStarter
 
-    async def check(self, request: ClusterRequest) -> list[tuple[PreflightReport, Facts]]:
+    async def check(self, request: ClusterRequest) -> list[tuple[PreflightReport, RebuildFacts]]:
         """Validate the request, and return the preflight report and facts of each host.
 
         It starts nothing. Raises `Invalid` and `Conflict`.

@@ -15,7 +15,7 @@ from provd.domain.text.wording import listed
 from provd.host_os.config_backup.read_node import SystemReader
 from provd.host_os.profile.current_settings import read_current_settings
 from provd.provisioning.preflight.address_conflicts import parse_answer, probe_command
-from provd.provisioning.preflight.facts import Facts
+from provd.provisioning.preflight.facts import RebuildFacts
 
 READ_SECONDS = 20.0
 
@@ -33,7 +33,9 @@ class NetworkProposal:
         return evolve(options, profile=evolve(options.profile or NO_PROFILE, network=self.interfaces))
 
 
-async def propose_network(reader: SystemReader, facts: Facts, node: str = "") -> NetworkProposal | None:
+async def propose_network(
+    reader: SystemReader, facts: RebuildFacts, node: str = ""
+) -> NetworkProposal | None:
     """Return the network of `node`, or else of the first online one, for the host of `facts`.
 
     None if the host has no static address, a profile cannot express that network, or an address is taken.

@@ -36,7 +36,7 @@ from provd.provisioning.add.network_proposal import NetworkProposal, propose_net
 from provd.provisioning.hosts.register import HostDefinition, HostRegistry
 from provd.provisioning.hosts.server_type import choose_server_type
 from provd.provisioning.preflight.checks.membership import other_node
-from provd.provisioning.preflight.facts import Facts
+from provd.provisioning.preflight.facts import RebuildFacts
 from provd.provisioning.preflight.run import run_checks
 from provd.provisioning.rebuild.start import RebuildRequest, RebuildStarter
 from provd.proxmox.access import ClusterAccess
@@ -183,7 +183,7 @@ class MachineAdder:
             network,
         )
 
-    async def _network_like(self, facts: Facts, request: InstallRequest) -> NetworkProposal | None:
+    async def _network_like(self, facts: RebuildFacts, request: InstallRequest) -> NetworkProposal | None:
         """Return the network that the request asks for. Raises `Invalid` if the host cannot get it."""
         if not request.network_like:
             return None

@@ -18,7 +18,7 @@ from provd.config.provisioning import Config, Unknown
 from provd.config.server_types import ServerTypes
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.baremetal.boot_loaders import GRUB
-from provd.domain.baremetal.machine_contacts import Contact, Hop
+from provd.domain.baremetal.machine_contacts import BootContact, Hop
 from provd.domain.errors import Invalid, MachineRefused
 from provd.domain.hosts import Host, LocalBoot, Mac
 from provd.domain.lifecycle import Boots, Fact, advance
@@ -52,7 +52,7 @@ class BootScripts:
     _fleet: Fleet
     _tool_starter: ToolStarter
     _installer_access: InstallerAccess
-    _heard: Callable[[Contact], None]
+    _heard: Callable[[BootContact], None]
     _disks: DiskReports
     _scripts: RateLimit = field(init=False, factory=lambda: RateLimit(burst=1, seconds=60))
     """Limits the activity rows, because machines can cause any number of them."""
@@ -150,13 +150,15 @@ class BootScripts:
         elsewhere = self._config.proxmox.installer_url
         return _Offer(operation, elsewhere or self._installer_access.base_url(operation), live_only=False)
 
-    def _form(self, operation: Operation, version: IpxeVersion | None) -> scripts.Form:
+    def _form(self, operation: Operation, version: IpxeVersion | None) -> scripts.InitrdForm:
         """Choose how the iPXE script loads the installer: via the live system, or in a form that iPXE
         supports.
         """
         if self._config.proxmox.installer_url:
-            return scripts.Form.SEPARATE  # other web servers have only the three files of Proxmox's tool
-        return scripts.Form.LIVE if self._starts_live(operation) else scripts.form_for(version)
+            return (
+                scripts.InitrdForm.SEPARATE
+            )  # other web servers have only the three files of Proxmox's tool
+        return scripts.InitrdForm.LIVE if self._starts_live(operation) else scripts.form_for(version)
 
     def _starts_live(self, operation: Operation) -> bool:
         """Whether the installer is started through the live system, and not directly by the boot loader.
@@ -218,7 +220,9 @@ class BootScripts:
         if unknown is not Unknown.IGNORE:
             message = "requested an iPXE script"
             self._heard(
-                Contact(mac=mac, hop=Hop.SCRIPT, message=message, address=address, label=label, model=model)
+                BootContact(
+                    mac=mac, hop=Hop.SCRIPT, message=message, address=address, label=label, model=model
+                )
             )
         if unknown is not Unknown.MENU:
             raise MachineRefused(f"{mac} is not registered")
@@ -234,12 +238,12 @@ class BootScripts:
         if self._config.pxe.unknown is not Unknown.MENU or registered_host(self._fleet, [mac]) is not None:
             raise MachineRefused(f"{mac} got no menu that could send this request")
         message = one_line(f"asks to be registered: {about}", LONGEST_HELLO)
-        self._heard(Contact(mac=mac, hop=Hop.SCRIPT, message=message, address=address, model=model))
+        self._heard(BootContact(mac=mac, hop=Hop.SCRIPT, message=message, address=address, model=model))
         return scripts.listed_script(mac)
 
     def _report(self, host: Host, hop: Hop, message: str, address: str, loader: str = "") -> None:
         """Record a contact from the host in its boot progress."""
-        self._heard(Contact(mac=host.mac, hop=hop, message=message, address=address, loader=loader))
+        self._heard(BootContact(mac=host.mac, hop=hop, message=message, address=address, loader=loader))
 
 
 def parse_mac(text: str) -> Mac:

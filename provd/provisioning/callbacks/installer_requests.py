@@ -29,7 +29,7 @@ from provd.config.provisioning import Config
 from provd.config.server_types import ServerType, ServerTypes
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.baremetal.identity import best_label, model_name
-from provd.domain.baremetal.machine_contacts import Contact, Hop
+from provd.domain.baremetal.machine_contacts import BootContact, Hop
 from provd.domain.errors import CannotInstall, Invalid, MachineRefused
 from provd.domain.hosts import CLOCK_TOLERANCE, Host, HostId, Mac
 from provd.domain.lifecycle import Boots, Fact, State
@@ -85,7 +85,7 @@ class InstallerRequests:
         runner: Operations,
         seal: Seal,
         installer_access: InstallerAccess,
-        heard: Callable[[Contact], None],
+        heard: Callable[[BootContact], None],
         mac_of: Callable[[str], Mac | None],
         other_sender: Callable[[str, Mac], Mac | None],
         clock_difference: Callable[[], Awaitable[timedelta | None]],
@@ -129,7 +129,7 @@ class InstallerRequests:
                 message = "an installer requested an answer file"
                 label = best_label(*machine.serials, machine.dmi.uuid)
                 self._heard(
-                    Contact(
+                    BootContact(
                         mac=link.mac,
                         hop=Hop.ANSWER,
                         message=message,
@@ -331,7 +331,7 @@ class InstallerRequests:
 
     def _report(self, host: Host, hop: Hop, message: str, address: str = "") -> None:
         """Record a contact from the host in its boot progress."""
-        self._heard(Contact(mac=host.mac, hop=hop, message=message, address=address))
+        self._heard(BootContact(mac=host.mac, hop=hop, message=message, address=address))
 
     def _may_be_answered(self, host: Host, state: State) -> bool:
         """Whether the host is in `state` and may still get an answer file, because its operation has not

@@ -10,7 +10,7 @@ from attrs import frozen
 from provd.baremetal.images.installer_access import InstallerAccess
 from provd.baremetal.installer.reports import parse_udev_info
 from provd.domain.activity import Event, NewActivity
-from provd.domain.baremetal.machine_contacts import Contact, Hop
+from provd.domain.baremetal.machine_contacts import BootContact, Hop
 from provd.domain.errors import LiveTaskFailed, MachineRefused
 from provd.domain.hosts import HostId
 from provd.domain.lifecycle import ANSWERED, Boots, State
@@ -36,7 +36,7 @@ NO_ANSWER = "no-answer"
 """The kind of the report with which the relay asks what to do, while the installer has no answer file."""
 
 
-class Report(StrEnum):
+class LiveReport(StrEnum):
     """The kinds of reports that the live system sends before an installation."""
 
     PROGRESS = "progress"
@@ -54,7 +54,7 @@ class LiveReports:
     fleet: Fleet
     runner: Operations
     installer_access: InstallerAccess
-    heard: Callable[[Contact], None]
+    heard: Callable[[BootContact], None]
     wipe_reports: WipeReports
     disks: DiskReports
     log_reports: InstallerLogReports
@@ -82,24 +82,24 @@ class LiveReports:
         if kind == INSTALLER_LOG:
             await self.log_reports.report(active, body, address)
             return "noted\n"
-        if self.fleet.boots(active.host) is not Boots.INSTALLER or kind not in list(Report):
+        if self.fleet.boots(active.host) is not Boots.INSTALLER or kind not in list(LiveReport):
             raise MachineRefused(f"{active.host.hostname} is {active.host.state}")
         # The installer uses all NICs, the live system only the one that has booted.
-        udev = parse_udev_info(body) if kind == Report.INSTALLER_DISKS else None
+        udev = parse_udev_info(body) if kind == LiveReport.INSTALLER_DISKS else None
         if sender := self.wipe_reports.identity.foreign_sender(
             active.host, udev.nics if udev else (), address
         ):
             raise MachineRefused(f"{sender} is no network card of {active.host.hostname}")
         self.fleet.heard_at[host_id] = trio.current_time()
-        if kind == Report.GAVE_UP:
+        if kind == LiveReport.GAVE_UP:
             self.installer_access.stuck_live_systems.add(active.operation.id)
         else:
             self.installer_access.stuck_live_systems.discard(active.operation.id)
         is_rehearsal = active.operation.kind is Kind.REHEARSAL
-        if is_rehearsal and kind == Report.INSPECTION:
+        if is_rehearsal and kind == LiveReport.INSPECTION:
             await self.rehearsals.inspected(active, body)
             return f"{INSTALL}\n"
-        if kind == Report.INSPECTION:
+        if kind == LiveReport.INSPECTION:
             order = await self.disks.inspected(active, body)
             if order.startswith(ERASE) and not await self._may_erase(active, order):
                 order = WAIT
@@ -108,10 +108,10 @@ class LiveReports:
             await (self.rehearsals if is_rehearsal else self.disks).listed(active, udev)
             return "noted\n"
         text = one_line(body.decode(errors="replace"), LONGEST_REPORT)
-        self.heard(Contact(mac=active.host.mac, hop=Hop.LIVE_SYSTEM, message=text))
-        if kind == Report.FAILED and is_rehearsal:
+        self.heard(BootContact(mac=active.host.mac, hop=Hop.LIVE_SYSTEM, message=text))
+        if kind == LiveReport.FAILED and is_rehearsal:
             await self.rehearsals.failed(active, text)
-        elif kind == Report.FAILED:
+        elif kind == LiveReport.FAILED:
             await self.runner.fail(active.operation.id, LiveTaskFailed(text))
         return "noted\n"
 
@@ -120,7 +120,9 @@ class LiveReports:
         host, operation = active.host, active.operation
         await self.check_state()
         if reason := await self.guests.objection(operation):
-            self.heard(Contact(mac=host.mac, hop=Hop.LIVE_SYSTEM, message=f"nothing is erased yet: {reason}"))
+            self.heard(
+                BootContact(mac=host.mac, hop=Hop.LIVE_SYSTEM, message=f"nothing is erased yet: {reason}")
+            )
             return False
 
         def record(change: Change) -> None:

@@ -14,7 +14,7 @@ from provd.baremetal.installer.reports import (
     report_token,
 )
 from provd.domain.activity import Event, Level, NewActivity
-from provd.domain.baremetal.machine_contacts import Contact, Hop
+from provd.domain.baremetal.machine_contacts import BootContact, Hop
 from provd.domain.errors import CannotInstall
 from provd.domain.hosts import Host, HostId
 from provd.domain.lifecycle import Fact, State
@@ -43,7 +43,7 @@ class NewSystemReports:
     runner: Operations
     tokens: MachineTokens
     disks: DiskReports
-    heard: Callable[[Contact], None]
+    heard: Callable[[BootContact], None]
     parsers: trio.CapacityLimiter
 
     async def installed(self, host_id: HostId, token: Secret, body: bytes) -> None:
@@ -107,7 +107,7 @@ class NewSystemReports:
             return host
 
         host = await self.fleet.change(write)
-        self.heard(Contact(mac=host.mac, hop=Hop.REPORT, message="the installer has finished"))
+        self.heard(BootContact(mac=host.mac, hop=Hop.REPORT, message="the installer has finished"))
         managed = report.management.mac if report.management is not None else None
         if names_disks and (error := wrong_disks(selection, report.disks)):
             await self.runner.fail(active.operation.id, error)
@@ -153,4 +153,6 @@ class NewSystemReports:
 
         await self.fleet.change(write)
         message = "the new system reported"
-        self.heard(Contact(mac=active.host.mac, hop=Hop.PHONE_HOME, message=message, address=str(call.ip)))
+        self.heard(
+            BootContact(mac=active.host.mac, hop=Hop.PHONE_HOME, message=message, address=str(call.ip))
+        )

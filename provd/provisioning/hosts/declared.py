@@ -56,7 +56,7 @@ class HostChange:
 
 
 @frozen(kw_only=True)
-class Plan:
+class HostsPlan:
     changes: Sequence[HostChange]
     """Hosts that stay as they are have none."""
     unlisted: Sequence[str]
@@ -71,7 +71,7 @@ class Plan:
 class _RollBack(Exception):
     """Rolls back the transaction of a dry run, and carries its plan to the caller."""
 
-    def __init__(self, plan: Plan) -> None:
+    def __init__(self, plan: HostsPlan) -> None:
         self.plan = plan
 
 
@@ -82,7 +82,7 @@ class DeclaredHosts:
     registry: HostRegistry
     fleet: Fleet
 
-    async def plan(self, definitions: Sequence[HostDefinition], by: str) -> Plan:
+    async def plan(self, definitions: Sequence[HostDefinition], by: str) -> HostsPlan:
         """Return the changes that `apply` would make, by making them in a transaction that is rolled back."""
 
         def write(change: Change) -> None:
@@ -94,13 +94,15 @@ class DeclaredHosts:
             return done.plan
         raise AssertionError
 
-    async def apply(self, definitions: Sequence[HostDefinition], by: str, plan_id: str | None = None) -> Plan:
+    async def apply(
+        self, definitions: Sequence[HostDefinition], by: str, plan_id: str | None = None
+    ) -> HostsPlan:
         """Register and update the hosts to match the definitions, all or none, and return the changes.
 
         Raises `Conflict` if a change is impossible, or if the changes differ from the plan `plan_id`.
         """
 
-        def write(change: Change) -> Plan:
+        def write(change: Change) -> HostsPlan:
             plan = self._write(change, definitions, by)
             if problems := [f"{host.hostname}: {host.problem}" for host in plan.changes if host.problem]:
                 raise Conflict(f"nothing has changed. {'; '.join(problems)}")
@@ -112,14 +114,14 @@ class DeclaredHosts:
 
         return await self.fleet.change(write)
 
-    def _write(self, change: Change, definitions: Sequence[HostDefinition], by: str) -> Plan:
+    def _write(self, change: Change, definitions: Sequence[HostDefinition], by: str) -> HostsPlan:
         """Register or update each defined host in this transaction, and return the changes as a plan."""
         listed = {definition.mac for definition in definitions}
         unlisted = [host.hostname for host in hosts.everyone(change.db) if host.mac not in listed]
         names = [definition.hostname for definition in definitions if definition.hostname]
         allocator = Allocator(change.db, names, [definition.options for definition in definitions])
         changes = [self._write_one(change, definition, by, allocator) for definition in definitions]
-        return Plan(changes=[host for host in changes if host.fields or host.problem], unlisted=unlisted)
+        return HostsPlan(changes=[host for host in changes if host.fields or host.problem], unlisted=unlisted)
 
     def _write_one(self, change: Change, wanted: HostDefinition, by: str, allocator: Allocator) -> HostChange:
         """Register the defined host, or update the one with its MAC address, and return the changed fields.

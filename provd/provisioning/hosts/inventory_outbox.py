@@ -14,7 +14,7 @@ from provd.provisioning.hosts.inventory import Registration, hardware_id_of, reg
 from provd.store import inventory_outbox
 from provd.store.database import now
 from provd.store.host_changes import Change, Fleet
-from provd.store.inventory_outbox import Pending
+from provd.store.inventory_outbox import PendingRegistration
 from provd.store.retry import retry_delay
 from provd.system.http_client import AsyncClient
 
@@ -44,7 +44,7 @@ def put(change: Change, section: InfrastructureSection, host: Host, operation: O
         return
     inventory_outbox.put(
         change.db,
-        Pending(
+        PendingRegistration(
             host_id=host.id,
             hardware_id=hardware_id_of(host),
             hostname=host.hostname,
@@ -82,7 +82,7 @@ async def _deliver(
     section: InfrastructureSection,
     token: Secret | None,
     client: AsyncClient,
-    pending: Pending,
+    pending: PendingRegistration,
 ) -> None:
     """Send one queued registration, and then remove it from the outbox or schedule its retry."""
     registration = Registration(

@@ -16,10 +16,10 @@ from provd.domain.failures import NoPlan
 from provd.domain.provisioning.install_plan import InstallPlan
 from provd.domain.provisioning.restore import Restore
 from provd.domain.text.wording import duration
-from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.profile.apply import HostProfiles
 from provd.host_os.restore.operation_plan import restore_plan
-from provd.host_os.restore.plan import Plan
+from provd.host_os.restore.plan import RestorePlan
 from provd.host_os.scripts import cause
 from provd.operations.context import Context
 from provd.operations.step import Step
@@ -46,12 +46,12 @@ def _install_plan(context: Context) -> InstallPlan:
     return plan
 
 
-async def _restore_plan(context: Context) -> Plan:
+async def _restore_plan(context: Context) -> RestorePlan:
     """Return the plan for restoring the configuration backup, or a clean plan if no backup is usable."""
     with suppress(Incomplete):  # The steps that restore report it.
         if (plan := await restore_plan(context)) is not None:
             return plan
-    return Plan(Settings({}), Restore.CLEAN, context.services[HostProfiles].of(context.host))
+    return RestorePlan(SystemFiles({}), Restore.CLEAN, context.services[HostProfiles].of(context.host))
 
 
 async def _set_up_ssh(context: Context) -> str:

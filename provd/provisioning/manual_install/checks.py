@@ -9,13 +9,13 @@ from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import listed
 from provd.provisioning.manual_install import installer_choices
 from provd.provisioning.manual_install.releases import Releases
-from provd.provisioning.manual_install.target import Target
-from provd.provisioning.preflight.facts import Facts
+from provd.provisioning.manual_install.target import ManualSystem
+from provd.provisioning.preflight.facts import RebuildFacts
 
 FRESH = "fresh system"
 
 
-def check_unused(facts: Facts, target: Target) -> Check:
+def check_unused(facts: RebuildFacts, target: ManualSystem) -> Check:
     """Check that the target is an unused new installation, or the system of the last, failed attempt.
 
     A used system, or one with the SSH host key of a known node, blocks without an override.
@@ -39,7 +39,7 @@ def check_unused(facts: Facts, target: Target) -> Check:
     return ok(FRESH, f"{subject} {state}.", system.machine.described)
 
 
-def release(facts: Facts, target: Target) -> Check:
+def release(facts: RebuildFacts, target: ManualSystem) -> Check:
     """Check that the new system's Proxmox VE release fits the cluster and the node's old system.
 
     The join itself compares no releases.
@@ -72,7 +72,7 @@ def release(facts: Facts, target: Target) -> Check:
     return ok("release", f"{summary}, which provd can use.")
 
 
-def old_disk(facts: Facts, target: Target) -> Check | None:
+def old_disk(facts: RebuildFacts, target: ManualSystem) -> Check | None:
     """Warn if another disk of the machine still holds an old Proxmox VE system.
 
     Otherwise return None. The installer renames the volume group or pool of such a system.
@@ -87,7 +87,7 @@ def old_disk(facts: Facts, target: Target) -> Check | None:
     )
 
 
-CHECKS: tuple[Callable[[Facts, Target], Check | None], ...] = (
+CHECKS: tuple[Callable[[RebuildFacts, ManualSystem], Check | None], ...] = (
     check_unused,
     release,
     old_disk,
@@ -97,6 +97,6 @@ CHECKS: tuple[Callable[[Facts, Target], Check | None], ...] = (
 )
 
 
-def check_target(facts: Facts) -> list[Check | None]:
+def check_target(facts: RebuildFacts) -> list[Check | None]:
     """Run all checks of the manually installed system. The list is empty if there is no such system."""
     return [] if facts.onto is None else [check(facts, facts.onto) for check in CHECKS]

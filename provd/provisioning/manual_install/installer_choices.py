@@ -7,13 +7,13 @@ from provd.domain.provisioning.layout import Layout
 from provd.domain.text.wording import listed
 from provd.host_os.config_backup.diff_versions import machine_of
 from provd.host_os.restore import network
-from provd.provisioning.manual_install.target import Target
+from provd.provisioning.manual_install.target import ManualSystem
 from provd.provisioning.preflight.checks.layout import LOCAL_STORAGE
 from provd.provisioning.preflight.checks.storage import adds_storage, how_to_restrict
-from provd.provisioning.preflight.facts import Facts
+from provd.provisioning.preflight.facts import RebuildFacts
 
 
-def local_storage(facts: Facts, target: Target) -> Check | None:
+def local_storage(facts: RebuildFacts, target: ManualSystem) -> Check | None:
     """Return a failed check if the new system lacks the local guest storage that the node needs, else None.
 
     A join replaces the new system's list of storages with that of the cluster. The check blocks if the node
@@ -55,7 +55,7 @@ def _storage_of(layout: Layout | None) -> set[str]:
     return {LOCAL_STORAGE[options_key(layout.filesystem)]} if layout and layout.filesystem else set()
 
 
-def switch_port(facts: Facts, target: Target) -> Check | None:
+def switch_port(facts: RebuildFacts, target: ManualSystem) -> Check | None:
     """Return a failed check if the new system's network, NIC or VLAN tag does not fit the node, else None.
 
     The system gets the node's static address on the NIC and with the tag that it has now.
@@ -84,7 +84,7 @@ def switch_port(facts: Facts, target: Target) -> Check | None:
     )
 
 
-def ssh_port(facts: Facts, target: Target) -> Check | None:
+def ssh_port(facts: RebuildFacts, target: ManualSystem) -> Check | None:
     """Return a blocking check if the nodes use SSH port 22 but the new system does not, else None.
 
     provd can add any other port to the system, but not port 22.

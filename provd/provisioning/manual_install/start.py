@@ -17,11 +17,11 @@ from provd.provisioning.hosts.allocator import Allocator
 from provd.provisioning.hosts.register import HostDefinition, HostRegistry
 from provd.provisioning.hosts.server_type import choose_server_type
 from provd.provisioning.manual_install.log_in import with_temporary_key
-from provd.provisioning.manual_install.target import ManualInstallReader, ManualLogin, Target
+from provd.provisioning.manual_install.target import ManualInstallReader, ManualLogin, ManualSystem
 from provd.provisioning.preflight.checks.qdevice import has_qdevice
 from provd.provisioning.preflight.checks.storage import adds_storage
 from provd.provisioning.preflight.collect import Preflight
-from provd.provisioning.preflight.facts import Facts
+from provd.provisioning.preflight.facts import RebuildFacts
 from provd.provisioning.preflight.run import PreflightReport, run_checks
 from provd.provisioning.rebuild.options import RebuildOptions
 from provd.provisioning.rebuild.steps.join import MARK_AS_READY, has_joined
@@ -65,7 +65,7 @@ class SystemAdder:
     passwords: ClusterPasswords
     operations: Operations
 
-    async def check(self, request: AddRequest) -> tuple[PreflightReport, Facts]:
+    async def check(self, request: AddRequest) -> tuple[PreflightReport, RebuildFacts]:
         """Read the system, and return the preflight report and facts for adding it as a new node.
 
         It changes and registers nothing. Raises `Invalid` and `Conflict`.
@@ -107,7 +107,7 @@ class SystemAdder:
                 self.passwords.give(operation.id, request.cluster_password)
         return operation
 
-    def _host(self, request: AddRequest, target: Target, db: Db) -> Host:
+    def _host(self, request: AddRequest, target: ManualSystem, db: Db) -> Host:
         """Return the host that the system would become, without storing it.
 
         It is based on the existing host if an inspection or an earlier attempt has registered the machine.
@@ -154,7 +154,7 @@ class SystemAdder:
         return hosts.get(db, host_id)
 
 
-def options_of(report: PreflightReport, facts: Facts) -> RebuildOptions:
+def options_of(report: PreflightReport, facts: RebuildFacts) -> RebuildOptions:
     """Return the operation's options for a manual installation, with the blocked checks as overridden."""
     assert facts.onto is not None
     return RebuildOptions(
@@ -165,7 +165,7 @@ def options_of(report: PreflightReport, facts: Facts) -> RebuildOptions:
     )
 
 
-def _unused_host(db: Db, target: Target) -> Host | None:
+def _unused_host(db: Db, target: ManualSystem) -> Host | None:
     """Return the registered host that has one of the system's MAC addresses, or None.
 
     Raises `Conflict` if the machine is or was a node.

@@ -14,7 +14,7 @@ from provd.domain.errors import ClusterFailed
 from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import listed
 from provd.domain.updates.versions import Versions
-from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.config_backup.tar import Entry
 from provd.host_os.restore.interfaces import MAIN
 from provd.host_os.restore.network import RESOLV
@@ -53,7 +53,7 @@ class InstalledSystem:
     ssh_ports: Sequence[int]
     memory_mib: int | None
     machine: Machine
-    network: Settings
+    network: SystemFiles
     """Its network files: only the NICs, interfaces and DNS servers."""
     storages: frozenset[str]
     uses: Sequence[str]
@@ -110,7 +110,7 @@ async def read_system(run: Run) -> InstalledSystem:
         ssh_ports=ssh_ports.parse_ports(parts[1]),
         memory_mib=next((int(mib) for mib in values["memory"] if re.fullmatch("[0-9]{1,9}", mib)), None),
         machine=machine,
-        network=Settings({path: Entry.of("\n".join([*lines, ""])) for path, lines in texts.items()}),
+        network=SystemFiles({path: Entry.of("\n".join([*lines, ""])) for path, lines in texts.items()}),
         storages=frozenset(values["storage"]),
         uses=[f"{what} ({one_line(listed(added[key]))})" for key, what in _USES.items() if added.get(key)],
         is_revived=bool(values["revived"]),

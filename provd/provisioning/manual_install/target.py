@@ -43,7 +43,7 @@ class ManualLogin:
 
 
 @frozen(kw_only=True)
-class Target:
+class ManualSystem:
     """A manually installed system, as provd has read it."""
 
     fresh: InstalledSystem
@@ -97,7 +97,7 @@ class ManualInstallReader:
             await root.status()
             yield partial(read_as_root, root)
 
-    async def read(self, onto: ManualLogin) -> Target:
+    async def read(self, onto: ManualLogin) -> ManualSystem:
         """Log in to the system that `onto` names, and return its description.
 
         It changes nothing there. Raises `Invalid` for a wrong address, fingerprint or password, and otherwise
@@ -116,8 +116,8 @@ class ManualInstallReader:
             advice = "Check the address, and wait until its web interface works."
             raise Conflict(f"provd cannot read the new system: {exc}.", advice=[advice]) from exc
 
-    def _target(self, installed: InstalledSystem, address: str, fingerprint: str) -> Target:
-        """Build the `Target` from the system's report, and choose its SSH port and management NIC."""
+    def _target(self, installed: InstalledSystem, address: str, fingerprint: str) -> ManualSystem:
+        """Build the `ManualSystem` from the system's report, and choose its SSH port and management NIC."""
         identity, usual = installed.machine.identity, self.config.ssh.port
         system = ManualInstall(
             address=address,
@@ -138,9 +138,9 @@ class ManualInstallReader:
         )
         cabled = {uplink.card for uplink in network.management_uplinks(installed.network, system.ip)}
         nic = next((link for link in identity.links if link.name in cabled), identity.links[0])
-        return Target(fresh=installed, system=system, mac=nic.mac)
+        return ManualSystem(fresh=installed, system=system, mac=nic.mac)
 
-    def for_host(self, target: Target, host: Host) -> Target:
+    def for_host(self, target: ManualSystem, host: Host) -> ManualSystem:
         """Return the target with the facts that depend on the host that it is to become.
 
         These are whether it overrides the disk settings of the server type, whether it resumes a failed

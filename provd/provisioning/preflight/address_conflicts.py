@@ -14,7 +14,7 @@ from attrs import frozen
 
 from provd.config.provisioning import Config
 from provd.domain.errors import ClusterFailed, Invalid
-from provd.domain.guests.infrastructure_guests import Servers
+from provd.domain.guests.infrastructure_guests import InfrastructureGuests
 from provd.domain.hosts import IPAddress, Mac
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.ssh.shell import shell
@@ -56,7 +56,7 @@ def parse_answer(output: str) -> list[Mac]:
 
 
 def recorded_conflicts(
-    address: IPAddress, own: Collection[Mac], servers: Servers, public_url: str
+    address: IPAddress, own: Collection[Mac], servers: InfrastructureGuests, public_url: str
 ) -> Iterator[AddressConflict]:
     """Yield the known users of `address`: provd itself, guests, and services such as a DNS server.
 

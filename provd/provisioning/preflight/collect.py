@@ -39,7 +39,7 @@ from provd.provisioning.preflight.fact_groups import (
     PxeFacts,
     RebuildChoices,
 )
-from provd.provisioning.preflight.facts import Facts
+from provd.provisioning.preflight.facts import RebuildFacts
 from provd.provisioning.preflight.install_facts import InstallFactsReader
 from provd.provisioning.preflight.node_reader import NodeReader
 from provd.provisioning.preflight.other_boot_servers import OtherBootServers
@@ -77,7 +77,9 @@ LastGuests = Callable[[str], Sequence[Guest] | None]
 
 @frozen(eq=False)
 class Preflight:
-    """Collects the `Facts` about a host from the database, the configuration, the cluster and its node."""
+    """Collects the `RebuildFacts` about a host from the database, the configuration, the cluster and its
+    node.
+    """
 
     _config: Config
     _store: Store
@@ -115,7 +117,7 @@ class Preflight:
         disks: tuple[str, ...] = (),
         restore: Restore | None = None,
         future: Host | None = None,
-    ) -> Facts:
+    ) -> RebuildFacts:
         """Collect all facts that `run_checks` needs to decide whether the host can be rebuilt.
 
         It queries the cluster, the host's running node, its power driver and the database. If `drain` is
@@ -186,7 +188,7 @@ class Preflight:
         facts = await self.stop_facts_reader.add_to(facts, facts.stop_request)
         return await self._with_address_conflicts(await self._restoration.add_to(facts, restore, password))
 
-    async def foresee(self, host: Host, survey: Survey | NoAnswer) -> Facts:
+    async def foresee(self, host: Host, survey: Survey | NoAnswer) -> RebuildFacts:
         """Collect the facts for a what-if rebuild of a host that `survey` assumes to be dead.
 
         Its power control and conflicts over its address are not checked.
@@ -200,7 +202,7 @@ class Preflight:
         )
         return await self._restoration.add_to(facts, None, None)
 
-    async def collect_node(self, host_id: HostId, password: Secret | None = None) -> Facts:
+    async def collect_node(self, host_id: HostId, password: Secret | None = None) -> RebuildFacts:
         """Collect only the facts from the Proxmox VE API and the database, for a node that is not rebuilt.
 
         Raises `NotFound`.
@@ -220,7 +222,9 @@ class Preflight:
         """Search for the machine of `host` among the nodes of an existing `survey`, under any name."""
         return await self._node_machines.look_up(host, survey, password)
 
-    async def collect_install_facts(self, host: Host, password: Secret | None, image: Image | None) -> Facts:
+    async def collect_install_facts(
+        self, host: Host, password: Secret | None, image: Image | None
+    ) -> RebuildFacts:
         """Collect only the facts that `LastCheck` needs before a node leaves its cluster.
 
         `image` is that of the running rebuild.
@@ -241,8 +245,9 @@ class Preflight:
         drain: bool | None,
         disks: tuple[str, ...],
         future: Host | None = None,
-    ) -> Facts:
-        """Build the basic `Facts` of a host from the database, the configuration and a finished `survey`.
+    ) -> RebuildFacts:
+        """Build the basic `RebuildFacts` of a host from the database, the configuration and a finished
+        `survey`.
 
         `future` replaces the stored host, and `disks` its configured disks. If `drain` is None, the
         configuration decides.
@@ -257,7 +262,7 @@ class Preflight:
         release = image.release if image else None
         report = hardware.get(db, host_id)
         credentials = self._access.credentials
-        return Facts(
+        return RebuildFacts(
             at=now(),
             host=host,
             server_type=server_type,
@@ -305,7 +310,7 @@ class Preflight:
             choices=RebuildChoices(drain=self._config.proxmox.drain if drain is None else drain),
         )
 
-    async def _find_unknown_system(self, facts: Facts, lookup: Lookup) -> str:
+    async def _find_unknown_system(self, facts: RebuildFacts, lookup: Lookup) -> str:
         """Return the address at which the host runs a Proxmox system that provd does not know.
 
         Empty if there is none. A host with a known IP address, a node or a configuration backup is not
@@ -323,7 +328,7 @@ class Preflight:
         known |= {node.address for node in self._store.read(stored_nodes.everyone)}
         return await self._unknown_systems.find(facts.host, known)
 
-    async def _with_address_conflicts(self, facts: Facts) -> Facts:
+    async def _with_address_conflicts(self, facts: RebuildFacts) -> RebuildFacts:
         """Return `facts` with the conflicts over each IP address that is new to the host."""
         if self._address_conflicts is None:
             return facts

@@ -1,4 +1,4 @@
-"""The parts of a preflight's `Facts`, one for each subject."""
+"""The parts of a preflight's `RebuildFacts`, one for each subject."""
 
 from collections.abc import Mapping, Sequence
 from types import MappingProxyType
@@ -16,11 +16,11 @@ from provd.domain.guests.final_backup import FinalBackupPlan
 from provd.domain.hosts import IPAddress, Mac, StaticAddress
 from provd.domain.provisioning.boot_mode import BootMode
 from provd.domain.provisioning.restore import Restore
-from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.restore import network
 from provd.host_os.restore.address import AddressChoice
-from provd.host_os.restore.plan import Plan
-from provd.host_os.restore.preview import Forecast
+from provd.host_os.restore.plan import RestorePlan
+from provd.host_os.restore.preview import RestorePreview
 from provd.provisioning.preflight.address_conflicts import AddressConflict
 from provd.provisioning.preflight.first_network import simplest_uplinks
 from provd.proxmox.read.risks import Risks
@@ -46,7 +46,7 @@ class Peer:
     """Another node, whose VLAN tag a host without known settings takes."""
 
     name: str
-    system: Settings | None
+    system: SystemFiles | None
     """Its settings. None if provd could not read them."""
 
     def tag(self, wanted: StaticAddress | None) -> str:
@@ -69,19 +69,19 @@ class Restoration:
     """What the new system would get from the old one."""
 
     restore: Restore = Restore.ESSENTIALS
-    present: Settings | None = None
+    present: SystemFiles | None = None
     """The settings of the running node.
 
     The plan is for an earlier configuration backup if that is not restored yet.
     """
     unread: str = ""
     """Why provd could not read the old system."""
-    last_saved: Settings | None = None
+    last_saved: SystemFiles | None = None
     """The last configuration backup of a node that provd cannot read now, and that gets nothing back."""
     unused: ConfigBackup | None = None
     """The configuration backup of a node that the cluster no longer lists, if the rebuild ignores it."""
-    plan: Plan | None = None
-    forecast: Forecast | None = None
+    plan: RestorePlan | None = None
+    forecast: RestorePreview | None = None
     links: Mapping[int, str] = MappingProxyType({})
     """The corosync links of the old system."""
     script_problem: str = ""
@@ -99,7 +99,7 @@ class Restoration:
         return self.plan is not None and self.plan.keeps_root_password
 
     @property
-    def newest(self) -> Settings | None:
+    def newest(self) -> SystemFiles | None:
         """Return the newest known settings of the old system: the running ones, else those of a backup."""
         return self.present or (self.plan.old if self.plan is not None else self.last_saved)
 
@@ -212,7 +212,7 @@ class AddressFacts:
     address_conflicts: tuple[AddressConflict, ...] = ()
     """The conflicts over the addresses that are new to the host."""
     address_choice: AddressChoice = Factory(AddressChoice)
-    """How the management address was chosen. `Facts.host` already has the result."""
+    """How the management address was chosen. `RebuildFacts.host` already has the result."""
 
 
 @frozen(kw_only=True)

@@ -29,13 +29,13 @@ from provd.domain.provisioning.install_plan import InstallPlan
 from provd.domain.provisioning.network import Management, interfaces_file
 from provd.domain.provisioning.products import Product
 from provd.domain.provisioning.profile import NO_PROFILE, Profile
-from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.config_backup.tar import Entry
 from provd.host_os.restore import network, software
 from provd.host_os.restore.interfaces import MAIN
 from provd.host_os.restore.services import of_settings
 from provd.host_os.restore.uplinks import Uplink
-from provd.provisioning.manual_install.target import Target
+from provd.provisioning.manual_install.target import ManualSystem
 from provd.provisioning.preflight.address_conflicts import AddressConflict
 from provd.provisioning.preflight.fact_groups import (
     AddressFacts,
@@ -52,7 +52,7 @@ from provd.provisioning.preflight.install_facts import InstallFacts
 
 
 @frozen(kw_only=True)
-class Facts(StopFacts):
+class RebuildFacts(StopFacts):
     """Everything that the preflight checks know about a host, its cluster and the requested rebuild."""
 
     at: datetime
@@ -77,10 +77,10 @@ class Facts(StopFacts):
     peer: Peer | None = None
     ssh: SshSection = Factory(SshSection)
 
-    onto: Target | None = None
+    onto: ManualSystem | None = None
     """The manual installation that is used, so that provd installs no system itself."""
 
-    def taking(self, target: Target) -> "Facts":
+    def taking(self, target: ManualSystem) -> "RebuildFacts":
         """Return these facts for a manual installation: the system `target` is used instead of an image.
 
         Its release and hardware replace the known ones. It may have its future address already, which is no
@@ -197,7 +197,7 @@ class Facts(StopFacts):
         return [address for address in self.wanted_addresses if str(address) not in had]
 
     @property
-    def own_network(self) -> Settings | None:
+    def own_network(self) -> SystemFiles | None:
         """Return the settings with the host's network: the old system's, or else those of its profile.
 
         None if there are neither.
@@ -206,7 +206,7 @@ class Facts(StopFacts):
         if old is None and wanted is not None and self.profile.network:
             with suppress(Invalid):  # The check `links` reports it.
                 text = interfaces_file(self.profile.network, Management(wanted.cidr, wanted.gateway))
-                return Settings({MAIN: Entry.of(text)})
+                return SystemFiles({MAIN: Entry.of(text)})
         return old
 
     @property
@@ -216,7 +216,7 @@ class Facts(StopFacts):
         return network.nic_names(old).get(str(self.host.mac)) if old is not None else None
 
     @property
-    def machine_system(self) -> Settings | None:
+    def machine_system(self) -> SystemFiles | None:
         """Return the old system's settings, unless they are from another machine than provd installs."""
         old = self.restoration.newest
         if old is None or self.choices.is_other_machine or network.has_other_nics(old):
@@ -242,7 +242,7 @@ class Facts(StopFacts):
             word for word in arguments if wanted is None or word in wanted
         )
 
-    def _other_management_mac(self, old: Settings) -> Mac | None:
+    def _other_management_mac(self, old: SystemFiles) -> Mac | None:
         """Return the NIC that has the static management address, if the one that boots cannot take it.
 
         None also with a VLAN tag or a bond, whose NICs the first boot sets up.

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Mapping
 from provd.domain.errors import Invalid
 from provd.domain.provisioning.first_network import FirstNetwork
 from provd.domain.provisioning.network import parse_vids
-from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.restore import network
 from provd.host_os.restore.uplinks import Uplink, guest_uplinks
 
@@ -43,7 +43,7 @@ def tag_number(tag: str) -> int | None:
     return int(tag) if re.fullmatch("[0-9]{1,4}", tag) and 0 < int(tag) < 4095 else None
 
 
-def first_network(system: Settings, way: list[Uplink], cards: Mapping[str, str]) -> FirstNetwork | None:
+def first_network(system: SystemFiles, way: list[Uplink], cards: Mapping[str, str]) -> FirstNetwork | None:
     """Return the VLAN tag and bond that a new system sets up at its first boot, to use the uplinks `way`.
 
     `cards` says how the new system finds each NIC of the old `system`. Returns None if neither a tag nor a
@@ -64,7 +64,7 @@ def first_network(system: Settings, way: list[Uplink], cards: Mapping[str, str])
     )
 
 
-def keeps_guest_network(system: Settings, way: Iterable[Uplink], first: FirstNetwork) -> bool:
+def keeps_guest_network(system: SystemFiles, way: Iterable[Uplink], first: FirstNetwork) -> bool:
     """Whether vmbr0 of the `first` network connects guests to the same NIC and VLAN as in the old `system`.
 
     `way` are the uplinks of the old management address. It is also true if `system` has no vmbr0.
@@ -76,7 +76,7 @@ def keeps_guest_network(system: Settings, way: Iterable[Uplink], first: FirstNet
     )
 
 
-def _bridge_vids(system: Settings, tag: int) -> str:
+def _bridge_vids(system: SystemFiles, tag: int) -> str:
     """Return `bridge-vids` for the new vmbr0: the VLANs of the old one (or else all), including `tag`.
 
     Empty if the bridge must not be VLAN aware, because `tag` is 1 or the old vmbr0 is on top of that VLAN. A

@@ -51,7 +51,7 @@ class OtherBootServers:
         return _findings(servers, {address.ip for nic in nics for address in nic.addresses})
 
 
-def _findings(servers: Iterable[probe.Server], own: Collection[IPv4Address]) -> list[Check]:
+def _findings(servers: Iterable[probe.DhcpServer], own: Collection[IPv4Address]) -> list[Check]:
     """Return a check for each offer that can lead a machine away from provd, whose addresses are `own`."""
     checks: list[Check] = []
     for server in servers:

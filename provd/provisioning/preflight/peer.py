@@ -9,7 +9,7 @@ from provd.domain.text.secrets import Secret
 from provd.host_os.config_backup.collect import Detail
 from provd.host_os.config_backup.read_node import SystemReader
 from provd.provisioning.preflight.fact_groups import Peer
-from provd.provisioning.preflight.facts import Facts
+from provd.provisioning.preflight.facts import RebuildFacts
 from provd.store import hosts
 from provd.store.host_os import config_backup
 
@@ -18,7 +18,7 @@ MOST_OPENED = 3
 """The highest number of configuration backups that are opened."""
 
 
-async def find_peer(old_system: SystemReader, facts: Facts, password: Secret | None) -> Peer | None:
+async def find_peer(old_system: SystemReader, facts: RebuildFacts, password: Secret | None) -> Peer | None:
     """Return another node of the cluster whose VLAN tag the host can take, or None if it needs or has none.
 
     Only a host that is not online and has no known network needs one. Configuration backups are tried first,

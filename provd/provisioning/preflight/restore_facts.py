@@ -18,14 +18,14 @@ from provd.domain.text.secrets import Secret
 from provd.host_os.config_backup import from_api
 from provd.host_os.config_backup.collect import Detail
 from provd.host_os.config_backup.read_node import SystemReader
-from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.profile import own_script
 from provd.host_os.restore import network
 from provd.host_os.restore.address import choose_address
-from provd.host_os.restore.plan import Plan
-from provd.host_os.restore.preview import Forecast, Item, forecast
+from provd.host_os.restore.plan import RestorePlan
+from provd.host_os.restore.preview import PreviewItem, RestorePreview, forecast
 from provd.provisioning.preflight.fact_groups import Restoration
-from provd.provisioning.preflight.facts import Facts
+from provd.provisioning.preflight.facts import RebuildFacts
 from provd.provisioning.preflight.peer import find_peer
 from provd.store.baremetal import disk_selections
 from provd.store.cluster import safeguards
@@ -46,7 +46,7 @@ A configuration backup restores the settings, but it is today's data that is era
 """
 
 
-async def forecast_for(plan: Plan, facts: Facts) -> Forecast:
+async def forecast_for(plan: RestorePlan, facts: RebuildFacts) -> RestorePreview:
     """Compute what `plan` restores, changes and loses, given the Debian release of the new image."""
     old = plan.old.release
     release = DEBIAN.get(str(facts.installer.image).partition(".")[0], old) if old else ""
@@ -54,9 +54,9 @@ async def forecast_for(plan: Plan, facts: Facts) -> Forecast:
     return await trio.to_thread.run_sync(forecast, plan, release, needs.kernel_arguments)
 
 
-def _with_present_data(saved: Settings, present: Settings) -> Settings:
+def _with_present_data(saved: SystemFiles, present: SystemFiles) -> SystemFiles:
     """Return the `saved` settings, with their entries about guests, volumes and other data from `present`."""
-    return Settings(
+    return SystemFiles(
         {path: entry for path, entry in saved.entries.items() if not _PRESENT_DATA.fullmatch(path)}
         | {path: entry for path, entry in present.entries.items() if _PRESENT_DATA.fullmatch(path)}
     )
@@ -80,7 +80,9 @@ class RestorationReader:
     config: Config
     old_system: SystemReader
 
-    async def add_to(self, facts: Facts, restore: Restore | None, password: Secret | None) -> Facts:
+    async def add_to(
+        self, facts: RebuildFacts, restore: Restore | None, password: Secret | None
+    ) -> RebuildFacts:
         """Return `facts` with the old system's settings, and the plan and forecast of their restore.
 
         The settings come from the running node or a configuration backup. It also updates the host's address,
@@ -129,14 +131,16 @@ class RestorationReader:
             if pinned is not None and saved is not None and found.present is not None:
                 since = f"all changes since {pinned.taken_at:%Y-%m-%d %H:%M} UTC"
                 preview.lost.append(
-                    Item(f"{since}: provd restores those settings until the host has no unfinished steps")
+                    PreviewItem(
+                        f"{since}: provd restores those settings until the host has no unfinished steps"
+                    )
                 )
             entry = facts.member or (pinned.facts.membership if pinned else None)
             found = evolve(found, plan=plan, forecast=preview, links=entry.links if entry else {})
         facts = evolve(facts, restoration=found)
         return evolve(facts, peer=await find_peer(self.old_system, facts, password))
 
-    async def add_config_backup_to(self, facts: Facts) -> Facts:
+    async def add_config_backup_to(self, facts: RebuildFacts) -> RebuildFacts:
         """Return `facts` with the restore plan from the host's pinned configuration backup, if there is one.
 
         This is for a running rebuild, which has saved the system already.
@@ -148,8 +152,8 @@ class RestorationReader:
         return evolve(facts, restoration=Restoration(plan=plan, links=pinned.facts.membership.links))
 
     def _with_newest_address(
-        self, facts: Facts, system: Settings | None, source: ConfigBackup | None
-    ) -> Facts:
+        self, facts: RebuildFacts, system: SystemFiles | None, source: ConfigBackup | None
+    ) -> RebuildFacts:
         """Return `facts` with the host's newest known address, and an install plan for it.
 
         That replaces an option `address` which a system has already used, and which may be outdated. An
@@ -162,7 +166,7 @@ class RestorationReader:
         plan = plan_or_reason(self.config, facts.server_type, host)
         return evolve(facts, host=host, plan=plan, addressing=evolve(facts.addressing, address_choice=choice))
 
-    def _with_installer_settings(self, facts: Facts, present: Settings) -> Facts:
+    def _with_installer_settings(self, facts: RebuildFacts, present: SystemFiles) -> RebuildFacts:
         """Return `facts` with the address, domain and time zone of `present` where no other source has them.
 
         That is the case without an SSH key.
@@ -177,7 +181,7 @@ class RestorationReader:
         plan = plan_or_reason(self.config, facts.server_type, host)
         return facts if isinstance(plan, NoPlan) else evolve(facts, host=host, plan=plan)
 
-    async def _script_problem(self, facts: Facts) -> str:
+    async def _script_problem(self, facts: RebuildFacts) -> str:
         """Return why the script of the host's profile cannot be read. Empty if it can, or there is none."""
         try:
             if facts.profile.script:

@@ -1,4 +1,4 @@
-"""Checks whether a host can be rebuilt, before anything is erased. A pure function of the `Facts`."""
+"""Checks whether a host can be rebuilt, before anything is erased. A pure function of the `RebuildFacts`."""
 
 from collections.abc import Callable, Sequence
 from datetime import datetime
@@ -41,9 +41,9 @@ from provd.provisioning.preflight.checks import (
     way_back,
     workload,
 )
-from provd.provisioning.preflight.facts import Facts
+from provd.provisioning.preflight.facts import RebuildFacts
 
-CHECKS: tuple[Callable[[Facts], Check | None], ...] = (
+CHECKS: tuple[Callable[[RebuildFacts], Check | None], ...] = (
     installation.not_busy,
     installation.protection,
     # Is it the right machine, and what is lost?
@@ -220,7 +220,7 @@ class BlockedByChecks(Conflict):
         self.checks = checks
 
 
-def run_checks(facts: Facts) -> PreflightReport:
+def run_checks(facts: RebuildFacts) -> PreflightReport:
     """Run all preflight checks and the ok-to-stop conditions on `facts`, and return the report.
 
     A manual installation skips the checks about the installer. The conditions say whether the cluster can do

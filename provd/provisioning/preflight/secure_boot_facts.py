@@ -6,12 +6,12 @@ from provd.baremetal.pxe.boot_servers import NetworkBoot
 from provd.baremetal.pxe.loader_records import LoaderRecords
 from provd.domain.baremetal.boot_loaders import SHIM
 from provd.domain.hosts import Host
-from provd.proxmox.read.firmware import Firmware
+from provd.proxmox.read.firmware import FirmwareState
 
 
 @frozen(kw_only=True)
 class SecureBootFacts:
-    firmware: Firmware | None = None
+    firmware: FirmwareState | None = None
     """How the running node has booted. None if provd could not read that."""
     was_on: bool | None = None
     """Whether Secure Boot was on when provd last saw it. None: unknown."""
@@ -26,10 +26,10 @@ class SecureBootReader:
     boot: NetworkBoot
     records: LoaderRecords
 
-    def read(self, host: Host, firmware: Firmware | None = None) -> SecureBootFacts:
+    def read(self, host: Host, firmware: FirmwareState | None = None) -> SecureBootFacts:
         """Return the facts for a host. The `firmware` of its running node also decides its next loader."""
         if firmware is not None:
-            self.records.set_secure_boot(host, firmware is Firmware.SECURE_BOOT)
+            self.records.set_secure_boot(host, firmware is FirmwareState.SECURE_BOOT)
         facts = SecureBootFacts(firmware=firmware, was_on=self.records.of(host).secure_boot)
         option = None if host.options.loader == SHIM else host.options.loader
         if self.boot.loaders.has_signed_ipxe(option):

@@ -6,7 +6,7 @@ from typing import Annotated, TypedDict
 
 from attrs import evolve
 
-from provd.cluster.drain.placement import Way
+from provd.cluster.drain.placement import MigrationMode
 from provd.cluster.drain.plan import plan_guests
 from provd.cluster.final_backup.plan import BackupPlan
 from provd.cluster.ok_to_stop.guests import immovable
@@ -17,9 +17,9 @@ from provd.domain.disks.recognition import stable_name
 from provd.domain.failures import NoPlan
 from provd.domain.hosts import HostId
 from provd.domain.provisioning.restore import Restore
-from provd.host_os.restore.preview import Forecast, Item
+from provd.host_os.restore.preview import PreviewItem, RestorePreview
 from provd.provisioning.preflight.checks.restore import rebuild_forecast
-from provd.provisioning.preflight.facts import Facts
+from provd.provisioning.preflight.facts import RebuildFacts
 from provd.provisioning.preflight.run import PreflightReport
 from provd.store.database import timestamp
 
@@ -127,13 +127,13 @@ class PreflightView(TypedDict):
     checks: Sequence[PreflightCheckView]
 
 
-def report_view(report: PreflightReport, facts: Facts, steps: Sequence[str] = ()) -> PreflightView:
+def report_view(report: PreflightReport, facts: RebuildFacts, steps: Sequence[str] = ()) -> PreflightView:
     """Build the API's view of a preflight: its verdict and checks, and the affected disks and guests."""
     erases = [] if isinstance(facts.plan, NoPlan) else list(facts.plan.disks)
     selection, guests = facts.disk_selection, plan_guests(facts.stop_request, facts)
     backups = BackupPlan.of(facts.stop_request, facts)
     serials = [stable_name(disk, selection.latest.disks) for disk in selection.chosen]
-    restarting = [move.guest for move in guests.moves if move.way is Way.RESTARTS]
+    restarting = [move.guest for move in guests.moves if move.way is MigrationMode.RESTARTS]
     backed_up = guests.sitting_out or immovable(facts.stop_request, facts)
     return {
         "host_id": report.host_id,
@@ -175,7 +175,7 @@ def report_view(report: PreflightReport, facts: Facts, steps: Sequence[str] = ()
     }
 
 
-def root_password_view(facts: Facts) -> RootPasswordView:
+def root_password_view(facts: RebuildFacts) -> RootPasswordView:
     """Say which password root has on the new system, and whether it can keep the old one."""
     plan = facts.restoration.plan
     if facts.onto is not None:
@@ -222,10 +222,10 @@ def preflight_check_view(check: Check) -> PreflightCheckView:
     }
 
 
-def forecast_view(forecast: Forecast, report: PreflightReport) -> ForecastView:
+def forecast_view(forecast: RestorePreview, report: PreflightReport) -> ForecastView:
     """Build the API's view of what a rebuild restores, changes, archives and loses, with discarded guests."""
 
-    def views(items: Sequence[Item]) -> Sequence[ForecastItemView]:
+    def views(items: Sequence[PreviewItem]) -> Sequence[ForecastItemView]:
         """Convert items of the forecast to their views for the API."""
         return [
             {
@@ -240,7 +240,7 @@ def forecast_view(forecast: Forecast, report: PreflightReport) -> ForecastView:
         ]
 
     names = tuple(guest["text"] for guest in discarded_guests_view(report))
-    guests = [Item("guests that an override discards", names, breaks=True)] if names else []
+    guests = [PreviewItem("guests that an override discards", names, breaks=True)] if names else []
     return {
         "comes_back": views(forecast.comes_back),
         "changes": views([*forecast.changes, *forecast.saved]),

@@ -33,7 +33,7 @@ from provd.provisioning.preflight.checks.network import kept_address
 from provd.provisioning.preflight.checks.qdevice import has_qdevice
 from provd.provisioning.preflight.checks.storage import adds_storage
 from provd.provisioning.preflight.collect import Preflight
-from provd.provisioning.preflight.facts import Facts
+from provd.provisioning.preflight.facts import RebuildFacts
 from provd.provisioning.preflight.run import PreflightReport, run_checks
 from provd.provisioning.rebuild.options import RebuildOptions
 from provd.proxmox.access import ClusterAccess
@@ -93,7 +93,7 @@ class RebuildStarter:
     operations: Operations
     installer_access: InstallerAccess
 
-    async def check(self, host_id: HostId, request: RebuildRequest) -> tuple[PreflightReport, Facts]:
+    async def check(self, host_id: HostId, request: RebuildRequest) -> tuple[PreflightReport, RebuildFacts]:
         """Run the preflight checks of a rebuild without starting it, and return the report and the facts.
 
         Raises `Invalid`, and `Conflict` if provd cannot test the hardware or the host is being moved.
@@ -157,7 +157,7 @@ class RebuildStarter:
             self.passwords.give(operation.id, request.cluster_password)
         return operation
 
-    async def _require_same_system(self, facts: Facts) -> None:
+    async def _require_same_system(self, facts: RebuildFacts) -> None:
         """Raise `Conflict` if the node was reinstalled or has left the cluster since its rollout began.
 
         An old record of a rollout can list a node as waiting, although it was rebuilt already.
@@ -176,7 +176,7 @@ class RebuildStarter:
                 f"`provd host replace {facts.host.hostname}`, and then {go_on}"
             )
 
-    async def check_node(self, host_id: HostId, options: NodeOptions) -> tuple[PreflightReport, Facts]:
+    async def check_node(self, host_id: HostId, options: NodeOptions) -> tuple[PreflightReport, RebuildFacts]:
         """Run the preflight checks for one node of a rollout, with the rollout's options."""
         return await self.check(host_id, _node_request(options))
 
@@ -186,7 +186,7 @@ class RebuildStarter:
         return await self.start(host_id, _node_request(options), by, entry)
 
 
-def _require_archive(facts: Facts, entry: RolloutNode) -> None:
+def _require_archive(facts: RebuildFacts, entry: RolloutNode) -> None:
     """Raise `Conflict` if provd can no longer archive all files of the node that the rollout has promised.
 
     The archives of the nodes before it may have filled provd's disk.
@@ -218,7 +218,7 @@ def _node_request(options: NodeOptions) -> RebuildRequest:
     )
 
 
-def options_of(request: RebuildRequest, report: PreflightReport, facts: Facts) -> RebuildOptions:
+def options_of(request: RebuildRequest, report: PreflightReport, facts: RebuildFacts) -> RebuildOptions:
     """Build the options of a rebuild operation from its request and the result of its preflight."""
     machine = facts.machine
     return RebuildOptions(
@@ -253,7 +253,7 @@ def check_selection(host_ids: Sequence[HostId]) -> None:
         raise Invalid("select at least one host, and each only once", "hosts")
 
 
-def _safeguards(facts: Facts, report: PreflightReport) -> Safeguards:
+def _safeguards(facts: RebuildFacts, report: PreflightReport) -> Safeguards:
     """Return what the rebuild must ensure before the node leaves, and what the operator has overridden."""
     ceph, backups = runs_ceph(facts), BackupPlan.of(facts.stop_request, facts)
     return Safeguards(

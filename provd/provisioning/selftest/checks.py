@@ -40,11 +40,11 @@ from provd.domain.provisioning.selftest import (
 )
 from provd.domain.text.wording import listed, size
 from provd.provisioning.selftest.machines import ASK_SECONDS, SelftestMachines, describe_machine
-from provd.provisioning.selftest.node import Offer, offer_command, parse_offer
-from provd.provisioning.selftest.placement import Candidate, Needs, best_placement
+from provd.provisioning.selftest.node import NodeOffer, offer_command, parse_offer
+from provd.provisioning.selftest.placement import CandidateNode, VmNeeds, best_placement
 from provd.proxmox.admin import NO_KEY
 from provd.proxmox.read.capacity import read_capacities
-from provd.proxmox.read.firmware import Firmware
+from provd.proxmox.read.firmware import FirmwareState
 from provd.store import hosts, images, operations
 from provd.store.baremetal import hardware, selftests
 from provd.store.database import Db, Store
@@ -127,7 +127,7 @@ class SelftestChecks:
             return CheckedSelftest(checks=[layout_check])
         image = read(lambda db: _image(db, request.image, plan, self.config))
         memory_mib = memory.memory_needed(installer_of(image)) if image else memory.NEEDED_MIB[0][1]
-        needs = Needs(
+        needs = VmNeeds(
             memory=memory_mib << 20,
             disks=(model.disks * DISK_GIB << 30) + DATA_BYTES,
             subnet=self.config.pxe.subnet,
@@ -195,11 +195,11 @@ class SelftestChecks:
                 return [warning("old machines", message, advice="Destroy them in Proxmox VE.")]
         return []
 
-    async def _read_candidates(self, nodes: dict[str, Node]) -> dict[str, Candidate]:
+    async def _read_candidates(self, nodes: dict[str, Node]) -> dict[str, CandidateNode]:
         """Ask the nodes in parallel what they offer a virtual machine, and return a candidate for each."""
         machines = self.machines
         online = [name for name, node in nodes.items() if node.online]
-        offers: dict[str, Offer | NoAnswer] = dict.fromkeys(
+        offers: dict[str, NodeOffer | NoAnswer] = dict.fromkeys(
             nodes, NoAnswer(f"no response within {ASK_SECONDS:.0f} s")
         )
 
@@ -220,7 +220,7 @@ class SelftestChecks:
         }
         addresses = {node.name: node.address for node in machines.connection.remembered()}
         return {
-            name: Candidate(
+            name: CandidateNode(
                 name=name,
                 address=addresses.get(name, ""),
                 busy=self.store.read(partial(_why_busy, node=node)),
@@ -231,7 +231,7 @@ class SelftestChecks:
         }
 
     async def _model(
-        self, host: Host, node: Candidate | None
+        self, host: Host, node: CandidateNode | None
     ) -> tuple[InstallPlan | None, Model | None, Check]:
         """Return the host's install plan, the firmware and layout that the test imitates, and their check.
 
@@ -239,7 +239,7 @@ class SelftestChecks:
         model are None if the host cannot be installed as configured.
         """
         name, firmware = host.hostname, None
-        if node is not None and isinstance(node.offer, Offer):
+        if node is not None and isinstance(node.offer, NodeOffer):
             machine = await self.machines.admin.machine_of(node.name)
             firmware = node.offer.firmware
             if machine is not None and machine.layout is not None:
@@ -254,8 +254,8 @@ class SelftestChecks:
         model = Model(
             host_id=host.id,
             name=name,
-            uefi=firmware is not Firmware.BIOS,
-            secure_boot=firmware is Firmware.SECURE_BOOT,
+            uefi=firmware is not FirmwareState.BIOS,
+            secure_boot=firmware is FirmwareState.SECURE_BOOT,
             filesystem=plan.filesystem,
             raid=plan.raid,
             disks=disks_for(plan.filesystem, plan.raid, len(plan.disks)),
@@ -325,13 +325,17 @@ def _image(db: Db, name: str | None, plan: InstallPlan, config: Config) -> Image
     return image
 
 
-def _last_firmware(db: Db, host: Host) -> Firmware:
+def _last_firmware(db: Db, host: Host) -> FirmwareState:
     """Return the host's firmware mode from its stored layout or last hardware report. The default is UEFI."""
     reported = hardware.get(db, host.id)
     bios = host.layout.bios if host.layout is not None else None
     if bios or (bios is None and reported is not None and reported.hardware.bios):
-        return Firmware.BIOS
-    return Firmware.SECURE_BOOT if reported is not None and reported.hardware.secure_boot else Firmware.UEFI
+        return FirmwareState.BIOS
+    return (
+        FirmwareState.SECURE_BOOT
+        if reported is not None and reported.hardware.secure_boot
+        else FirmwareState.UEFI
+    )
 
 
 def _why_busy(db: Db, node: Node) -> str:

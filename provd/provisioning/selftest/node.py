@@ -11,7 +11,7 @@ from attrs import frozen
 from provd.domain.cluster.storage_content import takes_disks_of
 from provd.domain.errors import ClusterFailed
 from provd.domain.text.untrusted_json import one_line
-from provd.proxmox.read.firmware import FIRMWARE, Firmware, parse_firmware
+from provd.proxmox.read.firmware import FIRMWARE, FirmwareState, parse_firmware
 from provd.proxmox.ssh.shell import shell
 
 _NODE = files(__package__).joinpath("node.sh").read_text()
@@ -28,10 +28,10 @@ class StorageSpace:
 
 
 @frozen(kw_only=True)
-class Offer:
+class NodeOffer:
     """What a node has for a virtual machine, and the firmware mode in which it has booted."""
 
-    firmware: Firmware | None
+    firmware: FirmwareState | None
     """The node's firmware mode. None if it cannot tell."""
     processor: str
     has_kvm: bool
@@ -49,13 +49,13 @@ def offer_command() -> str:
     return shell(FIRMWARE + _NODE)
 
 
-def parse_offer(output: Mapping[str, Sequence[str]], node: str) -> Offer:
+def parse_offer(output: Mapping[str, Sequence[str]], node: str) -> NodeOffer:
     """Parse the output of `offer_command` into what the node has for a virtual machine.
 
     Raises `ClusterFailed` if its list of storages is malformed.
     """
     vlans = (words for line in output["vlan"] if len(words := line.split()) == 3)
-    return Offer(
+    return NodeOffer(
         firmware=parse_firmware(output),
         processor=one_line("".join(output["processor"])),
         has_kvm=bool(output["kvm"]),

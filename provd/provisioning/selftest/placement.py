@@ -7,9 +7,9 @@ from attrs import frozen
 
 from provd.domain.checks import Check, impossible, ok, unknown, warning
 from provd.domain.failures import NoAnswer
-from provd.domain.provisioning.selftest import Place
+from provd.domain.provisioning.selftest import VmPlace
 from provd.domain.text.wording import listed, size
-from provd.provisioning.selftest.node import Offer
+from provd.provisioning.selftest.node import NodeOffer
 
 STORAGE_RESERVE = 4 << 30
 """Bytes that stay free, because a full storage stops the guests on it."""
@@ -19,7 +19,7 @@ NAME_BRIDGE = "Name the bridge, and the VLAN if there is one (`--bridge`, `--vla
 
 
 @frozen(kw_only=True)
-class Needs:
+class VmNeeds:
     """What the virtual machine of a test needs from its node."""
 
     memory: int
@@ -37,32 +37,32 @@ class Needs:
 
 
 @frozen(kw_only=True)
-class Candidate:
+class CandidateNode:
     """A node that might run the virtual machine of a test."""
 
     name: str
     address: str
     busy: str = ""
     """Why it takes no guest now. It completes a sentence that begins with its name."""
-    offer: Offer | NoAnswer
+    offer: NodeOffer | NoAnswer
     memory: int | NoAnswer
     """Its free memory in bytes. Here and in `offer`, a text says why the node did not tell."""
 
 
 @frozen
-class Placement:
+class VmPlacement:
     """The checks of one node for a test machine, and the storage and bridge that it would use."""
 
     node: str
     checks: Sequence[Check]
-    place: Place | None = None
+    place: VmPlace | None = None
     """Where the machine would run. None if a check blocks."""
 
 
-def best_placement(candidates: Sequence[Candidate], needs: Needs) -> Placement:
+def best_placement(candidates: Sequence[CandidateNode], needs: VmNeeds) -> VmPlacement:
     """Place the test machine on the node with the fewest blocking checks, and then the most free memory."""
 
-    def rank(node: Candidate) -> tuple[bool, int, int]:
+    def rank(node: CandidateNode) -> tuple[bool, int, int]:
         """Return a node's sort key: usable ones first, then fewer blocking checks, then more free memory."""
         checks = place_on(node, needs).checks
         memory = node.memory if isinstance(node.memory, int) else 0
@@ -71,20 +71,22 @@ def best_placement(candidates: Sequence[Candidate], needs: Needs) -> Placement:
     return place_on(min(candidates, key=rank), needs)
 
 
-def place_on(node: Candidate, needs: Needs) -> Placement:
+def place_on(node: CandidateNode, needs: VmNeeds) -> VmPlacement:
     """Check whether the node can run the test machine, and choose its storage and bridge there."""
     offer, usable = node.offer, _check_node(node)
     if usable.blocks or isinstance(offer, NoAnswer):
-        return Placement(node.name, [usable])
+        return VmPlacement(node.name, [usable])
     storage, room = _choose_storage(node.name, offer, needs)
     port, network = _choose_bridge(node, offer, needs)
     checks = [usable, _check_memory(node, needs), room, network]
     if any(check.blocks for check in checks):
-        return Placement(node.name, checks)
-    return Placement(node.name, checks, Place(node=node.name, storage=storage, bridge=port[0], vlan=port[1]))
+        return VmPlacement(node.name, checks)
+    return VmPlacement(
+        node.name, checks, VmPlace(node=node.name, storage=storage, bridge=port[0], vlan=port[1])
+    )
 
 
-def _check_node(node: Candidate) -> Check:
+def _check_node(node: CandidateNode) -> Check:
     """Check that the node is available, was read, and can run x86-64 virtual machines with KVM."""
     name, offer = node.name, node.offer
     if node.busy:
@@ -99,7 +101,7 @@ def _check_node(node: Candidate) -> Check:
     return ok("node", f"{name} can run virtual machines.")
 
 
-def _check_memory(node: Candidate, needs: Needs) -> Check:
+def _check_memory(node: CandidateNode, needs: VmNeeds) -> Check:
     """Check that the node has enough free memory for the test machine."""
     if isinstance(node.memory, NoAnswer):
         return unknown("memory", f"provd could not read the free memory of {node.name}.", node.memory.reason)
@@ -109,7 +111,7 @@ def _check_memory(node: Candidate, needs: Needs) -> Check:
     return ok("memory", message)
 
 
-def _choose_storage(node: str, offer: Offer, needs: Needs) -> tuple[str, Check]:
+def _choose_storage(node: str, offer: NodeOffer, needs: VmNeeds) -> tuple[str, Check]:
     """Choose the storage for the test machine's disks, and return its name and the check of its free space.
 
     The name is empty if none fits.
@@ -133,7 +135,9 @@ def _choose_storage(node: str, offer: Offer, needs: Needs) -> tuple[str, Check]:
     return best.name, ok("storage", message, known)
 
 
-def _choose_bridge(node: Candidate, offer: Offer, needs: Needs) -> tuple[tuple[str, int | None], Check]:
+def _choose_bridge(
+    node: CandidateNode, offer: NodeOffer, needs: VmNeeds
+) -> tuple[tuple[str, int | None], Check]:
     """Choose the bridge and VLAN for the test machine, and return them with their check.
 
     It takes the operator's choice, or else the node's bridge in provd's network.

@@ -9,7 +9,7 @@ from provd.domain.activity import Event
 from provd.domain.provisioning.layout import Layout
 from provd.domain.provisioning.selftest import DATA_BYTES, Proof, Selftest, firmware_words
 from provd.host_os.apt.replies import named_facts
-from provd.proxmox.read.firmware import FIRMWARE, Firmware, parse_firmware
+from provd.proxmox.read.firmware import FIRMWARE, FirmwareState, parse_firmware
 from provd.proxmox.ssh.shell import shell
 from provd.system.ssh import Completed
 
@@ -23,7 +23,7 @@ EVENTS = (Event.BOOT_DISCOVER, Event.BOOT_SHIM, Event.BOOT_LOADER, Event.BOOT_IP
 class Installed:
     """What the new system reports about itself. A field is None if it did not tell."""
 
-    firmware: Firmware | None
+    firmware: FirmwareState | None
     data_digest: str | None
     layout: Layout | None
 
@@ -61,8 +61,8 @@ def faults(test: Selftest, installed: Installed, data_digest: str) -> Iterator[s
         yield "The installation has changed the data disk."
     if installed.firmware is not None:
         firmware = firmware_words(
-            uefi=installed.firmware is not Firmware.BIOS,
-            secure_boot=installed.firmware is Firmware.SECURE_BOOT,
+            uefi=installed.firmware is not FirmwareState.BIOS,
+            secure_boot=installed.firmware is FirmwareState.SECURE_BOOT,
         )
         if firmware != model.firmware:
             yield f"The new system has booted with {firmware} instead of {model.firmware}."

@@ -26,7 +26,7 @@ CLOSE_SECONDS = 1.0
 
 
 @frozen(eq=False)
-class Login:
+class ApiLogin:
     """A logged-in API client, which can be reused until the Trio time `until`."""
 
     place: tuple[str, int, str]
@@ -37,14 +37,14 @@ class Login:
 
 
 @define(eq=False)
-class Logins:
+class ApiLogins:
     """A cache of API logins. Use it with `async with`, which closes all connections at the end."""
 
     stand_ins: dict[str, Secret] = field(factory=dict, init=False)
     """For each token that could not be renewed, by its name: a ticket of its user to use instead."""
     _clients: dict[str, AsyncClient] = field(factory=dict, init=False)
     """The HTTP clients, by the fingerprint of the node's certificate."""
-    _kept: list[Login] = field(factory=list, init=False)
+    _kept: list[ApiLogin] = field(factory=list, init=False)
 
     async def __aenter__(self) -> Self:
         return self
@@ -82,5 +82,5 @@ class Logins:
                 seconds = TOKEN_KEPT_SECONDS
         else:
             await api.log_in(secret)
-        self._kept.append(Login((address, port, fingerprint), secret, api, trio.current_time() + seconds))
+        self._kept.append(ApiLogin((address, port, fingerprint), secret, api, trio.current_time() + seconds))
         return api

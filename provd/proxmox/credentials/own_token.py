@@ -11,7 +11,7 @@ from provd.domain.background_jobs import BackgroundJob
 from provd.domain.errors import ClusterFailed, SshFailed
 from provd.proxmox.access import ClusterAccess
 from provd.proxmox.admin import ClusterAdmin
-from provd.proxmox.api.logins import Logins
+from provd.proxmox.api.logins import ApiLogins
 from provd.proxmox.connection import ClusterConnection
 from provd.proxmox.credentials import commands
 from provd.proxmox.credentials.api_token import ApiToken
@@ -66,7 +66,7 @@ class OwnToken:
     connection: ClusterConnection
     admin: ClusterAdmin
     fleet: Fleet
-    logins: Logins
+    logins: ApiLogins
 
     def __attrs_post_init__(self) -> None:
         deferral = partial(cluster_deferral, self.fleet.store)

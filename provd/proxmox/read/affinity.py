@@ -22,7 +22,7 @@ class StatusRow:
 
 
 @frozen(kw_only=True)
-class RuleRow:
+class AffinityRow:
     """A row of `/cluster/ha/rules` or `/cluster/ha/groups`."""
 
     group: str = ""
@@ -69,13 +69,14 @@ async def read_affinities(member: ApiClient) -> Mapping[int, Affinity]:
     rules = [row for reply in await read_rule_replies(member) for row in rows(reply, asked)]
     try:
         return affinities(
-            [parse(StatusRow, row, asked) for row in status], [parse(RuleRow, row, asked) for row in rules]
+            [parse(StatusRow, row, asked) for row in status],
+            [parse(AffinityRow, row, asked) for row in rules],
         )
     except ValueError as exc:
         raise unexpected(asked, f"unreadable rules: {exc}") from exc
 
 
-def affinities(status: Sequence[StatusRow], rules: Sequence[RuleRow]) -> Mapping[int, Affinity]:
+def affinities(status: Sequence[StatusRow], rules: Sequence[AffinityRow]) -> Mapping[int, Affinity]:
     """Combine the enabled HA rules and groups into one `Affinity` per guest ID. Services in the state
     `ignored` are left out. Raises `ValueError` for an ID or a priority that is no number.
     """
@@ -89,7 +90,7 @@ def affinities(status: Sequence[StatusRow], rules: Sequence[RuleRow]) -> Mapping
     return by_vmid
 
 
-def _with_rule(affinity: Affinity, rule: RuleRow, others: set[int]) -> Affinity:
+def _with_rule(affinity: Affinity, rule: AffinityRow, others: set[int]) -> Affinity:
     """Return `affinity` with one HA rule or group applied.
 
     `others` are the other guests that the rule names.

@@ -12,7 +12,7 @@ import trio
 
 from provd.domain.errors import ClusterFailed, SshFailed
 from provd.domain.failures import NoAnswer
-from provd.domain.guests.migration import Capacity, Processor
+from provd.domain.guests.migration import Capacity, CpuModel
 from provd.proxmox.read.cache import once_per_dry_run
 from provd.proxmox.ssh.shell import shell
 from provd.system.ssh import Session
@@ -90,7 +90,7 @@ def parse_capacity(
     flags = frozenset(values.get("flags", "").split())
     return Capacity(
         memory=max(available + cache - RESERVE, 0),
-        processor=Processor(vendor=values.get("vendor_id", ""), model=model, flags=flags),
+        processor=CpuModel(vendor=values.get("vendor_id", ""), model=model, flags=flags),
         interfaces=frozenset(values.get("interfaces", "").split()),
         snippets=frozenset(name for name, path in snippets.items() if f"\nfile {path}\n" in output),
         paths=frozenset(path for path in paths if f"\nfile {path}\n" in output),

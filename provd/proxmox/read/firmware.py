@@ -9,7 +9,7 @@ from provd.proxmox.ssh.shell import shell
 FIRMWARE = files(__package__).joinpath("firmware.sh").read_text()
 
 
-class Firmware(StrEnum):
+class FirmwareState(StrEnum):
     BIOS = "bios"
     UEFI = "uefi"
     SECURE_BOOT = "secure-boot"
@@ -20,6 +20,6 @@ def firmware_command() -> str:
     return shell(f"{FIRMWARE}echo end")
 
 
-def parse_firmware(output: Mapping[str, Sequence[str]]) -> Firmware | None:
+def parse_firmware(output: Mapping[str, Sequence[str]]) -> FirmwareState | None:
     """Return the firmware mode in a script's output, or None if it names none."""
-    return next((mode for mode in Firmware if mode in output["firmware"]), None)
+    return next((mode for mode in FirmwareState if mode in output["firmware"]), None)

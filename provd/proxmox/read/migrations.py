@@ -19,7 +19,7 @@ from provd.domain.guests.migration import Affinity, Capacity, Migration, Migrati
 from provd.domain.text.untrusted_json import one_line
 from provd.proxmox.api.client import HA_STATUS
 from provd.proxmox.api.responses import parse, parse_rows, unexpected, with_underscores
-from provd.proxmox.read.affinity import RuleRow, StatusRow, affinities
+from provd.proxmox.read.affinity import AffinityRow, StatusRow, affinities
 from provd.proxmox.read.capacity import OpenNode, read_capacities
 from provd.proxmox.read.guest_config import GuestConfig
 from provd.proxmox.read.guests import Run, output_of
@@ -116,7 +116,7 @@ class PathRow:
 
 
 @frozen(kw_only=True)
-class DiskRow:
+class LocalDiskRow:
     """A local disk in the migration preconditions of a virtual machine."""
 
     volid: str
@@ -135,7 +135,7 @@ class Preconditions:
     allowed_nodes: tuple[str, ...]
     local_resources: tuple[str, ...]
     """The node's devices that the guest uses, including the mapped ones."""
-    local_disks: tuple[DiskRow, ...]
+    local_disks: tuple[LocalDiskRow, ...]
 
 
 class Answers:
@@ -226,7 +226,7 @@ def parse_migrations(answers: Answers, guests: Sequence[Guest]) -> Migrations:
     storages = [row for row in resources if row.type == "storage"]
     used = {row.vmid: max(row.mem, row.memhost) for row in resources}
     offered = [path for path in _HA_RULES if answers.text(path).startswith("[")]
-    rules = [rule for path in offered or _HA_RULES for rule in answers.table(RuleRow, path)]
+    rules = [rule for path in offered or _HA_RULES for rule in answers.table(AffinityRow, path)]
     jobs = [row.job(answers.asked) for row in answers.table(JobRow, _REPLICATION)]
     try:
         services = affinities(answers.table(StatusRow, HA_STATUS), rules)

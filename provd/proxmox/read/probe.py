@@ -12,7 +12,7 @@ from attrs import Factory, frozen
 from provd.domain.cluster.cluster import Cluster, Guest, HaService, ReplicationJob, Survey
 from provd.domain.errors import ClusterFailed, SshFailed
 from provd.domain.failures import NoAnswer
-from provd.domain.guests.infrastructure_guests import Servers
+from provd.domain.guests.infrastructure_guests import InfrastructureGuests
 from provd.domain.recovery.paused_replication import PausedReplication
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.read.guests import Run
@@ -40,7 +40,7 @@ async def run_on(admin: ClusterAdmin, node: str, command: str) -> Completed:
 
 
 @frozen(kw_only=True)
-class ClusterView:
+class ClusterObservation:
     """The nodes, guests, HA services and replication jobs of the cluster at one moment."""
 
     at: datetime
@@ -49,7 +49,7 @@ class ClusterView:
     services: Sequence[HaService] = ()
     jobs: Sequence[ReplicationJob] | None = ()
     """The replication jobs, or None if provd could not read them."""
-    servers: Servers = Factory(Servers)
+    servers: InfrastructureGuests = Factory(InfrastructureGuests)
     paused: Mapping[int, PausedReplication] = Factory(dict)
 
     @classmethod

@@ -6,7 +6,12 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 from attrs import evolve
 
 from provd.domain.cluster.cluster import Guest, Storage
-from provd.domain.guests.infrastructure_guests import Candidate, Role, Servers, Service
+from provd.domain.guests.infrastructure_guests import (
+    InfrastructureGuests,
+    InfrastructureRole,
+    KnownGuest,
+    Service,
+)
 from provd.proxmox.read.guest_config import GuestConfig, is_true
 from provd.system import own_machine
 
@@ -16,9 +21,9 @@ _SECRET = re.compile(r".*://.*|^[^/]*@|(?<=^//)[^/]*@")
 """Matches the user in the source of a mount, or a whole URL. Both can include a password."""
 
 _SETTINGS = {
-    Role.GATEWAY: re.compile(r"(?m)^[ \t]*(?:gateway|default via)[ \t]+([0-9a-fA-F.:]+)(?!\w)"),
-    Role.NAME_SERVER: re.compile(r"(?m)^nameserver[ \t]+([0-9a-fA-F.:]+)(?!\w)"),
-    Role.QDEVICE: re.compile(r"(?m)^[ \t]*host:[ \t]*(\S+)"),
+    InfrastructureRole.GATEWAY: re.compile(r"(?m)^[ \t]*(?:gateway|default via)[ \t]+([0-9a-fA-F.:]+)(?!\w)"),
+    InfrastructureRole.NAME_SERVER: re.compile(r"(?m)^nameserver[ \t]+([0-9a-fA-F.:]+)(?!\w)"),
+    InfrastructureRole.QDEVICE: re.compile(r"(?m)^[ \t]*host:[ \t]*(\S+)"),
 }
 
 
@@ -27,7 +32,7 @@ def of_storage(storage: Storage, every: Mapping[str, Storage]) -> Service:
 
     Its host is empty unless the storage is on a server, or on top of such a storage.
     """
-    role = Role.BACKUP_SERVER if storage.kind == "pbs" else Role.STORAGE
+    role = InfrastructureRole.BACKUP_SERVER if storage.kind == "pbs" else InfrastructureRole.STORAGE
     return Service(role=role, host=every.get(storage.base, storage).server, storage=storage.id)
 
 
@@ -59,7 +64,10 @@ def of_node(
 def of_provd() -> list[Service]:
     """Return the gateways and DNS servers that provd's own machine uses."""
     routers = own_machine.gateway_macs().items()
-    found = [Service(role=Role.GATEWAY, host=address, macs=frozenset({mac})) for address, mac in routers]
+    found = [
+        Service(role=InfrastructureRole.GATEWAY, host=address, macs=frozenset({mac}))
+        for address, mac in routers
+    ]
     return found + of_node("", own_machine.resolver_settings())
 
 
@@ -75,7 +83,12 @@ def _of_mounts(mounts: Iterable[tuple[str, str]], storages: Collection[Storage])
     """
     managed = {storage.path or f"/mnt/pve/{storage.id}" for storage in storages if storage.server}
     shares = [
-        Service(role=Role.STORAGE, host=host, path=target.rstrip("/"), source=_SECRET.sub("", source))
+        Service(
+            role=InfrastructureRole.STORAGE,
+            host=host,
+            path=target.rstrip("/"),
+            source=_SECRET.sub("", source),
+        )
         for source, target in mounts
         if (host := server_of(source)) and target.rstrip("/") not in managed
     ]
@@ -86,8 +99,8 @@ def _of_mounts(mounts: Iterable[tuple[str, str]], storages: Collection[Storage])
 
 
 def candidates(
-    guests: Iterable[Guest], configs: Mapping[int, GuestConfig], known: Servers
-) -> Iterator[Candidate]:
+    guests: Iterable[Guest], configs: Mapping[int, GuestConfig], known: InfrastructureGuests
+) -> Iterator[KnownGuest]:
     """Yield each guest that is no template as a possible infrastructure guest, with its name and addresses.
 
     The cluster has neither the name nor the status of a guest on an offline node, so these come from its
@@ -97,7 +110,7 @@ def candidates(
         config, old = configs.get(guest.vmid), known.candidates.get(guest.vmid)
         settings = config.settings if config is not None else {}
         if not guest.template and not is_true(settings.get("template")):
-            yield Candidate(
+            yield KnownGuest(
                 vmid=guest.vmid,
                 kind=guest.kind,
                 name=guest.name or settings.get("name") or settings.get("hostname", ""),

@@ -59,7 +59,7 @@ async def survey(
     status, permissions = status or await member.status(), SharedAnswers()
     configured = await member.config_nodes()
     release = parse(survey_parse.VersionRow, await member.get("/version"), f"{member.name}/version").version
-    read = Reader(member)
+    read = SurveyReader(member)
     qdevice = await read.field("qdevice_votes", partial(read_qdevice, member, len(status.nodes)))
     guests = await read.field("guests", partial(read_guests, member, permissions))
     cluster = survey_parse.parse_cluster(status, configured, qdevice or (0, True))
@@ -151,7 +151,7 @@ async def read_cluster(member: ApiClient, status: ClusterStatus | None = None) -
 
 
 @define(eq=False)
-class Reader:
+class SurveyReader:
     """Records inaccessible data, and limits the parallel requests."""
 
     member: ApiClient
@@ -219,7 +219,7 @@ async def read_guests(member: ApiClient, shared: SharedAnswers | None = None) ->
     return survey_parse.parse_guests(data, asked(member, path))
 
 
-async def read_online_nodes(member: ApiClient) -> tuple[survey_parse.NodeRow, ...]:
+async def read_online_nodes(member: ApiClient) -> tuple[survey_parse.NodeResource, ...]:
     path = "/cluster/resources?type=node"
     return survey_parse.parse_online_nodes(await member.get(path), asked(member, path))
 
@@ -298,7 +298,7 @@ async def read_rule_replies(member: ApiClient) -> tuple[object, object]:
         return rules, []
 
 
-async def read_certificate(read: Reader, node: str, listed: str, found: dict[str, Certificate]) -> None:
+async def read_certificate(read: SurveyReader, node: str, listed: str, found: dict[str, Certificate]) -> None:
     """Add a node's API certificate with its expiry date to `found`, or record the failure in `read`.
 
     `listed` is its fingerprint in the list of nodes, or empty.
@@ -314,7 +314,7 @@ async def read_certificate(read: Reader, node: str, listed: str, found: dict[str
     await read.field("certificates", query)
 
 
-async def read_release(read: Reader, node: str, found: dict[str, str]) -> None:
+async def read_release(read: SurveyReader, node: str, found: dict[str, str]) -> None:
     """Add a node's Proxmox VE version to `found`, or record the failure in `read`."""
     path = f"/nodes/{quote(node, safe='')}/version"
 
@@ -325,7 +325,7 @@ async def read_release(read: Reader, node: str, found: dict[str, str]) -> None:
     await read.field("releases", query)
 
 
-async def read_processor(read: Reader, node: str, found: dict[str, Processor]) -> None:
+async def read_processor(read: SurveyReader, node: str, found: dict[str, Processor]) -> None:
     """Add a node's processor architecture to `found`. After a failure it is unknown, but the survey is
     complete.
 

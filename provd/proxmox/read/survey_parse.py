@@ -43,7 +43,7 @@ OWN_CERTIFICATE, CLUSTER_CERTIFICATE = "pveproxy-ssl.pem", "pve-ssl.pem"
 
 
 @frozen(kw_only=True)
-class NodeRow:
+class NodeResource:
     """A row of `/cluster/resources?type=node`."""
 
     node: str
@@ -324,9 +324,9 @@ def parse_guests(data: object, asked: str) -> tuple[Guest, ...]:
     )
 
 
-def parse_online_nodes(data: object, asked: str) -> tuple[NodeRow, ...]:
+def parse_online_nodes(data: object, asked: str) -> tuple[NodeResource, ...]:
     """Parse `/cluster/resources?type=node`."""
-    return tuple(row for row in parse_rows(NodeRow, data, asked) if row.status == "online")
+    return tuple(row for row in parse_rows(NodeResource, data, asked) if row.status == "online")
 
 
 def parse_machine(data: object, asked: str) -> str:

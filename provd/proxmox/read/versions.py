@@ -26,7 +26,7 @@ awk '
 
 
 @frozen(kw_only=True)
-class VersionRow:
+class PackageRow:
     """A row of `/nodes/N/apt/versions`."""
 
     Package: str
@@ -36,7 +36,7 @@ class VersionRow:
 
 
 @frozen(kw_only=True)
-class Installed:
+class InstalledVersions:
     """The Debian packages that are installed on a system, and those of them that are on hold."""
 
     versions: Versions
@@ -49,7 +49,7 @@ async def read_versions(member: ApiClient, node: str) -> Versions:
     """Return the installed versions of the packages that `pveversion -v` lists. Raises `ClusterFailed`."""
     path = f"/nodes/{quote(node, safe='')}/apt/versions"
     asked = f"{member.name}{path}"
-    found = parse_rows(VersionRow, await member.get(path), asked)
+    found = parse_rows(PackageRow, await member.get(path), asked)
     versions = {row.Package: row.OldVersion for row in found if row.CurrentState == "Installed"}
     if not versions.get("pve-manager"):
         raise ClusterFailed(f"{asked} does not list pve-manager")
@@ -71,13 +71,13 @@ def installed_command() -> str:
     return shell(_INSTALLED)
 
 
-def parse_installed(done: Completed) -> Installed:
+def parse_installed(done: Completed) -> InstalledVersions:
     """Parse the result of `installed_command`. Raises `ClusterFailed` if it failed or lacks pve-manager."""
     found = [words for line in done.stdout.splitlines() if len(words := one_line(line).split(" ")) == 4]
     versions = {name: version for name, version, _, _ in found}
     if done.exit_status != 0 or "pve-manager" not in versions:
         raise ClusterFailed(one_line(done.stderr) or "dpkg does not list pve-manager as installed")
-    return Installed(
+    return InstalledVersions(
         versions=_complete(versions, "dpkg"),
         sources={name: source for name, _, source, _ in found},
         held=frozenset(name for name, _, _, wish in found if wish == "hold"),

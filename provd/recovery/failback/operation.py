@@ -18,7 +18,7 @@ from provd.domain.recovery.failback import PendingUndo, RescuedGuest, ReturnOrde
 from provd.operations.context import Context, Services
 from provd.operations.definition import Definition, Phase
 from provd.operations.step import Step, Undo
-from provd.proxmox.read.probe import ClusterView
+from provd.proxmox.read.probe import ClusterObservation
 from provd.recovery.failback.choices import chosen
 from provd.recovery.failback.execute import GuestFailback
 from provd.recovery.failback.options import FailbackOptions
@@ -104,7 +104,9 @@ async def _protect_old_volumes(context: Context, vmid: int) -> None:
     """
     services = context.services
     for node, error in (await services[ReplicationGuard].resume(vmid, returns_to_ha=False)).items():
-        if node.lower() == context.host.hostname and (await ClusterView.read(services.admin)).jobs_of(vmid):
+        if node.lower() == context.host.hostname and (await ClusterObservation.read(services.admin)).jobs_of(
+            vmid
+        ):
             raise ClusterFailed(f"provd cannot protect its old volumes from replication: {error}")
 
 

@@ -8,13 +8,13 @@ import trio
 from attrs import Factory, evolve, frozen
 
 from provd.cluster.drain.migrate import SETTLE_SECONDS
-from provd.cluster.drain.placement import Placement, Way, plan_return
+from provd.cluster.drain.placement import MigrationMode, Placement, plan_return
 from provd.cluster.rescued_guests import storage_route
 from provd.cluster.rescued_guests.devices import ReturnedDevices, returned_devices
 from provd.cluster.rescued_guests.observe import HomeObservation
 from provd.domain.cluster.cluster import Guest
 from provd.domain.errors import ClusterFailed, SshFailed
-from provd.domain.guests.infrastructure_guests import Servers
+from provd.domain.guests.infrastructure_guests import InfrastructureGuests
 from provd.domain.guests.migration import Migrations
 from provd.domain.recovery.failback import RescuedGuest
 from provd.domain.recovery.paused_replication import MAY_STAY_OFF
@@ -88,7 +88,7 @@ class Planner:
 
     admin: ClusterAdmin
     observation: HomeObservation
-    servers: Servers
+    servers: InfrastructureGuests
     kept: frozenset[str]
     """The names of the old volumes."""
     own: int | None
@@ -208,7 +208,10 @@ class Planner:
             if not migration.obstacle and size > migrations.room.get((observation.home.node, storage), size)
         }
         for placement in plan_return(evolve(migrations, each=each), observation.home.node):
-            vmid, obstacle = placement.guest.vmid, placement.reason if placement.way is Way.STAYS else ""
+            vmid, obstacle = (
+                placement.guest.vmid,
+                placement.reason if placement.way is MigrationMode.STAYS else "",
+            )
             if obstacle and vmid in short:
                 name = observation.home.node.lower()
                 obstacle += (
@@ -256,7 +259,7 @@ class Planner:
             plan.way.hops
             or plan.moves
             or plan.belongings.lines
-            or (plan.placement and plan.placement.way is Way.RESTARTS)
+            or (plan.placement and plan.placement.way is MigrationMode.RESTARTS)
         ):
             return plan
         clients = self.clients(plan.guest.vmid)

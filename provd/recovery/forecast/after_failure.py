@@ -12,7 +12,7 @@ from provd.cluster.dead_node.boot_disk import boot_disk
 from provd.cluster.dead_node.guests import Located, RecoveryReader
 from provd.cluster.storage.layout import ClusterLayout
 from provd.cluster.storage.location import Location, backups_in
-from provd.cluster.storage.survival import Loss, Survival, survives
+from provd.cluster.storage.survival import NodeLoss, Survival, survives
 from provd.domain.failures import NoAnswer
 from provd.domain.guests.condition import Place
 from provd.domain.recovery.forecast.expendable import EXCLUDE_PATH
@@ -20,7 +20,7 @@ from provd.domain.recovery.forecast.result import Failure, GuestForecast, Origin
 from provd.proxmox.read.backups import ListedBackup
 from provd.proxmox.read.guest_config import Volume
 from provd.proxmox.read.guests import StorageDefinition, StoredGuest, read_replicas
-from provd.proxmox.read.probe import ClusterView
+from provd.proxmox.read.probe import ClusterObservation
 from provd.recovery.forecast.assume_dead import AssumedDeath, AssumedOutage
 from provd.recovery.forecast.devices import volumes_at
 
@@ -65,7 +65,7 @@ class SimulatedRecoveryReader(RecoveryReader):
         Guests that have not come back count as down. In a manual recovery none does, because the owner can
         also reach the data of a server that does not come back.
         """
-        view = ClusterView.of(death.afterwards)
+        view = ClusterObservation.of(death.afterwards)
         back = {vmid for vmid, guest in known.items() if guest.way not in (Way.NONE, Way.BY_HAND)}
         assumed = evolve(
             death.today,
@@ -91,9 +91,9 @@ class SimulatedRecoveryReader(RecoveryReader):
         return self.death.today.locate(volume, node)
 
     @property
-    def loss(self) -> Loss:
+    def loss(self) -> NodeLoss:
         """Return what the failure takes: the system disk or the whole machine, and the guests that stop."""
-        return Loss(
+        return NodeLoss(
             node=self.node,
             is_whole_machine=self.failure is Failure.MACHINE,
             guests=self.death.affected_guests,
@@ -255,6 +255,6 @@ class SimulatedRecoveryReader(RecoveryReader):
             return is_file and await self.is_remote([self.node], path)
         if not storage.is_shared or not storage.needs_shared_flag or storage.base:
             return storage.is_shared
-        survivors = evolve(self, view=ClusterView.of(self.death.afterwards))
+        survivors = evolve(self, view=ClusterObservation.of(self.death.afterwards))
         found, _ = await survivors._find_on_shared(storage, Volume("", place, 0, shared=True))
         return found is Place.SHARED

@@ -8,10 +8,10 @@ from attrs import evolve, frozen
 from provd.cluster.dead_node.guests import RecoveryReader
 from provd.cluster.dead_node.lost_storages import Outage
 from provd.domain.cluster.cluster import Survey
-from provd.domain.guests.infrastructure_guests import NETWORK, Role, Server, Service
+from provd.domain.guests.infrastructure_guests import NETWORK, GuestRole, InfrastructureRole, Service
 from provd.proxmox.read.guest_config import Volume
 from provd.proxmox.read.guests import StoredGuest
-from provd.proxmox.read.probe import ClusterView
+from provd.proxmox.read.probe import ClusterObservation
 
 
 @frozen
@@ -26,7 +26,7 @@ class AssumedOutage(Outage):
         found = self.missing(place, node)
         return f"it needs {found[0]}" if found else ""
 
-    def missing(self, place: str, node: str) -> list[Server]:
+    def missing(self, place: str, node: str) -> list[GuestRole]:
         """Return the stopped servers without which `node` cannot reach a storage, volume or path.
 
         A role (storage server, gateway or DNS server) is missing only if all guests that fill it are down.
@@ -110,14 +110,20 @@ class AssumedDeath:
     @cached_property
     def survivors(self) -> list[str]:
         """Return the names of the nodes that would still be online."""
-        return ClusterView.of(self.afterwards).online
+        return ClusterObservation.of(self.afterwards).online
 
     @cached_property
     def takes_qdevice(self) -> bool:
         """Whether the QDevice would fail too: it is the node, an affected guest, or behind such a router."""
         servers = self.today.servers
-        for qdevice in (service for service in servers.services if service.role is Role.QDEVICE):
-            routers = servers.guests_at(Service(role=Role.GATEWAY, host=qdevice.via)) if qdevice.via else {}
+        for qdevice in (
+            service for service in servers.services if service.role is InfrastructureRole.QDEVICE
+        ):
+            routers = (
+                servers.guests_at(Service(role=InfrastructureRole.GATEWAY, host=qdevice.via))
+                if qdevice.via
+                else {}
+            )
             needed = (servers.guests_at(qdevice), routers)
             if qdevice in self._services or any(
                 guests and guests.keys() <= self.affected_guests.keys() for guests in needed
@@ -154,6 +160,8 @@ class AssumedDeath:
         A share that is mounted already needs no DNS server.
         """
         missing = (
-            server for server in outage.missing(disk.name, guest.node) if server.role is not Role.NAME_SERVER
+            server
+            for server in outage.missing(disk.name, guest.node)
+            if server.role is not InfrastructureRole.NAME_SERVER
         )
         return self.is_server_of(disk.name, guest.node) or any(missing)

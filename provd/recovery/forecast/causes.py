@@ -13,9 +13,9 @@ from provd.domain.recovery.forecast.result import (
     BackupPlace,
     Cause,
     Failure,
+    GapReason,
     GuestForecast,
     Origin,
-    Reason,
     VolumeForecast,
     Way,
 )
@@ -79,7 +79,7 @@ class Causes:
         """Return why this volume has no recent, usable copy. None if it has one or its server is at fault."""
         today, stored = self.death.today, self.death.affected_guests[guest.vmid]
         if volume.data_at is not None and volume.data_at - today.view.at > AHEAD:
-            return Cause(Reason.CLOCK)
+            return Cause(GapReason.CLOCK)
         can_change = not is_true(stored.config.settings.get("template"))
         is_old = can_change and volume.data_at is not None and today.view.at - volume.data_at > OUTDATED
         is_locked_in = (
@@ -92,11 +92,11 @@ class Causes:
         if guest.way is Way.NONE:
             for disk in await today.disks(stored):
                 if disk.key == volume.key and disk.place is Place.UNREACHABLE:
-                    return Cause(Reason.UNREAD, disk.name.partition(":")[0])
+                    return Cause(GapReason.UNREAD, disk.name.partition(":")[0])
             if volume.is_saved:
                 return None
         if volume.origin is Origin.UNKNOWN and (share := await self._absent_share(volume.name, stored)):
-            return Cause(Reason.UNREAD, share)
+            return Cause(GapReason.UNREAD, share)
         if not guest.runs and any(
             (disk.key, disk.place) == (volume.key, Place.ABSENT) for disk in await today.disks(stored)
         ):
@@ -104,35 +104,35 @@ class Causes:
                 guest.way is not Way.NONE or today.view.jobs is None or today.view.jobs_of(guest.vmid)
             )
             return Cause(
-                Reason.MISSING, is_final=not (may_have_copy or any(await list_backups(today, stored)))
+                GapReason.MISSING, is_final=not (may_have_copy or any(await list_backups(today, stored)))
             )
         if is_old and self._needs_node(volume.name, stored):
             return None  # The gap is that of its server.
         if volume.origin is Origin.REPLICA and (jobs := today.view.jobs_of(guest.vmid)):
             job = min(jobs, key=lambda job: job.target != guest.target)
-            return Cause(Reason.REPLICATION, job.id, is_disabled=job.disabled)
+            return Cause(GapReason.REPLICATION, job.id, is_disabled=job.disabled)
         if volume.is_unused:
-            return Cause(Reason.UNUSED)
+            return Cause(GapReason.UNUSED)
         if volume.key in backed_up(stored) and any(disk.name == volume.name for disk in stored.disks):
             return await self._of_included(stored)
         if served := await self._saved_into(stored, volume):
-            return Cause(Reason.HOLDS_BACKUPS, served)
+            return Cause(GapReason.HOLDS_BACKUPS, served)
         for excluded in backup_capacity.excluded(stored):
             if excluded.name == volume.name:
                 storage = (await self._why_no_backup(stored)).storage
                 if small := await backup_capacity.too_small_to_include(self.death, stored, excluded, storage):
-                    return Cause(Reason.TOO_LARGE, small)
-                return Cause(Reason.EXCLUDED, storage=storage)
-        return Cause(Reason.OUTSIDE)
+                    return Cause(GapReason.TOO_LARGE, small)
+                return Cause(GapReason.EXCLUDED, storage=storage)
+        return Cause(GapReason.OUTSIDE)
 
     async def _of_included(self, guest: StoredGuest) -> Cause:
         """Return why a volume has no recent copy although it is included in the guest's backups."""
         cause = await self._why_no_backup(guest)
-        if cause.reason is Reason.JOB_WITHOUT_RESULT:
+        if cause.reason is GapReason.JOB_WITHOUT_RESULT:
             is_shared = cause.storage in (await self.ends[Failure.MACHINE].recovery(guest)).guest.shares_id_on
-            return Cause(Reason.SHARED_ID, cause.storage, cause.storage) if is_shared else cause
+            return Cause(GapReason.SHARED_ID, cause.storage, cause.storage) if is_shared else cause
         if cause.storage and await backup_capacity.has_oversized_disk(self.death, guest, cause.storage):
-            return Cause(Reason.TOO_LARGE, cause.storage)
+            return Cause(GapReason.TOO_LARGE, cause.storage)
         return cause
 
     async def _why_no_backup(self, guest: StoredGuest) -> Cause:
@@ -156,30 +156,32 @@ class Causes:
         if not any(job.enabled and job.storage in usable for job in jobs):
             for name in (job.storage for job in jobs if job.enabled):
                 if name in disabled:
-                    return Cause(Reason.STORAGE_DISABLED, name)
+                    return Cause(GapReason.STORAGE_DISABLED, name)
                 if share := await self._absent_share(backups_in(name), guest):
-                    return Cause(Reason.UNREAD, share)
+                    return Cause(GapReason.UNREAD, share)
         jobs = [job for job in jobs if job.storage in safe]
         if job := min(
             jobs, key=lambda job: (job.node not in ("", guest.node), not job.enabled), default=None
         ):
             if job.storage in unread:
-                return Cause(Reason.UNREAD, job.storage)
+                return Cause(GapReason.UNREAD, job.storage)
             if job.node in ("", guest.node):
                 return Cause(
-                    Reason.JOB_WITHOUT_RESULT if job.enabled else Reason.JOB_DISABLED, job.id, job.storage
+                    GapReason.JOB_WITHOUT_RESULT if job.enabled else GapReason.JOB_DISABLED,
+                    job.id,
+                    job.storage,
                 )
             if job.enabled:
-                return Cause(Reason.JOB_ELSEWHERE, job.id, job.storage)
+                return Cause(GapReason.JOB_ELSEWHERE, job.id, job.storage)
         if safe and not usable:
-            return Cause(Reason.UNREAD, safe[0])
+            return Cause(GapReason.UNREAD, safe[0])
         if disabled and not usable:
-            return Cause(Reason.STORAGE_DISABLED, disabled[0])
+            return Cause(GapReason.STORAGE_DISABLED, disabled[0])
         dying = next((name for backup in listed if (name := backup.volume.partition(":")[0]) not in safe), "")
         if not usable:
-            return Cause(Reason.NO_STORAGE, dying, job="" if dying else await self._nearby_job(guest))
+            return Cause(GapReason.NO_STORAGE, dying, job="" if dying else await self._nearby_job(guest))
         existing = next((job for job in await self._other_jobs(guest) if job.storage in usable), None)
-        reason = Reason.STORAGE_DIES if dying else Reason.NO_JOB
+        reason = GapReason.STORAGE_DIES if dying else GapReason.NO_JOB
         return (
             Cause(reason, dying, existing.storage, job=existing.id)
             if existing

@@ -20,7 +20,7 @@ _STORAGE, _NVME, _DISPLAY, _USB = "0x01", "0x0108", "0x03", "0x0c03"
 """The beginnings of PCI classes."""
 
 
-class Holder(StrEnum):
+class DiskCarrier(StrEnum):
     """A kind of passed-through device that can hold a guest's data."""
 
     CONTROLLER = "the disks on the controller"
@@ -43,7 +43,7 @@ class NodeDevices:
     excluded: tuple[str, ...]
     """`exclude-path` of /etc/vzdump.conf. It counts in addition to that of a job."""
 
-    def holders(self, config: GuestConfig, key: str) -> Iterator[tuple[Holder, str]]:
+    def holders(self, config: GuestConfig, key: str) -> Iterator[tuple[DiskCarrier, str]]:
         """Yield the kind and address of each device behind a `hostpci` or `usb` key that can hold data."""
         options, bus = config.options(key, "host"), "usb" if key.startswith("usb") else "pci"
         named = self.mappings.get(f"{bus}:{options.get('mapping', '')}") or [options.get("host", "")]
@@ -51,9 +51,9 @@ class NodeDevices:
             if bus == "pci":
                 yield from self._at("0000:" * (device.count(":") < 2) + device)
             elif device in self.usb_disks:
-                yield Holder.USB_DISK, device
+                yield DiskCarrier.USB_DISK, device
 
-    def _at(self, device: str) -> Iterator[tuple[Holder, str]]:
+    def _at(self, device: str) -> Iterator[tuple[DiskCarrier, str]]:
         """Yield the storage and USB controllers at a PCI address, each with its kind and full address.
 
         An address without a function means all of them. The USB port of a graphics card is left out.
@@ -63,9 +63,9 @@ class NodeDevices:
             if device not in (address, slot):
                 continue
             if kind.startswith(_STORAGE):
-                yield Holder.NVME if kind.startswith(_NVME) else Holder.CONTROLLER, address
+                yield DiskCarrier.NVME if kind.startswith(_NVME) else DiskCarrier.CONTROLLER, address
             elif kind.startswith(_USB) and not self.classes.get(f"{slot}.0", "").startswith(_DISPLAY):
-                yield Holder.USB_CONTROLLER, address
+                yield DiskCarrier.USB_CONTROLLER, address
 
 
 def passed_through(config: GuestConfig) -> list[str]:

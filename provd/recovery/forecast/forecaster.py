@@ -21,11 +21,11 @@ from provd.domain.failures import NoAnswer
 from provd.domain.hosts import Host
 from provd.domain.recovery.forecast.result import Effect, Failure, NodeForecast, Scenario, Way
 from provd.domain.recovery.rescue import GuestChoice, PlannedGuest, RescuePlan, RescueRequest
-from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.proxmox.read.backups import BackupContent, ListedBackup, why_unfit
 from provd.proxmox.read.cache import one_dry_run
 from provd.proxmox.read.guests import StorageDefinition, StoredGuest
-from provd.proxmox.read.probe import ClusterView, each, run_on
+from provd.proxmox.read.probe import ClusterObservation, each, run_on
 from provd.recovery.forecast import obstacles
 from provd.recovery.forecast.assume_dead import AssumedDeath
 from provd.recovery.forecast.causes import Causes
@@ -69,7 +69,7 @@ class Forecaster:
     replacements: ReplacementReader
     rescues: RescueReader
     copies: BackupWriter
-    live_settings: Callable[[str], Settings] | None = None
+    live_settings: Callable[[str], SystemFiles] | None = None
     """Without an installed provd: returns the settings that were just read from a node, or raises
     `ProfileFailed`. The forecast then leaves out provd itself, its alerts, and its checks of a replacement.
     """
@@ -92,7 +92,7 @@ class Forecaster:
         run = StorageTimeouts(partial(run_on, old_system.admin)).run
         vmids = [guest.vmid for guest in survey.guests]
         with one_dry_run():
-            guests, reader = await RecoveryReader.open(run, ClusterView.of(survey), "", vmids)
+            guests, reader = await RecoveryReader.open(run, ClusterObservation.of(survey), "", vmids)
             self._prune_cache(reader.storages, guests)
             reader = evolve(reader, opened=self._opened)
             addresses = {guest.vmid: guest.config.addresses for guest in guests}

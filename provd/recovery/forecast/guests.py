@@ -18,9 +18,9 @@ from provd.domain.guests.recovery_options import in_older_backups
 from provd.domain.recovery.forecast.result import (
     Cause,
     Failure,
+    GapReason,
     GuestForecast,
     Origin,
-    Reason,
     VolumeForecast,
     Way,
 )
@@ -384,7 +384,7 @@ async def _with_unread_nodes(moment: SimulatedRecoveryReader, forecast: GuestFor
         keys = [disk.key for disk in stored.disks if disk.replicate and disk.storage in pools]
         doubts |= dict.fromkeys(keys, f"the replicas on {listed(unread) or 'other nodes'}")
     volumes = (
-        evolve(volume, origin=Origin.UNKNOWN, cause=Cause(Reason.UNREAD, doubts[volume.key]))
+        evolve(volume, origin=Origin.UNKNOWN, cause=Cause(GapReason.UNREAD, doubts[volume.key]))
         if volume.key in lost & doubts.keys()
         else volume
         for volume in forecast.volumes

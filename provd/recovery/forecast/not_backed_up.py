@@ -8,12 +8,12 @@ from attrs import evolve
 from provd.domain.failures import NoAnswer
 from provd.domain.guests.condition import Replica
 from provd.domain.recovery.forecast.expendable import EXCLUDE_PATH
-from provd.domain.recovery.forecast.result import Cause, Failure, Origin, Reason, VolumeForecast
+from provd.domain.recovery.forecast.result import Cause, Failure, GapReason, Origin, VolumeForecast
 from provd.proxmox.read.backup_jobs import read_jobs
 from provd.proxmox.read.guest_config import holds_data, is_runtime_path
 from provd.proxmox.read.guests import StoredGuest
 from provd.recovery.forecast.after_failure import RemainingData, SimulatedRecoveryReader
-from provd.recovery.forecast.devices import Holder, NodeDevices, passed_through, read_devices, volumes_at
+from provd.recovery.forecast.devices import DiskCarrier, NodeDevices, passed_through, read_devices, volumes_at
 
 _HARMLESS = re.compile(
     r"(?i)(^|/)(\.?caches?|te?mp|logs?|lost\+found|__pycache__|node_modules|transcodes?)(/|[?*]*$)"
@@ -106,14 +106,14 @@ async def excluded_paths(
     return [
         evolve(
             RemainingData(Origin.NOTHING).as_volume(EXCLUDE_PATH, path),
-            cause=Cause(Reason.PATHS, job, storage),
+            cause=Cause(GapReason.PATHS, job, storage),
         )
         for path, job in (patterns | dict.fromkeys(node_devices.excluded, "")).items()
         if path and not _HARMLESS.search(path) and restored & volumes_at(guest, path)
     ]
 
 
-def _in_device(moment: SimulatedRecoveryReader, guest: StoredGuest, holder: Holder) -> RemainingData:
+def _in_device(moment: SimulatedRecoveryReader, guest: StoredGuest, holder: DiskCarrier) -> RemainingData:
     """Return what the failure would leave of the data on a device that is passed through to the guest.
 
     A node does not boot from such a device, so it survives the loss of the system disk.
@@ -122,7 +122,7 @@ def _in_device(moment: SimulatedRecoveryReader, guest: StoredGuest, holder: Hold
         return RemainingData(Origin.SHARED)
     if moment.failure is Failure.SYSTEM_DISK:
         return RemainingData(Origin.DATA_DISK)
-    return RemainingData(Origin.UNKNOWN if holder is Holder.USB_CONTROLLER else Origin.NOTHING)
+    return RemainingData(Origin.UNKNOWN if holder is DiskCarrier.USB_CONTROLLER else Origin.NOTHING)
 
 
 async def _devices(moment: SimulatedRecoveryReader, guest: StoredGuest) -> NodeDevices | NoAnswer:
@@ -132,4 +132,6 @@ async def _devices(moment: SimulatedRecoveryReader, guest: StoredGuest) -> NodeD
 
 def _unread(key: str, what: str) -> VolumeForecast:
     """Return a volume forecast of unknown origin, which says that `what` could not be read."""
-    return VolumeForecast(key=key, name="not read", origin=Origin.UNKNOWN, cause=Cause(Reason.UNSEEN, what))
+    return VolumeForecast(
+        key=key, name="not read", origin=Origin.UNKNOWN, cause=Cause(GapReason.UNSEEN, what)
+    )

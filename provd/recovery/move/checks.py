@@ -19,7 +19,7 @@ from provd.provisioning.preflight.checks import (
     restore,
     workload,
 )
-from provd.provisioning.preflight.facts import Facts
+from provd.provisioning.preflight.facts import RebuildFacts
 from provd.provisioning.preflight.run import PreflightReport
 from provd.updates.checks import check_running_node
 
@@ -27,7 +27,7 @@ LEFT_BEHIND = ("settings", "backups", "keys", "shares", LEFT_OUT)
 """The checks that find data which only the old disk will have."""
 
 
-def disks(facts: Facts) -> Check:
+def disks(facts: RebuildFacts) -> Check:
     """Report that a move erases nothing, and warn if there are data disks, which provd does not copy."""
     system = listed([disk.detailed for disk in facts.disk_selection.chosen]) or "its system disk"
     message = f"provd erases nothing. The new system does without {system}."
@@ -37,7 +37,7 @@ def disks(facts: Facts) -> Check:
     return ok("disks", message)
 
 
-def others(facts: Facts) -> Check | None:
+def others(facts: RebuildFacts) -> Check | None:
     """Block the move if other nodes are offline, since the replacement needs them. Otherwise return None."""
     if facts.rest is None or not facts.rest.offline:
         return None
@@ -65,7 +65,7 @@ CHECKS = (
 )
 
 
-def _can_begin(facts: Facts, earlier: Move | None, *, is_half_restored: bool) -> Check:
+def _can_begin(facts: RebuildFacts, earlier: Move | None, *, is_half_restored: bool) -> Check:
     """Check that a move can begin: none is prepared yet, and the node runs and is fully restored."""
     name = facts.name
     if earlier is not None and facts.guards.busy is None:
@@ -94,7 +94,7 @@ def _left_behind(check: Check, *, is_accepted: bool) -> Check:
 
 
 def run_move_checks(
-    facts: Facts, earlier: Move | None, *, is_half_restored: bool, leave_behind: bool
+    facts: RebuildFacts, earlier: Move | None, *, is_half_restored: bool, leave_behind: bool
 ) -> PreflightReport:
     """Run the checks for moving a node, and return their report. No blocker can be overridden."""
     checks = [_can_begin(facts, earlier, is_half_restored=is_half_restored)]

@@ -9,7 +9,7 @@ from provd.domain.operations import Kind, Operation
 from provd.domain.provisioning.restore import Restore
 from provd.operations.runner import Operations
 from provd.provisioning.preflight.collect import Preflight
-from provd.provisioning.preflight.facts import Facts
+from provd.provisioning.preflight.facts import RebuildFacts
 from provd.provisioning.preflight.run import PreflightReport
 from provd.provisioning.rebuild.start import RebuildRequest, options_of
 from provd.recovery.move.checks import LEFT_BEHIND, run_move_checks
@@ -38,7 +38,7 @@ class MoveStarter:
     preflight: Preflight
     operations: Operations
 
-    async def check(self, host_id: HostId, request: MoveRequest) -> tuple[PreflightReport, Facts]:
+    async def check(self, host_id: HostId, request: MoveRequest) -> tuple[PreflightReport, RebuildFacts]:
         """Run the checks of a move without starting it, and return the report with the facts behind it."""
         facts = await self.preflight.collect(
             host_id,

@@ -16,7 +16,7 @@ STEP_KINDS = (Kind.GUESTS, Kind.REPLACE, Kind.REJOIN, Kind.HOMECOMING, Kind.REPA
 """The kinds of the operations that a recovery starts."""
 
 
-class RecoveryStep(StrEnum):
+class StepName(StrEnum):
     WAIT = "wait"
     """An operation runs on the host."""
     REJOIN = "rejoin"
@@ -33,7 +33,7 @@ class RecoveryStep(StrEnum):
     """The node is back, and provd recommends nothing more."""
 
 
-class Presence(StrEnum):
+class NodePresence(StrEnum):
     ONLINE = "online"
     OFFLINE = "offline"
     """Another node lists it as offline."""
@@ -47,7 +47,7 @@ class Presence(StrEnum):
 
 @frozen(kw_only=True)
 class NextStepRequest:
-    skip: tuple[RecoveryStep, ...] = ()
+    skip: tuple[StepName, ...] = ()
     """The steps that you have taken, or do not want."""
     skip_guests: tuple[int, ...] = ()
     """Recommend no start or restore of these guests."""
@@ -60,7 +60,7 @@ class RecoveryFacts:
     """How far the recovery of a node has come."""
 
     name: str
-    presence: Presence
+    presence: NodePresence
     is_node: bool = True
     has_other_nodes: bool = True
     has_quorum: bool = True
@@ -88,7 +88,7 @@ class RecoveryFacts:
 class NextStep:
     """A step with its description, and the guests that it is for."""
 
-    step: RecoveryStep
+    step: StepName
     message: str
     orders: tuple[GuestOrder, ...] = ()
     returning: tuple[int, ...] = ()
@@ -96,22 +96,22 @@ class NextStep:
     @property
     def is_begun(self) -> bool:
         """Whether it finishes an operation, whatever the state of the cluster is."""
-        return self.step in (RecoveryStep.WAIT, RecoveryStep.REJOIN)
+        return self.step in (StepName.WAIT, StepName.REJOIN)
 
 
 def next_step(facts: RecoveryFacts, request: NextStepRequest) -> NextStep:
     """Return the first step that is left and not skipped, or else how the recovery ends."""
     name = facts.name
     if (last := facts.last_operation) is not None and last.active:
-        return NextStep(RecoveryStep.WAIT, f"{name} is busy with {last.noun} {last.id}.")
-    if facts.can_rejoin and RecoveryStep.REJOIN not in request.skip:
-        return NextStep(RecoveryStep.REJOIN, f"{name} is installed, but has not joined the cluster.")
+        return NextStep(StepName.WAIT, f"{name} is busy with {last.noun} {last.id}.")
+    if facts.can_rejoin and StepName.REJOIN not in request.skip:
+        return NextStep(StepName.REJOIN, f"{name} is installed, but has not joined the cluster.")
     if not facts.is_node:
-        return NextStep(RecoveryStep.BLOCKED, f"{name} is no node. To make it one: provd host install {name}")
-    if facts.presence is Presence.UNKNOWN:
+        return NextStep(StepName.BLOCKED, f"{name} is no node. To make it one: provd host install {name}")
+    if facts.presence is NodePresence.UNKNOWN:
         message = "provd cannot tell which nodes are online. To see why: provd cluster check"
-        return NextStep(RecoveryStep.BLOCKED, message)
-    steps = _when_back(facts, request) if facts.presence is Presence.ONLINE else _while_down(facts)
+        return NextStep(StepName.BLOCKED, message)
+    steps = _when_back(facts, request) if facts.presence is NodePresence.ONLINE else _while_down(facts)
     return next((found for found in steps if found.step not in request.skip), None) or _end(facts)
 
 
@@ -126,7 +126,7 @@ def failed_step(facts: RecoveryFacts) -> Operation | None:
     last = facts.last_operation
     if last is None or last.kind not in STEP_KINDS or last.outcome is not Outcome.FAILED:
         return None
-    if facts.presence is Presence.ONLINE:
+    if facts.presence is NodePresence.ONLINE:
         matters = facts.has_failed or facts.has_unfinished_steps or bool(facts.open_tasks or facts.rescued)
     else:
         matters = not (facts.down_since and last.finished_at and last.finished_at < facts.down_since)
@@ -134,15 +134,15 @@ def failed_step(facts: RecoveryFacts) -> Operation | None:
 
 
 def _while_down(facts: RecoveryFacts) -> Iterator[NextStep]:
-    if facts.presence is Presence.SILENT and facts.has_other_nodes:
+    if facts.presence is NodePresence.SILENT and facts.has_other_nodes:
         message = (
             "No node answers. "
             "If the other nodes have HA services and have lost quorum, HA has probably reset them."
         )
-        yield NextStep(RecoveryStep.FIND_NODE, message)
-    if facts.presence is Presence.OFFLINE and facts.needs_rescue and not facts.is_moving:
-        yield NextStep(RecoveryStep.RESCUE, f"Rescue the guests of {facts.name}.")
-    yield NextStep(RecoveryStep.REPLACE, f"Repair {facts.name}, or replace its disk or machine.")
+        yield NextStep(StepName.FIND_NODE, message)
+    if facts.presence is NodePresence.OFFLINE and facts.needs_rescue and not facts.is_moving:
+        yield NextStep(StepName.RESCUE, f"Rescue the guests of {facts.name}.")
+    yield NextStep(StepName.REPLACE, f"Repair {facts.name}, or replace its disk or machine.")
 
 
 def _when_back(facts: RecoveryFacts, request: NextStepRequest) -> Iterator[NextStep]:
@@ -154,27 +154,27 @@ def _when_back(facts: RecoveryFacts, request: NextStepRequest) -> Iterator[NextS
         and (request.accept_missing or not order.without)
     }
     if orders:
-        yield NextStep(RecoveryStep.GUESTS, f"Bring back {listed(orders)}.", orders=tuple(orders.values()))
+        yield NextStep(StepName.GUESTS, f"Bring back {listed(orders)}.", orders=tuple(orders.values()))
     if returning := tuple(vmid for vmid in facts.rescued if vmid not in facts.cannot_return):
         message = f"Return {counted(returning, 'guest')} to {facts.name}."
-        yield NextStep(RecoveryStep.RETURN, message, returning=returning)
+        yield NextStep(StepName.RETURN, message, returning=returning)
     if facts.has_unfinished_steps and facts.can_repair and not facts.open_tasks:
-        yield NextStep(RecoveryStep.REPAIR, f"Repeat the unfinished steps of {facts.name}.")
+        yield NextStep(StepName.REPAIR, f"Repeat the unfinished steps of {facts.name}.")
 
 
 def _end(facts: RecoveryFacts) -> NextStep:
     name = facts.name
-    if facts.presence is not Presence.ONLINE or not facts.has_quorum:
+    if facts.presence is not NodePresence.ONLINE or not facts.has_quorum:
         message = f"{name} is not online in a cluster with quorum. To see why: provd cluster check"
-        return NextStep(RecoveryStep.BLOCKED, message)
+        return NextStep(StepName.BLOCKED, message)
     if facts.has_failed:
         message = (
             f"{name} is online, but its last operation did not finish. If it works, run "
             f"`provd host repair {name} --mark-ready`, and then `provd host recover {name}`."
         )
-        return NextStep(RecoveryStep.BLOCKED, message)
+        return NextStep(StepName.BLOCKED, message)
     if facts.open_tasks or facts.rescued:
-        return NextStep(RecoveryStep.NONE, f"Decide about the guests of {name} that are not back.")
+        return NextStep(StepName.NONE, f"Decide about the guests of {name} that are not back.")
     return NextStep(
-        RecoveryStep.NONE, f"{name} is online, and none of its guests waits for a restore or a return."
+        StepName.NONE, f"{name} is online, and none of its guests waits for a restore or a return."
     )

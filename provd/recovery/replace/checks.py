@@ -16,7 +16,7 @@ from provd.domain.cluster.cluster import Cluster, Survey
 from provd.domain.cluster.config_backup import OUTDATED_AFTER
 from provd.domain.cluster.quorum import regain_quorum_command
 from provd.domain.cluster.untested import Untested
-from provd.domain.disks.names import Form, family, form_of
+from provd.domain.disks.names import NameForm, family, form_of
 from provd.domain.disks.recognition import is_called, stable_name
 from provd.domain.disks.resolution import UnclearDisk, resolve
 from provd.domain.disks.selection import DiskList, DiskSelection
@@ -376,7 +376,10 @@ def copies(facts: ReplacementFacts) -> Check | None:
         """Whether the disk with this name could be one of the old machine that holds data."""
         if any(disk.blank and is_called(disk, name) for disk in facts.new_disks or ()):
             return False
-        if form_of(name) in (Form.RULE, Form.KERNEL):  # It can mean another disk than on the old system.
+        if form_of(name) in (
+            NameForm.RULE,
+            NameForm.KERNEL,
+        ):  # It can mean another disk than on the old system.
             return True
         return not facts.old_disks or any(disk.contents and is_called(disk, name) for disk in facts.old_disks)
 

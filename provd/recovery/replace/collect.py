@@ -20,7 +20,7 @@ from provd.domain.baremetal.hardware import Link
 from provd.domain.baremetal.identity import Match, compare, parse_label
 from provd.domain.cluster.cluster import Survey
 from provd.domain.cluster.recognition import recognize
-from provd.domain.disks.names import Form, form_of
+from provd.domain.disks.names import NameForm, form_of
 from provd.domain.errors import ClusterFailed, Conflict, Invalid
 from provd.domain.failures import NoAnswer
 from provd.domain.hosts import Host, HostId, HostOptions, Mac, Membership
@@ -29,16 +29,16 @@ from provd.domain.provisioning.restore import Restore
 from provd.domain.recovery.replace import check_nic_mapping, propose_nic_mapping
 from provd.host_os.config_backup.diff_versions import machine_of
 from provd.host_os.config_backup.read_node import SystemReader
-from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.restore import network
 from provd.host_os.restore.address import choose_address
-from provd.provisioning.manual_install.target import ManualInstallReader, Target
+from provd.provisioning.manual_install.target import ManualInstallReader, ManualSystem
 from provd.provisioning.preflight.collect import Preflight
 from provd.provisioning.preflight.fact_groups import Restoration
-from provd.provisioning.preflight.facts import Facts
+from provd.provisioning.preflight.facts import RebuildFacts
 from provd.provisioning.preflight.restore_facts import forecast_for
-from provd.proxmox.read.probe import ClusterView, run_on
-from provd.recovery.replace.facts import Candidate, ReplacementFacts, ReplaceRequest
+from provd.proxmox.read.probe import ClusterObservation, run_on
+from provd.recovery.replace.facts import OtherMachine, ReplacementFacts, ReplaceRequest
 from provd.store import hosts
 from provd.store.baremetal import identities, inspections
 from provd.store.cluster import node_machines
@@ -86,7 +86,7 @@ class ReplacementReader:
         if not isinstance(facts.survey, Survey) or (facts.member is not None and facts.member.online):
             return facts
         former = facts.snapshot.facts.guests if facts.snapshot is not None else ()
-        run, view = partial(run_on, self.old_system.admin), ClusterView.of(facts.survey)
+        run, view = partial(run_on, self.old_system.admin), ClusterObservation.of(facts.survey)
         view = evolve(view, paused=self.old_system.admin.paused_replication)
         try:
             recoveries = await read_recoveries(
@@ -222,7 +222,7 @@ class ReplacementReader:
             ),
         )
 
-    def _new_host(self, host: Host, request: ReplaceRequest, old: Settings | None) -> Host:
+    def _new_host(self, host: Host, request: ReplaceRequest, old: SystemFiles | None) -> Host:
         """Return the host as it will be after the replacement, with the requested MAC, server type and disks.
 
         Raises `Invalid` for an unknown server type.
@@ -244,8 +244,8 @@ class ReplacementReader:
         )
 
     def _as_newcomer(
-        self, facts: Facts, host: Host, candidate: Candidate | None, request: ReplaceRequest
-    ) -> Facts:
+        self, facts: RebuildFacts, host: Host, candidate: OtherMachine | None, request: ReplaceRequest
+    ) -> RebuildFacts:
         """Adapt the facts so that the rebuild checks see a new machine join a cluster without the node."""
         server_types, survey = self.old_system.profiles.server_types, facts.survey
         if isinstance(survey, Survey) and survey.cluster is not None:
@@ -297,7 +297,7 @@ def _old_node(facts: ReplacementFacts) -> DeadNode:
     return DeadNode(facts.old, facts.new_disks, known_addresses(facts.host, facts.member, facts.old))
 
 
-def find_candidate(db: Db, host: Host, mac: Mac | None) -> Candidate | None:
+def find_candidate(db: Db, host: Host, mac: Mac | None) -> OtherMachine | None:
     """Return what provd knows of the replacement machine with this MAC, or None if it is the host's own.
 
     Raises `Conflict` if the machine is a host that may be in use.
@@ -307,7 +307,7 @@ def find_candidate(db: Db, host: Host, mac: Mac | None) -> Candidate | None:
     spare = next(iter(hosts.find_by_mac(db, [mac])), None)
     if spare is None:
         label = hosts.label_seen(db, mac)
-        return Candidate(mac=mac, label=parse_label(label) if label else None)
+        return OtherMachine(mac=mac, label=parse_label(label) if label else None)
     if (
         spare.state is not State.REGISTERED
         or spare.protected
@@ -319,13 +319,13 @@ def find_candidate(db: Db, host: Host, mac: Mac | None) -> Candidate | None:
         )
     _, inspection = inspections.current(db, spare.id) or (None, None)
     if inspection is None:
-        return Candidate(mac=mac, spare=spare)
-    return Candidate(mac=mac, spare=spare, inspected=inspection.machine, memory_mib=inspection.memory_mib)
+        return OtherMachine(mac=mac, spare=spare)
+    return OtherMachine(mac=mac, spare=spare, inspected=inspection.machine, memory_mib=inspection.memory_mib)
 
 
 def _candidate_of(
-    target: Target, host: Host, request: ReplaceRequest, old: Settings | None, db: Db
-) -> Candidate | None:
+    target: ManualSystem, host: Host, request: ReplaceRequest, old: SystemFiles | None, db: Db
+) -> OtherMachine | None:
     """Describe the machine of a manual installation as a replacement candidate.
 
     Return None if it is the old machine, with all NICs that its network uses. Raises `Conflict` if it is a
@@ -338,12 +338,12 @@ def _candidate_of(
     is_other = compare(identities.get(db, host.id).known, machine) is Match.OTHER
     if all(map(machine.has, (host.mac, *used))) and not is_other and request.cards in (None, saved):
         return None
-    candidate = found.get(target.mac) or Candidate(mac=target.mac)
+    candidate = found.get(target.mac) or OtherMachine(mac=target.mac)
     return evolve(candidate, inspected=machine, memory_mib=target.system.hardware.memory_mib)
 
 
 def _cards(
-    request: ReplaceRequest, candidate: Candidate | None, old: Settings | None, old_nics: Sequence[Link]
+    request: ReplaceRequest, candidate: OtherMachine | None, old: SystemFiles | None, old_nics: Sequence[Link]
 ) -> Mapping[str, Mac]:
     """Return the MAC address that takes each old NIC name: unchanged, as requested, or as provd proposes."""
     if candidate is None:
@@ -375,5 +375,5 @@ def _check_request(host: Host, request: ReplaceRequest) -> None:
         for field in ("cards", "serial"):
             if getattr(request, field):
                 raise Invalid("is only for another machine: also send its `mac`", field)
-    if named := [name for name in request.disks if form_of(name) not in (Form.SERIAL, Form.LINK)]:
+    if named := [name for name in request.disks if form_of(name) not in (NameForm.SERIAL, NameForm.LINK)]:
         raise Invalid(f"{named[0]} can be any disk after a change of hardware. Use a serial number", "disks")

@@ -20,16 +20,16 @@ from provd.domain.disks.recognition import stable_name
 from provd.domain.disks.selection import DiskSelection
 from provd.domain.failures import NoAnswer
 from provd.domain.guests.final_backup import BackedUpGuest
-from provd.domain.guests.infrastructure_guests import Servers
+from provd.domain.guests.infrastructure_guests import InfrastructureGuests
 from provd.domain.guests.recovery_options import GuestRecovery
 from provd.domain.hosts import Host, Mac
 from provd.domain.provisioning.restore import Restore
 from provd.domain.recovery.failback import RescuedGuest
 from provd.domain.recovery.move import Move
 from provd.domain.text.secrets import Secret
-from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.provisioning.manual_install.target import ManualLogin
-from provd.provisioning.preflight.facts import Facts
+from provd.provisioning.preflight.facts import RebuildFacts
 from provd.recovery.replace.guest_outlook import GuestOutlook
 
 
@@ -74,7 +74,7 @@ class ReplaceRequest:
 
 
 @frozen(kw_only=True)
-class Candidate:
+class OtherMachine:
     """The machine that takes the dead node's place, if it is not the same one."""
 
     mac: Mac
@@ -95,7 +95,7 @@ class ReplacementFacts:
     """The host as it is before the replacement."""
     survey: Survey | NoAnswer | None
     """The cluster as it is now."""
-    newcomer: Facts
+    newcomer: RebuildFacts
     """The facts for the rebuild checks: the host with its new machine, and the cluster without the node."""
     life: SignsOfLife
     snapshot: ConfigBackup | None
@@ -103,17 +103,17 @@ class ReplacementFacts:
     """When the configuration backup was saved, or last found unchanged."""
     newest: ConfigBackup | None = None
     """The last regular configuration backup."""
-    old: Settings | None
+    old: SystemFiles | None
     """The contents of the configuration backup. None if there is none, or if `unread` says why not."""
     unread: str = ""
     """Why a configuration backup could not be read. If `old` is set, it was a newer one."""
-    candidate: Candidate | None
+    candidate: OtherMachine | None
     old_nics: Sequence[Link]
     cards: Mapping[str, Mac]
     """The MAC address for each old NIC name: as requested, else as proposed."""
     guests: Sequence[GuestRecovery] | NoAnswer
     """The recovery options of the node's guests, or why they are unknown."""
-    servers: Servers = Factory(Servers)
+    servers: InfrastructureGuests = Factory(InfrastructureGuests)
     """The infrastructure guests, as provd has recorded them."""
     rescued: Mapping[int, RescuedGuest] = Factory(dict)
     backed_up_guests: Mapping[int, BackedUpGuest] = Factory(dict)

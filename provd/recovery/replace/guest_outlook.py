@@ -9,7 +9,7 @@ from attrs import Factory, frozen
 from provd.domain.guests.condition import GONE, Place
 from provd.domain.guests.data_sources import rank_sources
 from provd.domain.guests.final_backup import BackedUpGuest
-from provd.domain.guests.infrastructure_guests import Proof, Role, Servers
+from provd.domain.guests.infrastructure_guests import InfrastructureGuests, InfrastructureRole, RoleEvidence
 from provd.domain.guests.recovery_options import GuestRecovery, RecoveryOption
 from provd.domain.recovery.forecast.expendable import Mark
 from provd.recovery.forecast.not_backed_up import has_no_data
@@ -20,7 +20,7 @@ class GuestOutlook:
     """Predicts which guests a replacement restores and starts, given those that the owner has chosen."""
 
     fates: Sequence[GuestRecovery]
-    record: Servers
+    record: InfrastructureGuests
     chosen: Collection[int] = ()
     backed_up_guests: Mapping[int, BackedUpGuest] = Factory(dict)
     starts_chosen: bool = False
@@ -30,7 +30,7 @@ class GuestOutlook:
     def servers(self) -> Sequence[GuestRecovery]:
         """Return the infrastructure guests that have died with the node, in the order of their roles."""
         found = filter(self._is_dead_server, self.fates)
-        return sorted(found, key=lambda server: list(Role).index(server.guest.serves[0].role))
+        return sorted(found, key=lambda server: list(InfrastructureRole).index(server.guest.serves[0].role))
 
     @cached_property
     def starts(self) -> tuple[int, ...]:
@@ -108,7 +108,9 @@ class GuestOutlook:
         guest, seen = found.guest, self.record.candidates.get(found.guest.vmid)
         if not guest.serves or guest.has_moved or guest.vmid in self.backed_up_guests:
             return False
-        has_served = not seen.is_off if seen else any(role.proof is not Proof.NAME for role in guest.serves)
+        has_served = (
+            not seen.is_off if seen else any(role.proof is not RoleEvidence.NAME for role in guest.serves)
+        )
         return has_served or (self.starts_chosen and guest.vmid in self.chosen)
 
     def _in_order(self, chosen: Collection[int]) -> tuple[int, ...]:

@@ -1,12 +1,12 @@
 """Says in sentences what a node does not get back from its configuration backup."""
 
 from provd.domain.text import wording
-from provd.host_os.restore.preview import LOST_NAME_SERVERS, ONLY_SAVED, Item, shown
+from provd.host_os.restore.preview import LOST_NAME_SERVERS, ONLY_SAVED, PreviewItem, shown
 
 NOTABLE_SIZE = 1 << 20
 
 
-def as_sentence(item: Item, node: str) -> str:
+def as_sentence(item: PreviewItem, node: str) -> str:
     """Describe in prose a setting or file that the node does not get back from its configuration backup.
 
     The item's title is a noun, which a reason can follow.

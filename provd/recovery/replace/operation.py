@@ -6,7 +6,7 @@ from provd.baremetal import boot_steps
 from provd.cluster.guests import restore_steps
 from provd.cluster.join.weighted_votes import own_votes
 from provd.cluster.last_node.steps import while_old_system_is_off
-from provd.domain.cluster.config_backup import Membership, NodeFacts
+from provd.domain.cluster.config_backup import ClusterEntry, NodeFacts
 from provd.domain.hosts import Host
 from provd.domain.lifecycle import State
 from provd.domain.operations import Departure, Operation
@@ -51,7 +51,7 @@ def _start(
     config_backup.pin(db, host.id, own)
     pinned = config_backup.pinned(db, host.id)
     assert pinned is not None
-    entry = Membership(nodeid=node.nodeid or None, votes=votes, links=dict(node.links))
+    entry = ClusterEntry(nodeid=node.nodeid or None, votes=votes, links=dict(node.links))
     facts = evolve(
         pinned.facts,
         membership=entry,

@@ -7,7 +7,7 @@ from attrs import frozen
 from provd.domain.baremetal.hardware import Link
 from provd.domain.baremetal.identity import HostIdentity
 from provd.domain.cluster.cluster import Node, Survey
-from provd.domain.cluster.config_backup import Membership
+from provd.domain.cluster.config_backup import ClusterEntry
 from provd.domain.errors import Conflict, Invalid
 from provd.domain.failures import NoAnswer
 from provd.domain.guests.data_sources import awaited_servers
@@ -87,7 +87,7 @@ def options_of(
 ) -> ReplaceOptions:
     """Build the options of the replace operation from the checked facts and the guests to restore."""
     request, host = facts.request, facts.newcomer.host
-    saved = facts.snapshot.facts.membership if facts.snapshot is not None else Membership()
+    saved = facts.snapshot.facts.membership if facts.snapshot is not None else ClusterEntry()
     removed = Node(
         name=facts.node, nodeid=saved.nodeid or 0, votes=saved.votes, online=False, links=saved.links
     )

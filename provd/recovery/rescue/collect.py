@@ -31,7 +31,7 @@ from provd.proxmox.read import guests as guest_reader
 from provd.proxmox.read.backups import read_bound_jobs
 from provd.proxmox.read.capacity import read_capacities
 from provd.proxmox.read.guests import StoredGuest
-from provd.proxmox.read.probe import ClusterView, each, run_on
+from provd.proxmox.read.probe import ClusterObservation, each, run_on
 from provd.proxmox.read.resources import Inactive, Offers, read_free_space, read_offers
 from provd.recovery.replace.corosync_key import read_conf
 from provd.recovery.rescue.facts import AffectedGuest, RescueFacts
@@ -91,7 +91,7 @@ class RescueReader:
         If the node is online, the facts hold only the cluster. Raises `ClusterFailed`.
         """
         admin, read = self.old_system.admin, self.old_system.store.read
-        view = await ClusterView.read(admin)
+        view = await ClusterObservation.read(admin)
         assert view.cluster is not None, "it was just read"
         if (entry := view.cluster.node(host.hostname)) is not None and entry.online:
             return RescueFacts(node=entry.name, at=view.at, cluster=view.cluster)
@@ -208,7 +208,7 @@ class RescueReader:
         return evolve(offers, members=members, unread={**offers.unread, **_unread(answers)})
 
 
-async def _with_reversed_job(admin: ClusterAdmin, view: ClusterView, node: str) -> set[int]:
+async def _with_reversed_job(admin: ClusterAdmin, view: ClusterObservation, node: str) -> set[int]:
     """Return the guests whose job may overwrite newer data on the node. In doubt, each job to it counts."""
     try:
         return {job.guest for job in await find_reversed_jobs(admin, view, node)}

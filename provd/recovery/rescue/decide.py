@@ -8,14 +8,14 @@ from attrs import evolve, frozen
 from provd.cluster.dead_node.is_dead import OLD_SYSTEM, is_dead
 from provd.cluster.dead_node.power_check import votes_to_lower
 from provd.cluster.drain import placement
-from provd.cluster.drain.placement import Placement, Way
+from provd.cluster.drain.placement import MigrationMode, Placement
 from provd.domain.checks import Check, impossible, warning
 from provd.domain.cluster.cluster import Cluster, Guest
 from provd.domain.errors import Invalid
 from provd.domain.failures import NoAnswer, NoPlan
 from provd.domain.guests.condition import GuestCondition
 from provd.domain.guests.data_sources import Source, awaited_servers, rank_sources
-from provd.domain.guests.infrastructure_guests import Proof, Role
+from provd.domain.guests.infrastructure_guests import InfrastructureRole, RoleEvidence
 from provd.domain.guests.migration import Affinity, Migration, Needs
 from provd.domain.recovery.forecast.words import forecast_hint
 from provd.domain.recovery.rescue import (
@@ -230,7 +230,7 @@ def _plan_guests(
         stuck = [
             place
             for place in placed
-            if place.way is Way.STAYS and candidates[place.guest.vmid].affected.guest.serves
+            if place.way is MigrationMode.STAYS and candidates[place.guest.vmid].affected.guest.serves
         ]
         if not stuck:
             break
@@ -397,7 +397,9 @@ def _migration(candidate: _Candidate, rules: Affinity) -> Migration:
     guest, status = candidate.affected.guest, "running" if candidate.starts else "stopped"
     options = {node: option for node, option in candidate.options.items() if node not in candidate.refused}
     roles = [
-        list(Role).index(server.role) + len(Role) * (server.proof is Proof.NAME) for server in guest.serves
+        list(InfrastructureRole).index(server.role)
+        + len(InfrastructureRole) * (server.proof is RoleEvidence.NAME)
+        for server in guest.serves
     ]
     try:
         memory, obstacle = candidate.affected.stored.config.memory if candidate.starts else 0, ""
@@ -431,7 +433,7 @@ def _row(
     facts: RescueFacts, candidate: _Candidate, place: Placement, before: Mapping[int, PlannedGuest]
 ) -> PlannedGuest:
     """Build a guest's row of the plan from its placement. `before` has the rows of its servers."""
-    if place.way is Way.STAYS:
+    if place.way is MigrationMode.STAYS:
         row = explain.without_place(facts, candidate.affected, place)
     else:
         option = candidate.options[place.target]

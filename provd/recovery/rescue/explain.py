@@ -10,7 +10,7 @@ from provd.cluster.guests.restore_volumes.sizes import is_subvolume, stays_subvo
 from provd.domain.failures import NoAnswer
 from provd.domain.guests.condition import GuestCondition, Place
 from provd.domain.guests.data_sources import Doubt, Source
-from provd.domain.guests.infrastructure_guests import HOLD_DATA, Proof
+from provd.domain.guests.infrastructure_guests import HOLD_DATA, RoleEvidence
 from provd.domain.guests.recovery_options import RESTORE_BY_HAND, in_older_backups
 from provd.domain.recovery.paused_replication import MAY_STAY_OFF
 from provd.domain.recovery.rescue import BackupChoice, PlannedGuest, RescueRequest, Verdict, real_losses
@@ -153,7 +153,7 @@ def placed(
 
 def _about_guest(guest: GuestCondition, servers: Sequence[PlannedGuest]) -> Iterator[str]:
     """Yield notes on the guest's roles, on HA, and on servers that return with missing or older data."""
-    if jobs := dict.fromkeys(role.job for role in guest.serves if role.proof is not Proof.NAME):
+    if jobs := dict.fromkeys(role.job for role in guest.serves if role.proof is not RoleEvidence.NAME):
         yield f"It is {' and '.join(jobs)}."
     if guest.is_managed_by_ha and not guest.has_moved:
         yield "provd waits for HA, which can choose another node."

@@ -12,7 +12,7 @@ from provd.domain.cluster.cluster import Cluster
 from provd.domain.failures import NoAnswer
 from provd.domain.guests.condition import GuestCondition
 from provd.domain.guests.guest_orders import GuestTask
-from provd.domain.guests.infrastructure_guests import Servers
+from provd.domain.guests.infrastructure_guests import InfrastructureGuests
 from provd.domain.guests.recovery_options import GuestRecovery
 from provd.proxmox.read.backups import ListedBackup
 from provd.proxmox.read.guests import StorageDefinition, StoredGuest
@@ -64,7 +64,7 @@ class RescueFacts:
     life: SignsOfLife = field(factory=SignsOfLife)
     guests: Sequence[AffectedGuest] = ()
     storages: Mapping[str, StorageDefinition] = field(factory=dict)
-    servers: Servers = field(factory=Servers)
+    servers: InfrastructureGuests = field(factory=InfrastructureGuests)
     layout: ClusterLayout = field(factory=ClusterLayout)
     offers: Offers = field(factory=Offers)
     closed: Mapping[str, str] = field(factory=dict)

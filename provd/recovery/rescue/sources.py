@@ -7,7 +7,7 @@ from attrs import evolve, frozen
 from provd.cluster.dead_node.boot_disk import boot_disk
 from provd.domain.guests.condition import GuestCondition, Place
 from provd.domain.guests.data_sources import RankedSource, RescueTerms, Source, rank_sources
-from provd.domain.guests.infrastructure_guests import Server
+from provd.domain.guests.infrastructure_guests import GuestRole
 from provd.proxmox.read.guest_config import is_true
 from provd.proxmox.read.guests import StoredGuest
 from provd.recovery.rescue.facts import AffectedGuest, RescueFacts
@@ -104,7 +104,7 @@ def _behind_servers(
     return ReachableSource(data=data, nodes=nodes, after=tuple(after)) if storages else None
 
 
-def _awaited(servers: Sequence[Server], coming: Collection[int]) -> list[int]:
+def _awaited(servers: Sequence[GuestRole], coming: Collection[int]) -> list[int]:
     """Return the IDs of the `servers` that are coming, or an empty list unless they cover every role.
 
     One of two DNS servers is enough.

@@ -5,14 +5,14 @@ from datetime import datetime
 
 from attrs import frozen
 
-from provd.domain.guests.infrastructure_guests import Server
+from provd.domain.guests.infrastructure_guests import GuestRole
 from provd.domain.recovery.forecast.result import NodeForecast, Severity
 from provd.provisioning.manual_install.sheet.sheet import SheetFacts
 from provd.store.admin.self_backup import Place
 
 
 @frozen
-class NodeFacts:
+class RunbookNode:
     """One node's recovery forecast, and the values needed to install it again."""
 
     forecast: NodeForecast
@@ -52,10 +52,10 @@ class ClusterFacts:
     name: str
     dashboard: str
     ssh_port: int
-    nodes: Sequence[NodeFacts]
+    nodes: Sequence[RunbookNode]
     size: int
     """The number of nodes in the cluster, including those that are not registered as hosts."""
-    servers: Sequence[Server]
+    servers: Sequence[GuestRole]
     """The infrastructure guests, in the order in which they start."""
     homes: Mapping[int, str]
     """The node of each guest."""

@@ -8,13 +8,13 @@ from typing import Annotated, TypedDict
 
 from provd.admin.self_backup.nodes import DIRECTORY
 from provd.admin.self_backup.survival import NEEDED_OFFLINE
-from provd.domain.guests.infrastructure_guests import Proof, Server
+from provd.domain.guests.infrastructure_guests import GuestRole, RoleEvidence
 from provd.domain.recovery.forecast.result import BackupPlace, Failure, NodeForecast, Severity
 from provd.domain.text.wording import listed
 from provd.provisioning.manual_install.sheet.disks import SparedDisk, spared_disks
-from provd.recovery.runbook.facts import ClusterFacts, NodeFacts
+from provd.recovery.runbook.facts import ClusterFacts, RunbookNode
 from provd.recovery.runbook.steps import RecoveryStep, steps_for
-from provd.store.admin.self_backup import Kind
+from provd.store.admin.self_backup import DestinationKind
 from provd.store.database import timestamp
 
 _CREDENTIALS = re.compile(r"(?<=://).*@|(?<=^//).*@|^[^/]*@|\?.*|[,;&# ]\w+=.*")
@@ -93,7 +93,7 @@ def _warnings(facts: ClusterFacts) -> Iterator[str]:
         yield f"provd has no readable configuration backup of {listed(bare)}."
 
 
-def _node(node: NodeFacts) -> RecoverySheetNode:
+def _node(node: RunbookNode) -> RecoverySheetNode:
     """Build a node's entry on the sheet: address, installer settings, disks to keep and unsaved data."""
     facts, address = node.installer, node.installer.address
     details = [
@@ -125,11 +125,11 @@ def _unsaved(forecast: NodeForecast) -> Iterator[str]:
 
 def _servers(facts: ClusterFacts) -> Iterator[str]:
     """Yield one line per infrastructure guest, with its node, its roles and its addresses."""
-    guests = defaultdict[int, list[Server]](list)
+    guests = defaultdict[int, list[GuestRole]](list)
     for server in facts.servers:
         guests[server.vmid].append(server)
     for vmid, roles in guests.items():
-        jobs = [("probably " if role.proof is Proof.NAME else "") + role.job for role in roles]
+        jobs = [("probably " if role.proof is RoleEvidence.NAME else "") + role.job for role in roles]
         about = dict.fromkeys([*jobs, *(role.address for role in roles if role.address)])
         yield f"{roles[0].label} on {facts.homes.get(vmid, 'an unknown node')}: {', '.join(about)}"
 
@@ -153,5 +153,9 @@ def _backups(facts: ClusterFacts) -> Iterator[str]:
 def _copies(facts: ClusterFacts) -> Iterator[str]:
     """Yield one line per backup of provd: its location, its date, and whether it can die with provd."""
     for copy in facts.copies:
-        place = f"{copy.name}:{DIRECTORY}" if copy.kind is Kind.NODE else without_credentials(copy.name)
+        place = (
+            f"{copy.name}:{DIRECTORY}"
+            if copy.kind is DestinationKind.NODE
+            else without_credentials(copy.name)
+        )
         yield f"{place}, {copy.taken_at:%Y-%m-%d}" + ("" if copy.is_elsewhere else "; can die with provd")

@@ -9,7 +9,7 @@ from provd.domain.recovery.paused_replication import WITHOUT_PROVD
 from provd.domain.text.wording import listed
 from provd.recovery.forecast.side_effects.own_service import OWN_REPLICA
 from provd.recovery.runbook.facts import ClusterFacts
-from provd.store.admin.self_backup import Kind
+from provd.store.admin.self_backup import DestinationKind
 
 
 class RecoveryStep(TypedDict):
@@ -105,11 +105,11 @@ def _restore_provd_step(facts: ClusterFacts) -> RecoveryStep:
     if any(server.role in NETWORK for server in facts.servers):
         text += "DHCP and DNS may be down, so give it a free address in the network of the nodes. "
     kept = [copy for copy in facts.copies if copy.is_elsewhere]
-    holders = {copy.name.lower() for copy in kept if copy.kind is Kind.NODE}.difference(homes)
+    holders = {copy.name.lower() for copy in kept if copy.kind is DestinationKind.NODE}.difference(homes)
     if facts.size > 1 and (holder := next((node for node in facts.nodes if node.name in holders), None)):
         text += "You need the recovery key, the cluster's root password, and any node that runs:"
         return _step("provd", title, text, f"provd recovery restore {holder.ip}")
-    if any(copy.kind is not Kind.NODE for copy in kept):
+    if any(copy.kind is not DestinationKind.NODE for copy in kept):
         text += "You need the recovery key, and your newest backup:"
         return _step("provd", title, text, "provd recovery restore --file FILE")
     text += (

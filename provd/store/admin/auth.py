@@ -49,7 +49,7 @@ class User:
 
 
 @frozen(kw_only=True)
-class Session:
+class BrowserSession:
     """A browser that is signed in."""
 
     id: int
@@ -163,7 +163,7 @@ def was_used(db: Db) -> bool:
 
 def add_session(
     db: Db, hash: bytes, at: datetime, user: User, address: str = "", browser: str = ""
-) -> Session:
+) -> BrowserSession:
     row = db.execute(
         f"""INSERT INTO sessions (hash, user, role, account, address, browser, created_at, last_seen_at)
             VALUES (:hash, :user, :role, :account, :address, :browser, :at, :at)
@@ -181,12 +181,12 @@ def add_session(
     return _session(row)
 
 
-def sessions(db: Db) -> list[Session]:
+def sessions(db: Db) -> list[BrowserSession]:
     """Return all sessions, including expired ones, oldest first."""
     return [_session(row) for row in db.execute(f"SELECT {SESSION_COLUMNS} FROM sessions ORDER BY id")]
 
 
-def session(db: Db, hash: bytes) -> Session | None:
+def session(db: Db, hash: bytes) -> BrowserSession | None:
     """Return the session with this hash, even if it has expired, or None."""
     row = db.execute(f"SELECT {SESSION_COLUMNS} FROM sessions WHERE hash = ?", (hash,)).fetchone()
     return _session(row) if row is not None else None
@@ -197,7 +197,7 @@ def touch_session(db: Db, hash: bytes, at: datetime) -> None:
     db.execute("UPDATE sessions SET last_seen_at = ? WHERE hash = ?", (timestamp(at), hash))
 
 
-def end_session(db: Db, session_id: int) -> Session:
+def end_session(db: Db, session_id: int) -> BrowserSession:
     """Delete a session and return it. Raises `NotFound`."""
     row = db.execute(
         f"DELETE FROM sessions WHERE id = ? RETURNING {SESSION_COLUMNS}", (session_id,)
@@ -221,8 +221,8 @@ def forget_sessions(db: Db, *, created_before: datetime, seen_before: datetime) 
     )
 
 
-def _session(row: sqlite3.Row) -> Session:
-    return Session(
+def _session(row: sqlite3.Row) -> BrowserSession:
+    return BrowserSession(
         id=row["id"],
         user=User(name=row["user"], role=Role(row["role"]), account=row["account"]),
         address=row["address"],

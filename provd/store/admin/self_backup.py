@@ -16,7 +16,7 @@ _LISTS = ("other_copies", "other_access", "notes")
 
 
 @frozen(kw_only=True)
-class State:
+class BackupState:
     """The only row of the table `recovery`. The migrations 0053 and 0061 describe the fields."""
 
     lineage: str
@@ -41,7 +41,7 @@ class State:
         return bool(self.newer)
 
 
-class Kind(StrEnum):
+class DestinationKind(StrEnum):
     NODE = "node"
     DIRECTORY = "directory"
     FILE = "file"
@@ -52,7 +52,7 @@ class Place:
     """A node, directory or file that holds backups of provd, with the result of the last attempt."""
 
     name: str
-    kind: Kind
+    kind: DestinationKind
     taken_at: datetime | None = None
     is_elsewhere: bool = False
     problem: str = ""
@@ -71,18 +71,18 @@ class Place:
         return evolve(self, problem="it is offline", is_offline=True)
 
 
-def state(db: Db) -> State:
+def state(db: Db) -> BackupState:
     """Return the settings and the status of provd's backups of itself."""
     row = dict(db.execute("SELECT * FROM recovery").fetchone())
     del row["id"], row["notified"]  # Only release 0.6 has used `notified`.
     row |= {name: parse_optional_timestamp(row[name]) for name in _TIMES}
     row |= {name: tuple(json.loads(row[name])) for name in _LISTS}
     row |= {"declined": bool(row["declined"]), "newer": json.loads(row["newer"])}
-    return State(**row)
+    return BackupState(**row)
 
 
 def update(db: Db, **changes: Any) -> None:
-    """Change these fields of `State`."""
+    """Change these fields of `BackupState`."""
     row = asdict(evolve(state(db), **changes))
     row |= {name: row[name] and timestamp(row[name]) for name in _TIMES}
     row |= {name: json.dumps(row[name]) for name in (*_LISTS, "newer")}
@@ -109,7 +109,7 @@ def put_place(db: Db, place: Place) -> None:
     )
 
 
-def forget_places(db: Db, kind: Kind | None = None) -> None:
+def forget_places(db: Db, kind: DestinationKind | None = None) -> None:
     """Delete the records of all places, or of those of one kind."""
     db.execute("DELETE FROM copy_places WHERE kind = coalesce(?, kind)", (kind,))
 

@@ -47,7 +47,7 @@ def update(db: Db, host_id: HostId, step: Callable[[Hardware], Hardware], at: da
 
 
 @frozen(kw_only=True)
-class Entry:
+class HardwareRecord:
     """Hardware that a machine had for some time."""
 
     hardware: Hardware
@@ -56,11 +56,11 @@ class Entry:
     """When it was last reported."""
 
 
-def history(db: Db, host_id: HostId) -> list[Entry]:
+def history(db: Db, host_id: HostId) -> list[HardwareRecord]:
     """Return the hardware that the host has had, newest first."""
     rows = db.execute("SELECT * FROM hardware_history WHERE host_id = ? ORDER BY id DESC", (host_id,))
     return [
-        Entry(
+        HardwareRecord(
             hardware=from_json(row["report"], Hardware),
             first_at=parse_timestamp(row["first_at"]),
             last_at=parse_timestamp(row["last_at"]),

@@ -55,7 +55,7 @@ def set_damaged(db: Db, tree: int, *, damaged: bool) -> None:
     db.execute("UPDATE trees SET damaged = ? WHERE id = ?", (damaged, tree))
 
 
-class Reader:
+class ChunkReader:
     """Reads and decrypts chunks. It blocks, so use it in worker threads.
 
     It has its own connection, for as long as something refers to it. All methods raise `StoreUnavailable`.
@@ -146,7 +146,7 @@ class Writer:
 
     def __init__(self, store: Store, seal: Seal, before_write: Callable[[], None] = lambda: None) -> None:
         self._store, self._seal, self._before_write = store, seal, before_write
-        self._reader = Reader(store.path, seal)
+        self._reader = ChunkReader(store.path, seal)
         self._hash_key = seal.token("content/ids").reveal().encode()
         self._tree = secrets.randbits(63)
         self._batch: dict[bytes, bytes | None] = {}
@@ -196,7 +196,7 @@ async def sweep(store: Store, seal: Seal, owned_trees: Callable[[Db], Collection
     trees = {row["id"] for row in store.read(lambda db: db.execute("SELECT id FROM trees").fetchall())}
     for tree in trees.difference(store.read(owned_trees)):
         await store.write(partial(_delete, "trees", [tree]))
-    reader = Reader(store.path, seal)
+    reader = ChunkReader(store.path, seal)
     while unused := await trio.to_thread.run_sync(reader.unused_chunks):
         batch, batch_bytes = [], 0
         for chunk_id, size in unused:

@@ -11,7 +11,7 @@ from provd.store.json_columns import from_plain_json, to_plain_json
 
 
 @frozen(kw_only=True)
-class Progress:
+class DeliveryProgress:
     """How far a notification target has got in the activity log."""
 
     target: str
@@ -26,10 +26,10 @@ class Progress:
     """Whether the target has yet to be told of each problem that still exists."""
 
 
-def progress(db: Db) -> dict[str, Progress]:
+def progress(db: Db) -> dict[str, DeliveryProgress]:
     """Return the delivery progress of each notification target."""
     return {
-        row["target"]: Progress(
+        row["target"]: DeliveryProgress(
             target=row["target"],
             last_id=row["last_id"],
             delivered_at=parse_optional_timestamp(row["delivered_at"]),
@@ -41,7 +41,7 @@ def progress(db: Db) -> dict[str, Progress]:
     }
 
 
-def replace_progress(db: Db, targets: Collection[Progress]) -> None:
+def replace_progress(db: Db, targets: Collection[DeliveryProgress]) -> None:
     db.execute("DELETE FROM notifications")
     for target in targets:
         at = timestamp(target.delivered_at) if target.delivered_at is not None else None

@@ -13,7 +13,7 @@ from attrs import Factory, evolve, frozen
 
 from provd.domain.hosts import OperationId
 from provd.domain.operations import Kind, Outcome
-from provd.domain.updates.results import Attempt, History, RunState, UpdateRun
+from provd.domain.updates.results import RunState, UpdateAttempt, UpdateHistory, UpdateRun
 from provd.domain.updates.schedule import NOT_STARTED, STARTED_BY, RunResult
 from provd.store import operations
 from provd.store.database import Db, parse_optional_timestamp, parse_timestamp, timestamp
@@ -57,7 +57,7 @@ class _Outline:
         return number, self.row["started_at"], self.row["id"]
 
 
-def history(db: Db, *, package: str = "", limit: int = 20, offset: int = 0) -> History:
+def history(db: Db, *, package: str = "", limit: int = 20, offset: int = 0) -> UpdateHistory:
     """Return a page of update and reboot runs, newest first.
 
     With `package`, it has only the attempts that have changed a package with that text in its name.
@@ -66,12 +66,12 @@ def history(db: Db, *, package: str = "", limit: int = 20, offset: int = 0) -> H
     outlines = [outline for outline in _outlines(db) if wanted is None or not wanted.isdisjoint(outline.ids)]
     runs, has_more = _runs(db, outlines[offset : offset + limit]), len(outlines) > offset + limit
     if wanted is None:
-        return History(runs=runs, has_more=has_more)
+        return UpdateHistory(runs=runs, has_more=has_more)
     runs = tuple(
         evolve(run, attempts=tuple(attempt for attempt in run.attempts if attempt.operation.id in wanted))
         for run in runs
     )
-    return History(runs=runs, has_more=has_more, unsearched=update_results.count_unsearched(db))
+    return UpdateHistory(runs=runs, has_more=has_more, unsearched=update_results.count_unsearched(db))
 
 
 def rollout_ended_at(db: Db, at: datetime) -> UpdateRun | None:
@@ -102,10 +102,11 @@ def _runs(db: Db, outlines: Sequence[_Outline]) -> tuple[UpdateRun, ...]:
     ids = [number for outline in outlines for number in outline.ids]
     results = update_results.of_each(db, ids)
     attempts = {
-        operation.id: Attempt(operation, results[operation.id]) for operation in operations.several(db, ids)
+        operation.id: UpdateAttempt(operation, results[operation.id])
+        for operation in operations.several(db, ids)
     }
 
-    def run(outline: _Outline, own: Sequence[Attempt]) -> UpdateRun:
+    def run(outline: _Outline, own: Sequence[UpdateAttempt]) -> UpdateRun:
         """Build the run of a rollout, a single operation or a window, whichever the outline is."""
         if outline.row["type"] == "rollout":
             return _rollout(outline.row, own, outline.nodes)
@@ -127,7 +128,7 @@ def _window(row: sqlite3.Row) -> UpdateRun:
     )
 
 
-def _single(attempt: Attempt) -> UpdateRun:
+def _single(attempt: UpdateAttempt) -> UpdateRun:
     """Build the run for an operation that is not part of a rollout."""
     operation = attempt.operation
     return UpdateRun(
@@ -142,7 +143,7 @@ def _single(attempt: Attempt) -> UpdateRun:
     )
 
 
-def _rollout(row: sqlite3.Row, attempts: Sequence[Attempt], nodes: Mapping[str, str]) -> UpdateRun:
+def _rollout(row: sqlite3.Row, attempts: Sequence[UpdateAttempt], nodes: Mapping[str, str]) -> UpdateRun:
     """Build the run for a rollout. Its state and reason follow from its row and each node's last attempt."""
     last = {attempt.operation.hostname: attempt.operation for attempt in attempts}.values()
     reached = {operation.hostname for operation in last}

@@ -15,7 +15,7 @@ INSTALL_STEP = "install_updates"
 
 
 @frozen(kw_only=True)
-class Progress:
+class UpdateProgress:
     """The options of an update or reboot operation, and how far it has come."""
 
     is_scheduled: bool = False
@@ -131,12 +131,12 @@ def begin(
     )
 
 
-def progress(db: Db, operation_id: OperationId) -> Progress:
+def progress(db: Db, operation_id: OperationId) -> UpdateProgress:
     """Return the options and progress of an operation, or the defaults if none are stored."""
     row = db.execute("SELECT * FROM updates WHERE operation_id = ?", (operation_id,)).fetchone()
     if row is None:
-        return Progress()
-    return Progress(
+        return UpdateProgress()
+    return UpdateProgress(
         is_scheduled=bool(row["is_scheduled"]),
         may_restart=bool(row["may_restart"]),
         shut_down_guests=bool(row["shut_down_guests"]),

@@ -150,7 +150,7 @@ def _failed_steps(db: Db, host_id: HostId, operation_id: OperationId) -> tuple[s
     return tuple(row.title for row in steps.not_done(db, operation_id) if row.name in unfinished)
 
 
-def unverified(db: Db, host_id: HostId) -> list[pending.Progress]:
+def unverified(db: Db, host_id: HostId) -> list[pending.UpdateProgress]:
     """Return the progress of the active rollout's last attempts that were cancelled before they had verified
     the host.
     """

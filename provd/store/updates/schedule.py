@@ -6,7 +6,15 @@ from datetime import datetime
 from provd.domain.errors import Conflict
 from provd.domain.operations import Operation
 from provd.domain.updates.rollout import Window
-from provd.domain.updates.schedule import Opening, Run, RunResult, Schedule, Week, Weekday, suspension_reason
+from provd.domain.updates.schedule import (
+    Opening,
+    RunResult,
+    Schedule,
+    ScheduledRun,
+    Week,
+    Weekday,
+    suspension_reason,
+)
 from provd.store import operations
 from provd.store.database import Db, timestamp
 from provd.store.rows import from_row
@@ -61,12 +69,12 @@ def used(db: Db) -> frozenset[str]:
     return frozenset(row["opening"] for row in rows)
 
 
-def run_in(db: Db, opening: Opening) -> Run | None:
+def run_in(db: Db, opening: Opening) -> ScheduledRun | None:
     """Return the run recorded for this window, or None."""
     return _run(db.execute("SELECT * FROM scheduled_runs WHERE opening = ?", (opening.name,)).fetchone())
 
 
-def add_run(db: Db, opening: Opening, run: Run) -> None:
+def add_run(db: Db, opening: Opening, run: ScheduledRun) -> None:
     db.execute(
         "INSERT INTO scheduled_runs (opening, at, result, message, after_operation)"
         " SELECT ?, ?, ?, ?, coalesce(max(id), 0) FROM operations",
@@ -82,7 +90,7 @@ def end_run(db: Db, result: RunResult, message: str, at: datetime) -> None:
     )
 
 
-def last_run(db: Db) -> Run | None:
+def last_run(db: Db) -> ScheduledRun | None:
     """Return the running scheduled run, or else the latest one, or None.
 
     The running one wins even over a later window that could not start because of it.
@@ -93,8 +101,8 @@ def last_run(db: Db) -> Run | None:
     return _run(row)
 
 
-def _run(row: sqlite3.Row | None) -> Run | None:
-    return from_row(row, Run) if row else None
+def _run(row: sqlite3.Row | None) -> ScheduledRun | None:
+    return from_row(row, ScheduledRun) if row else None
 
 
 def failures(db: Db) -> list[Operation]:

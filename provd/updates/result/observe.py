@@ -6,7 +6,7 @@ from importlib.resources import files
 
 from provd.domain.errors import ClusterFailed
 from provd.domain.text.untrusted_json import one_line
-from provd.domain.updates.observations import GuestTask, Observation
+from provd.domain.updates.observations import Observation, ObservedTask
 from provd.host_os.apt.commands import HEAD, LIST_INSTALLED, directory_of
 from provd.host_os.apt.replies import named_facts
 from provd.host_os.scripts import Run
@@ -69,15 +69,15 @@ def _offered(lines: Sequence[str]) -> Mapping[str, str]:
     return offered
 
 
-def _tasks(lines: Sequence[str]) -> tuple[GuestTask, ...]:
+def _tasks(lines: Sequence[str]) -> tuple[ObservedTask, ...]:
     """Parse lines of the node's task log into the tasks that start, stop or migrate guests, oldest first.
 
     The last line about a task counts.
     """
-    tasks: dict[str, GuestTask] = {}
+    tasks: dict[str, ObservedTask] = {}
     for match in filter(None, map(_TASK.match, lines)):
         tasks.pop(match["upid"], None)  # Within a second, the order of the index counts.
-        tasks[match["upid"]] = GuestTask(
+        tasks[match["upid"]] = ObservedTask(
             upid=match["upid"],
             vmid=int(match["vmid"]),
             verb=match["verb"],

@@ -99,7 +99,7 @@ async def _arm(context: Context) -> None:
     if trial.is_unprotected:
         message = f"if kernel {trial.new_kernel} fails, it cannot return to {trial.old_kernel} by itself"
         await context.report(Event.UPDATE_NOTE, message, Level.WARNING)
-    elif trial.state is kernel_trial.State.ARMED:
+    elif trial.state is kernel_trial.TrialState.ARMED:
         await context.fleet.change(
             lambda change: pending.set_trial(
                 change.db, context.operation.id, trial.old_kernel, reset_helps=trial.reset_helps

@@ -22,7 +22,7 @@ from provd.store import steps
 from provd.store.cluster import maintenance
 from provd.store.host_changes import Change
 from provd.store.updates import pending, rollouts
-from provd.updates.checks import GuestChoice, NodeChecks
+from provd.updates.checks import GuestConsent, NodeChecks
 from provd.updates.steps import fencing, packages, prepare, reboot
 from provd.updates.steps.verify import VERIFY_NODE
 
@@ -31,7 +31,7 @@ async def _reboot_checks(context: Context, found: Updates) -> Sequence[Check]:
     """Run and return the checks whether the node can reboot now, with the options of this operation."""
     departure = context.departure
     assert departure is not None, "it is saved when the operation starts"
-    choice = GuestChoice(
+    choice = GuestConsent(
         restart_guests=departure.guests is Guests.RESTART,
         shut_down_guests=update_progress(context).shut_down_guests,
     )
@@ -100,7 +100,7 @@ async def _decide_reboot(context: Context, *, anyway: bool = False) -> str:
     return updates.restart_due
 
 
-async def _take_over_installation(context: Context, cancelled: Sequence[pending.Progress]) -> None:
+async def _take_over_installation(context: Context, cancelled: Sequence[pending.UpdateProgress]) -> None:
     """Adopt what worked before the first cancelled attempt ran apt, as the state to verify the node against.
 
     The guests are those of this attempt, because the owner may have stopped some since.
@@ -113,13 +113,13 @@ async def _take_over_installation(context: Context, cancelled: Sequence[pending.
         )
 
 
-async def _take_over_restart(context: Context, cancelled: Sequence[pending.Progress]) -> bool:
+async def _take_over_restart(context: Context, cancelled: Sequence[pending.UpdateProgress]) -> bool:
     """Adopt the reboot of a cancelled attempt, and plan the check of its kernel.
 
     Returns whether there was such a reboot. Nobody has seen its result, so a failed kernel would reach the
     next node.
     """
-    last = next((attempt for attempt in cancelled if attempt.before_restart), pending.Progress())
+    last = next((attempt for attempt in cancelled if attempt.before_restart), pending.UpdateProgress())
     before, own = last.before_restart, context.operation.id
     if before is None or not await reboot.has_restarted(context, before):
         return False

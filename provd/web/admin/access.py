@@ -11,7 +11,7 @@ from provd.config.provisioning import Config
 from provd.domain.errors import Invalid, NotFound
 from provd.domain.roles import Role
 from provd.domain.text.secrets import Secret
-from provd.store.admin.auth import Session, Token, User
+from provd.store.admin.auth import BrowserSession, Token, User
 from provd.store.database import now
 from provd.store.host_changes import Fleet
 from provd.web.admin.accounts import account_views
@@ -173,7 +173,7 @@ def blueprint(config: Config, fleet: Fleet, pages: Pages, logins: Logins) -> Blu
     return access
 
 
-def session_view(session: Session) -> SessionView:
+def session_view(session: BrowserSession) -> SessionView:
     return {
         "id": session.id,
         "name": session.name,

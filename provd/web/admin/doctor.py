@@ -6,7 +6,7 @@ from typing import Annotated, TypedDict
 import attrs
 from quart import Blueprint, Response
 
-from provd.admin.doctor.doctor import Doctor, Report, TooSoon
+from provd.admin.doctor.doctor import Doctor, DoctorReport, TooSoon
 from provd.admin.doctor.router_snippets import Snippet
 from provd.domain.checks import CheckView, checks_view, healthy
 from provd.monitoring.notifications.notifier import Notifier
@@ -76,7 +76,7 @@ def blueprint(doctor: Doctor, notifier: Notifier, pages: Pages) -> Blueprint:
     return routes
 
 
-def report_view(report: Report | None) -> ReportView:
+def report_view(report: DoctorReport | None) -> ReportView:
     """Return a doctor report as JSON: its time, overall health and checks. All are empty without a report."""
     if report is None:
         return {"at": None, "healthy": None, "checks": []}

@@ -15,7 +15,7 @@ from provd.admin.settings import review
 from provd.baremetal.images.files import IMPORT_AGAIN
 from provd.baremetal.pxe.shim_authorities import describe_authorities
 from provd.config.provisioning import Unknown
-from provd.domain.background_jobs import Verdict
+from provd.domain.background_jobs import JobVerdict
 from provd.domain.baremetal.boot_loaders import SHIM
 from provd.domain.checks import (
     Check,
@@ -321,7 +321,7 @@ def vital_jobs(parts: Parts) -> Check | None:
         scheduled.job for scheduled in background_jobs.scheduled_jobs.values() if scheduled.job.is_vital
     ):
         for status in background_jobs.statuses_of(job):
-            if status.verdict is Verdict.OVERDUE:
+            if status.verdict is JobVerdict.OVERDUE:
                 return vital_check(status)
     return None
 

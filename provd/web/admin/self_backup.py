@@ -19,7 +19,7 @@ from provd.admin.self_backup.survival import NEEDED_OFFLINE
 from provd.domain.checks import CheckView, check_view
 from provd.domain.errors import ClusterFailed, Refused
 from provd.parts import Parts
-from provd.store.admin.self_backup import Kind
+from provd.store.admin.self_backup import DestinationKind
 from provd.store.database import timestamp
 from provd.system.own_machine import is_own
 from provd.web.admin.database_dump import TemporaryFileBody
@@ -42,7 +42,7 @@ class CopyDirectoryRequest:
 
 class CopyPlaceView(TypedDict):
     name: str
-    kind: Kind
+    kind: DestinationKind
     taken_at: Annotated[str, datetime] | None
     """Of its newest verified backup."""
     is_elsewhere: bool

@@ -8,7 +8,7 @@ import trio
 from quart import Blueprint
 
 from provd import __version__
-from provd.domain.background_jobs import Verdict
+from provd.domain.background_jobs import JobVerdict
 from provd.domain.checks import Check, CheckView, Result, check_view, most_urgent_first
 from provd.domain.lifecycle import State
 from provd.parts import Parts
@@ -83,7 +83,7 @@ def _overdue_job_checks(parts: Parts) -> list[Check]:
     names = {
         status.job.name
         for status in parts.fleet.background_jobs.statuses()
-        if status.verdict is Verdict.OVERDUE
+        if status.verdict is JobVerdict.OVERDUE
     }
     return [as_check(alert) for alert in alerts_of(parts) if alert.name in names] if names else []
 

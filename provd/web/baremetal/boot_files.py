@@ -12,7 +12,7 @@ from quart import Blueprint, Response, request
 
 from provd.baremetal.pxe.ipxe.boot_files import GRUB_CONFIG, BootFile, BootFiles, ContentType
 from provd.domain.baremetal.identity import model_name
-from provd.domain.baremetal.machine_contacts import Contact
+from provd.domain.baremetal.machine_contacts import BootContact
 from provd.domain.errors import MachineRefused
 from provd.domain.hosts import Mac
 from provd.domain.text.untrusted_json import one_line
@@ -35,7 +35,7 @@ def blueprint(
     *,
     base_url: Callable[[], str],
     mac_of: Callable[[IPv4Address], Mac | None],
-    heard: Callable[[Contact], None],
+    heard: Callable[[BootContact], None],
 ) -> Blueprint:
     """Return the routes that serve boot files over HTTP, and the one that lists an unregistered machine.
 
@@ -70,7 +70,9 @@ def blueprint(
         mac = mac_of(address) if isinstance(address, IPv4Address) else None
         if mac is not None:
             message = f"downloaded {one_line(name, LONGEST_WORD)} by HTTP"
-            heard(Contact(mac=mac, hop=file.hop, message=message, address=str(address), loader=file.loader))
+            heard(
+                BootContact(mac=mac, hop=file.hop, message=message, address=str(address), loader=file.loader)
+            )
 
     @machines.get("/ipxe/<mac>/hello")
     async def hello(mac: str) -> Response:

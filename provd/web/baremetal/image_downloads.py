@@ -10,7 +10,7 @@ from attrs import frozen
 from quart import Blueprint, g
 
 from provd.baremetal.images import mirror
-from provd.baremetal.images.fetch import Source, parse_url
+from provd.baremetal.images.fetch import ImageSource, parse_url
 from provd.baremetal.images.jobs import ImageJobs
 from provd.config.provisioning import Config
 from provd.domain.baremetal.processors import Processor
@@ -151,7 +151,7 @@ def blueprint(config: Config, jobs: ImageJobs, survey: Callable[[], Awaitable[Su
                 processors=processors,
             ).iso
             url, sha256 = iso.url, iso.sha256
-        source = Source(url=url, sha256=sha256, name=body.name, make_default=body.default, by=g.actor)
+        source = ImageSource(url=url, sha256=sha256, name=body.name, make_default=body.default, by=g.actor)
         return accepted_job(jobs.start_download(source))
 
     return downloads

@@ -13,7 +13,7 @@ from quart import Blueprint, Response, g, request
 
 from provd.baremetal.images.files import parse_name, parse_sha256
 from provd.baremetal.images.installer_mode import installer_of
-from provd.baremetal.images.jobs import ImageJobs, Job, JobKind, JobState
+from provd.baremetal.images.jobs import ImageJob, ImageJobs, JobKind, JobState
 from provd.baremetal.images.tools import ToolKind, Tools
 from provd.baremetal.images.uploads import LARGEST_CHUNK, Upload, WrongOffset
 from provd.baremetal.installer.memory import memory_needed
@@ -325,7 +325,7 @@ def image_view(image: Image) -> ImageView:
     }
 
 
-def job_view(job: Job) -> JobView:
+def job_view(job: ImageJob) -> JobView:
     """Return an image download, import or verification as JSON, with its progress."""
     running = job.state is JobState.RUNNING
     seconds_left = job.progress.seconds_left
@@ -362,6 +362,6 @@ def upload_view(upload: Upload) -> UploadView:
     }
 
 
-def accepted_job(job: Job) -> Accepted[JobView]:
+def accepted_job(job: ImageJob) -> Accepted[JobView]:
     """Return the 202 result for an image job that has just started, with the job's URL as its location."""
     return Accepted(job_view(job), f"/api/images/jobs/{job.id}")

@@ -21,7 +21,7 @@ MEANINGS = {
 
 
 @frozen
-class Cause:
+class DiscoveryObstacle:
     """A possible reason why a machine is not discovered."""
 
     title: str
@@ -32,7 +32,7 @@ class Cause:
     """Whether it prevents the discovery of every machine."""
 
 
-def causes(parts: Parts) -> Sequence[Cause]:
+def causes(parts: Parts) -> Sequence[DiscoveryObstacle]:
     """Return the possible reasons why a machine that PXE boots is not discovered.
 
     They come from the settings and the doctor's last report. Nothing is sent over the network.
@@ -53,19 +53,19 @@ def _is_detail(parts: Parts, check: Check) -> bool:
     return parts.config.network_confirmed and check.result is not Result.BLOCKED
 
 
-def _cause_of_check(check: Check) -> Cause:
+def _cause_of_check(check: Check) -> DiscoveryObstacle:
     """Convert a doctor's check that is not OK into a possible reason why a machine is not discovered."""
     verdict = "not checked" if check.result is Result.UNKNOWN else "needs a look"
-    return Cause(f"{MEANINGS[check.name]}: {verdict}", check.message, check.advice)
+    return DiscoveryObstacle(f"{MEANINGS[check.name]}: {verdict}", check.message, check.advice)
 
 
-def _causes_in_settings(parts: Parts) -> Iterator[Cause]:
+def _causes_in_settings(parts: Parts) -> Iterator[DiscoveryObstacle]:
     """Yield the reasons in provd's settings and network state why a machine may not be discovered.
 
     provd can ignore unknown machines, not listen on the network, or have PXE boot turned off.
     """
     if parts.config.pxe.unknown is Unknown.IGNORE:
-        yield Cause(
+        yield DiscoveryObstacle(
             "provd is set to ignore unknown machines",
             "It lists none of them, because `pxe.unknown` is `ignore`.",
             "Change “Unknown machines that boot”, or register the machine by its MAC address.",
@@ -74,9 +74,9 @@ def _causes_in_settings(parts: Parts) -> Iterator[Cause]:
         )
     if (network := readiness.network(parts)).result is not Result.OK:
         title = "provd does not listen for new machines"
-        yield Cause(title, network.message, network.advice, "/settings#network", is_certain=True)
+        yield DiscoveryObstacle(title, network.message, network.advice, "/settings#network", is_certain=True)
     elif not parts.config.pxe.enabled:
-        yield Cause(
+        yield DiscoveryObstacle(
             "provd is set not to answer PXE boot requests",
             "A machine appears only if your own DHCP server sends it to provd.",
             "If yours does not, turn on “Answer PXE boot requests”.",

@@ -5,7 +5,7 @@ from typing import TypedDict
 
 from quart import Blueprint, g
 
-from provd.domain.guests.infrastructure_guests import Proof, Role
+from provd.domain.guests.infrastructure_guests import InfrastructureRole, RoleEvidence
 from provd.monitoring.infrastructure_guests import corrections
 from provd.monitoring.infrastructure_guests.corrections import CorrectionRequest
 from provd.parts import Parts
@@ -14,10 +14,10 @@ from provd.web.http.endpoints import endpoint
 from provd.web.json_views import Time, rfc3339
 
 _REASONS = {
-    Proof.OWNER: "added by you",
-    Proof.MAC: "its MAC address",
-    Proof.ADDRESS: "its IP address",
-    Proof.NAME: "a guess from its name",
+    RoleEvidence.OWNER: "added by you",
+    RoleEvidence.MAC: "its MAC address",
+    RoleEvidence.ADDRESS: "its IP address",
+    RoleEvidence.NAME: "a guess from its name",
 }
 
 
@@ -26,19 +26,19 @@ class ServerGuestView(TypedDict):
     name: str
     label: str
     """The guest as Proxmox VE names it."""
-    role: Role
+    role: InfrastructureRole
     address: str
     storage: str
     path: str
     """The mount point of a share that the nodes mount without Proxmox VE."""
-    proof: Proof
+    proof: RoleEvidence
     reason: str
     """`proof` for people."""
 
 
 class CorrectionView(TypedDict):
     vmid: int
-    role: Role
+    role: InfrastructureRole
     denied: bool
     storage: str
     address: str
@@ -86,7 +86,7 @@ def infrastructure_guests_context(parts: Parts) -> Mapping[str, object]:
     return {
         "servers": infrastructure_guests_view(parts),
         "server_choices": guests,
-        "server_roles": list(Role),
+        "server_roles": list(InfrastructureRole),
     }
 
 

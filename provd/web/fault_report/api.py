@@ -14,7 +14,7 @@ from provd.proxmox.credentials.files import credentials_dir
 from provd.store.database import now
 from provd.web.fault_report import FILE_NAME
 from provd.web.fault_report.public import write_public_report
-from provd.web.fault_report.report import Daemon, Sources, write_report
+from provd.web.fault_report.report import Daemon, ReportSources, write_report
 from provd.web.http.endpoints import Media, endpoint
 
 
@@ -46,7 +46,7 @@ def blueprint(parts: Parts) -> Blueprint:
     return api
 
 
-async def _sources(parts: Parts) -> Sources:
+async def _sources(parts: Parts) -> ReportSources:
     """Collect the sources of a fault report from the running daemon, with a recent doctor report.
 
     The report is written in a thread, and the daemon's parts belong to the event loop, so the callbacks
@@ -64,7 +64,7 @@ async def _sources(parts: Parts) -> Sources:
         contacts=lambda mac: trio.from_thread.run_sync(parts.baremetal.trail.trail_of, mac),
         secrets=secrets,
     )
-    return Sources(
+    return ReportSources(
         config=parts.config,
         database=parts.store.path,
         doctor=doctor,

@@ -26,7 +26,7 @@ class Missing(ProvdError):
 
 
 @frozen
-class Section:
+class ReportSection:
     """A titled part of the report."""
 
     title: str
@@ -35,7 +35,7 @@ class Section:
     """Why it is empty or incomplete."""
 
 
-def section(title: str, lines: Callable[[], Iterable[str]]) -> Section:
+def section(title: str, lines: Callable[[], Iterable[str]]) -> ReportSection:
     """Return a report section with what `lines` produces.
 
     If that fails, the section keeps the lines up to the failure, and has the error as its `missing`.
@@ -46,8 +46,8 @@ def section(title: str, lines: Callable[[], Iterable[str]]) -> Section:
     # Catch everything: reports are written when things are broken, and one part must not hide the others.
     except Exception as exc:
         log.debug("the part %s of a report failed", title, exc_info=True)
-        return Section(title, collected, reason_of(exc))
-    return Section(title, collected)
+        return ReportSection(title, collected, reason_of(exc))
+    return ReportSection(title, collected)
 
 
 def reason_of(error: Exception) -> str:
@@ -60,7 +60,7 @@ def fields(values: Mapping[str, object]) -> list[str]:
     return [f"{name}: {value}" for name, value in values.items() if value not in (None, "")]
 
 
-def render(summary: Sequence[str], sections: Sequence[Section], redaction: Redaction) -> str:
+def render(summary: Sequence[str], sections: Sequence[ReportSection], redaction: Redaction) -> str:
     """Return the report's text without secrets: the summary, what is missing, a privacy note, the sections.
 
     The summary ends at the first empty line. `provd report` prints it.

@@ -5,7 +5,7 @@ from collections.abc import Callable, Mapping, Sequence
 from contextlib import AbstractContextManager, nullcontext, suppress
 from pathlib import Path
 
-from provd.admin.doctor.doctor import Report
+from provd.admin.doctor.doctor import DoctorReport
 from provd.admin.settings.layers import Layers, load_file, no_file, with_stored
 from provd.config.provisioning import DEFAULT_CONFIG, Config
 from provd.config.yaml_file import Document
@@ -18,7 +18,7 @@ from provd.store.read_only import open_read_only
 from provd.system.keys import STATE_FILE_NAME, Seal, read_master_key
 from provd.web.fault_report.document import Missing
 from provd.web.fault_report.public import write_public_report
-from provd.web.fault_report.report import Sources, attempt, need, write_report
+from provd.web.fault_report.report import ReportSources, attempt, need, write_report
 
 INVALID = "the configuration is unreadable or invalid. `provd check-config` says why, and can quote secrets"
 
@@ -53,9 +53,9 @@ def write_offline(
     if isinstance(config, Config):
         with as_owner():
             config = _with_settings(config, environ)
-    doctor = attempt(lambda: Report(now(), checks(need(config))))
+    doctor = attempt(lambda: DoctorReport(now(), checks(need(config))))
     with as_owner():
-        sources = Sources(
+        sources = ReportSources(
             config=config,
             database=database,
             doctor=doctor,

@@ -29,7 +29,7 @@ from provd.store.read_only import open_read_only
 from provd.system.installation import in_docker
 from provd.web.fault_report import operation as about
 from provd.web.fault_report.document import Missing
-from provd.web.fault_report.report import Sources, attempt, need
+from provd.web.fault_report.report import ReportSources, attempt, need
 
 BOOTING = (Kind.SELFTEST, Kind.REHEARSAL, Kind.INSPECTION, *sorted(BUILDS))
 """The operations that tell whether provd can boot and install a machine."""
@@ -42,7 +42,7 @@ _IDENTIFIER = re.compile(
 """What looks like an IP, MAC or mail address, a UUID or a domain."""
 
 
-def write_public_report(sources: Sources, wanted: str | None) -> str:
+def write_public_report(sources: ReportSources, wanted: str | None) -> str:
     """Return the public report about provd and one operation. A field that cannot be read is `unknown`.
 
     `wanted` is an operation's number or a host's name. Raises `NotFound` if the database does not have it.
@@ -104,7 +104,7 @@ def _fields(report: "_Report") -> Mapping[str, Callable[[], object]]:
 class _Report:
     """Reads the values of the fields. A method raises an error or returns nothing if its value is unknown."""
 
-    sources: Sources
+    sources: ReportSources
     _db: Db | Missing
     _operation: Operation | Missing
 

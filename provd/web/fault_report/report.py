@@ -7,7 +7,7 @@ from typing import TypeVar
 
 from attrs import frozen
 
-from provd.admin.doctor.doctor import Report
+from provd.admin.doctor.doctor import DoctorReport
 from provd.baremetal.pxe.boot_progress import TimedContact
 from provd.config.provisioning import Config
 from provd.domain.baremetal.machine_contacts import Hop
@@ -22,7 +22,7 @@ from provd.store.read_only import open_read_only
 from provd.system.keys import Seal
 from provd.web.fault_report import known_secrets, versions
 from provd.web.fault_report import operation as about
-from provd.web.fault_report.document import Missing, Section, reason_of, render, section
+from provd.web.fault_report.document import Missing, ReportSection, reason_of, render, section
 from provd.web.fault_report.redaction import Redaction
 from provd.web.json_views import rfc3339
 
@@ -40,19 +40,19 @@ class Daemon:
 
 
 @frozen(kw_only=True)
-class Sources:
+class ReportSources:
     """What a fault report is written from. Each source is a `Missing` if it is not available."""
 
     config: Config | Missing
     database: Path | Missing
-    doctor: Report | Missing
+    doctor: DoctorReport | Missing
     daemon: Daemon | Missing
     seal: Seal | Missing
     credentials: Path | None
     """The directory of systemd's credentials."""
 
 
-def write_report(sources: Sources, wanted: str | None) -> str:
+def write_report(sources: ReportSources, wanted: str | None) -> str:
     """Return the text of a fault report about provd and one operation, with all secrets masked.
 
     `wanted` is an operation's number or a host's name. Raises `NotFound` if the database does not have it.
@@ -66,7 +66,7 @@ def write_report(sources: Sources, wanted: str | None) -> str:
         sections = list(_provd_sections(sources, db))
         if isinstance(chosen, Missing):
             operation, subject = None, "unknown"
-            sections.append(Section("Operation", [], str(chosen)))
+            sections.append(ReportSection("Operation", [], str(chosen)))
         elif (operation := chosen[0]) is None:
             subject = f"none ({chosen[1]})"
         else:
@@ -99,7 +99,7 @@ def need(source: T | Missing) -> T:
     return source
 
 
-def _provd_sections(sources: Sources, db: Db | Missing) -> Iterator[Section]:
+def _provd_sections(sources: ReportSources, db: Db | Missing) -> Iterator[ReportSection]:
     """Yield the report sections about provd itself: versions, boot loaders, images, nodes and doctor."""
 
     def programs() -> Iterator[str]:
@@ -115,7 +115,7 @@ def _provd_sections(sources: Sources, db: Db | Missing) -> Iterator[Section]:
     yield section("Doctor", lambda: _doctor_lines(need(sources.doctor)))
 
 
-def _doctor_lines(report: Report) -> Iterator[str]:
+def _doctor_lines(report: DoctorReport) -> Iterator[str]:
     """Yield the report lines for the doctor's checks, most urgent first, with evidence and advice."""
     yield f"Checked at {rfc3339(report.at)}: {summary(report.checks)}"
     for check in most_urgent_first(report.checks):
@@ -123,7 +123,7 @@ def _doctor_lines(report: Report) -> Iterator[str]:
         yield from (f"{'':<7}  {more}" for more in (check.evidence, check.advice) if more)
 
 
-def _operation_sections(sources: Sources, db: Db, operation: Operation) -> Iterator[Section]:
+def _operation_sections(sources: ReportSources, db: Db, operation: Operation) -> Iterator[ReportSection]:
     """Yield the report sections about an operation: outcome, steps, boot progress, hardware and logs."""
 
     def contacts() -> Iterator[str]:
@@ -142,7 +142,9 @@ def _operation_sections(sources: Sources, db: Db, operation: Operation) -> Itera
     yield section("Log of the installer", lambda: about.installer_log(db, operation))
 
 
-def _secrets(sources: Sources, db: Db | Missing, operation: Operation | None) -> tuple[list[Secret], str]:
+def _secrets(
+    sources: ReportSources, db: Db | Missing, operation: Operation | None
+) -> tuple[list[Secret], str]:
     """Return the secrets to mask in the report, and the first reason why some could not be read, or ""."""
     secrets: list[Secret] = []
     results = [

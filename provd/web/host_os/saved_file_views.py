@@ -9,7 +9,15 @@ from provd.domain.cluster.config_backup import Archive
 from provd.domain.errors import StoreError
 from provd.domain.hosts import Host, OperationId
 from provd.domain.text.file_names import escaped, unescaped
-from provd.host_os.config_backup.browsing import Item, find, kind_of, name_of, other_copies, search, sources
+from provd.host_os.config_backup.browsing import (
+    ListedFile,
+    find,
+    kind_of,
+    name_of,
+    other_copies,
+    search,
+    sources,
+)
 from provd.host_os.config_backup.changes import changes, owner_of
 from provd.host_os.config_backup.reading import Saved, SavedFiles
 from provd.web.json_views import Time, rfc3339
@@ -128,7 +136,7 @@ def sources_view(files: SavedFiles, host: Host) -> FileSourceList:
     return {"sources": [source_view(saved) for saved in everything], "error": error}
 
 
-def file_view(item: Item) -> SavedFileView:
+def file_view(item: ListedFile) -> SavedFileView:
     """Return the API view of a saved file, link or folder."""
     entry, path = item.entry, f"/{escaped(item.path)}"
     modified = datetime.fromtimestamp(entry.modified, UTC) if entry and entry.modified else None

@@ -5,7 +5,7 @@ from typing import TypedDict
 
 from quart import Response
 
-from provd.provisioning.preflight.facts import Facts
+from provd.provisioning.preflight.facts import RebuildFacts
 from provd.provisioning.preflight.run import PreflightReport
 from provd.provisioning.preflight.view import PreflightView, report_view
 from provd.web.rendering import fragment, wants_fragment
@@ -18,7 +18,7 @@ class CheckedHosts(TypedDict):
 
 
 def checked_hosts(
-    found: Iterable[tuple[PreflightReport, Facts]], *, whole_cluster: str | None, verb: str
+    found: Iterable[tuple[PreflightReport, RebuildFacts]], *, whole_cluster: str | None, verb: str
 ) -> CheckedHosts | Response:
     """Return the preflight results of several hosts that are to be erased, as JSON or as a form for pages.
 

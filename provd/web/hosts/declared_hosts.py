@@ -9,7 +9,7 @@ from quart import Blueprint, Response, g
 
 from provd.domain.hosts import Host
 from provd.parts import Parts
-from provd.provisioning.hosts.declared import DeclaredHosts, HostChange, HostsFile, Plan, definition_of
+from provd.provisioning.hosts.declared import DeclaredHosts, HostChange, HostsFile, HostsPlan, definition_of
 from provd.provisioning.hosts.known_hosts import known_hosts
 from provd.provisioning.hosts.register import HostDefinition
 from provd.store import hosts
@@ -97,7 +97,7 @@ def blueprint(parts: Parts) -> Blueprint:
     return api
 
 
-def plan_view(plan: Plan) -> PlanView:
+def plan_view(plan: HostsPlan) -> PlanView:
     """Return the API view of the changes that applying a hosts file makes."""
     return {
         "plan": plan.id,

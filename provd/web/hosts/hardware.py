@@ -4,7 +4,7 @@ from collections.abc import Sequence
 from typing import TypedDict
 
 from provd.domain.baremetal.hardware import differences
-from provd.store.baremetal.hardware import Entry
+from provd.store.baremetal.hardware import HardwareRecord
 from provd.web.json_views import Time, rfc3339
 
 
@@ -38,7 +38,7 @@ class HardwareView(TypedDict):
     network_cards: Sequence[NetworkCardView]
 
 
-def hardware_views(entries: Sequence[Entry]) -> Sequence[HardwareView]:
+def hardware_views(entries: Sequence[HardwareRecord]) -> Sequence[HardwareView]:
     """Return a host's hardware history, each entry with its differences from the one before.
 
     `entries` are sorted by time, newest first.

@@ -28,7 +28,7 @@ from provd.store.host_os import config_backup
 from provd.web.baremetal.boot_once import boot_once_view
 from provd.web.host_os.config_backup import config_backups_view
 from provd.web.hosts.host_cards import installation, inventory_status, machine_view
-from provd.web.hosts.host_status import Facts, blocked_actions, status_line
+from provd.web.hosts.host_status import StatusFacts, blocked_actions, status_line
 from provd.web.hosts.host_views import single_host_view
 from provd.web.hosts.machine_questions import undecided_machines
 from provd.web.hosts.running_system import running_system
@@ -155,10 +155,10 @@ def power_actions(parts: Parts, host: Host) -> dict[PowerAction, str]:
     return POWER_ACTIONS
 
 
-def facts_of(parts: Parts, host: Host, plan: InstallPlan | NoPlan) -> Facts:
+def facts_of(parts: Parts, host: Host, plan: InstallPlan | NoPlan) -> StatusFacts:
     """Collect the facts from which the host's page derives its status line and its blocked actions."""
     past = parts.store.read(lambda db: operations.latest(db, RECENT, host_id=host.id))
-    return Facts(
+    return StatusFacts(
         host=host,
         past=tuple(past),
         plan_problem=plan.reason if isinstance(plan, NoPlan) else "",

@@ -9,8 +9,8 @@ from provd.domain.failures import NoPlan
 from provd.domain.hosts import Host
 from provd.domain.provisioning.install_plan import InstallPlan
 from provd.domain.text.wording import size
-from provd.store.baremetal.hardware import Entry, Reported
-from provd.store.inventory_outbox import Pending
+from provd.store.baremetal.hardware import HardwareRecord, Reported
+from provd.store.inventory_outbox import PendingRegistration
 from provd.web.hosts.hardware import hardware_views
 from provd.web.json_views import View, rfc3339
 
@@ -37,7 +37,7 @@ def installation(plan: InstallPlan | NoPlan, *, is_node: bool = False) -> Pairs:
     )
 
 
-def machine_view(host: Host, reported: Reported | None, history: Sequence[Entry]) -> View | None:
+def machine_view(host: Host, reported: Reported | None, history: Sequence[HardwareRecord]) -> View | None:
     """Return the hardware card of a host's page, or None if the machine has not reported its hardware."""
     if reported is None:
         return None
@@ -65,7 +65,7 @@ def machine_view(host: Host, reported: Reported | None, history: Sequence[Entry]
     }
 
 
-def inventory_status(host: Host, pending: Pending | None) -> str:
+def inventory_status(host: Host, pending: PendingRegistration | None) -> str:
     """Describe the host's entry in the external inventory: up to date, update pending or update failed."""
     if not host.inventory_pending:
         return "up to date"

@@ -15,7 +15,7 @@ from provd.web.rendering import duration
 
 
 @frozen(kw_only=True)
-class Facts:
+class StatusFacts:
     """What the status line of a host's page is derived from."""
 
     host: Host
@@ -62,7 +62,7 @@ class StatusLine:
     """What to do now."""
 
 
-def status_line(facts: Facts) -> StatusLine:
+def status_line(facts: StatusFacts) -> StatusLine:
     """Return the status line of a host's page: its current state, the last error, and what to do next."""
     host, running = facts.host, facts.running
     if running is not None:
@@ -89,7 +89,7 @@ def status_line(facts: Facts) -> StatusLine:
     return StatusLine(text=text, why=_last_failure(ended), next=ahead)
 
 
-def _hint_while_running(facts: Facts, running: Operation) -> str:
+def _hint_while_running(facts: StatusFacts, running: Operation) -> str:
     """Return the hint for a running operation: why it is paused, what it does, or a password request."""
     if running.paused:
         return f"It is paused: {running.paused}. Continue or cancel it on its page."
@@ -98,7 +98,7 @@ def _hint_while_running(facts: Facts, running: Operation) -> str:
     return " ".join(filter(None, [unchanged, asks if facts.lacks_password else ""]))
 
 
-def _failed_outlook(facts: Facts) -> StatusLine:
+def _failed_outlook(facts: StatusFacts) -> StatusLine:
     """Return the status line of a failed host: the operation that failed, why, and what to press next."""
     ended = facts.ended
     if facts.way_back is not None:
@@ -130,7 +130,7 @@ def _failed_outlook(facts: Facts) -> StatusLine:
     )
 
 
-def _ready_outlook(facts: Facts) -> StatusLine:
+def _ready_outlook(facts: StatusFacts) -> StatusLine:
     """Return the status line of a ready host: how long its installation took, and a later failed attempt."""
     built, ended = facts.built_by, facts.ended
     if built is None:
@@ -152,7 +152,7 @@ def _last_failure(operation: Operation | None) -> str:
     return f"Last attempt: {operation.noun} {operation.id} {end}"
 
 
-def blocked_actions(facts: Facts) -> Mapping[str, str]:
+def blocked_actions(facts: StatusFacts) -> Mapping[str, str]:
     """Return why actions on the host are not possible now, under the keys `busy` and `rebuild`.
 
     `busy` blocks all actions that need the host for themselves.

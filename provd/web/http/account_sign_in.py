@@ -19,7 +19,7 @@ from provd.domain.errors import ClusterFailed, Refused
 from provd.domain.text.secrets import Secret
 from provd.proxmox.account_login import AccountLogin, LoginNode, Realm
 from provd.proxmox.api.client import Ticket
-from provd.proxmox.known_nodes import Candidate
+from provd.proxmox.known_nodes import ApiEndpoint
 from provd.store.admin import accounts
 from provd.web.http.attempts import Attempts
 from provd.web.http.auth import Authenticator
@@ -90,7 +90,7 @@ class HalfLogin:
     """A sign-in whose password was right, and that waits for its second factor."""
 
     account: str
-    node: Candidate
+    node: ApiEndpoint
     ticket: Ticket
     secret: Secret = field(factory=Secret.random)
     """The cookie of the browser that has sent the password."""
@@ -163,7 +163,7 @@ class AccountSignIn:
                 await trio.sleep_until(refuse_at)
                 raise NotSignedIn(self._refusal(found.node, name))
 
-    def _refusal(self, node: Candidate, name: str) -> str:
+    def _refusal(self, node: ApiEndpoint, name: str) -> str:
         """Return the message for a refused password. It does not depend on whether the account has a role."""
         failed = f"Sign-in failed on {node.name or node.address}."
         if realm_of(name) == realm_of(ROOT) and self.cluster.was_reinstalled(node):
@@ -228,7 +228,7 @@ class AccountSignIn:
         Returns that node and its ticket, which is None for a refusal. A refusal is final. A node can respond
         although it cannot check a password. Raises `NoNode` after at most `MOST_NODES` have failed.
         """
-        failed: list[Candidate] = []
+        failed: list[ApiEndpoint] = []
         found: LoginNode | None = first
         while found is not None:
             with suppress(NoNode):
@@ -257,7 +257,7 @@ class AccountSignIn:
         return refused, None
 
     async def _ask_node(
-        self, node: Candidate, account: str, secret: Secret, challenge: str = ""
+        self, node: ApiEndpoint, account: str, secret: Secret, challenge: str = ""
     ) -> Ticket | None:
         """Send a password or second factor to `node`, and return its ticket, or None if it refuses.
 
@@ -271,7 +271,7 @@ class AccountSignIn:
             log.warning("could not check the sign-in of %s: %s", account, exc)
             raise NoNode from None
 
-    async def _open_session(self, node: Candidate, ticket: Ticket, browser: Browser) -> Secret | None:
+    async def _open_session(self, node: ApiEndpoint, ticket: Ticket, browser: Browser) -> Secret | None:
         """Open a session for the ticket's account, and return its secret.
 
         None if the sign-in with accounts is turned off, or the account has no role in the node's cluster.

@@ -19,7 +19,7 @@ from provd.domain.roles import Role
 from provd.domain.text.secrets import Secret
 from provd.store.admin import accounts
 from provd.store.admin import auth as rows
-from provd.store.admin.auth import Session, Token, User
+from provd.store.admin.auth import BrowserSession, Token, User
 from provd.store.database import Db, Store, now
 from provd.store.host_changes import Change, Fleet
 from provd.system.rate_limit import RateLimit
@@ -50,7 +50,7 @@ class Actor:
     name: str
     """The name under which the activity log records it."""
     role: Role = Role.ADMIN
-    session: Session | None = None
+    session: BrowserSession | None = None
     """The browser session, if the request was authenticated by its cookie.
 
     Browsers also send cookies for requests of other websites, so `request_security.py` checks their origin.
@@ -176,12 +176,12 @@ async def create_sign_in_link(
     return Secret(f"{public_url.rstrip('/')}/sign-in?token={token.reveal()}")
 
 
-def list_sessions(store: Store, at: datetime) -> list[Session]:
+def list_sessions(store: Store, at: datetime) -> list[BrowserSession]:
     """Return the browser sessions that are still valid at `at`."""
     return [session for session in store.read(rows.sessions) if is_valid(session, at)]
 
 
-def is_valid(session: Session, at: datetime) -> bool:
+def is_valid(session: BrowserSession, at: datetime) -> bool:
     """Whether the session is neither older than `SESSION_LIFETIME` nor idle for over `SESSION_IDLE`."""
     return at - session.created_at <= SESSION_LIFETIME and at - session.last_seen_at <= SESSION_IDLE
 
@@ -315,7 +315,7 @@ class Authenticator:
         """Return the actor for a valid session cookie and record its use, or None if it is not valid."""
         digest = Secret(text).digest()
 
-        def valid_session() -> Session | None:
+        def valid_session() -> BrowserSession | None:
             session = self.fleet.store.read_cached(rows.session, digest)
             return session if session is not None and is_valid(session, self._clock()) else None
 

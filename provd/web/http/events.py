@@ -43,7 +43,7 @@ UNKNOWN = -1
 
 
 @frozen(kw_only=True)
-class Downloads:
+class DownloadFeed:
     """The running downloads: `current` returns a view of each, `change_signal` notifies about changes."""
 
     current: Callable[[], Sequence[View]] = tuple
@@ -67,7 +67,7 @@ def encode_history(rows: Sequence[Activity], render: Callable[[Activity], View])
 
 
 @frozen
-class Progress:
+class DownloadEvent:
     """The progress of one download, as a view and as an encoded event."""
 
     view: View
@@ -86,18 +86,18 @@ class Feed:
         frames_after: Callable[[int], Frames | None],
         bounds: Callable[[], tuple[int, int]],
         change_signal: ChangeSignal,
-        downloads: Downloads | None = None,
+        downloads: DownloadFeed | None = None,
     ) -> None:
         self.frames_after = frames_after
         self.bounds = bounds
         self.change_signal = change_signal
         self.readers = 0
-        self._downloads = downloads or Downloads()
+        self._downloads = downloads or DownloadFeed()
         self.any_change = ChangeSignal(change_signal, self._downloads.change_signal)
-        self._progress: Mapping[object, Progress] = {}
+        self._progress: Mapping[object, DownloadEvent] = {}
         self._progress_until: trio.Event | None = None
 
-    def progress(self) -> Mapping[object, Progress]:
+    def progress(self) -> Mapping[object, DownloadEvent]:
         """Return the progress of each running download, by host id and name.
 
         It is encoded again only after a change, and an unchanged download keeps the same object.
@@ -108,13 +108,15 @@ class Feed:
             self._progress = dict(self._encode_progress(before))
         return self._progress
 
-    def _encode_progress(self, before: Mapping[object, Progress]) -> Iterator[tuple[object, Progress]]:
+    def _encode_progress(
+        self, before: Mapping[object, DownloadEvent]
+    ) -> Iterator[tuple[object, DownloadEvent]]:
         """Yield the key and encoded progress of each running download. Unchanged ones come from `before`."""
         for view in self._downloads.current():
             key = (view["host_id"], view["name"])
             known = before.get(key)
             if known is None or known.view != view:
-                known = Progress(view, _frame("progress", {**view, "running": True}))
+                known = DownloadEvent(view, _frame("progress", {**view, "running": True}))
             yield key, known
 
 
@@ -145,7 +147,7 @@ class EventStream(ResponseBody):
         self._feed = feed
         self._heartbeat_seconds = heartbeat_seconds
         self._still_valid = still_valid
-        self._sent_progress: Mapping[object, Progress] = {}
+        self._sent_progress: Mapping[object, DownloadEvent] = {}
         self._next_progress_at = -math.inf
         oldest, newest = feed.bounds()
         known = last_id is not None and oldest - 1 <= last_id <= newest

@@ -32,13 +32,13 @@ class Reply:
     headers: Sequence[tuple[str, str]] = ()
     length: int | None = 0
     """The value of Content-Length; None for a 304, which has no content."""
-    content: "Content | None" = None
+    content: "FileRange | None" = None
     last: bool = False
     """Whether the connection is closed afterwards."""
 
 
 @frozen
-class Content:
+class FileRange:
     """The bytes of a served file from `start` to `stop` (exclusive)."""
 
     served: Served
@@ -87,7 +87,7 @@ def reply_to(request: h11.Request, served: Served) -> Reply:
         return Reply(status=HTTPStatus.NOT_MODIFIED, headers=validator, length=None)
 
     if request.method == b"HEAD":  # Range is defined for GET only (RFC 9110 §14.2)
-        return Reply(status=HTTPStatus.OK, headers=Content(served, 0, size).headers, length=size)
+        return Reply(status=HTTPStatus.OK, headers=FileRange(served, 0, size).headers, length=size)
     part = None
     if if_range_matches(header_values(request, b"if-range"), etag):
         part = byte_range(header_values(request, b"range"), size)
@@ -95,7 +95,7 @@ def reply_to(request: h11.Request, served: Served) -> Reply:
         headers = [*validator, ("Content-Range", f"bytes */{size}")]
         return Reply(status=HTTPStatus.REQUESTED_RANGE_NOT_SATISFIABLE, headers=headers)
     start, stop = part or (0, size)
-    content = Content(served, start, stop)
+    content = FileRange(served, start, stop)
     headers = content.headers
     if part:
         headers.append(("Content-Range", f"bytes {start}-{stop - 1}/{size}"))

@@ -24,7 +24,7 @@ from provd.baremetal.images.downloads import Download, Downloads
 from provd.baremetal.images.installer_access import Served
 from provd.domain.errors import BadImage
 from provd.web.http.connection_limit import ConnectionLimit, Slot, open_listeners, plain_address
-from provd.web.http.image_responses import Content, Reply, parse_target, refusal, reply_to
+from provd.web.http.image_responses import FileRange, Reply, parse_target, refusal, reply_to
 from provd.web.http.sendfile import CutOff, Sender, open_parts
 
 log = logging.getLogger("provd.web.http.image_server")
@@ -88,7 +88,7 @@ class ImageServer:
             with suppress(OSError):
                 address = plain_address(stream.socket.getpeername()[0])
                 with self.connection_limit.admit(address) as slot, slot.scope, closing_now(stream):
-                    await Connection(self, stream.socket, slot).run()
+                    await ImageConnection(self, stream.socket, slot).run()
         except Exception:
             # As in provd/web/http/server.py: a bug triggered by a client must not stop the daemon.
             log.exception("the image server closed a connection after an error")
@@ -111,7 +111,7 @@ def closing_now(stream: trio.SocketStream) -> Iterator[None]:
         stream.socket.close()
 
 
-class Connection:
+class ImageConnection:
     """One client connection of the image server, which can carry several requests."""
 
     def __init__(self, image_server: ImageServer, sock: trio.socket.SocketType, slot: Slot) -> None:
@@ -201,7 +201,7 @@ class Connection:
                 self._log_bad_image(exc)
                 raise CutOff from exc
 
-    def _begin_download(self, content: Content) -> Download:
+    def _begin_download(self, content: FileRange) -> Download:
         """Register a download of `content` by this client, so that its progress is shown."""
         served = content.served
         return self._image_server.downloads.begin(

@@ -37,6 +37,7 @@ PLACEHOLDER = re.compile(r"<(?:(?P<converter>\w+)(?:\((?P<values>[^)]*)\))?:)?(?
 
 API_NAMES: Mapping[str, str] = {
     "ManualLogin": "Onto",
+    "ProfileStorage": "Storage",
     "discard_old_volumes": "give_up_old_volumes",
     "read_node_fingerprint": "read_member_fingerprint",
 }

@@ -22,7 +22,7 @@ from prometheus_client.registry import Collector
 from provd import __version__
 from provd.baremetal.images.installer_files import INITRD, ISO, KERNEL, MERGED
 from provd.baremetal.images.live_file import LIVE
-from provd.baremetal.pxe.tftp.transfer import Outcome as Transfer
+from provd.baremetal.pxe.tftp.transfer import TransferOutcome
 from provd.domain.health import Status
 from provd.domain.lifecycle import State
 from provd.domain.operations import Kind, Outcome
@@ -168,8 +168,8 @@ def about_pxe_boot(parts: Parts) -> Iterator[Metric]:
     for name, text, label, known, counter in (
         ("image_sent_bytes", "Sent installer files.", "file", FILES, parts.baremetal.downloads.sent),
         ("dhcp_replies", "DHCP replies by type.", "type", ("offer", "ack"), boot.dhcp_replies),
-        ("tftp_transfers", "TFTP transfers by outcome.", "outcome", Transfer, boot.tftp_transfers),
-        ("tftp_sent_bytes", "Sent TFTP data.", "outcome", Transfer, boot.tftp_bytes),
+        ("tftp_transfers", "TFTP transfers by outcome.", "outcome", TransferOutcome, boot.tftp_transfers),
+        ("tftp_sent_bytes", "Sent TFTP data.", "outcome", TransferOutcome, boot.tftp_bytes),
     ):
         # Also zeros: Prometheus cannot see that a new counter has increased.
         counts = {value: counter[value] for value in known}

@@ -26,7 +26,7 @@ from provd.store.guests import guest_orders, guest_progress
 from provd.store.host_os import config_backup, profile_steps
 from provd.store.monitoring import node_readings
 from provd.web.operations.operation_steps import StepView, phases
-from provd.web.operations.result import Result, result_of
+from provd.web.operations.result import OperationResult, result_of
 from provd.web.operations.unfinished_steps import unfinished_steps_view
 from provd.web.provisioning.installer_log import installer_log_view
 from provd.web.provisioning.selftest import selftest_view
@@ -163,7 +163,9 @@ def _known_guests(db: Db, guests: Sequence[GuestProgress]) -> dict[int, LastGues
     return {guest.vmid: seen.get(guest.vmid, LastGuest(vmid=guest.vmid)) for guest in guests}
 
 
-def _result(parts: Parts, operation: Operation, rows: Sequence[StepRow], *, is_latest: bool) -> Result | None:
+def _result(
+    parts: Parts, operation: Operation, rows: Sequence[StepRow], *, is_latest: bool
+) -> OperationResult | None:
     """Return the headline and problems of a finished operation, or None if it has no result to show.
 
     A rescue has its own if it saved only some guests. The latest rescue of an offline node also names the

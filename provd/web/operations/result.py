@@ -10,7 +10,7 @@ from provd.domain.text.wording import capitalized
 
 
 @frozen
-class Result:
+class OperationResult:
     """The headline of a finished operation, its problems, and what it has achieved despite them."""
 
     title: str
@@ -20,7 +20,7 @@ class Result:
     """Whether another attempt would achieve no more."""
 
 
-def result_of(operation: Operation, rows: Sequence[StepRow]) -> Result | None:
+def result_of(operation: Operation, rows: Sequence[StepRow]) -> OperationResult | None:
     """Return the headline and the problems of a successful operation, or None if it has not succeeded.
 
     An operation can be done although one of its steps has failed.
@@ -34,4 +34,4 @@ def result_of(operation: Operation, rows: Sequence[StepRow]) -> Result | None:
         if row.outcome is Outcome.FAILED and row.title not in operation.detail
     ]
     title = TRAITS[operation.kind].done.format(host=operation.hostname)
-    return Result(f"{title}, with problems" if problems else title, problems)
+    return OperationResult(f"{title}, with problems" if problems else title, problems)

@@ -8,7 +8,7 @@ from attrs import evolve, frozen
 
 from provd.domain.health import AT_WORK, Contact, Status
 from provd.domain.recovery.forecast import words
-from provd.domain.recovery.forecast.result import NodeForecast, Outcome
+from provd.domain.recovery.forecast.result import GuestOutcome, NodeForecast
 from provd.domain.text.wording import age, capitalized, counted, listed
 from provd.monitoring.health.nodes import NodeReport
 from provd.store.database import now
@@ -29,7 +29,7 @@ class Tone(StrEnum):
 
 
 @frozen
-class Answer:
+class StatusTile:
     """A short status on the Overview, with its tone and an optional second line."""
 
     tone: Tone
@@ -39,7 +39,7 @@ class Answer:
 
 def cluster_summary(
     nodes: Collection[NodeReport], guests: Collection[NodeGuests], *, is_urgent: bool, is_unfinished: bool
-) -> Answer:
+) -> StatusTile:
     """Summarize the state of the nodes and guests, like `3 nodes online, 6 guests running`.
 
     `is_urgent`: something else needs a person at once. `is_unfinished`: provd may have left a guest stopped.
@@ -47,9 +47,9 @@ def cluster_summary(
     online = sum(node.reading.contact is Contact.ONLINE for node in nodes)
     unseen = sum(node.reading.contact is Contact.UNKNOWN for node in nodes)
     if unseen == len(nodes):
-        return Answer(Tone.UNKNOWN, "provd cannot tell what is running")
+        return StatusTile(Tone.UNKNOWN, "provd cannot tell what is running")
     if all(node.reading.contact is Contact.SILENT and node.health.is_trouble for node in nodes):
-        return Answer(Tone.BAD, "No node answers")
+        return StatusTile(Tone.BAD, "No node answers")
     states = Counter(chip.state for node in guests for chip in node.chips if not chip.moved_to)
     is_known = all(node.is_known for node in guests)
     share = "" if online == len(nodes) else f"{online} of "
@@ -69,20 +69,20 @@ def cluster_summary(
         tone = Tone.UNKNOWN
     else:
         tone = Tone.WARNING if is_unfinished or (states and not states[GuestState.RUNNING]) else Tone.GOOD
-    return Answer(tone, ", ".join(phrases))
+    return StatusTile(tone, ", ".join(phrases))
 
 
-def updates_summary(nodes: Collection[NodeReport], pending: Pending, schedule: ScheduleStatus) -> Answer:
+def updates_summary(nodes: Collection[NodeReport], pending: Pending, schedule: ScheduleStatus) -> StatusTile:
     """Summarize which nodes are being updated or have updates, with the schedule as the detail."""
     if busy := [node.name for node in nodes if node.health.status is Status.UPDATING]:
-        return Answer(Tone.BUSY, f"Updating {listed(busy, 2)}", _schedule_text(schedule))
+        return StatusTile(Tone.BUSY, f"Updating {listed(busy, 2)}", _schedule_text(schedule))
     if schedule["suspended"]:
         tone = Tone.WARNING
     elif pending.unchecked:
         tone = Tone.UNKNOWN
     else:
         tone = Tone.GOOD if all(row.is_current for row in pending.rows) else Tone.BUSY
-    return Answer(tone, pending.sentence.removesuffix("."), _schedule_text(schedule))
+    return StatusTile(tone, pending.sentence.removesuffix("."), _schedule_text(schedule))
 
 
 def _schedule_text(status: ScheduleStatus) -> str:
@@ -92,7 +92,7 @@ def _schedule_text(status: ScheduleStatus) -> str:
     return "The schedule is suspended" if status["suspended"] else status["summary"].partition(": ")[0]
 
 
-def recovery_summary(forecasts: Sequence[NodeForecast], guests: Collection[NodeGuests]) -> Answer:
+def recovery_summary(forecasts: Sequence[NodeForecast], guests: Collection[NodeGuests]) -> StatusTile:
     """Summarize how many guests would come back if their node died, according to the forecasts.
 
     A guest only counts as coming back if the node that has it now has a result for it. One that is out of
@@ -102,7 +102,7 @@ def recovery_summary(forecasts: Sequence[NodeForecast], guests: Collection[NodeG
     known = [forecast for forecast in forecasts if forecast.scenarios]
     detail = capitalized(words.overall(forecasts)) if forecasts else ""
     if not known:
-        return Answer(Tone.UNKNOWN, "Unknown", detail)
+        return StatusTile(Tone.UNKNOWN, "Unknown", detail)
     if stale := [forecast.at for forecast in known if forecast.problem]:
         risky = words.overall([evolve(forecast, problem="") for forecast in known])
         risk = f"; {risky}" if words.at_risk(known) else ""
@@ -124,11 +124,11 @@ def recovery_summary(forecasts: Sequence[NodeForecast], guests: Collection[NodeG
         tone, detail = Tone.UNKNOWN, "Guests have changed since the last check"
     else:
         tone = Tone.GOOD
-    if expendable := counts[Outcome.EXPENDABLE]:
+    if expendable := counts[GuestOutcome.EXPENDABLE]:
         detail += f"; {expendable} expendable"
-    text = f"{counts[Outcome.COMES_BACK]} of {counted(present, 'guest')} would come back"
+    text = f"{counts[GuestOutcome.COMES_BACK]} of {counted(present, 'guest')} would come back"
     if counts[None] and counts[None] == len(present):
         text = f"No current forecast for {counted(counts[None], 'guest')}"
     elif counts[None]:
         detail += f"; no forecast for {counted(counts[None], 'guest')}"
-    return Answer(tone, text if present else "No guest is known", detail)
+    return StatusTile(tone, text if present else "No guest is known", detail)

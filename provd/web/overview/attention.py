@@ -34,7 +34,7 @@ That page says what to try first, and what each step loses.
 
 
 @frozen(kw_only=True)
-class Row:
+class AlertRow:
     """A problem that needs attention, with the label and the link of its button."""
 
     name: str
@@ -55,8 +55,8 @@ def attention_rows(
     nodes: Mapping[str, NodeReport],
     guests: Mapping[str, NodeGuests],
     trouble: str,
-    faults: Iterable[Row],
-) -> list[Row]:
+    faults: Iterable[AlertRow],
+) -> list[AlertRow]:
     """Return the rows of the Overview's attention list, urgent ones first.
 
     They come from the alerts, the worst recovery gaps, failed guests, nodes that are not imported, and
@@ -69,14 +69,14 @@ def attention_rows(
     rows = [_gap_row(*pair) for pair in first]
     if trouble and not any(map(_is_about_contact, alerts)):
         label, href = CHECK_CLUSTER.label, CHECK_CLUSTER.href
-        rows.append(Row(name="cluster", message=trouble, label=label, href=href, is_urgent=True))
+        rows.append(AlertRow(name="cluster", message=trouble, label=label, href=href, is_urgent=True))
     rows += [_alert_row(alert) for alert in alerts if alert.name not in _HAVE_CARDS]
     rows += _online_node_rows(nodes, guests)
     rows += [*faults, *(_gap_row(*pair) for pair in worst[len(first) :])]
     return sorted(rows, key=_row_order)
 
 
-def _row_order(row: Row) -> tuple[bool, bool]:
+def _row_order(row: AlertRow) -> tuple[bool, bool]:
     """Return the sort key of a row: urgent ones first, and in each group those about lost nodes or quorum."""
     return not row.is_urgent, row.name not in ("offline", "quorum", "unknown")
 
@@ -87,7 +87,7 @@ def _is_about_contact(alert: Alert) -> bool:
     return alert.name == "quorum" or (report is not None and report.reading.contact is not Contact.ONLINE)
 
 
-def failed_check_rows(parts: Parts) -> Iterator[Row]:
+def failed_check_rows(parts: Parts) -> Iterator[AlertRow]:
     """Yield an attention row for each failing check of provd itself that has no alert.
 
     What was never set up is left to the page Add a machine.
@@ -111,7 +111,7 @@ def failed_check_rows(parts: Parts) -> Iterator[Row]:
     guided = guided_checks(parts) if faults else ()
     for probe, check in faults:
         if check.name not in guided:
-            yield Row(
+            yield AlertRow(
                 name=probe.__name__,
                 message=check.message,
                 advice=check.advice,
@@ -120,11 +120,11 @@ def failed_check_rows(parts: Parts) -> Iterator[Row]:
             )
 
 
-def _alert_row(alert: Alert) -> Row:
+def _alert_row(alert: Alert) -> AlertRow:
     """Return the attention row for an alert."""
     action = alert.action
     page, _, part = action.href.partition("#")
-    return Row(
+    return AlertRow(
         name=alert.name,
         subject=alert.subject,
         message=alert.message,
@@ -137,14 +137,16 @@ def _alert_row(alert: Alert) -> Row:
     )
 
 
-def _gap_row(place: int, gap: Gap) -> Row:
+def _gap_row(place: int, gap: Gap) -> AlertRow:
     """Return the attention row for a gap in the recovery forecast. `place` is its rank among the gaps."""
-    return Row(
+    return AlertRow(
         name="gap", subject=str(place), message=gap.message, label="See the fix", href="/recovery#gaps"
     )
 
 
-def _online_node_rows(nodes: Mapping[str, NodeReport], guests: Mapping[str, NodeGuests]) -> Iterator[Row]:
+def _online_node_rows(
+    nodes: Mapping[str, NodeReport], guests: Mapping[str, NodeGuests]
+) -> Iterator[AlertRow]:
     """Yield an attention row for each online node with failed guests, and one for nodes not yet imported."""
     online = {name: report.host for name, report in nodes.items() if report.reading.contact is Contact.ONLINE}
     # The alert of a dead node names the guests that have left it.
@@ -155,7 +157,7 @@ def _online_node_rows(nodes: Mapping[str, NodeReport], guests: Mapping[str, Node
             for chip in guests[name].chips
             if chip.state is GuestState.DOWN and chip.vmid not in named
         ]:
-            yield Row(
+            yield AlertRow(
                 name="down",
                 subject=name,
                 message=f"Proxmox VE reports errors for {counted(down, 'guest')} on {name}: {listed(down)}.",
@@ -164,7 +166,7 @@ def _online_node_rows(nodes: Mapping[str, NodeReport], guests: Mapping[str, Node
                 is_urgent=True,
             )
     if foreign := [name for name, host in online.items() if host is None]:
-        yield Row(
+        yield AlertRow(
             name="import",
             message=f"provd has not imported {listed(foreign)}.",
             advice="It only updates and saves the nodes that it has imported.",

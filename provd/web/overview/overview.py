@@ -6,7 +6,7 @@ from attrs import frozen
 
 from provd.domain.failures import NoAnswer
 from provd.domain.recovery.forecast.gaps import gaps_of
-from provd.domain.recovery.forecast.result import Outcome, Severity
+from provd.domain.recovery.forecast.result import GuestOutcome, Severity
 from provd.domain.recovery.forecast.words import worst_outcomes
 from provd.domain.text.wording import capitalized, counted
 from provd.monitoring.health.alerts import Alert
@@ -15,8 +15,8 @@ from provd.parts import Parts
 from provd.store.database import now
 from provd.store.guests import known_guests
 from provd.web.overview import answers
-from provd.web.overview.answers import Answer, Tone
-from provd.web.overview.attention import Row, attention_rows, failed_check_rows
+from provd.web.overview.answers import StatusTile, Tone
+from provd.web.overview.attention import AlertRow, attention_rows, failed_check_rows
 from provd.web.overview.guests import NodeGuests, guests_by_node
 from provd.web.overview.timeline import Timeline, timeline_of
 from provd.web.updates.pending import pending_of
@@ -32,17 +32,17 @@ class Overview:
 
     name: str
     """The name of the cluster. It can be empty."""
-    state: Answer
+    state: StatusTile
     is_connected: bool
     is_checking: bool
     """Whether provd has no current observation of the nodes, so that their tiles are old."""
-    attention: Sequence[Row]
-    updates: Answer
+    attention: Sequence[AlertRow]
+    updates: StatusTile
     update_words: Mapping[str, str]
     """The text about pending updates on the tile of each node."""
     updatable: int
     """The number of nodes that have updates."""
-    recovery: Answer
+    recovery: StatusTile
     guests: Mapping[str, NodeGuests]
     timeline: Timeline
 
@@ -57,7 +57,9 @@ def overview_of(parts: Parts, nodes: Mapping[str, NodeReport], alerts: Sequence[
         worst_outcomes([scenario for forecast in forecasts for scenario in forecast.scenarios]),
     )
     at_risk = {
-        vmid for vmid, outcome in outcomes.items() if outcome not in (Outcome.COMES_BACK, Outcome.EXPENDABLE)
+        vmid
+        for vmid, outcome in outcomes.items()
+        if outcome not in (GuestOutcome.COMES_BACK, GuestOutcome.EXPENDABLE)
     }
     at_risk.update(vmid for gap in gaps if gap.severity is Severity.OUTDATED for vmid in gap.guests)
     services = survey.ha_services or () if survey is not None else ()
@@ -87,11 +89,11 @@ def overview_of(parts: Parts, nodes: Mapping[str, NodeReport], alerts: Sequence[
     created = parts.proxmox.access.created
     is_checking = monitor.can_check and not (nodes and watch.history.is_watching(at))
     if created is not None and not created.exists:
-        state = Answer(Tone.BUSY, "The cluster waits for its first node")
+        state = StatusTile(Tone.BUSY, "The cluster waits for its first node")
     elif not monitor.can_check:
-        state = Answer(Tone.UNKNOWN, "No cluster is connected")
+        state = StatusTile(Tone.UNKNOWN, "No cluster is connected")
     elif is_checking:
-        state = Answer(Tone.UNKNOWN, "provd is checking what is running")
+        state = StatusTile(Tone.UNKNOWN, "provd is checking what is running")
     else:
         state = answers.cluster_summary(
             nodes.values(),

@@ -68,7 +68,7 @@ TileMacro = Callable[[View, str, RunningSystem | None, NodeTile | None], Markup]
 
 
 @frozen(kw_only=True)
-class Choice:
+class HostFilter:
     """Which hosts to show, and how."""
 
     show: str = ""
@@ -80,7 +80,7 @@ class Choice:
     page: int = 1
 
     @classmethod
-    def read(cls, args: MultiDict[str, str], remembered_view: str = "") -> "Choice":
+    def read(cls, args: MultiDict[str, str], remembered_view: str = "") -> "HostFilter":
         """Parse the filters, order, layout and page from a URL's query.
 
         Unknown values fall back to defaults.
@@ -133,18 +133,18 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         if request.args.get("cluster") == "new":
             return Response("", 302, {"Location": "/add?cluster=new"})
         parts.monitoring.node_watch.guests.want()
-        choice = Choice.read(request.args, request.cookies.get("view", ""))
+        choice = HostFilter.read(request.args, request.cookies.get("view", ""))
         if wants_fragment():
             # After an event, all open pages send a request at the same time.
             moment = int(trio.current_time()), parts.fleet.page_signal.count
             return respond(parts.store.read_cached(content, choice, g.visitor.role, moment))
         return respond(render(choice))
 
-    def content(_: Db, choice: Choice, role: str, moment: tuple[int, int]) -> str:
+    def content(_: Db, choice: HostFilter, role: str, moment: tuple[int, int]) -> str:
         """Render the Overview for `read_cached`. `role` and `moment` only serve as its cache key."""
         return render(choice)
 
-    def render(choice: Choice) -> str:
+    def render(choice: HostFilter) -> str:
         """Render the Overview as HTML, with the hosts that `choice` selects."""
         page = pages.open("hosts/hosts.html")
         everyone = {host.id: displayed_host(parts, host) for host in parts.store.read_cached(hosts.everyone)}

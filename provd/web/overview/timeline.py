@@ -54,7 +54,7 @@ class Bar:
 
 
 @frozen
-class Mark:
+class TimelineMark:
     """An event on a lane, such as an update or the beginning of an outage."""
 
     node: str
@@ -67,13 +67,13 @@ class Mark:
 
 
 @frozen
-class Lane:
+class TimelineLane:
     """The row of one node in the timeline."""
 
     node: str
     bars: Sequence[Bar]
     """The periods in which provd watched the node. It did not watch between them."""
-    marks: Sequence[Mark]
+    marks: Sequence[TimelineMark]
     summary: str
 
 
@@ -81,7 +81,7 @@ class Lane:
 class Timeline:
     """The recent history of all nodes, with one lane each."""
 
-    lanes: Sequence[Lane]
+    lanes: Sequence[TimelineLane]
     unit: str
     """A lane is 30 of these long."""
 
@@ -91,7 +91,7 @@ class Timeline:
         return any(bar.presence is Presence.SILENT for lane in self.lanes for bar in lane.bars)
 
     @property
-    def latest(self) -> list[Mark]:
+    def latest(self) -> list[TimelineMark]:
         """The newest events of all lanes, newest first, without duplicates."""
         marks = dict.fromkeys(mark for lane in self.lanes for mark in lane.marks)
         return sorted(marks, key=lambda mark: mark.at, reverse=True)[:MOST_LISTED]
@@ -109,7 +109,7 @@ def timeline_of(parts: Parts, nodes: Sequence[NodeReport], at: datetime) -> Time
     begun = [op.started_at for own in past.values() for op in own] + [span.since for span in spans]
     scale = next((option for option in _SCALES if option.start(at) <= min(begun, default=at)), _DAYS)
 
-    def lane(node: NodeReport) -> Lane:
+    def lane(node: NodeReport) -> TimelineLane:
         own = past.get(node.host.id, []) if node.host is not None else []
         return _lane(node, [span for span in spans if span.name == node.name], own, scale, at)
 
@@ -118,7 +118,7 @@ def timeline_of(parts: Parts, nodes: Sequence[NodeReport], at: datetime) -> Time
 
 def _lane(
     node: NodeReport, spans: Sequence[Span], past: Sequence[Operation], scale: Scale, at: datetime
-) -> Lane:
+) -> TimelineLane:
     """Build a node's lane: bars for its presence, marks for its operations and outages, and a summary."""
     start = scale.start(at)
 
@@ -128,7 +128,7 @@ def _lane(
 
     shown = [op for op in past if op.kind in _SHAPES and start <= op.started_at <= at]
     marks = [
-        Mark(node.name, op.started_at, x(op.started_at), _noun(op), _shape(op), f"/ops/{op.id}")
+        TimelineMark(node.name, op.started_at, x(op.started_at), _noun(op), _shape(op), f"/ops/{op.id}")
         for op in shown
     ]
     phrases = [counted(count, noun) for noun, count in Counter(map(_noun, shown)).items()]
@@ -143,7 +143,7 @@ def _lane(
         for span in periods:
             lasts = span.until == among[-1].until and node.reading.away_since is not None
             text = begun if lasts else f"{over} for {duration((span.until - span.since).total_seconds())}"
-            marks.append(Mark(who, span.since, x(span.since), text))
+            marks.append(TimelineMark(who, span.since, x(span.since), text))
     watched = sum((min(span.until, at) - max(span.since, start) for span in seen), timedelta())
     phrases.append(
         _availability(len(outages), len(silences), watched, at - start) if spans else "not watched"
@@ -151,7 +151,7 @@ def _lane(
     bars = dict.fromkeys(_bar(span.presence, x(span.since), x(span.until)) for span in spans)
     # Outages are drawn last, so nothing covers them.
     drawn = sorted((bar for bar in bars if bar.width), key=lambda bar: list(Presence).index(bar.presence))
-    return Lane(node.name, drawn, marks, ", ".join(phrases))
+    return TimelineLane(node.name, drawn, marks, ", ".join(phrases))
 
 
 def _bar(presence: Presence, left: float, right: float) -> Bar:

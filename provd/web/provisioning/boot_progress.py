@@ -11,8 +11,15 @@ from typing import Annotated, Literal, TypedDict
 from attrs import evolve
 from quart import Blueprint, Response
 
-from provd.baremetal.images.downloads import Progress
-from provd.baremetal.pxe.boot_progress import ORDER, BootStep, BootTrail, CurrentBoot, Missing, TimedContact
+from provd.baremetal.images.downloads import DownloadProgress
+from provd.baremetal.pxe.boot_progress import (
+    ORDER,
+    BootStep,
+    BootTrail,
+    CurrentBoot,
+    MissingContact,
+    TimedContact,
+)
 from provd.baremetal.pxe.capture import PacketRecorder
 from provd.domain.baremetal.machine_contacts import Hop
 from provd.domain.errors import NotFound
@@ -94,7 +101,7 @@ class TrailView(TypedDict):
     """The number of packets in its capture."""
 
 
-class ProgressView(TypedDict):
+class DownloadView(TypedDict):
     """The progress of a download."""
 
     host_id: HostId
@@ -243,7 +250,7 @@ def boot_step_view(
     }
 
 
-def _missing_message(place: Place, missing: Missing | None) -> str:
+def _missing_message(place: Place, missing: MissingContact | None) -> str:
     """Return the explanation for a boot step that is missing. Empty for any other step."""
     return missing.message if missing is not None and place == "missing" else ""
 
@@ -258,7 +265,7 @@ def contact_view(heard: TimedContact) -> ContactView:
     }
 
 
-def progress_view(progress: Progress) -> ProgressView:
+def progress_view(progress: DownloadProgress) -> DownloadView:
     """Return the API view of a running download: bytes sent, rate and remaining seconds."""
     left = progress.seconds_left
     return {

@@ -15,7 +15,7 @@ from provd.parts import Parts
 from provd.provisioning.manual_install.sheet import collect
 from provd.provisioning.manual_install.sheet.sheet import READ_FINGERPRINT, InstallerSheet, installer_sheet
 from provd.provisioning.manual_install.start import AddRequest
-from provd.provisioning.preflight.facts import Facts
+from provd.provisioning.preflight.facts import RebuildFacts
 from provd.provisioning.preflight.run import PreflightReport
 from provd.provisioning.preflight.view import PreflightCheckView, preflight_check_view, untested_parts
 from provd.web.http.endpoints import Accepted, endpoint
@@ -48,7 +48,7 @@ class JoinView(TypedDict):
     untested: Sequence[Untested]
 
 
-def join_view(request: AddRequest, report: PreflightReport, facts: Facts) -> JoinView:
+def join_view(request: AddRequest, report: PreflightReport, facts: RebuildFacts) -> JoinView:
     """Return the plan and the preflight checks for joining a manually installed system to the cluster."""
     address = facts.host.options.address
     node = facts.name + (f", with the address {address.cidr}" if address is not None else "")

@@ -14,14 +14,14 @@ from provd.domain.recovery.forecast.result import NodeForecast, Severity
 from provd.domain.recovery.rescue import RescuePlan
 from provd.domain.text.wording import counted
 from provd.parts import Parts
-from provd.recovery.next_step.decide import NextStep, NextStepRequest, Presence, needs_rescue, next_step
+from provd.recovery.next_step.decide import NextStep, NextStepRequest, NodePresence, needs_rescue, next_step
 from provd.status.recovery import recovery_facts
 from provd.store.database import now
-from provd.web.recovery.dead_node_rows import Row, stored_rows
+from provd.web.recovery.dead_node_rows import OutageRow, stored_rows
 
 
 @frozen(kw_only=True)
-class Outage:
+class NodeOutage:
     """What the page of a dead or unreachable node shows about it and its guests."""
 
     since: datetime | None
@@ -33,7 +33,7 @@ class Outage:
     """Why it must not be started now."""
     down: int
     """The number of its guests that are down."""
-    rows: Sequence[Row]
+    rows: Sequence[OutageRow]
     forecast_at: datetime | None
 
     @property
@@ -59,7 +59,7 @@ class Cost:
     risk: Severity | None
 
 
-def outage_of(parts: Parts, host: Host, running: Operation | None) -> Outage | None:
+def outage_of(parts: Parts, host: Host, running: Operation | None) -> NodeOutage | None:
     """Return the outage of a node that is offline or does not answer, with its guests.
 
     None if the node may well run, or a maintenance or an operation explains that it is away.
@@ -72,7 +72,7 @@ def outage_of(parts: Parts, host: Host, running: Operation | None) -> Outage | N
     if reading.contact not in (Contact.OFFLINE, Contact.SILENT):
         return None
     forecast, is_confirmed = _forecast(parts, host), reading.contact is Contact.OFFLINE
-    return Outage(
+    return NodeOutage(
         since=report.health.since,
         is_confirmed=is_confirmed,
         is_only_node=not is_confirmed and len(reports) == 1,
@@ -84,24 +84,26 @@ def outage_of(parts: Parts, host: Host, running: Operation | None) -> Outage | N
     )
 
 
-def next_step_of(parts: Parts, host: Host, outage: Outage | None) -> NextStep | None:
+def next_step_of(parts: Parts, host: Host, outage: NodeOutage | None) -> NextStep | None:
     """Return the next step of the node's recovery as far as provd knows. None if it is in no recovery."""
     facts = recovery_facts(parts, host)
     if outage is not None:  # The health checks notice an outage before the check of the cluster does.
         facts = evolve(
             facts,
-            presence=Presence.OFFLINE if outage.is_confirmed else Presence.SILENT,
+            presence=NodePresence.OFFLINE if outage.is_confirmed else NodePresence.SILENT,
             has_other_nodes=not outage.is_only_node,
             needs_rescue=not outage.is_rescued,
         )
-    elif facts.presence is not Presence.ONLINE or not (facts.open_tasks or facts.rescued):
+    elif facts.presence is not NodePresence.ONLINE or not (facts.open_tasks or facts.rescued):
         return None
     return next_step(facts, NextStepRequest(accept_missing=True))
 
 
 def next_step_with(parts: Parts, host: Host, plan: RescuePlan) -> NextStep:
     """Return the next step for an offline node whose rescue provd has just planned."""
-    facts = evolve(recovery_facts(parts, host), presence=Presence.OFFLINE, needs_rescue=needs_rescue(plan))
+    facts = evolve(
+        recovery_facts(parts, host), presence=NodePresence.OFFLINE, needs_rescue=needs_rescue(plan)
+    )
     return next_step(facts, NextStepRequest())
 
 

@@ -19,7 +19,7 @@ _KEEP = "Keep the old disk."
 
 
 @frozen(kw_only=True)
-class Row:
+class OutageRow:
     """One guest in the table on the page of a dead node."""
 
     vmid: int
@@ -38,7 +38,7 @@ class Row:
 
 def stored_rows(
     last_known_guests: Sequence[LastGuest], forecast: NodeForecast | None, at: datetime
-) -> list[Row]:
+) -> list[OutageRow]:
     """Return a row for each last known guest of a dead node, saying how the forecast would bring it back.
 
     The rows assume that the whole machine is lost. Guests that are down come first, in the order of the
@@ -51,7 +51,7 @@ def stored_rows(
     for guest in sorted(
         last_known_guests, key=lambda guest: (not guest.is_down, order.get(guest.vmid, len(order)))
     ):
-        row = Row(vmid=guest.vmid, label=guest.label)
+        row = OutageRow(vmid=guest.vmid, label=guest.label)
         if guest.moved_to:
             row = evolve(
                 row, source=f"It {'runs' if guest.runs_there else 'is stopped'} on {guest.moved_to}."
@@ -73,7 +73,7 @@ def _guest_forecasts(forecast: NodeForecast | None, failure: Failure) -> dict[in
     return {guest.vmid: guest for guest in scenario.guests if guest.node == forecast.node}
 
 
-def _from_forecast(row: Row, guest: GuestForecast, at: datetime) -> Row:
+def _from_forecast(row: OutageRow, guest: GuestForecast, at: datetime) -> OutageRow:
     """Fill a guest's row from its forecast: the copy that it would come from, its age, and what it lacks."""
     if guest.way is Way.NONE:
         return evolve(
@@ -98,7 +98,7 @@ def obstacles(plan: RescuePlan) -> list[Check]:
     return [check for check in plan.checks if check.blocks and not asked.get(check.name)]
 
 
-def planned_rows(plan: RescuePlan, last_known_guests: Sequence[LastGuest]) -> list[Row]:
+def planned_rows(plan: RescuePlan, last_known_guests: Sequence[LastGuest]) -> list[OutageRow]:
     """Return a row for each guest of a rescue plan, in its order. A blocked plan offers no actions.
 
     Guests that have left without provd follow, since the plan may not know them.
@@ -117,9 +117,9 @@ def planned_rows(plan: RescuePlan, last_known_guests: Sequence[LastGuest]) -> li
 
 def _from_plan(
     guest: PlannedGuest, guests: Mapping[int, PlannedGuest], at: datetime, *, has_moved: bool
-) -> Row:
+) -> OutageRow:
     """Return the row for a guest of a rescue plan: its source, losses, notes and the label of its button."""
-    row = Row(vmid=guest.vmid, label=guest.label)
+    row = OutageRow(vmid=guest.vmid, label=guest.label)
     if guest.verdict is Verdict.CANNOT_COME:
         return evolve(row, warning=f"Cannot be rescued. {_KEEP}", why=f"{guest.message} {guest.advice}")
     if guest.source is None:

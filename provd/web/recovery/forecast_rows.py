@@ -15,9 +15,9 @@ from provd.domain.recovery.forecast.result import (
     Effect,
     Failure,
     GuestForecast,
+    GuestOutcome,
     NodeForecast,
     Origin,
-    Outcome,
     Severity,
     Way,
 )
@@ -39,7 +39,7 @@ class Age:
 
 
 @frozen
-class Volume:
+class ShownVolume:
     """A volume of a guest that would not come back, or is marked as expendable."""
 
     key: str
@@ -53,24 +53,24 @@ class Volume:
 class ShownRecovery:
     """How a guest would come back after a failure, as the page shows it."""
 
-    outcome: Outcome
+    outcome: GuestOutcome
     source: str
     target: str
     age: Age
     is_outdated: bool
-    volumes: tuple[Volume, ...]
+    volumes: tuple[ShownVolume, ...]
     """The volumes that are in no backup or replica, and those that are marked as expendable."""
     notes: tuple[str, ...]
 
 
 @frozen(kw_only=True)
-class GuestRow:
+class ShownGuest:
     """One guest in the forecast of a node."""
 
     guest: GuestForecast
     fates: Sequence[tuple[str, ShownRecovery]]
     """Its recoveries, each with the failure after which it applies. Empty text: after both."""
-    outcome: Outcome
+    outcome: GuestOutcome
     """The worse of its outcomes after the two failures."""
     is_exposed: bool
     """Whether it would not simply come back, or only from outdated data."""
@@ -78,14 +78,14 @@ class GuestRow:
 
 
 @frozen(kw_only=True)
-class NodeRow:
+class ShownNode:
     """The forecast of one node, arranged for the page Recovery."""
 
     forecast: NodeForecast
     answers: Mapping[str, str]
     """What would become of its guests, by failure."""
     risk: Severity | None
-    guests: Sequence[GuestRow]
+    guests: Sequence[ShownGuest]
     settings: Age | None
     """The age of its configuration backup. None: it has none."""
     stops: Sequence[tuple[str, Effect]]
@@ -93,9 +93,9 @@ class NodeRow:
     fits: Sequence[tuple[str, str]]
 
     @property
-    def lines(self) -> list[list[GuestRow]]:
+    def lines(self) -> list[list[ShownGuest]]:
         """The guests by the line that they share: those that need no action and have the same result."""
-        lines = defaultdict[object, list[GuestRow]](list)
+        lines = defaultdict[object, list[ShownGuest]](list)
         for row in self.guests:
             result = tuple((failure, evolve(shown, age=Age(shown.age.text))) for failure, shown in row.fates)
             is_alone = row.is_exposed or row.guest.is_expendable or any(shown.volumes for _, shown in result)
@@ -103,7 +103,7 @@ class NodeRow:
         return list(lines.values())
 
 
-def node_rows(forecasts: Sequence[NodeForecast], gaps: Sequence[Gap]) -> list[NodeRow]:
+def node_rows(forecasts: Sequence[NodeForecast], gaps: Sequence[Gap]) -> list[ShownNode]:
     """Return a row for each node's forecast, the worst first."""
     rows = [
         _node_row(forecast, [gap for gap in gaps if forecast.node in gap.nodes]) for forecast in forecasts
@@ -121,14 +121,14 @@ def bar(moment: datetime, at: datetime) -> tuple[int, ...]:
     return tuple(round(100 * min(max(share, 0), 1)) for share in shares)
 
 
-def _rank(row: NodeRow) -> tuple[int, ...]:
+def _rank(row: ShownNode) -> tuple[int, ...]:
     """Return the sort key of a node: the worst risk first, then the most lost and incomplete guests."""
     outcomes = list(words.worst_outcomes(row.forecast.scenarios).values())
-    losses = (-outcomes.count(outcome) for outcome in (Outcome.LOST, Outcome.INCOMPLETE))
+    losses = (-outcomes.count(outcome) for outcome in (GuestOutcome.LOST, GuestOutcome.INCOMPLETE))
     return ((row.risk or Severity.NOTE).rank, *losses)
 
 
-def _node_row(forecast: NodeForecast, gaps: Sequence[Gap]) -> NodeRow:
+def _node_row(forecast: NodeForecast, gaps: Sequence[Gap]) -> ShownNode:
     """Return the row for one node's forecast, with its guests sorted worst first."""
     scenarios, saved, at = forecast.scenarios, forecast.settings_at, forecast.at
     guests = defaultdict[int, dict[Failure, GuestForecast]](dict)
@@ -137,11 +137,11 @@ def _node_row(forecast: NodeForecast, gaps: Sequence[Gap]) -> NodeRow:
             guests[guest.vmid][scenario.failure] = guest
     outcomes = words.worst_outcomes(scenarios)
     rows = [_guest_row(cases, outcomes[vmid], forecast, gaps) for vmid, cases in guests.items()]
-    return NodeRow(
+    return ShownNode(
         forecast=forecast,
         answers=words.answers(forecast),
         risk=risk_of(forecast),
-        guests=sorted(rows, key=lambda row: (list(Outcome).index(row.outcome), not row.is_exposed)),
+        guests=sorted(rows, key=lambda row: (list(GuestOutcome).index(row.outcome), not row.is_exposed)),
         settings=Age(age(saved, at), bar(saved, at)) if saved else None,
         stops=_label_by_failure(
             (scenario.failure, effect) for scenario in scenarios for effect in scenario.stops
@@ -156,8 +156,8 @@ def _node_row(forecast: NodeForecast, gaps: Sequence[Gap]) -> NodeRow:
 
 
 def _guest_row(
-    cases: dict[Failure, GuestForecast], outcome: Outcome, forecast: NodeForecast, gaps: Sequence[Gap]
-) -> GuestRow:
+    cases: dict[Failure, GuestForecast], outcome: GuestOutcome, forecast: NodeForecast, gaps: Sequence[Gap]
+) -> ShownGuest:
     """Return the row for one guest, from its forecast for each failure.
 
     An exposed guest gets its first gap.
@@ -166,9 +166,11 @@ def _guest_row(
     recoveries = _label_by_failure(
         (failure, _shown_recovery(case, forecast)) for failure, case in cases.items()
     )
-    is_exposed = any(shown.outcome is not Outcome.COMES_BACK or shown.is_outdated for _, shown in recoveries)
+    is_exposed = any(
+        shown.outcome is not GuestOutcome.COMES_BACK or shown.is_outdated for _, shown in recoveries
+    )
     gap = next((gap for gap in gaps if guest.vmid in gap.guests), None)
-    return GuestRow(
+    return ShownGuest(
         guest=guest, fates=recoveries, outcome=outcome, is_exposed=is_exposed, gap=gap if is_exposed else None
     )
 
@@ -186,7 +188,7 @@ def _shown_recovery(guest: GuestForecast, forecast: NodeForecast) -> ShownRecove
             volume.cause and volume.is_saved and not volume.is_expendable for volume in guest.volumes
         ),
         volumes=tuple(
-            Volume(volume.key, volume.name, volume.origin, volume.is_expendable, words.exposure(volume))
+            ShownVolume(volume.key, volume.name, volume.origin, volume.is_expendable, words.exposure(volume))
             for volume in words.remarkable(guest)
         ),
         notes=tuple(words.notes(guest)),

@@ -2,20 +2,20 @@
 
 from collections.abc import Sequence
 
-from provd.domain.recovery.forecast.result import Outcome
+from provd.domain.recovery.forecast.result import GuestOutcome
 from provd.domain.text.wording import age, listed
-from provd.web.recovery.forecast_rows import NodeRow
+from provd.web.recovery.forecast_rows import ShownNode
 
 _NAMED = 3
 """The maximum number of guests or nodes that a sentence names."""
-_LOSSES = {Outcome.LOST: "{}", Outcome.INCOMPLETE: "part of {}"}
+_LOSSES = {GuestOutcome.LOST: "{}", GuestOutcome.INCOMPLETE: "part of {}"}
 _DOUBTS = {
-    Outcome.UNKNOWN: "provd cannot tell whether {} would come back.",
-    Outcome.BY_HAND: "You would have to bring {} back by hand.",
+    GuestOutcome.UNKNOWN: "provd cannot tell whether {} would come back.",
+    GuestOutcome.BY_HAND: "You would have to bring {} back by hand.",
 }
 
 
-def loss_sentences(nodes: Sequence[NodeRow]) -> list[str]:
+def loss_sentences(nodes: Sequence[ShownNode]) -> list[str]:
     """Return the sentences that say which guests would be lost if a node died, the worst first.
 
     They only promise that nothing is lost if no node is at risk.
@@ -25,7 +25,7 @@ def loss_sentences(nodes: Sequence[NodeRow]) -> list[str]:
     rows = [row for node in known for row in node.guests if not row.guest.is_gone]
     names = {
         outcome: listed(dict.fromkeys(row.guest.label for row in rows if row.outcome is outcome), _NAMED)
-        for outcome in Outcome
+        for outcome in GuestOutcome
     }
     sentences, start = [], f"If {'a' if nodes[1:] else 'your'} node died tonight,"
     if losses := [text.format(names[outcome]) for outcome, text in _LOSSES.items() if names[outcome]]:
@@ -44,12 +44,13 @@ def loss_sentences(nodes: Sequence[NodeRow]) -> list[str]:
         answer = f"provd has found no lost guest, but the recovery of {listed(risky, _NAMED)} has a gap."
     else:
         answer = (
-            f"{start} you would lose {'only expendable guests' if names[Outcome.EXPENDABLE] else 'no guest'}."
+            f"{start} you would lose "
+            f"{'only expendable guests' if names[GuestOutcome.EXPENDABLE] else 'no guest'}."
         )
     return [answer, *_oldest_copy(current)]
 
 
-def _oldest_copy(nodes: Sequence[NodeRow]) -> list[str]:
+def _oldest_copy(nodes: Sequence[ShownNode]) -> list[str]:
     """Return a sentence about the needed guest with the oldest backup or replica, in a list.
 
     Empty if none has one.

@@ -11,11 +11,11 @@ from provd.domain.recovery.forecast.result import (
     BackupPlace,
     Effect,
     Failure,
+    GapReason,
     GuestForecast,
+    GuestOutcome,
     NodeForecast,
     Origin,
-    Outcome,
-    Reason,
     Scenario,
     Severity,
     VolumeForecast,
@@ -26,7 +26,7 @@ from provd.web.json_views import Time, rfc3339
 
 
 class GapCauseView(TypedDict):
-    reason: Reason
+    reason: GapReason
     subject: str
     """The job or the storage that is at fault."""
     storage: str
@@ -60,7 +60,7 @@ class GuestForecastView(TypedDict):
     node: str
     identity: str
     runs: bool
-    outcome: Outcome
+    outcome: GuestOutcome
     origin: Origin
     data_at: Time | None
     """Of its oldest volume."""

@@ -7,7 +7,7 @@ from datetime import datetime
 from prometheus_client.metrics_core import GaugeMetricFamily, Metric
 
 from provd.domain.recovery.forecast.gaps import risk_of
-from provd.domain.recovery.forecast.result import NodeForecast, Outcome, Scenario
+from provd.domain.recovery.forecast.result import GuestOutcome, NodeForecast, Scenario
 
 Sample = tuple[str, Sequence[str], float]
 """The name of a metric, the values of its labels, and its value."""
@@ -51,7 +51,7 @@ def _node_samples(forecast: NodeForecast) -> Iterator[Sample]:
 def _scenario_samples(scenario: Scenario, at: datetime) -> Iterator[Sample]:
     """Yield the metric samples for one kind of failure, such as guests by outcome and data age."""
     counts = Counter(guest.outcome for guest in scenario.guests)
-    yield from (("guests", (outcome,), counts[outcome]) for outcome in Outcome)
+    yield from (("guests", (outcome,), counts[outcome]) for outcome in GuestOutcome)
     needed = [guest for guest in scenario.guests if not guest.is_expendable]
     if copied := [guest.data_at for guest in needed if guest.data_at]:
         yield "data_age_seconds", (), max(0, (at - min(copied)).total_seconds())

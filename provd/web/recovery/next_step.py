@@ -12,8 +12,8 @@ from provd.domain.recovery.rescue import RescueRequest, Verdict
 from provd.parts import Parts
 from provd.recovery.next_step.decide import (
     NextStepRequest,
-    Presence,
-    RecoveryStep,
+    NodePresence,
+    StepName,
     failed_step,
     needs_rescue,
     next_step,
@@ -35,10 +35,10 @@ class RecommendedOrderView(TypedDict):
 
 
 class NextStepView(TypedDict):
-    step: RecoveryStep
+    step: StepName
     """`rejoin`, `rescue`, `replace`, `guests`, `return` and `repair` each name a route of the host."""
     message: str
-    presence: Presence
+    presence: NodePresence
     running: OperationView | None
     """The operation for which the step `wait` waits."""
     failed: OperationView | None
@@ -65,13 +65,13 @@ async def _check(parts: Parts, host_id: HostId, request: NextStepRequest) -> Nex
         await parts.monitoring.node_watch.check_everything()
         facts = recovery_facts(parts, parts.fleet.host(host_id))
     found = next_step(facts, request)
-    if found.step is RecoveryStep.RESCUE:
+    if found.step is StepName.RESCUE:
         plan = await parts.recovery.rescues.plan(host_id, RescueRequest())
         facts = evolve(facts, needs_rescue=needs_rescue(plan))
         unrescuable = [
             guest for guest in rescue_view(plan)["guests"] if guest["verdict"] is Verdict.CANNOT_COME
         ]
-    elif facts.presence is Presence.ONLINE and not found.is_begun:
+    elif facts.presence is NodePresence.ONLINE and not found.is_begun:
         await parts.recovery.task_list.refresh(host_id, adds=True)
         host = parts.fleet.host(host_id)
         failback = await plan_failback(parts, host, tuple(facts.rescued))

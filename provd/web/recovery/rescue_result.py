@@ -9,10 +9,10 @@ from provd.domain.guests.guest_progress import NOT_RESCUED, NOT_STARTED, GuestPr
 from provd.domain.guests.last_guests import LastGuest
 from provd.domain.guests.recovery_options import RecoveryOption
 from provd.domain.text.wording import listed
-from provd.web.operations.result import Result
+from provd.web.operations.result import OperationResult
 
 
-def partly_rescued(guests: Sequence[GuestProgress], known: Mapping[int, LastGuest]) -> Result | None:
+def partly_rescued(guests: Sequence[GuestProgress], known: Mapping[int, LastGuest]) -> OperationResult | None:
     """Return the result of a rescue that saved some guests, and had no target node for the others.
 
     None if it saved all or none, or if a guest with a target node failed.
@@ -26,14 +26,14 @@ def partly_rescued(guests: Sequence[GuestProgress], known: Mapping[int, LastGues
     if len(left) in (0, len(guests)) or any(guest.node for guest in left):
         return None
     started = [guest for guest in guests if guest not in left and guest.detail != NOT_STARTED]
-    return Result(
+    return OperationResult(
         f"Guests rescued: {len(guests) - len(left)} of {len(guests)}",
         [NOT_RESCUED.format(named(left))],
         achieved=f"Running again: {named(started)}." if started else "",
     )
 
 
-def with_lost_guests(result: Result, node: str, tasks: Sequence[GuestTask]) -> Result:
+def with_lost_guests(result: OperationResult, node: str, tasks: Sequence[GuestTask]) -> OperationResult:
     """Add a warning about the guests without any backup or replica to the result of a rescue.
 
     It is for the latest rescue of a node that is still offline. `tasks` include guests that were left out.

@@ -5,7 +5,7 @@ from quart import Blueprint, Response
 from provd.parts import Parts
 from provd.provisioning.manual_install.sheet.collect import for_host
 from provd.provisioning.manual_install.sheet.sheet import SheetFacts
-from provd.recovery.runbook.facts import ClusterFacts, NodeFacts
+from provd.recovery.runbook.facts import ClusterFacts, RunbookNode
 from provd.recovery.runbook.sheet import RecoverySheet, recovery_sheet
 from provd.store import hosts
 from provd.store.database import now
@@ -45,7 +45,7 @@ async def _facts(parts: Parts) -> ClusterFacts:
         facts = await for_host(parts.host_os.system_reader, survey, host, None) if host is not None else None
         # The facts for a new node have the address of another one.
         installer = facts if facts and not facts.is_new else SheetFacts(has_settings=False)
-        nodes.append(NodeFacts(forecast, installer, addresses.get(forecast.node.lower(), "")))
+        nodes.append(RunbookNode(forecast, installer, addresses.get(forecast.node.lower(), "")))
     return ClusterFacts(
         at=now(),
         name=cluster.name if cluster is not None else "",

@@ -7,7 +7,7 @@ from attrs import frozen
 
 from provd.domain.hosts import OperationId
 from provd.domain.operations import Kind
-from provd.domain.updates.results import History, UpdateRun
+from provd.domain.updates.results import UpdateHistory, UpdateRun
 from provd.store.database import Store
 from provd.store.updates.history import history
 
@@ -24,7 +24,7 @@ An open page reloads after each event, so older results link to their lists.
 class HistoryPage:
     """One page of the history of updates, optionally filtered by package name."""
 
-    found: History
+    found: UpdateHistory
     package: str
     number: int
     listed: frozenset[OperationId]

@@ -12,10 +12,10 @@ from provd.domain.operations import Kind
 from provd.domain.updates.packages import Package
 from provd.domain.updates.results import (
     RECORDED_KINDS,
-    Attempt,
     GuestResult,
     Interruption,
     RunState,
+    UpdateAttempt,
     UpdateRun,
     change_words,
 )
@@ -119,7 +119,7 @@ def blueprint(parts: Parts) -> Blueprint:
         operation = read(lambda db: operations.get(db, operation_id))
         if operation.kind not in RECORDED_KINDS:
             raise NotFound(f"operation {operation_id} is no update and no reboot")
-        return _result_view(Attempt(operation, read(lambda db: results.of(db, operation_id))))
+        return _result_view(UpdateAttempt(operation, read(lambda db: results.of(db, operation_id))))
 
     return api
 
@@ -141,7 +141,7 @@ def _run_view(run: UpdateRun, package: str) -> UpdateRunView:
     }
 
 
-def _result_view(attempt: Attempt, package: str = "") -> UpdateResultView:
+def _result_view(attempt: UpdateAttempt, package: str = "") -> UpdateResultView:
     """Return what one update or reboot of a node has changed: packages, kernel and interrupted guests.
 
     `package` filters the packages by name.

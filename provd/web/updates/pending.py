@@ -5,7 +5,7 @@ from datetime import datetime
 
 from attrs import evolve, frozen
 
-from provd.cluster.drain.placement import Way
+from provd.cluster.drain.placement import MigrationMode
 from provd.cluster.drain.plan import GuestPlan
 from provd.domain.failures import NoAnswer, NoPlan
 from provd.domain.health import Contact
@@ -28,7 +28,7 @@ OBSTACLES: Mapping[Obstacle, str] = {
 
 
 @frozen(kw_only=True)
-class Row:
+class UpdateRow:
     """The pending updates of a node that has answered the check."""
 
     host: Host
@@ -78,7 +78,7 @@ class Unchecked:
 class Pending:
     """The update status of all nodes."""
 
-    rows: Sequence[Row]
+    rows: Sequence[UpdateRow]
     """The nodes with a usable result. Those that need something come first."""
     unchecked: Sequence[Unchecked]
     total: int
@@ -143,7 +143,7 @@ def pending_of(nodes: Sequence[NodeReport], failed_kernels: Mapping[str, str], a
         is_partial = not updates.repository_errors and not updates.apt_errors and not _is_away(node)
         if doubt is None or (is_partial and (updates.packages or updates.restart_due)):
             rows.append(
-                Row(
+                UpdateRow(
                     host=node.host,
                     found=updates,
                     checked_at=node.updates.at,
@@ -201,7 +201,7 @@ def guest_words(plan: GuestPlan | NoPlan) -> str:
     """
     if isinstance(plan, NoPlan):
         return f"What happens to its guests is unknown. {plan}"
-    stuck = [*plan.left, *(move.guest for move in plan.moves if move.way is Way.STAYS)]
+    stuck = [*plan.left, *(move.guest for move in plan.moves if move.way is MigrationMode.STAYS)]
     groups = (
         (stuck, "cannot migrate", "cannot migrate"),
         (plan.shut_down, "must shut down", "must shut down"),

@@ -28,10 +28,10 @@ from namespaces import Namespace
 from provd.admin.doctor import addresses, clock, dhcp, storage
 from provd.admin.doctor import checks as doctor_checks
 from provd.admin.doctor import ports as port_checks
-from provd.admin.doctor.ports import Holder, Port, Transport
-from provd.admin.doctor.runner import Probe, run
+from provd.admin.doctor.ports import Port, PortOwner, Transport
+from provd.admin.doctor.runner import DoctorProbe, run
 from provd.admin.doctor.storage import KnownImage
-from provd.baremetal.pxe.dhcp.probe import Offer, Server
+from provd.baremetal.pxe.dhcp.probe import DhcpOffer, DhcpServer
 from provd.config.provisioning import CredentialsSection, ProxmoxSection
 from provd.domain.baremetal.architectures import FIRMWARES
 from provd.domain.checks import Check, Result, blocked, healthy, ok, warning
@@ -67,7 +67,7 @@ async def test_a_failing_check_does_not_affect_others(autojump_clock: MockClock)
     async def fine() -> list[Check]:
         return [ok("fine", "all is well")]
 
-    probes = [Probe(name=look.__name__, seconds=5, run=look) for look in (stumble, hang, fine)]
+    probes = [DoctorProbe(name=look.__name__, seconds=5, run=look) for look in (stumble, hang, fine)]
     found = await run(probes)
     assert [(each.name, each.result) for each in found] == [
         ("stumble", Result.UNKNOWN),
@@ -86,7 +86,7 @@ def test_only_a_blocked_check_is_unhealthy() -> None:
 
 # --- the wire -------------------------------------------------------------------------------------
 
-PLAIN = Offer(
+PLAIN = DhcpOffer(
     asked=FIRMWARES[7],
     server=IPv4Address("192.168.1.1"),
     address=IPv4Address("192.168.1.77"),
@@ -99,9 +99,9 @@ PLAIN = Offer(
 PROXY = evolve(PLAIN, address=None, vendor_class="PXEClient", next_server=None)
 
 
-def judged(*servers: tuple[str, Sequence[Offer]]) -> list[Check]:
+def judged(*servers: tuple[str, Sequence[DhcpOffer]]) -> list[Check]:
     heard = [
-        Server(source=IPv4Address(source), mac="aa:bb:cc:dd:ee:ff", offers=offers)
+        DhcpServer(source=IPv4Address(source), mac="aa:bb:cc:dd:ee:ff", offers=offers)
         for source, offers in servers
     ]
     return list(dhcp.check_replies(heard, [OURS], SUBNET, "eth0"))
@@ -218,10 +218,10 @@ def test_warns_about_an_address_of_another_machine() -> None:
 def test_a_port_used_by_an_unknown_process() -> None:
     """Without root, provd's own process can be invisible, so this is not an error."""
     port = Port(transport=Transport.UDP, address="0.0.0.0", number=67, purpose="DHCP")
-    hidden = [Holder(name="a process that this user may not see", pid=None)]
+    hidden = [PortOwner(name="a process that this user may not see", pid=None)]
     assert port_checks.check_holders(port, hidden, (), certain=True).result is Result.WARNING
     assert (
-        port_checks.check_holders(port, [Holder(name="dnsmasq", pid=7)], (), certain=False).result
+        port_checks.check_holders(port, [PortOwner(name="dnsmasq", pid=7)], (), certain=False).result
         is Result.WARNING
     )
     assert port_checks.check_holders(port, [], (), certain=False).result is Result.OK

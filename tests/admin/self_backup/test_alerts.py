@@ -12,11 +12,11 @@ from provd.admin.self_backup.file_format import file_name
 from provd.admin.self_backup.jobs import COPY_DIRECTORY
 from provd.admin.self_backup.parts import SelfBackup
 from provd.domain.activity import Event
-from provd.domain.background_jobs import JobStatus, Record, Verdict
+from provd.domain.background_jobs import JobStatus, JobVerdict, Record
 from provd.monitoring.health.alerts import Alert
 from provd.monitoring.health.overdue import of_background_jobs
 from provd.store.admin import self_backup
-from provd.store.admin.self_backup import Kind, Place
+from provd.store.admin.self_backup import DestinationKind, Place
 from provd.store.database import now, open_store
 
 
@@ -26,7 +26,7 @@ from provd.store.database import now, open_store
         (1, {}, False, {}),
         (1, {"problem": "off", "is_offline": True}, False, {"recovery": Event.CONCERN_BEGAN}),
         (1, {"problem": "hangs"}, False, {"recovery:failing": Event.CONCERN_BEGAN}),
-        (1, {"problem": "sleeps", "kind": Kind.DIRECTORY}, False, {"recovery:failing": None}),
+        (1, {"problem": "sleeps", "kind": DestinationKind.DIRECTORY}, False, {"recovery:failing": None}),
         (3, {"problem": "hangs"}, False, {"recovery:overdue": Event.RECOVERY_OVERDUE}),
         (3, {}, True, {"recovery:outdated": Event.CONCERN_BEGAN}),
     ],
@@ -52,7 +52,9 @@ def recovery_with(tmp_path, days, place, is_outdated=False):
     copies = SimpleNamespace(
         key=object(),
         state=evolve(state, newer={"pve1": [file_name(at, "0123abcd")]} if is_outdated else {}),
-        places=[evolve(Place(name="pve1", kind=Kind.NODE, taken_at=at, is_elsewhere=True), **place)],
+        places=[
+            evolve(Place(name="pve1", kind=DestinationKind.NODE, taken_at=at, is_elsewhere=True), **place)
+        ],
         lockout=SimpleNamespace(is_locked_out=False),
         contents=SimpleNamespace(access=SimpleNamespace(exists=True, is_lost=False)),
     )
@@ -65,6 +67,6 @@ def test_only_a_concern_that_names_the_directory_covers_its_duty(tmp_path, faili
         others = list(backup_alerts(recovery_with(tmp_path, days, {"name": failing, "problem": "hangs"})))
         assert failing in others[0].message
         late = JobStatus(
-            job=COPY_DIRECTORY, subject="/nas", record=Record(owed_since=now()), verdict=Verdict.OVERDUE
+            job=COPY_DIRECTORY, subject="/nas", record=Record(owed_since=now()), verdict=JobVerdict.OVERDUE
         )
         assert [isinstance(one, Alert) for one in of_background_jobs([late], [], others)] == [is_shown]

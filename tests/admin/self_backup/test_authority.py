@@ -10,7 +10,7 @@ from example_config import example_config
 from provd.admin.self_backup import lockout
 from provd.admin.self_backup.authority import CheckedAuthority
 from provd.admin.self_backup.file_format import file_name
-from provd.admin.self_backup.lockout import Lockout, Verdict
+from provd.admin.self_backup.lockout import Lockout, LoginVerdict
 from provd.admin.self_backup.write import BackupWriter
 from provd.domain.baremetal.power import PowerAction, PowerFailed, WakeOnLan
 from provd.domain.errors import ClusterFailed, MachineRefused, Superseded
@@ -36,7 +36,7 @@ from provisioning.resume.test_old_database import (
 
 __all__ = ["cluster_without_the_host"]
 
-ACCEPTED, REFUSED, NO_QUORUM = Verdict
+ACCEPTED, REFUSED, NO_QUORUM = LoginVerdict
 
 
 class NotYetKnown(Authority):

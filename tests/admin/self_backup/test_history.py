@@ -7,9 +7,15 @@ from datetime import UTC, datetime, timedelta
 import pytest
 
 from provd.admin.self_backup import history
-from provd.admin.self_backup.distribute import Survey
+from provd.admin.self_backup.distribute import BackupSurvey
 from provd.admin.self_backup.file_format import HEAD, file_name, is_backup_name
-from provd.admin.self_backup.history import ANYWHERE, History, blocks_new_backups, discard_newer, remember
+from provd.admin.self_backup.history import (
+    ANYWHERE,
+    BackupHistory,
+    blocks_new_backups,
+    discard_newer,
+    remember,
+)
 from provd.store.admin import self_backup
 from provd.store.database import migrate, migrations, open_store, timestamp
 
@@ -29,7 +35,7 @@ def store(tmp_path):
 async def after(store, *names, place=ANYWHERE, **state):
     await store.write(lambda db: self_backup.update(db, keyed_at=AT, **state))
     await store.write(lambda db: remember(db, [(name, place) for name in names]))
-    return store.read(lambda db: History.read(db, OWNER))
+    return store.read(lambda db: BackupHistory.read(db, OWNER))
 
 
 @pytest.mark.parametrize("day", [1.5, 2, 400], ids=["earlier", "the same second", "later"])
@@ -63,7 +69,7 @@ async def test_names_do_not_pile_up_and_forgotten_ones_stay_its_own(store, monke
 
 
 async def test_holders_stay_unless_provd_runs_there(store):
-    survey = Survey(files={name: [] for name in "abcde"}, problems={}, elsewhere=set("abde"))
+    survey = BackupSurvey(files={name: [] for name in "abcde"}, problems={}, elsewhere=set("abde"))
     assert survey.ranked(await after(store), set("cde")) == list("deabc")
 
 
@@ -74,4 +80,4 @@ def test_an_upgraded_state_knows_the_copies_up_to_its_last_one():
         db.execute("UPDATE recovery SET named_at = ?", (timestamp(AT),))
         migrate(db, migrations())
         names = [f"provd-20260101T00000{second}Z-{OWNER}.copy" for second in (0, 1)]
-        assert History.read(db, OWNER).newer({"pve1": names}) == {"pve1": names[1:]}
+        assert BackupHistory.read(db, OWNER).newer({"pve1": names}) == {"pve1": names[1:]}

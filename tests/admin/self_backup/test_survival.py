@@ -8,7 +8,7 @@ import pytest
 from provd.admin.self_backup.directory import is_remote
 from provd.admin.self_backup.survival import check_copies
 from provd.store.admin import self_backup
-from provd.store.admin.self_backup import Kind, Place
+from provd.store.admin.self_backup import DestinationKind, Place
 from provd.store.database import now, open_store
 
 OFFLINE = "any words for a node that is off"
@@ -17,13 +17,13 @@ OFFLINE = "any words for a node that is off"
 @pytest.mark.parametrize(
     ("kind", "days", "is_elsewhere", "problem", "words"),
     [
-        (Kind.NODE, 1, True, "", None),
-        (Kind.FILE, 29, True, "", None),
-        (Kind.NODE, 0, False, "", "no backup on another"),
-        (Kind.NODE, 0, True, OFFLINE, "no backup on another"),
-        (Kind.NODE, 3, True, "", "too old"),
-        (Kind.FILE, 31, True, "", "too old"),
-        (Kind.DIRECTORY, 1, True, "it is not mounted", "was not saved"),
+        (DestinationKind.NODE, 1, True, "", None),
+        (DestinationKind.FILE, 29, True, "", None),
+        (DestinationKind.NODE, 0, False, "", "no backup on another"),
+        (DestinationKind.NODE, 0, True, OFFLINE, "no backup on another"),
+        (DestinationKind.NODE, 3, True, "", "too old"),
+        (DestinationKind.FILE, 31, True, "", "too old"),
+        (DestinationKind.DIRECTORY, 1, True, "it is not mounted", "was not saved"),
     ],
 )
 def test_only_a_recent_copy_on_another_machine_counts(tmp_path, kind, days, is_elsewhere, problem, words):

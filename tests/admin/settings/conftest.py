@@ -7,7 +7,7 @@ from provd.admin.settings import layers
 from provd.baremetal.pxe import interfaces
 from provd.wiring import open_parts
 
-LAN = interfaces.Interface(
+LAN = interfaces.LocalInterface(
     name="eth7", index=2, up=True, mac="02:00:00:00:00:01", addresses=[IPv4Interface("192.0.2.5/24")]
 )
 

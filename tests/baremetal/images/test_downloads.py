@@ -8,7 +8,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 from trio.testing import MockClock
 
-from provd.baremetal.images.downloads import KEPT, NOTIFY_SECONDS, Download, Downloads, Progress
+from provd.baremetal.images.downloads import KEPT, NOTIFY_SECONDS, Download, DownloadProgress, Downloads
 from provd.domain.hosts import HostId, OperationId
 
 MIB = 1 << 20
@@ -19,7 +19,7 @@ class Watched(Downloads):
     """Collects the reports."""
 
     def __init__(self) -> None:
-        self.told: list[Progress] = []
+        self.told: list[DownloadProgress] = []
         super().__init__(self.told.append)
 
     def open(
@@ -132,7 +132,7 @@ async def test_speed_and_time_left(autojump_clock: MockClock) -> None:
     downloads = Watched()
     download = downloads.open(total=1000 * MIB)
 
-    def now() -> Progress:
+    def now() -> DownloadProgress:
         return downloads.current()[0]
 
     assert now().seconds_left is None
@@ -152,7 +152,7 @@ async def test_limits_notifications_but_includes_the_last_change(
 ) -> None:
     """A few per second, whatever the speed, and one after the last byte."""
     downloads = Watched()
-    seen: list[tuple[float, list[Progress]]] = []
+    seen: list[tuple[float, list[DownloadProgress]]] = []
 
     async def watch() -> None:
         while True:

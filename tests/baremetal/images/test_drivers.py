@@ -10,7 +10,7 @@ from baremetal.images.iso_maker import make_iso
 from baremetal.images.test_signed_loaders import package, package_of
 from provd.baremetal.images.drivers import DRIVERS, PREVIOUS_DRIVERS, find_drivers, write_drivers
 from provd.baremetal.images.files import ImageFiles
-from provd.baremetal.images.iso9660 import Volume
+from provd.baremetal.images.iso9660 import IsoVolume
 from provd.baremetal.images.signed_loaders import PACKAGES
 from provd.domain.errors import BadImage
 
@@ -24,7 +24,7 @@ def drivers_in(iso: Path) -> bytes | None:
     """The unpacked archive. None: there are no drivers."""
     target = io.BytesIO()
     with iso.open("rb") as file:
-        complete = write_drivers(file, Volume(file), KERNEL, target, lambda: None)
+        complete = write_drivers(file, IsoVolume(file), KERNEL, target, lambda: None)
     return gzip.decompress(target.getvalue()) if complete else None
 
 

@@ -20,7 +20,7 @@ from provd.baremetal.images.iso import (
     mode_file_offset,
     patched,
 )
-from provd.baremetal.images.iso9660 import SECTOR, Volume
+from provd.baremetal.images.iso9660 import SECTOR, IsoVolume
 from provd.domain.errors import BadImage
 
 
@@ -38,7 +38,7 @@ def prepared(data: bytes, found: ProxmoxIso) -> bytes:
 
 
 def read(data: bytes, path: str) -> bytes:
-    volume = Volume(io.BytesIO(data))
+    volume = IsoVolume(io.BytesIO(data))
     entry = volume.find(path)
     assert entry is not None, path
     return b"".join(volume.pieces(entry))
@@ -76,7 +76,7 @@ def test_adds_one_file_and_changes_nothing_else(tmp_path: Path, maker: str) -> N
     assert after[found.mode_offset : found.mode_offset + MODE_FILE_SIZE] == PLACEHOLDER
     assert mode_file_offset(io.BytesIO(after)) == found.mode_offset
     assert read_elsewhere(after, "/auto-installer-mode.toml") == PLACEHOLDER
-    old, new = Volume(io.BytesIO(data)), Volume(io.BytesIO(after))
+    old, new = IsoVolume(io.BytesIO(data)), IsoVolume(io.BytesIO(after))
     for path, content in contents().items():
         before, now = old.find(path), new.find(path)
         assert before is not None
@@ -105,7 +105,7 @@ def test_updates_all_references_to_the_root_directory(plain: bytes) -> None:
         assert after[at + 2 : at + 10] == place
         assert after[at + 33 : at + 34] == identifier
         at += after[at]
-    folder = Volume(io.BytesIO(after)).find("/boot")
+    folder = IsoVolume(io.BytesIO(after)).find("/boot")
     assert folder is not None
     parent = folder.offset + after[folder.offset]
     assert after[parent + 2 : parent + 10] == place
@@ -115,7 +115,7 @@ def test_preparing_an_image_twice_replaces_the_mode_file(plain: bytes) -> None:
     """There is still only one mode file."""
     once = prepared(plain, look(plain))
     again = prepared(once, look(once))
-    volume = Volume(io.BytesIO(again))
+    volume = IsoVolume(io.BytesIO(again))
     assert [e.name for e in volume._entries(volume._root)].count("auto-installer-mode.toml") == 1
     assert mode_file_offset(io.BytesIO(again)) == look(once).mode_offset
 

@@ -18,9 +18,9 @@ from baremetal.images.iso_maker import INITRD, KERNEL, make_iso
 from provd.baremetal.images import disk, files
 from provd.baremetal.images.disk import locked
 from provd.baremetal.images.files import KEPT_SECONDS
-from provd.baremetal.images.import_progress import Progress
+from provd.baremetal.images.import_progress import ImportProgress
 from provd.baremetal.images.iso import PLACEHOLDER, mode_file_offset
-from provd.baremetal.images.jobs import ImageJobs, Job, JobState, open_image_jobs
+from provd.baremetal.images.jobs import ImageJob, ImageJobs, JobState, open_image_jobs
 from provd.baremetal.images.library import ImageLibrary
 from provd.baremetal.images.uploads import LARGEST_CHUNK, SYNC_BYTES, WrongOffset
 from provd.config.provisioning import Config, load_config
@@ -79,7 +79,7 @@ def there(library: ImageLibrary, name: str = NAME) -> set[str]:
 
 
 @define(eq=False)
-class StopAt(Progress):
+class StopAt(ImportProgress):
     """Runs a callback when that many bytes were copied."""
 
     bytes_: int = 0
@@ -91,7 +91,7 @@ class StopAt(Progress):
             self.act()
 
 
-async def over(job: Job) -> Job:
+async def over(job: ImageJob) -> ImageJob:
     with trio.fail_after(TIMEOUT):
         await job.over.wait()
     return job
@@ -102,7 +102,7 @@ async def over(job: Job) -> Job:
 
 async def test_a_complete_import(library: ImageLibrary, iso: Path) -> None:
     """Creates three files, a row with the published SHA-256, one activity row, and no leftovers."""
-    progress = Progress()
+    progress = ImportProgress()
     digest = sha256(iso.read_bytes()).hexdigest()
     image = await library.import_iso(iso, by="anna", sha256=digest.upper(), progress=progress)
     assert (image.name, image.release, image.sha256, image.size) == (
@@ -163,7 +163,7 @@ async def test_rejects_an_import_without_enough_free_space(
 ) -> None:
     """Before anything is copied."""
     monkeypatch.setattr(disk, "SPARE_BYTES", 1 << 60)
-    copied = Progress()
+    copied = ImportProgress()
     with pytest.raises(Refused, match="not enough free space"):
         await library.import_iso(iso, by="anna", progress=copied)
     assert copied.total == 0
@@ -172,7 +172,7 @@ async def test_rejects_an_import_without_enough_free_space(
 async def test_rejects_a_name_that_is_in_use(library: ImageLibrary, iso: Path) -> None:
     """Before anything is copied. Another name works."""
     await library.import_iso(iso, by="anna")
-    copied = Progress()
+    copied = ImportProgress()
     with pytest.raises(Conflict, match=r"image proxmox-ve_9\.2-1 already exists"):
         await library.import_iso(iso, by="anna", progress=copied)
     assert copied.total == 0
@@ -417,7 +417,7 @@ async def test_a_job_is_cancelled(jobs: ImageJobs, iso: Path) -> None:
 # --- uploads ----------------------------------------------------------------------------------------
 
 
-async def upload_all(jobs: ImageJobs, content: bytes, **more: str | None) -> Job:
+async def upload_all(jobs: ImageJobs, content: bytes, **more: str | None) -> ImageJob:
     about: dict[str, str | None] = {"sha256": None, "image_name": None} | more
     upload = await jobs.uploads.create("a.iso", len(content), by="anna", **about)  # type: ignore[arg-type]
     for start in range(0, len(content), LARGEST_CHUNK):
@@ -564,7 +564,7 @@ async def test_limits_size_and_number_of_uploads(jobs: ImageJobs) -> None:
 
 def test_rate_and_time_left() -> None:
     """A steady rate is exact, a change shows within seconds, and there is none before the first data."""
-    progress = Progress()
+    progress = ImportProgress()
     assert progress.seconds_left is None
     for second in range(11):
         progress.at(second * 100, 2000, float(second))

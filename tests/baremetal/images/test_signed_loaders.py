@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from baremetal.images.iso_maker import make_iso
-from provd.baremetal.images.iso9660 import Volume
+from provd.baremetal.images.iso9660 import IsoVolume
 from provd.baremetal.images.signed_loaders import PACKAGES, SOURCES, signed_loaders
 from provd.domain.baremetal.boot_loaders import GRUB, SHIM
 
@@ -49,7 +49,7 @@ def packages() -> dict[str, bytes]:
 
 def found(iso: Path) -> dict[str, bytes]:
     with iso.open("rb") as file:
-        return signed_loaders(Volume(file))
+        return signed_loaders(IsoVolume(file))
 
 
 def test_finds_both(tmp_path: Path) -> None:

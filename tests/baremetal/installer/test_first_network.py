@@ -12,7 +12,7 @@ from attrs import evolve
 from baremetal.installer.test_first_boot import INTERFACES, home, node  # noqa: F401
 from provd.domain.provisioning.first_network import FirstNetwork
 from provd.domain.provisioning.network import BondMode
-from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.config_backup.tar import Entry
 from provd.host_os.restore import network
 from provd.host_os.restore.interfaces import MAIN
@@ -36,7 +36,7 @@ def cards(node):
 
 def ways(node):
     assert node.read("active") == node.read(MAIN)
-    system = Settings({MAIN: Entry.of(node.read(MAIN))})
+    system = SystemFiles({MAIN: Entry.of(node.read(MAIN))})
     assert network.static_address(system).gateway == ip_address("192.0.2.1")
     return {(one.card, one.tag, one.lacp) for one in network.management_uplinks(system, None)}
 

@@ -25,7 +25,7 @@ from provd.baremetal.images.composite_file import CompositeFile
 from provd.baremetal.images.files import ImageFiles
 from provd.baremetal.images.installer_files import INITRD, ISO, KERNEL
 from provd.baremetal.images.iso import PLACEHOLDER, inspect
-from provd.baremetal.images.iso9660 import Volume
+from provd.baremetal.images.iso9660 import IsoVolume
 from provd.baremetal.images.live_file import live_file, with_dhcp_timeout, with_relay
 from provd.baremetal.installer.log import parse_log
 from provd.baremetal.installer.reports import parse_live_info
@@ -241,7 +241,7 @@ async def test_the_relay_outlives_the_initrd_and_sigterm(image: Path, tmp_path: 
     That installer starts with the longer DHCP timeout.
     """
     with (image / ISO).open("rb") as iso:
-        volume = Volume(iso)
+        volume = IsoVolume(iso)
         original = b"".join(volume.pieces(inspect(iso).initrd))
     scripts = [cpio.file("init", SWITCHING_INIT, 0o755), cpio.file("stage", FAILING_STAGE, 0o755)]
     initrd = CompositeFile((original, gzip.compress(cpio.archive(scripts))), "")

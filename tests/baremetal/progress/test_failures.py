@@ -4,7 +4,7 @@ from datetime import UTC, datetime
 
 import pytest
 
-from provd.baremetal.progress.failures import Failure, explain
+from provd.baremetal.progress.failures import FailureReport, explain
 from provd.baremetal.progress.timeline import MILESTONES
 from provd.domain.errors import DeadlinePassed, Reason
 from provd.domain.hosts import HostId, OperationId
@@ -29,7 +29,7 @@ def an_operation(
     )
 
 
-def explained(operation: Operation, ended_in: State | None = None) -> Failure:
+def explained(operation: Operation, ended_in: State | None = None) -> FailureReport:
     failure = explain(operation, ended_in, ())
     assert failure is not None
     return failure

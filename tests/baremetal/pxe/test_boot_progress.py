@@ -11,7 +11,7 @@ from attrs import define, field
 from provd.baremetal.pxe import boot_progress as trails
 from provd.baremetal.pxe.boot_progress import BootTrail
 from provd.domain.activity import Activity, Level, NewActivity
-from provd.domain.baremetal.machine_contacts import Contact, Hop
+from provd.domain.baremetal.machine_contacts import BootContact, Hop
 from provd.domain.errors import Reason, StoreError
 from provd.domain.hosts import Host, HostId, HostOptions, Mac
 from provd.domain.lifecycle import Fact
@@ -39,7 +39,7 @@ class World:
     ) -> None:
         for hop in hops:
             said = message or f"was at {hop}"
-            self.trail.heard(Contact(mac=mac, hop=hop, message=said, address=address, firmware=firmware))
+            self.trail.heard(BootContact(mac=mac, hop=hop, message=said, address=address, firmware=firmware))
 
     async def written(self) -> None:
         """Wait until all contacts are written and the trail is idle."""

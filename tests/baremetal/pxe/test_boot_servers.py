@@ -14,17 +14,17 @@ from attrs import evolve
 from baremetal.pxe.test_database_policy import policy_of
 from example_config import example_config
 from namespaces import bridge, namespaces, needs_namespaces, plug
-from provd.baremetal.images.downloads import Progress
+from provd.baremetal.images.downloads import DownloadProgress
 from provd.baremetal.pxe import boot_servers
 from provd.baremetal.pxe.boot_servers import NetworkBoot, amount, url_at
 from provd.baremetal.pxe.capture import PacketRecorder
 from provd.baremetal.pxe.ipxe.boot_files import BootFiles
 from provd.baremetal.pxe.ipxe.loaders import Loader, Loaders
 from provd.baremetal.pxe.neighbours import Neighbours
-from provd.baremetal.pxe.tftp.transfer import Outcome, Read
+from provd.baremetal.pxe.tftp.transfer import Read, TransferOutcome
 from provd.config.provisioning import PxeSection, ServerSection
 from provd.domain.baremetal.architectures import Architecture
-from provd.domain.baremetal.machine_contacts import Contact, Hop
+from provd.domain.baremetal.machine_contacts import BootContact, Hop
 from provd.domain.hosts import HostId, HostOptions, Mac, OperationId
 from provd.store import hosts
 from provd.store.change_signal import ChangeSignal
@@ -60,7 +60,7 @@ def boot(tmp_path: Path) -> NetworkBoot:
     )
 
 
-def read(boot: NetworkBoot, **changes: object) -> list[Contact]:
+def read(boot: NetworkBoot, **changes: object) -> list[BootContact]:
     """The contacts reported for a TFTP transfer."""
     whole = Read(
         peer=PEER,
@@ -68,11 +68,11 @@ def read(boot: NetworkBoot, **changes: object) -> list[Contact]:
         sent=2048,
         size=2048,
         seconds=0.5,
-        outcome=Outcome.DONE,
+        outcome=TransferOutcome.DONE,
         reason="",
         retransmissions=0,
     )
-    told: list[Contact] = []
+    told: list[BootContact] = []
     boot_servers.report_read(boot, told.append, BASE, evolve(whole, **changes))
     return told
 
@@ -80,7 +80,7 @@ def read(boot: NetworkBoot, **changes: object) -> list[Contact]:
 def test_reports_a_finished_tftp_download(boot: NetworkBoot) -> None:
     """With MAC, size and duration. A download of autoexec.ipxe means that iPXE runs."""
     assert read(boot) == [
-        Contact(
+        BootContact(
             mac=MAC,
             hop=Hop.LOADER,
             loader="snponly.efi",
@@ -93,14 +93,14 @@ def test_reports_a_finished_tftp_download(boot: NetworkBoot) -> None:
 
 def test_does_not_report_size_probes_and_unknown_clients(boot: NetworkBoot) -> None:
     """OVMF asks for the size before it downloads. Unknown clients and unknown files are skipped."""
-    assert read(boot, outcome=Outcome.PROBE, sent=0) == []
+    assert read(boot, outcome=TransferOutcome.PROBE, sent=0) == []
     assert read(boot, peer="192.0.2.78") == []
-    assert read(boot, name="no-such-file", outcome=Outcome.ABORTED, sent=0) == []
+    assert read(boot, name="no-such-file", outcome=TransferOutcome.ABORTED, sent=0) == []
 
 
 def test_reports_a_failed_tftp_download(boot: NetworkBoot) -> None:
     """The machine stays at the DHCP step."""
-    (told,) = read(boot, sent=1024, outcome=Outcome.GAVE_UP, reason="it fell silent")
+    (told,) = read(boot, sent=1024, outcome=TransferOutcome.GAVE_UP, reason="it fell silent")
     assert told.hop is Hop.DISCOVER
     assert told.message == "failed to download snponly.efi by TFTP (1024 of 2048 bytes): it fell silent"
 
@@ -112,11 +112,11 @@ async def test_reports_downloads_of_installer_files(tmp_path: Path) -> None:
         host = await fleet.change(
             lambda change: hosts.register(change.db, "nuc1", MAC, "nuc", HostOptions(), change.at)
         )
-        told: list[Contact] = []
+        told: list[BootContact] = []
 
-        def tell(name: str, sent: int, host_id: HostId = host.id) -> Contact | None:
+        def tell(name: str, sent: int, host_id: HostId = host.id) -> BootContact | None:
             told.clear()
-            progress = Progress(
+            progress = DownloadProgress(
                 host_id=host_id,
                 operation_id=OperationId(1),
                 name=name,

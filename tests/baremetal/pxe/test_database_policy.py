@@ -17,7 +17,7 @@ from provd.baremetal.pxe.loader_records import LoaderRecords
 from provd.config.provisioning import Unknown
 from provd.domain.baremetal.architectures import Architecture
 from provd.domain.baremetal.boot_loaders import GRUB, SHIM
-from provd.domain.baremetal.machine_contacts import Contact, Hop
+from provd.domain.baremetal.machine_contacts import BootContact, Hop
 from provd.domain.hosts import Discovery, HostOptions, Mac
 from provd.domain.lifecycle import BOOTS, Boots, State
 from provd.store import hosts
@@ -32,7 +32,7 @@ MAC, STRANGER = Mac("02:00:00:00:00:01"), Mac("02:00:00:00:00:02")
 def policy_of(
     store: Store,
     unknown: Unknown = Unknown.LOG,
-    tell: Callable[[Contact], None] = lambda _: None,
+    tell: Callable[[BootContact], None] = lambda _: None,
     *,
     records: LoaderRecords | None = None,
     has_shim: bool = True,
@@ -46,8 +46,8 @@ def policy_of(
     return HostBootPolicy(fleet, unknown, tell, lambda: loaders, records or LoaderRecords(store))
 
 
-def contact(mac: Mac) -> Contact:
-    return Contact(mac=mac, hop=Hop.DISCOVER, message="asked")
+def contact(mac: Mac) -> BootContact:
+    return BootContact(mac=mac, hop=Hop.DISCOVER, message="asked")
 
 
 @pytest.mark.parametrize("state", State)
@@ -69,7 +69,7 @@ async def test_pxe_unknown_decides_whether_unregistered_machines_are_reported(
 ) -> None:
     """`ignore` drops them; registered hosts are always reported."""
     store.read(lambda db: hosts.register(db, "nuc1", MAC, "nuc", HostOptions(), NOW))
-    heard: list[Contact] = []
+    heard: list[BootContact] = []
     boot_policy = policy_of(store, Unknown(unknown), heard.append)
     for mac in (MAC, STRANGER):
         boot_policy.heard(contact(mac))
@@ -78,7 +78,7 @@ async def test_pxe_unknown_decides_whether_unregistered_machines_are_reported(
 
 async def test_answers_the_probe_of_the_doctor_without_reporting_it(store: Store) -> None:
     """`provd doctor` expects an answer from provd, but is not a machine."""
-    heard: list[Contact] = []
+    heard: list[BootContact] = []
     boot_policy = policy_of(store, Unknown.LOG, heard.append)
     assert boot_policy.policy(PROBE_MAC).boots is Boots.LOCAL_DISK
     boot_policy.heard(contact(PROBE_MAC))

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from provd.baremetal.pxe.interfaces import Interface, address_in, broadcast_of, find, interfaces
+from provd.baremetal.pxe.interfaces import LocalInterface, address_in, broadcast_of, find, interfaces
 from provd.domain.errors import ConfigError
 from timeouts import TIMEOUT
 
@@ -61,7 +61,7 @@ def test_works_with_systemd_proc_subset_pid() -> None:
     assert (seen.stdout, seen.stderr) == ("seen\n", "")
 
 
-ETH0 = Interface(
+ETH0 = LocalInterface(
     name="eth0",
     index=2,
     up=True,
@@ -85,7 +85,7 @@ def test_the_error_for_a_wrong_subnet_lists_the_addresses() -> None:
     for word in ("eth0", "172.16.0.0/12", "10.0.0.5/8", "192.168.1.10/24"):
         assert word in str(caught.value)
     with pytest.raises(ConfigError, match="Its addresses: none"):
-        address_in(Interface(name="eth1", index=3, up=True), IPv4Network("172.16.0.0/12"))
+        address_in(LocalInterface(name="eth1", index=3, up=True), IPv4Network("172.16.0.0/12"))
 
 
 @pytest.mark.parametrize(

@@ -9,7 +9,7 @@ from baremetal.pxe.test_database_policy import MAC, STRANGER, policy_of
 from provd.baremetal.pxe.loader_records import LoaderRecords
 from provd.domain.baremetal.boot_loaders import GRUB, SHIM, LoaderRecord
 from provd.domain.baremetal.hardware import Hardware, Link
-from provd.domain.baremetal.machine_contacts import Contact, Hop
+from provd.domain.baremetal.machine_contacts import BootContact, Hop
 from provd.domain.hosts import HostOptions
 from provd.domain.lifecycle import State
 from provd.store import hosts
@@ -36,7 +36,7 @@ class Machine:
         policy = policy_of(self.store, records=self.records, has_shim=has_shim)
         offered = (policy.policy(MAC).http_loader if http else policy.policy(MAC).loader) or SNP
         for hop, loader in steps(offered, secure, hangs):
-            policy.heard(Contact(mac=MAC, hop=hop, message="", loader=loader))
+            policy.heard(BootContact(mac=MAC, hop=hop, message="", loader=loader))
         return offered
 
 
@@ -124,7 +124,7 @@ async def test_describes_the_last_boot_of_this_machine_only(machine):
         assert machine.records.of(machine.host).description == description
     await machine.records.save()
     assert machine.records.of(evolve(machine.host, mac=STRANGER)) == LoaderRecord()
-    machine.records.heard(Contact(mac=MAC, hop=Hop.IPXE, message="iPXE in a ROM"))
+    machine.records.heard(BootContact(mac=MAC, hop=Hop.IPXE, message="iPXE in a ROM"))
     assert machine.records.of(machine.host).description == ""
 
 

@@ -12,7 +12,7 @@ from baremetal.pxe.dhcp.client import Captured, all_captures, captured
 from baremetal.pxe.dhcp.reply_checker import check_reply
 from provd.baremetal.pxe.boot_policy import Policy
 from provd.baremetal.pxe.dhcp.packet import build, parse
-from provd.baremetal.pxe.dhcp.proxy import Answer, Arrival, BootLocations, DhcpPort, Ports, decide
+from provd.baremetal.pxe.dhcp.proxy import Arrival, BootLocations, DhcpPort, Ports, ReplyDecision, decide
 from provd.baremetal.pxe.tftp.options import Bounds, negotiate
 from provd.baremetal.pxe.tftp.packet import build_oack, parse_request
 from provd.config.provisioning import Unknown
@@ -106,7 +106,7 @@ def by_dhcp(asked: Captured, answers: list[Captured], policy: Policy) -> str:
         unknown=Unknown.LOG,
         ports=Ports(),
     )
-    if not isinstance(decision, Answer):
+    if not isinstance(decision, ReplyDecision):
         assert answers == []
         return f"silence: {decision.reason}"
     (then,) = answers

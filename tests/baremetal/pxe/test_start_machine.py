@@ -22,7 +22,7 @@ from provd.baremetal.pxe.boot_progress import BootTrail
 from provd.baremetal.pxe.start_machine import NetworkStart
 from provd.config.server_types import ServerTypes
 from provd.domain.activity import Event, NewActivity
-from provd.domain.baremetal.machine_contacts import Contact, Hop
+from provd.domain.baremetal.machine_contacts import BootContact, Hop
 from provd.domain.baremetal.power import PowerAction, PowerFailed
 from provd.domain.errors import Conflict
 from provd.domain.hosts import Host, HostId, HostOptions, Mac
@@ -87,7 +87,7 @@ async def test_tries_one_driver_after_the_other(store: Store, tmp_path: Path) ->
         async with trio.open_nursery() as nursery:
             nursery.start_soon(world.start)
             assert [await card.recv(200) for _ in range(TIMES)] == [build_magic_packet(MAC)] * TIMES
-            world.trail.heard(Contact(mac=MAC, hop=Hop.DISCOVER, message="asks for an address"))
+            world.trail.heard(BootContact(mac=MAC, hop=Hop.DISCOVER, message="asks for an address"))
     failed, sent = (line for line in world.messages() if "asks" not in line)
     assert "127.0.0.1" in failed
     assert "does not answer" in failed
@@ -200,7 +200,7 @@ async def start_until(world, lines):
         with trio.fail_after(TIMEOUT):
             while len(world.messages()) < lines:
                 await world.fleet.change_signal.next().wait()
-        world.trail.heard(Contact(mac=MAC, hop=Hop.DISCOVER, message="asks for an address"))
+        world.trail.heard(BootContact(mac=MAC, hop=Hop.DISCOVER, message="asks for an address"))
 
 
 def host_id_of(world: World) -> HostId:

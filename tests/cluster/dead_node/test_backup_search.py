@@ -13,7 +13,7 @@ from provd.cli.recovery import guests as guests_cli
 from provd.cluster.dead_node import backup_search
 from provd.cluster.dead_node.guests import RecoveryReader
 from provd.domain.guests.guest_orders import GuestAction, GuestOrder, finding_of
-from provd.domain.guests.infrastructure_guests import Role, Servers, Service
+from provd.domain.guests.infrastructure_guests import InfrastructureGuests, InfrastructureRole, Service
 from provd.proxmox.read.guest_config import GuestConfig
 from provisioning.preflight.test_checks import cluster
 
@@ -47,8 +47,8 @@ async def test_another_node_only_answers_for_a_directory_that_is_really_shared(s
 async def test_a_backup_in_another_node_is_only_offered_if_that_serves_it(site, was_mounted):
     add_directory(site, shared=1)
     site.backup(1, SAVED, storage="saves")
-    mount = Service(role=Role.STORAGE, host="10.0.0.1", node="pve3", path="/mnt/data")
-    site.view = evolve(site.view, servers=Servers(services=(mount,) * was_mounted))
+    mount = Service(role=InfrastructureRole.STORAGE, host="10.0.0.1", node="pve3", path="/mnt/data")
+    site.view = evolve(site.view, servers=InfrastructureGuests(services=(mount,) * was_mounted))
     found = await site.recovery(VM)
     assert (bool(found.backup), "Only pve1 has it" in found.message) == (was_mounted, not was_mounted)
 

@@ -23,10 +23,16 @@ from provd.domain.guests.condition import (
 )
 from provd.domain.guests.data_sources import rank_sources
 from provd.domain.guests.guest_orders import finding_of
-from provd.domain.guests.infrastructure_guests import Candidate, Correction, Role, Servers, Service
+from provd.domain.guests.infrastructure_guests import (
+    Correction,
+    InfrastructureGuests,
+    InfrastructureRole,
+    KnownGuest,
+    Service,
+)
 from provd.domain.guests.recovery_options import recovery_of
 from provd.proxmox.read import probe
-from provd.proxmox.read.probe import ClusterView
+from provd.proxmox.read.probe import ClusterObservation
 from provisioning.preflight.test_checks import SURVEY, cluster
 from recovery.replace.test_checks import OLD
 
@@ -53,7 +59,7 @@ class Lab:
     """pve3 is dead."""
 
     nodes: dict
-    view: ClusterView
+    view: ClusterObservation
     storages: dict
     backups: list
     hangs: str = "nothing hangs"
@@ -116,7 +122,7 @@ def lab(tmp_path):
             "findmnt": "echo ext4",
         }.items():
             node.program(program, body)
-    lab = Lab(nodes, ClusterView(at=SURVEY.at, cluster=cluster(3, 3)), dict(STORAGES), [])
+    lab = Lab(nodes, ClusterObservation(at=SURVEY.at, cluster=cluster(3, 3)), dict(STORAGES), [])
     lab.has("nas", "vm-100-disk-0")
     lab.answer("storage/nas/contentbackup", [])
     return lab
@@ -268,17 +274,17 @@ def test_a_replacement_knows_when_a_backup_may_not_be_the_newest_copy(seen, may_
 
 
 PBS, DNS, SPARE_DNS, CLIENT = range(100, 104)
-SERVERS = Servers(
+SERVERS = InfrastructureGuests(
     services=(
-        Service(role=Role.BACKUP_SERVER, storage="named", host="backups.lan", needs_dns=True),
-        Service(role=Role.BACKUP_SERVER, storage="off-site", host=f"guest{PBS}.example.org"),
-        *(Service(role=Role.NAME_SERVER, host=f"10.0.0.{vmid}") for vmid in (DNS, SPARE_DNS)),
+        Service(role=InfrastructureRole.BACKUP_SERVER, storage="named", host="backups.lan", needs_dns=True),
+        Service(role=InfrastructureRole.BACKUP_SERVER, storage="off-site", host=f"guest{PBS}.example.org"),
+        *(Service(role=InfrastructureRole.NAME_SERVER, host=f"10.0.0.{vmid}") for vmid in (DNS, SPARE_DNS)),
     ),
     candidates={
-        vmid: Candidate(vmid=vmid, name=f"guest{vmid}", configured=frozenset({f"10.0.0.{vmid}"}))
+        vmid: KnownGuest(vmid=vmid, name=f"guest{vmid}", configured=frozenset({f"10.0.0.{vmid}"}))
         for vmid in range(100, 104)
     },
-    corrections=(Correction(vmid=PBS, role=Role.BACKUP_SERVER, storage="pbs"),),
+    corrections=(Correction(vmid=PBS, role=InfrastructureRole.BACKUP_SERVER, storage="pbs"),),
 )
 
 

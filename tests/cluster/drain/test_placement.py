@@ -3,17 +3,17 @@
 import pytest
 from attrs import evolve
 
-from provd.cluster.drain.placement import Way, plan, plan_return
+from provd.cluster.drain.placement import MigrationMode, plan, plan_return
 from provd.domain.cluster.cluster import Guest
 from provd.domain.failures import NoAnswer
-from provd.domain.guests.migration import Affinity, Capacity, Migration, Migrations, Needs, Processor
+from provd.domain.guests.migration import Affinity, Capacity, CpuModel, Migration, Migrations, Needs
 
 MEMBERS = ["pve1", "pve2"]
 HOOK = "local:snippets/hook.sh"
-BARE = Capacity(memory=10, processor=Processor(vendor="AuthenticAMD", model="21/2"))
+BARE = Capacity(memory=10, processor=CpuModel(vendor="AuthenticAMD", model="21/2"))
 FULL = Capacity(
     memory=10,
-    processor=Processor(vendor="GenuineIntel", model="6/190", flags={"avx2"}),
+    processor=CpuModel(vendor="GenuineIntel", model="6/190", flags={"avx2"}),
     interfaces={"vmbr1"},
     snippets={HOOK},
 )
@@ -35,15 +35,15 @@ def targets(found, **options):
 @pytest.mark.parametrize(
     ("one", "way", "reason"),
     [
-        (guest(bridges={"vmbr1"}), Way.STAYS, "pve1 lacks the bridge vmbr1"),
-        (guest(status="paused", bridges={"vmbr1"}), Way.STAYS, "vmbr1"),
-        (guest(hook_script=HOOK, snippets={HOOK}), Way.STAYS, HOOK),
-        (evolve(guest(snippets={HOOK}), shutdown="it uses usb0"), Way.STAYS, HOOK),
-        (guest(cpu_type="host"), Way.RESTARTS, "pve1 has another processor"),
-        (guest(status="paused", cpu_type="host"), Way.STAYS, "resume it"),
-        (guest(cpu_type="x86-64-v3"), Way.STAYS, "x86-64-v3"),
-        (guest(cpu_type="Skylake-Client"), Way.STAYS, "Skylake"),
-        (guest(storages={"nas"}), Way.STAYS, "nas is not active on pve1"),
+        (guest(bridges={"vmbr1"}), MigrationMode.STAYS, "pve1 lacks the bridge vmbr1"),
+        (guest(status="paused", bridges={"vmbr1"}), MigrationMode.STAYS, "vmbr1"),
+        (guest(hook_script=HOOK, snippets={HOOK}), MigrationMode.STAYS, HOOK),
+        (evolve(guest(snippets={HOOK}), shutdown="it uses usb0"), MigrationMode.STAYS, HOOK),
+        (guest(cpu_type="host"), MigrationMode.RESTARTS, "pve1 has another processor"),
+        (guest(status="paused", cpu_type="host"), MigrationMode.STAYS, "resume it"),
+        (guest(cpu_type="x86-64-v3"), MigrationMode.STAYS, "x86-64-v3"),
+        (guest(cpu_type="Skylake-Client"), MigrationMode.STAYS, "Skylake"),
+        (guest(storages={"nas"}), MigrationMode.STAYS, "nas is not active on pve1"),
     ],
 )
 def test_a_guest_goes_where_it_can_run(one, way, reason):
@@ -58,7 +58,11 @@ def test_a_guest_goes_where_it_can_run(one, way, reason):
 def test_a_guest_may_wait_where_it_cannot_start_but_does_not_return_there(one):
     assert targets(cluster(one)) == {100: "pve2"}
     [away], [back] = plan(cluster(one), ["pve1"]), plan_return(cluster(one), "pve1")
-    assert (away.way, back.way, back.reason) == (Way.MOVES, Way.STAYS, f"pve1 lacks {away.missing}")
+    assert (away.way, back.way, back.reason) == (
+        MigrationMode.MOVES,
+        MigrationMode.STAYS,
+        f"pve1 lacks {away.missing}",
+    )
 
 
 @pytest.mark.parametrize(
@@ -78,7 +82,7 @@ def test_a_member_that_is_unknown_or_has_refused_takes_nothing():
     found = cluster(guest(), pve1=NoAnswer("no route"))
     [one] = plan(found, MEMBERS, refusals={(100, "pve2"): "it does not start"})
     assert (one.way, one.reason) == (
-        Way.STAYS,
+        MigrationMode.STAYS,
         "provd could not ask pve1 (no route), pve2: it does not start",
     )
 

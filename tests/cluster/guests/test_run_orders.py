@@ -9,16 +9,21 @@ import trio
 from provd.cluster.guests import run_orders
 from provd.domain.errors import ClusterFailed
 from provd.domain.guests.guest_orders import GuestAction, GuestOrder
-from provd.domain.guests.infrastructure_guests import Candidate, Correction, Role, Servers
+from provd.domain.guests.infrastructure_guests import (
+    Correction,
+    InfrastructureGuests,
+    InfrastructureRole,
+    KnownGuest,
+)
 from provd.proxmox.read.guests import StorageDefinition
 from provd.system.priority_limiter import PriorityLimiter
 
 DNS, NAS = 8, 9
-SERVERS = Servers(
-    candidates={vmid: Candidate(vmid=vmid) for vmid in (DNS, NAS)},
+SERVERS = InfrastructureGuests(
+    candidates={vmid: KnownGuest(vmid=vmid) for vmid in (DNS, NAS)},
     corrections=(
-        Correction(vmid=DNS, role=Role.NAME_SERVER),
-        Correction(vmid=NAS, role=Role.STORAGE, storage="nas"),
+        Correction(vmid=DNS, role=InfrastructureRole.NAME_SERVER),
+        Correction(vmid=NAS, role=InfrastructureRole.STORAGE, storage="nas"),
     ),
 )
 RESTORE, BOOT = 100, 7
@@ -53,7 +58,9 @@ def run(monkeypatch):
                 started[one.vmid] = trio.current_time()
                 return look.stored.node
 
-            return run_orders.Job(rank, one, AsyncMock(bring=bring, start=start, label=f"VM {one.vmid}"))
+            return run_orders.QueuedOrder(
+                rank, one, AsyncMock(bring=bring, start=start, label=f"VM {one.vmid}")
+            )
 
         monkeypatch.setattr(run_orders, "wait_until_answers", wait_until_answers)
         monkeypatch.setattr(run_orders, "run_on_node", AsyncMock(side_effect=ClusterFailed("no answer")))
@@ -65,7 +72,7 @@ def run(monkeypatch):
             context=context, guests={}, first=SimpleNamespace(servers=SERVERS, storages=storages, view=view)
         )
         jobs = {one.vmid: job(rank, one) for rank, one in enumerate(run_orders.in_order(orders, SERVERS))}
-        return started, await run_orders.Schedule(context, looks, jobs, {}).run()
+        return started, await run_orders.OrderQueue(context, looks, jobs, {}).run()
 
     return run
 

@@ -24,7 +24,7 @@ from provd.cluster.join.join import ClusterJoin, wait_for_certificate
 from provd.cluster.membership_lock import MembershipLock
 from provd.cluster.quorum_guard import guard_quorum
 from provd.domain.activity import Event
-from provd.domain.cluster.config_backup import Membership
+from provd.domain.cluster.config_backup import ClusterEntry
 from provd.domain.errors import ClusterFailed, JoinFailed
 from provd.domain.hosts import HostOptions, Mac
 from provd.domain.lifecycle import State
@@ -289,7 +289,7 @@ async def test_a_bare_addnode_lets_the_watchdog_expire(scene):
 @alone
 @pytest.mark.parametrize(("has_ha", "votes"), [(True, 1), (False, 1), (False, 2)])
 async def test_the_only_member_survives_a_hanging_join_without_provd(scene, monkeypatch, has_ha, votes):
-    monkeypatch.setattr(type(scene.context), "membership", Membership(votes=votes))
+    monkeypatch.setattr(type(scene.context), "membership", ClusterEntry(votes=votes))
     if has_ha:
         use_ha(scene)
     scene.faults(udp_blocked=True)
@@ -330,7 +330,7 @@ async def test_the_guard_beside_a_leaving_host_with_quorum_alone_needs_its_coros
 
 @pytest.mark.parametrize("scene", [(1, True)], indirect=True)
 async def test_a_host_with_a_majority_says_that_it_has_not_connected(scene, monkeypatch):
-    monkeypatch.setattr(type(scene.context), "membership", Membership(votes=2, keep_entry=True))
+    monkeypatch.setattr(type(scene.context), "membership", ClusterEntry(votes=2, keep_entry=True))
     monkeypatch.setattr(commands, "start_command", partial(commands.start_command, sync_seconds=0))
     scene.faults(udp_blocked=True)
     with pytest.raises(JoinFailed, match="corosync did not connect"):

@@ -15,7 +15,7 @@ from provd.cluster.join.rules import (
     obstacle,
 )
 from provd.domain.cluster.cluster import Cluster, Node
-from provd.domain.cluster.config_backup import Membership
+from provd.domain.cluster.config_backup import ClusterEntry
 from provd.domain.cluster.links import host_addresses
 from provd.domain.errors import JoinFailed
 
@@ -117,7 +117,7 @@ def test_waits_for_the_operator(lab: Cluster, away: str, votes: int, expected: s
 
 def test_an_entry_that_stays_counts_with_the_votes_that_it_has():
     lab = cluster("a b", "new")
-    votes = joining_votes(lab, "new", Membership(votes=3, keep_entry=True))
+    votes = joining_votes(lab, "new", ClusterEntry(votes=3, keep_entry=True))
     assert (votes, obstacle(lab, "new", (), votes=votes)) == (1, None)
 
 

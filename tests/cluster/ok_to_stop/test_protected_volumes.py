@@ -9,7 +9,7 @@ from attrs import evolve
 from cluster.ok_to_stop import test_data_locations
 from cluster.ok_to_stop.test_data_locations import REBUILD, REMOVAL, RESTART, blocked, disk, found, guest
 from provd.cluster.drain.migrate import GuestMigration
-from provd.cluster.drain.placement import Placement, Way
+from provd.cluster.drain.placement import MigrationMode, Placement
 from provd.cluster.drain.plan import plan_guests
 from provd.cluster.ok_to_stop import protected_volumes
 from provd.cluster.ok_to_stop.gate import Gate
@@ -20,7 +20,7 @@ from provd.domain.errors import ClusterFailed
 from provd.domain.guests.migration import Affinity
 from provd.domain.hosts import HostOptions, Mac
 from provd.domain.recovery.failback import OldVolume
-from provd.proxmox.read.affinity import RuleRow, StatusRow, affinities
+from provd.proxmox.read.affinity import AffinityRow, StatusRow, affinities
 from provd.store import hosts, unfinished_steps
 from provd.store.database import now
 
@@ -88,12 +88,12 @@ async def test_a_maintenance_does_not_end_if_ha_would_bring_the_guest(store, dis
 @pytest.mark.parametrize(
     ("failback", "rule", "moves"),
     [
-        (True, RuleRow(resources="vm:100", nodes="pve3"), True),
-        (False, RuleRow(resources="vm:100", nodes="pve3"), False),
-        (False, RuleRow(resources="vm:100", nodes="pve3", strict=True), True),
-        (True, RuleRow(resources="vm:100", nodes="pve3,pve1"), False),
-        (True, RuleRow(group="home", nodes="pve3:2,pve1:1", nofailback=True), False),
-        (False, RuleRow(group="home", nodes="pve3:2,pve1:1"), True),
+        (True, AffinityRow(resources="vm:100", nodes="pve3"), True),
+        (False, AffinityRow(resources="vm:100", nodes="pve3"), False),
+        (False, AffinityRow(resources="vm:100", nodes="pve3", strict=True), True),
+        (True, AffinityRow(resources="vm:100", nodes="pve3,pve1"), False),
+        (True, AffinityRow(group="home", nodes="pve3:2,pve1:1", nofailback=True), False),
+        (False, AffinityRow(group="home", nodes="pve3:2,pve1:1"), True),
     ],
 )
 def test_without_failback_a_service_stays_where_its_rule_allows_it(failback, rule, moves):
@@ -105,7 +105,9 @@ def test_without_failback_a_service_stays_where_its_rule_allows_it(failback, rul
 
 
 async def test_nobody_is_told_to_make_the_migration_that_provd_refuses():
-    moves = AsyncMock(return_value=[Placement(guest(100)[0], Way.STAYS, "it would overwrite its copy")])
+    moves = AsyncMock(
+        return_value=[Placement(guest(100)[0], MigrationMode.STAYS, "it would overwrite its copy")]
+    )
     with pytest.raises(ClusterFailed, match="overwrite") as failure:
         await GuestMigration(None).move_away(AsyncMock(), moves)
     assert "qm migrate" not in " ".join(failure.value.reason.advice)
@@ -127,5 +129,5 @@ async def test_a_guest_is_not_parked_where_that_could_delete_its_old_volume(read
 
 
 def test_the_refusal_does_not_read_as_a_permission():
-    check = protected_volumes.erased([protected_volumes.Copy(100, "pve3", "pvesr enable 100-0")])
+    check = protected_volumes.erased([protected_volumes.ProtectedCopy(100, "pve3", "pvesr enable 100-0")])
     assert check.message.startswith("Protected data is at risk of being erased: ")

@@ -3,7 +3,7 @@
 from attrs import evolve
 
 from provd.cluster.old_volumes import records
-from provd.cluster.old_volumes.undo_files import Undo, UndoFiles
+from provd.cluster.old_volumes.undo_files import UndoFile, UndoFiles
 from provd.domain.recovery.paused_replication import PausedJob, PausedReplication
 from provd.store.cluster import paused_replication
 from provd.store.host_changes import Change
@@ -40,7 +40,7 @@ async def test_the_file_of_another_guest_with_the_same_id_is_neither_adopted_nor
         sent.append(command.rpartition("save")[2] + stdin.decode())
         return Completed(0, "", "")
 
-    files.leave_alone(Undo(PAUSED, ("pve3",)))
+    files.leave_alone(UndoFile(PAUSED, ("pve3",)))
     await files.update(100, run)
     paused_replication.forget(db, 100)
     await files.update(100, run)

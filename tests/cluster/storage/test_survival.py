@@ -6,14 +6,20 @@ from attrs import evolve
 from provd.cluster.dead_node.disks import DeadNode
 from provd.cluster.storage.layout import ClusterLayout, Mount, NodeLayout
 from provd.cluster.storage.location import backups_in, locate
-from provd.cluster.storage.survival import Loss, Survival, survives
+from provd.cluster.storage.survival import NodeLoss, Survival, survives
 from provd.domain.baremetal.hardware import Disk
 from provd.domain.baremetal.identity import Identity
 from provd.domain.disks.contents import LVM, RUNNING_SYSTEM, ZFS, Content
 from provd.domain.guests.condition import Place
-from provd.domain.guests.infrastructure_guests import Candidate, Correction, Role, Servers, Service
+from provd.domain.guests.infrastructure_guests import (
+    Correction,
+    InfrastructureGuests,
+    InfrastructureRole,
+    KnownGuest,
+    Service,
+)
 from provd.host_os.config_backup.diff_versions import with_machine
-from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.config_backup.tar import Entry
 from provd.proxmox.api.responses import parse
 from provd.proxmox.read.guests import StorageDefinition
@@ -69,9 +75,9 @@ STORAGES = {
         "vendor": {"type": "of-a-vendor"},
     }.items()
 }
-SERVERS = Servers(candidates={60: Candidate(vmid=60, configured=frozenset({"10.0.0.60"}))})
+SERVERS = InfrastructureGuests(candidates={60: KnownGuest(vmid=60, configured=frozenset({"10.0.0.60"}))})
 ADDRESSES = frozenset({"10.0.0.3"})
-SYSTEM_DISK = Loss(node="pve3", guests=[60])
+SYSTEM_DISK = NodeLoss(node="pve3", guests=[60])
 LOSSES = (
     SYSTEM_DISK,
     evolve(SYSTEM_DISK, data_disks=frozenset({"/dev/sdc"})),
@@ -82,7 +88,7 @@ LOSSES = (
 def dead(new_disks=None):
     rows = "".join(f"{point} {source}\n" for point, source in MOUNTS.items())
     settings = with_machine(
-        Settings(
+        SystemFiles(
             {
                 "provd/mounts": Entry.of(rows),
                 "etc/fstab": Entry.of("localhost:/gv0 /mnt/gluster glusterfs defaults 0 0"),
@@ -157,9 +163,11 @@ def test_another_node_only_loses_what_this_one_serves(volume, expected):
 
 @pytest.mark.parametrize("layout", [running, saved])
 def test_the_server_that_the_owner_has_named_does_not_hide_the_disk(layout):
-    servers = evolve(SERVERS, corrections=(Correction(vmid=60, role=Role.STORAGE, storage="claimed"),))
+    servers = evolve(
+        SERVERS, corrections=(Correction(vmid=60, role=InfrastructureRole.STORAGE, storage="claimed"),)
+    )
     location = locate("claimed", "pve3", layout(servers))
-    assert [survives(location, loss) for loss in (SYSTEM_DISK, Loss(node="pve3"))] == [WITH_GUEST, NO]
+    assert [survives(location, loss) for loss in (SYSTEM_DISK, NodeLoss(node="pve3"))] == [WITH_GUEST, NO]
 
 
 @pytest.mark.parametrize(
@@ -175,6 +183,6 @@ def test_the_server_that_the_owner_has_named_does_not_hide_the_disk(layout):
 )
 def test_the_place_of_a_volume_if_the_new_machine_lacks_a_disk(volume, place):
     node = dead(new_disks=(DISKS[1], DISKS[3]))
-    share = Service(role=Role.STORAGE, host="10.0.0.50", path="/mnt/unmounted", node="pve3")
-    layout = node.in_cluster("pve3", STORAGES, Servers(services=(share,)))
+    share = Service(role=InfrastructureRole.STORAGE, host="10.0.0.50", path="/mnt/unmounted", node="pve3")
+    layout = node.in_cluster("pve3", STORAGES, InfrastructureGuests(services=(share,)))
     assert node.place_of(locate(volume, "pve3", layout), "pve3") is place

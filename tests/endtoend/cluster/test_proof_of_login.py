@@ -11,7 +11,7 @@ from provd.domain.operations import Kind
 from provd.operation_registry import KINDS
 from provd.provisioning.rebuild.steps import restore, set_up
 from provd.store import operations
-from provd.updates.checks import GuestChoice, NodeChecks
+from provd.updates.checks import GuestConsent, NodeChecks
 from provd.updates.options import UpdateOptions
 from provd.updates.steps.verify import VERIFY_NODE
 from proxmox.traffic import counting
@@ -53,7 +53,7 @@ async def uses_kept_login(parts, work):
 async def test_the_checks_before_an_operation_log_in_again(parts):
     services = parts.sequencer.services
     assert await uses_kept_login(parts, services.admin.machine_of(NODE))
-    assert not await uses_kept_login(parts, services[NodeChecks].restart(HOST, GuestChoice()))
+    assert not await uses_kept_login(parts, services[NodeChecks].restart(HOST, GuestConsent()))
     assert not await uses_kept_login(parts, parts.provisioning.rebuild_starter.preflight.collect(HOST))
 
 

@@ -21,7 +21,7 @@ from homelabs.builder import build
 from homelabs.generator import DAY, Backup, Disk, Guest, Homelab, draw
 from homelabs.owner import Owner
 from homelabs.seeds import chosen_seeds
-from provd.first_look.login import Login
+from provd.first_look.login import AgentSession
 from provd.system.keys import KeyPair
 from provd.web.recovery.forecast_views import forecast_view
 
@@ -99,7 +99,7 @@ async def test_no_secret_leaves_a_node_and_each_command_is_shown_first(site, mon
         "etc/pve/priv/storage/nas.pw": "CANARY8",
     }.items():
         write_file(root / name, f"{(root / name).read_text() if (root / name).exists() else ''}\n{line}\n")
-    receive, write = Login.receive, Login._write
+    receive, write = AgentSession.receive, AgentSession._write
 
     def record(login, line):
         replies.extend(bytes.fromhex(word.decode()) for word in line.split()[3:])
@@ -109,8 +109,8 @@ async def test_no_secret_leaves_a_node_and_each_command_is_shown_first(site, mon
         assert text in shown[-1]
         write(login, peer, number, verb, text)
 
-    monkeypatch.setattr(Login, "receive", record)
-    monkeypatch.setattr(Login, "_write", require_shown)
+    monkeypatch.setattr(AgentSession, "receive", record)
+    monkeypatch.setattr(AgentSession, "_write", require_shown)
     assert set(outcomes(await look(show=shown.append)).values()) == {"comes_back"}
     assert re.findall(rb"CANARY\d", b"".join(replies)) == []
     assert sum(reply.count(b"cipassword: hidden") for reply in replies) > 1

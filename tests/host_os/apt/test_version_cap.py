@@ -112,7 +112,7 @@ def test_a_pinned_machine_type_needs_its_qemu_and_its_revision(machine, qemu_ser
 
 
 def test_the_headers_stop_at_the_version_of_their_kernel():
-    offers = version_cap.Offers({"proxmox-kernel-7.0": ["7.0.8-1", "7.0.6-1"]}, frozenset())
+    offers = version_cap.OfferedVersions({"proxmox-kernel-7.0": ["7.0.8-1", "7.0.6-1"]}, frozenset())
     assert version_cap.cap_preferences({"proxmox-kernel-7.0": "7.0.6-1"}, offers, {}) == (
         "Package: proxmox-kernel-7.0 proxmox-headers-7.0\nPin: version 7.0.8-1\nPin-Priority: -1\n\n"
     )

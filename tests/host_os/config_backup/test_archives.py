@@ -18,7 +18,7 @@ from provd.domain.operations import Kind
 from provd.host_os.config_backup import archives as module
 from provd.host_os.config_backup import covered, transfer, unpackaged_files
 from provd.host_os.config_backup.cleanup import SavedFilesCleanup, confirmed_time
-from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.config_backup.spool import CHUNK
 from provd.host_os.restore.coverage import Selection
 from provd.proxmox.ssh.shell import shell
@@ -98,7 +98,7 @@ async def test_files_beneath_a_mount_are_archived_beside_those_on_it(member, mon
         async with member.sshd.connect() as session:
             return await session.run(mounted(command), stdin)
 
-    system = Settings(await transfer.read_facts(run, unpackaged_files._COVERED, "20", "mnt/my %nas"))
+    system = SystemFiles(await transfer.read_facts(run, unpackaged_files._COVERED, "20", "mnt/my %nas"))
     tree = "run/provd-hidden/mnt/my %nas.hidden/"
     assert covered.sizes(system) == {tree: 7, f"{tree}dump/large": unpackaged_files.LARGE}
 
@@ -187,7 +187,7 @@ async def test_cleaning_waits_for_an_archive_that_is_being_written(member, monke
 
 
 async def test_what_was_stored_is_verified(member, monkeypatch):
-    monkeypatch.setattr("provd.store.host_os.content.Reader.has", lambda *_: True)
+    monkeypatch.setattr("provd.store.host_os.content.ChunkReader.has", lambda *_: True)
     member.put("a", b"text")
     with pytest.raises(StoreError, match="is missing"):
         await member.take("a")

@@ -16,7 +16,7 @@ from provd.domain.health import Contact, NodeState, Reading
 from provd.domain.lifecycle import State
 from provd.domain.operations import Kind, Outcome
 from provd.host_os.config_backup.daily import DailyConfigBackups
-from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.config_backup.spool import CHUNK
 from provd.host_os.config_backup.tar import Entry
 from provd.monitoring.health import nodes
@@ -53,7 +53,7 @@ class Member:
         if self.error is not None:
             raise self.error
         return (
-            Settings({path: Entry.of(text) for path, text in self.files.items()}),
+            SystemFiles({path: Entry.of(text) for path, text in self.files.items()}),
             {"a.cfg": Entry.of("")},
             NodeFacts(),
         )

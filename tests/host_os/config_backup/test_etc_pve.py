@@ -10,7 +10,7 @@ from provd.cluster.dead_node.last_forecast import with_last_forecast
 from provd.cluster.last_node.facts import saved_recoveries
 from provd.cluster.last_node.steps import REFUSED, SOURCE, WRITE
 from provd.domain.errors import ProfileFailed
-from provd.domain.guests.infrastructure_guests import Servers
+from provd.domain.guests.infrastructure_guests import InfrastructureGuests
 from provd.domain.recovery.forecast.result import Failure, NodeForecast, Origin, Scenario
 from provd.host_os.config_backup.etc_pve.prepare import HA, KEYS, REPLICATION, STORAGE, ClusterFiles
 from provd.host_os.config_backup.etc_pve.save import (
@@ -20,8 +20,8 @@ from provd.host_os.config_backup.etc_pve.save import (
     read_cluster_files,
     with_cluster_files,
 )
-from provd.host_os.config_backup.paths import Topic, topic_of
-from provd.host_os.config_backup.saved_system import Settings, listing
+from provd.host_os.config_backup.paths import FileTopic, topic_of
+from provd.host_os.config_backup.saved_system import SystemFiles, listing
 from provd.host_os.config_backup.tar import Entry
 from provd.proxmox.ssh.shell import shell
 from recovery.forecast import duty_lab
@@ -76,14 +76,14 @@ async def test_reads_all_but_links_and_what_changes_by_itself(tmp_path):
 
 def test_a_rebuild_sees_only_the_files_of_its_own_node():
     own = entries({"etc/pve/nodes/Pve1/host.fw": "[OPTIONS]\n", "etc/pve/nodes/Pve1/lrm_status": "1"})
-    system = Settings({**own, "provd/files": listing(dict.fromkeys(own, 1))})
+    system = SystemFiles({**own, "provd/files": listing(dict.fromkeys(own, 1))})
     stored = with_cluster_files(system, entries(SAVED))
     assert own_part(stored).files == system.files
     assert list(cluster_changes(cluster_part(stored), entries(SAVED))) == []
     [line] = cluster_changes(cluster_part(stored), entries(SAVED | {"user.cfg": "new"}))
     assert line.endswith(": /etc/pve/user.cfg")
 
-    damaged = Settings({path: one for path, one in stored.entries.items() if path != f"etc/pve/{STORAGE}"})
+    damaged = SystemFiles({path: one for path, one in stored.entries.items() if path != f"etc/pve/{STORAGE}"})
     assert (cluster_part(system), cluster_part(damaged)) == (None, None)
 
 
@@ -167,15 +167,15 @@ async def test_an_essential_file_ends_the_attempt(tmp_path, path):
 def test_backups_on_the_system_disk_have_died_with_it(storages, fate):
     guest = {"nodes/pve1/lxc/101.conf": "rootfs: local:101/vm-101-disk-0.raw\n"}
     saved = ClusterFiles(entries({"corosync.conf": "name: pve1\n", STORAGE: storages, **guest}))
-    dead = DeadNode(Settings({"provd/mounts": Entry.of("/ /dev/mapper/pve-root\n")}))
-    [found] = saved_recoveries(saved, "pve1", dead, datetime.now(UTC), Servers())
+    dead = DeadNode(SystemFiles({"provd/mounts": Entry.of("/ /dev/mapper/pve-root\n")}))
+    [found] = saved_recoveries(saved, "pve1", dead, datetime.now(UTC), InfrastructureGuests())
     assert found.fate == fate
 
 
 def test_a_mount_point_from_run_is_on_no_disk():
     saved = ClusterFiles(entries({"nodes/pve1/lxc/100.conf": "mp0: /run/agent,mp=/agent\n"}))
-    dead = DeadNode(Settings({"provd/mounts": Entry.of("/ /dev/mapper/pve-root\n")}))
-    [found] = saved_recoveries(saved, "pve1", dead, datetime.now(UTC), Servers())
+    dead = DeadNode(SystemFiles({"provd/mounts": Entry.of("/ /dev/mapper/pve-root\n")}))
+    [found] = saved_recoveries(saved, "pve1", dead, datetime.now(UTC), InfrastructureGuests())
     assert ("system disk" in found.message, found.guest.backup_lacks) == (False, ())
 
 
@@ -186,11 +186,11 @@ def test_the_last_forecast_names_the_backup_of_the_same_guest(name):
     scenario = Scenario(failure=Failure.MACHINE, guests=(duty_lab.guest(Origin.BACKUP, identity="web"),))
     seen = NodeForecast(node="pve1", at=datetime.now(UTC), scenarios=(scenario,))
     saved, at = ClusterFiles(entries(files)), seen.at + duty_lab.DAY
-    [found] = saved_recoveries(saved, "pve1", DeadNode(Settings({})), at, Servers())
+    [found] = saved_recoveries(saved, "pve1", DeadNode(SystemFiles({})), at, InfrastructureGuests())
     found = with_last_forecast(found, [seen], at)
     assert found.fate == "unknown"
     assert ("24 h ago saw the backup nas:backup/b, now 33 h old" in found.message) is (name == "web")
 
 
 def test_the_service_of_a_former_provd_is_not_enabled_again():
-    assert topic_of("etc/systemd/system/multi-user.target.wants/provd.service") is Topic.INSTALLATION
+    assert topic_of("etc/systemd/system/multi-user.target.wants/provd.service") is FileTopic.INSTALLATION

@@ -9,7 +9,7 @@ import pytest
 
 from fake_root import FakeRoot
 from provd.host_os.config_backup.collect import read_settings
-from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.saved_system import SystemFiles
 
 CONTROL = "Package: nut\nVersion: 1\nArchitecture: all\nMaintainer: A <a@example.org>\nDescription: demo\n"
 
@@ -51,7 +51,7 @@ def host(tmp_path: Path) -> FakeRoot:
     return host
 
 
-async def settings_of(host: FakeRoot) -> Settings:
+async def settings_of(host: FakeRoot) -> SystemFiles:
     return await read_settings(host.run)
 
 

@@ -11,7 +11,7 @@ from archives import archive_of
 from provd.domain.cluster.config_backup import NodeFacts
 from provd.domain.errors import NotFound, OtherSealingKey
 from provd.domain.lifecycle import State
-from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.config_backup.spool import CHUNK
 from provd.host_os.config_backup.tar import Entry
 from provd.store import hosts
@@ -28,7 +28,7 @@ async def save(parts, host, entries):
     def add(db):
         config_backup.set_tree(db, config_backup.add(db, host.id, None, NodeFacts(), now()), tree)
 
-    async with parts.host_os.system_reader.snapshots.saving(Settings(entries)) as tree:
+    async with parts.host_os.system_reader.snapshots.saving(SystemFiles(entries)) as tree:
         await parts.store.write(add)
     return parts.host_os.saved_files.snapshots(host)[0]
 
@@ -60,7 +60,7 @@ async def test_growth_follows_the_change_and_unused_content_is_deleted(parts):
     on_disk = b"".join(file.read_bytes() for file in parts.store.path.parent.glob("provd.db*"))
     assert LARGE[:32] not in on_disk
 
-    async with files.saving(Settings({"of no snapshot": Entry(b"text")})):
+    async with files.saving(SystemFiles({"of no snapshot": Entry(b"text")})):
         await parts.store.write(lambda db: hosts.remove(db, host.id))
     await files.sweep()
     assert stored(parts) == 0

@@ -16,7 +16,7 @@ from provd.domain.errors import ClusterFailed
 from provd.host_os.apt import commands
 from provd.host_os.apt.replies import parse_updates
 from provd.system.ssh import Completed
-from provd.updates.kernel_trial import SCRIPT, State, Trial, arm, end, read_trial
+from provd.updates.kernel_trial import SCRIPT, Trial, TrialState, arm, end, read_trial
 
 PEERS = ["192.0.2.2"]
 PIN, HOME = "etc/kernel/proxmox-boot-pin", "var/lib/provd-boot-trial"
@@ -52,14 +52,14 @@ async def test_a_good_kernel_stays_without_a_pin_and_without_provd(node, one_sho
     if one_shot:
         kernels.use_systemd_boot(node.root)
     for _ in range(2):
-        expected = Trial(state=State.ARMED, new_kernel=NEW, old_kernel=OLD, reset_helps=one_shot)
+        expected = Trial(state=TrialState.ARMED, new_kernel=NEW, old_kernel=OLD, reset_helps=one_shot)
         assert await arm(node.run, PEERS) == expected
     assert await boot(node) == NEW
     assert (await choice(node), restarts(node)) == ((NEW, False), 0)
-    assert (await read_trial(node.run)).state is State.PASSED
+    assert (await read_trial(node.run)).state is TrialState.PASSED
     for _ in range(2):
         await end(node.run)
-    assert (await arm(node.run, PEERS)).state is State.NONE
+    assert (await arm(node.run, PEERS)).state is TrialState.NONE
     assert leftovers(node) == []
 
 
@@ -70,7 +70,7 @@ async def test_a_kernel_without_a_network_gives_way_to_the_old_one(node, one_sho
     await arm(node.run, PEERS)
     assert [await boot(node, network=False) for _ in range(2)] == [NEW, OLD]
     found = await read_trial(node.run)
-    assert (found.state, restarts(node)) == (State.FELL_BACK, 1)
+    assert (found.state, restarts(node)) == (TrialState.FELL_BACK, 1)
     assert (PEERS[0] in found.journal[0], found.journal[-1]) == (True, "vmbr0: bridge port does not exist")
     await end(node.run)
     assert (await choice(node), leftovers(node)) == ((OLD, True), [])
@@ -126,7 +126,7 @@ async def test_does_not_wait_for_a_router_that_is_its_own_guest(node):
     )
     await arm(node.run, [])
     await boot(node, network=False)
-    assert (await read_trial(node.run)).state is State.PASSED
+    assert (await read_trial(node.run)).state is TrialState.PASSED
 
 
 async def test_does_not_wait_for_a_router_that_went_off_with_the_guests(node):
@@ -138,7 +138,7 @@ async def test_does_not_wait_for_a_router_that_went_off_with_the_guests(node):
     await restart.begin((await restart.progress()).boot_id, [100], 300)
     await eventually(lambda: "systemctl reboot" in node.calls())
     await boot(node, network=False)
-    assert (await read_trial(node.run)).state is State.PASSED
+    assert (await read_trial(node.run)).state is TrialState.PASSED
 
 
 @pytest.mark.skipif(bool(obstacle()), reason=obstacle() or "")
@@ -201,7 +201,7 @@ async def test_does_not_write_the_menu_while_proxmox_does(node):
 async def test_provd_may_come_before_the_unit(node):
     await arm(node.run, PEERS)
     await boot(node, watch=False)
-    assert (await read_trial(node.run)).state is State.TRYING
+    assert (await read_trial(node.run)).state is TrialState.TRYING
     await end(node.run)
     assert (await choice(node), leftovers(node)) == ((NEW, False), [])
 
@@ -238,7 +238,7 @@ async def test_a_simulated_member_comes_back_from_a_bad_kernel(tmp_path, defect)
             await member.power_off()
             await lab.up("pve1")
         await eventually(lambda: packages.running_kernel(member.root) == OLD)
-        assert (await read_trial(run)).state is State.FELL_BACK
+        assert (await read_trial(run)).state is TrialState.FELL_BACK
 
 
 @both_loaders
@@ -246,7 +246,7 @@ async def test_a_pin_ends_only_when_the_kernel_behind_it_has_passed(node, one_sh
     node.put(PIN, f"{OLD}\n")
     (kernels.use_systemd_boot if one_shot else kernels.use_grub)(node.root)
     for networks, expected in (([], (OLD, True)), ([False, True], (OLD, True)), ([True], (NEW, False))):
-        assert (await arm(node.run, PEERS, NEW)).state is State.ARMED
+        assert (await arm(node.run, PEERS, NEW)).state is TrialState.ARMED
         assert [await boot(node, network=one) for one in networks] == [NEW, OLD][: len(networks)]
         await end(node.run)
         assert (await choice(node), leftovers(node)) == (expected, [])
@@ -255,4 +255,4 @@ async def test_a_pin_ends_only_when_the_kernel_behind_it_has_passed(node, one_sh
 async def test_the_running_kernel_needs_no_trial_to_end_a_pin(node):
     await boot(node, watch=False)
     node.put(PIN, f"{OLD}\n")
-    assert ((await arm(node.run, PEERS, NEW)).state, await choice(node)) == (State.NONE, (NEW, False))
+    assert ((await arm(node.run, PEERS, NEW)).state, await choice(node)) == (TrialState.NONE, (NEW, False))

@@ -10,7 +10,7 @@ from attrs import evolve
 
 from fake_root import FakeRoot
 from provd.domain.errors import ProfileFailed
-from provd.domain.provisioning.profile import Acme, Content, Profile, Repositories, Storage
+from provd.domain.provisioning.profile import Acme, Profile, ProfileStorage, Repositories, StorageContent
 from provd.host_os.profile.steps import steps_of
 from provd.system.ssh import Completed
 
@@ -181,8 +181,8 @@ async def test_storage_on_what_exists(host: FakeRoot) -> None:
     host.program("zfs", '[ "$2" = tank ]\n')
     (host.root / "mnt/backup").mkdir(parents=True)
     host.put("etc/pve/storage.cfg", "zfspool: tank\n\tnodes pve1\n\ndir: local\n\tpath /var/lib/vz\n\n")
-    tank = Storage(id="tank", pool="tank", content=(Content.IMAGES, Content.ROOTDIR))
-    backup = Storage(id="backup", path="/mnt/backup", content=(Content.BACKUP,))
+    tank = ProfileStorage(id="tank", pool="tank", content=(StorageContent.IMAGES, StorageContent.ROOTDIR))
+    backup = ProfileStorage(id="backup", path="/mnt/backup", content=(StorageContent.BACKUP,))
     assert await apply(host, Profile(storage=(tank, backup))) == ["tank", "/mnt/backup"]
     assert "pvesm set tank --nodes pve1,pve3" in host.calls()
     assert "pvesm add dir backup --nodes pve3 --path /mnt/backup --content backup" in host.calls()

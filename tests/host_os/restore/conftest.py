@@ -7,12 +7,12 @@ import pytest
 from fake_root import FakeRoot
 from provd.domain.provisioning.restore import Restore
 from provd.host_os.config_backup.collect import Detail, read_settings
-from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.config_backup.tar import pack, unpack
 from provd.host_os.restore import actions
 from provd.host_os.restore.compare import differences
 from provd.host_os.restore.data_disks import import_data_disks
-from provd.host_os.restore.plan import Plan
+from provd.host_os.restore.plan import RestorePlan
 from provd.host_os.restore.preview import forecast
 
 INSTALLED = {
@@ -59,10 +59,12 @@ class System(FakeRoot):
         self.add("var/lib/dpkg/info/base.list", f"/{name}\n")
 
     async def forecast(self, restore=Restore.EVERYTHING, release="trixie", **choices):
-        return forecast(Plan(await read_settings(self.run, Detail.SIZES), restore, **choices), release)
+        return forecast(RestorePlan(await read_settings(self.run, Detail.SIZES), restore, **choices), release)
 
     async def plan(self, restore=Restore.EVERYTHING, **choices):
-        return Plan(Settings(unpack(pack((await read_settings(self.run)).entries))), restore, **choices)
+        return RestorePlan(
+            SystemFiles(unpack(pack((await read_settings(self.run)).entries))), restore, **choices
+        )
 
     async def restore(self, plan):
         """Returns what has changed."""

@@ -10,7 +10,7 @@ from archives import archive_of
 from fake_root import FakeRoot
 from namespaces import needs_namespaces
 from provd.domain.errors import ProfileFailed
-from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.config_backup.tar import unpack
 from provd.host_os.restore.data_disks import import_data_disks
 from provd.host_os.restore.mounts import mounts
@@ -54,7 +54,7 @@ esac
 
 
 def mounts_in(fstab):
-    return list(mounts(Settings(unpack(archive_of({"etc/fstab": fstab})))))
+    return list(mounts(SystemFiles(unpack(archive_of({"etc/fstab": fstab})))))
 
 
 @pytest.fixture

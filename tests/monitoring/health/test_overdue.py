@@ -13,7 +13,7 @@ from attrs import evolve
 from duty_clock import clock as clock
 from provd import daemon
 from provd.domain.activity import Event
-from provd.domain.background_jobs import Verdict
+from provd.domain.background_jobs import JobVerdict
 from provd.domain.errors import SshFailed
 from provd.domain.health import Contact, Reading
 from provd.domain.lifecycle import State
@@ -80,7 +80,7 @@ async def test_each_gap_reaches_the_owner_within_three_days(parts, registered, c
         # With this subject, the reports of the real judge are no success of the one that fails here.
         broken = ScheduledJob(job, fault, lambda: ["pve1"], pause=real.pause)
         background_jobs.scheduled_jobs = {name: broken}
-        assert [one.verdict for one in background_jobs.statuses()] == [Verdict.ON_TIME], name
+        assert [one.verdict for one in background_jobs.statuses()] == [JobVerdict.ON_TIME], name
         async with trio.open_nursery() as nursery:
             nursery.start_soon(run_background_job, parts.fleet, broken)
             await clock.run(job.overdue_after + MINUTE, 4)

@@ -15,7 +15,14 @@ from provd.cluster.infrastructure_guests.wait import wait_until_answers, why_unr
 from provd.domain.cluster.cluster import Guest, Storage
 from provd.domain.errors import ClusterFailed, SshFailed
 from provd.domain.guests.data_sources import awaited_servers
-from provd.domain.guests.infrastructure_guests import Candidate, Correction, Role, Server, Servers, Service
+from provd.domain.guests.infrastructure_guests import (
+    Correction,
+    GuestRole,
+    InfrastructureGuests,
+    InfrastructureRole,
+    KnownGuest,
+    Service,
+)
 from provd.monitoring.infrastructure_guests.probe import read_addresses, read_services
 from provd.monitoring.infrastructure_guests.recorder import merge_services
 from provd.system.ssh import Completed
@@ -28,7 +35,7 @@ STORAGES = [
     Storage(id="other", kind="dir", path="/mnt/my nas2"),
 ]
 GUESTS = {
-    100 + n: Candidate(vmid=100 + n, configured=frozenset({f"bc:24:11:00:00:0{n}"})) for n in range(1, 6)
+    100 + n: KnownGuest(vmid=100 + n, configured=frozenset({f"bc:24:11:00:00:0{n}"})) for n in range(1, 6)
 }
 CARD = "net0: name=eth0,ip=10.0.0.60/24\n"
 
@@ -61,7 +68,7 @@ async def visited(record, node, name="pve1"):
 
 
 async def test_each_role_is_found_and_outlasts_an_outage(node):
-    record = await visited(Servers(candidates=GUESTS), node)
+    record = await visited(InfrastructureGuests(candidates=GUESTS), node)
     assert [(one.vmid, one.role, one.storage or one.path) for one in record.all] == [
         (101, "gateway", ""),
         (102, "name_server", ""),
@@ -98,9 +105,11 @@ async def test_a_guest_agent_tells_of_a_card_that_is_passed_through():
     [("a", "", [1]), ("ax", "a", []), ("a", "a", [1]), ("b", "a", [1, 2]), ("b", "x", []), ("", "", [])],
 )
 def test_backups_that_need_their_own_guest(of_a, of_b, locked):
-    record = Servers(
-        candidates={n: Candidate(vmid=n, backups_on=frozenset(on)) for n, on in enumerate((of_a, of_b), 1)},
-        corrections=tuple(Correction(vmid=n, role=Role.STORAGE, storage=it) for n, it in enumerate("ab", 1)),
+    record = InfrastructureGuests(
+        candidates={n: KnownGuest(vmid=n, backups_on=frozenset(on)) for n, on in enumerate((of_a, of_b), 1)},
+        corrections=tuple(
+            Correction(vmid=n, role=InfrastructureRole.STORAGE, storage=it) for n, it in enumerate("ab", 1)
+        ),
     )
     assert [one.vmid for one in record.locked_in] == locked
 
@@ -108,16 +117,20 @@ def test_backups_that_need_their_own_guest(of_a, of_b, locked):
 @pytest.mark.parametrize(("storage", "is_denied"), [("vm-by-mac", True), ("nas", False), ("fstab", False)])
 async def test_the_gate_honours_a_correction(read, storage, is_denied):
     guests = guest(160, f"net0: hwaddr={MAC}", kind="lxc"), guest(100, disk(storage), on="pve1")
-    word = Correction(vmid=160, role=Role.STORAGE, is_denied=is_denied, storage="" if is_denied else storage)
+    word = Correction(
+        vmid=160, role=InfrastructureRole.STORAGE, is_denied=is_denied, storage="" if is_denied else storage
+    )
     assert bool(blocked(RESTART, await read(RESTART, *guests))) is is_denied
     assert (
-        bool(blocked(RESTART, await read(RESTART, *guests, servers=Servers(corrections=(word,)))))
+        bool(
+            blocked(RESTART, await read(RESTART, *guests, servers=InfrastructureGuests(corrections=(word,))))
+        )
         is not is_denied
     )
 
 
 async def test_the_owner_names_the_guest_of_the_qdevice(read):
-    record = Servers(corrections=(Correction(vmid=100, role=Role.QDEVICE),))
+    record = InfrastructureGuests(corrections=(Correction(vmid=100, role=InfrastructureRole.QDEVICE),))
     facts = await with_qdevice(read, SHUTS_DOWN, "10.0.0.50", fixed=[100], servers=record)
     assert found(SHUTS_DOWN, facts, "quorum").final
 
@@ -138,11 +151,13 @@ async def test_a_storage_that_has_died_with_its_guest_is_not_asked(lab):
 async def test_a_bind_mount_waits_for_its_server_and_a_named_storage_for_dns(lab):
     lab.storages["far"] = {"type": "pbs", "shared": 1, "server": "far.lan", "content": "backup"}
     services = (
-        Service(role=Role.STORAGE, host="10.0.0.60", path="/mnt/a", node="pve3"),
-        Service(role=Role.NAME_SERVER, host="10.0.0.60", node="pve1"),
-        Service(role=Role.BACKUP_SERVER, host="far.lan", storage="far", node="pve1", needs_dns=True),
+        Service(role=InfrastructureRole.STORAGE, host="10.0.0.60", path="/mnt/a", node="pve3"),
+        Service(role=InfrastructureRole.NAME_SERVER, host="10.0.0.60", node="pve1"),
+        Service(
+            role=InfrastructureRole.BACKUP_SERVER, host="far.lan", storage="far", node="pve1", needs_dns=True
+        ),
     )
-    lab.view = evolve(lab.view, servers=Servers(services=services))
+    lab.view = evolve(lab.view, servers=InfrastructureGuests(services=services))
     client, _ = await lab.fates("rootfs: local-lvm:a\nmp0: /mnt/a/photos,mp=/a\n", CARD, kind="lxc")
     awaited = (*client.guest.disks_wait_for, *client.guest.backups_wait_for)
     assert [(one.vmid, one.role) for one in awaited] == [(101, "storage"), (101, "name_server")]
@@ -151,14 +166,14 @@ async def test_a_bind_mount_waits_for_its_server_and_a_named_storage_for_dns(lab
 @pytest.mark.parametrize(
     ("role", "path", "program", "body"),
     [
-        (Role.GATEWAY, "", "ping", ""),
-        (Role.GATEWAY, "", "ip", "echo 10.0.0.1 dev a lladdr b REACHABLE"),
-        (Role.NAME_SERVER, "", "dig", ""),
-        (Role.STORAGE, "/mnt/my nas", "mount", ""),
+        (InfrastructureRole.GATEWAY, "", "ping", ""),
+        (InfrastructureRole.GATEWAY, "", "ip", "echo 10.0.0.1 dev a lladdr b REACHABLE"),
+        (InfrastructureRole.NAME_SERVER, "", "dig", ""),
+        (InfrastructureRole.STORAGE, "/mnt/my nas", "mount", ""),
     ],
 )
 async def test_a_server_answers(node, role, path, program, body):
-    server = Server(role=role, vmid=100, address="10.0.0.1", path=path)
+    server = GuestRole(role=role, vmid=100, address="10.0.0.1", path=path)
     node.put("mnt/my nas/file", "")
     assert await why_unreachable(node.run, server)
     node.program(program, body)
@@ -172,13 +187,14 @@ async def test_only_a_stale_mount_is_detached(node, path, error, is_dropped):
     for name in ("ping", "umount", "pvesh"):
         node.program(name)
     await why_unreachable(
-        node.run, Server(role=Role.STORAGE, vmid=100, address="10.0.0.4", storage="a", path=path)
+        node.run,
+        GuestRole(role=InfrastructureRole.STORAGE, vmid=100, address="10.0.0.4", storage="a", path=path),
     )
     assert (f"umount --lazy {node.root}{path or '/mnt/pve/a'}" in node.calls()) is is_dropped
 
 
 async def test_a_qdevice_answers_on_its_port(node):
-    server = Server(role=Role.QDEVICE, vmid=100, address="127.0.0.1")
+    server = GuestRole(role=InfrastructureRole.QDEVICE, vmid=100, address="127.0.0.1")
     with trio.socket.socket() as listener:
         await listener.bind((server.address, 0))
         node.put("etc/pve/corosync.conf", f"net {{\n port: {listener.getsockname()[1]}\n}}\n")
@@ -195,7 +211,7 @@ async def test_the_wait_outlasts_errors_and_is_bounded(autojump_clock):
             await trio.sleep_forever()
         return Completed(0, "", "")
 
-    server = Server(role=Role.STORAGE, vmid=100, storage="nas")
+    server = GuestRole(role=InfrastructureRole.STORAGE, vmid=100, storage="nas")
     assert "refused" in await wait_until_answers(run, server, 30)
     assert trio.current_time() == 30
     assert await wait_until_answers(run, server) == ""

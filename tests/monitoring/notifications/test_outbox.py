@@ -16,7 +16,7 @@ from provd.monitoring.notifications.outbox import Outbox
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import now, open_store
 from provd.store.host_changes import Fleet
-from provd.store.monitoring.notifications import Progress
+from provd.store.monitoring.notifications import DeliveryProgress
 
 
 def offline(name: str) -> NewActivity:
@@ -25,7 +25,9 @@ def offline(name: str) -> NewActivity:
 
 @pytest.fixture(params=[False, True], ids=["person", "webhook"])
 async def outbox(tmp_path: Path, request: pytest.FixtureRequest) -> AsyncIterator[Outbox]:
-    progress = Progress(target="a", last_id=0, topics=frozenset(Topic), error="it is off", is_behind=False)
+    progress = DeliveryProgress(
+        target="a", last_id=0, topics=frozenset(Topic), error="it is off", is_behind=False
+    )
     with open_store(tmp_path / "provd.db") as store:
         yield Outbox(fleet=Fleet(store, ChangeSignal()), one_by_one=request.param, progress=progress)
 

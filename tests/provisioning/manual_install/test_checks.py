@@ -19,11 +19,11 @@ from provd.domain.disks.contents import RUNNING_SYSTEM, ZFS, Content
 from provd.domain.errors import CannotInstall, ClusterFailed
 from provd.domain.failures import NoAnswer
 from provd.domain.guests.condition import GuestCondition, Place
-from provd.domain.guests.infrastructure_guests import Role
+from provd.domain.guests.infrastructure_guests import InfrastructureRole
 from provd.domain.guests.recovery_options import recovery_of
 from provd.domain.provisioning.layout import Layout
 from provd.host_os.config_backup.diff_versions import with_machine
-from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.config_backup.tar import Entry
 from provd.provisioning.manual_install import checks, installer_choices, steps
 from provd.provisioning.manual_install.releases import Releases
@@ -173,7 +173,7 @@ def upgrading(own, *others):
         "provd/installed": "pve-manager installed optional\n",
         "provd/packages": f"pve-manager\tinstall\t{own}\t\n",
     }
-    old = Settings({path: Entry.of(text) for path, text in files.items()})
+    old = SystemFiles({path: Entry.of(text) for path, text in files.items()})
     facts = evolve(GOOD, restoration=Restoration(last_saved=old))
     return seen(facts, release=others[0], releases=dict(zip(("pve1", "pve2"), others, strict=False)))
 
@@ -238,10 +238,10 @@ def test_a_data_disk_without_a_serial_number_is_not_called_intact():
 @pytest.mark.parametrize(
     ("machine", "role", "result"),
     [
-        ("q35", Role.GATEWAY, "ok"),
-        ("pc-q35-10.0", Role.GATEWAY, "ok"),
-        ("pc-q35-10.1,viommu=intel", Role.STORAGE, "warning"),
-        ("pc-q35-10.1", Role.GATEWAY, "blocked"),
+        ("q35", InfrastructureRole.GATEWAY, "ok"),
+        ("pc-q35-10.0", InfrastructureRole.GATEWAY, "ok"),
+        ("pc-q35-10.1,viommu=intel", InfrastructureRole.STORAGE, "warning"),
+        ("pc-q35-10.1", InfrastructureRole.GATEWAY, "blocked"),
     ],
 )
 def test_an_old_stick_has_to_run_the_router_through_which_it_is_updated(machine, role, result):

@@ -11,7 +11,7 @@ from provd.domain.baremetal.hardware import Disk
 from provd.domain.baremetal.identity import Identity
 from provd.domain.disks.contents import RUNNING_SYSTEM, ZFS, Content
 from provd.domain.provisioning.layout import Layout
-from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.config_backup.tar import Entry
 from provd.host_os.restore import network
 from provd.provisioning.manual_install.sheet.console import FILE, console_commands, network_advice
@@ -94,7 +94,7 @@ async def test_the_console_commands_put_tag_and_bond_below_the_bridge(tmp_path, 
     file.write_text(f"iface vmbr0 {ADDRESS}\tbridge-ports enx001122334455\n\tbridge-fd 0\n\nsource x/*\n")
     edits = "\n".join(console_commands(tag, lacp=lacp)).replace("ifreload -a", "")
     await trio.run_process(["sh", "-ec", edits.replace(FILE, str(file))])
-    [way] = network.uplinks_to(Settings({FILE[1:]: Entry.of(file.read_text())}), ip_address("10.0.20.3"))
+    [way] = network.uplinks_to(SystemFiles({FILE[1:]: Entry.of(file.read_text())}), ip_address("10.0.20.3"))
     assert (way.card, way.tag, way.lacp) == ("enx001122334455", tag, lacp)
 
 

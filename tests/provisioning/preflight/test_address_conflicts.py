@@ -8,18 +8,23 @@ import pytest
 
 from fake_root import FakeRoot
 from namespaces import bridge, namespaces, needs_namespaces
-from provd.domain.guests.infrastructure_guests import Candidate, Role, Servers, Service
+from provd.domain.guests.infrastructure_guests import (
+    InfrastructureGuests,
+    InfrastructureRole,
+    KnownGuest,
+    Service,
+)
 from provd.domain.hosts import Mac
 from provd.provisioning.preflight import address_conflicts
 from provd.provisioning.preflight.checks.identity import address_in_use
 from provisioning.preflight.test_checks import GOOD, with_facts
 
 OWN, OTHER = Mac("02:00:00:00:00:01"), Mac("02:00:00:00:00:02")
-SERVERS = Servers(
-    services=(Service(role=Role.STORAGE, host="nas", resolved=frozenset({"192.0.2.50"})),),
+SERVERS = InfrastructureGuests(
+    services=(Service(role=InfrastructureRole.STORAGE, host="nas", resolved=frozenset({"192.0.2.50"})),),
     candidates={
-        100: Candidate(vmid=100, configured=frozenset({"192.0.2.100"}), reported=frozenset({"192.0.2.99"})),
-        101: Candidate(vmid=101, configured=frozenset({str(OWN)}), reported=frozenset({"192.0.2.101"})),
+        100: KnownGuest(vmid=100, configured=frozenset({"192.0.2.100"}), reported=frozenset({"192.0.2.99"})),
+        101: KnownGuest(vmid=101, configured=frozenset({str(OWN)}), reported=frozenset({"192.0.2.101"})),
     },
 )
 IP = f"""case "$*" in

@@ -14,7 +14,7 @@ from provd.provisioning.preflight.other_boot_servers import FRESH_SECONDS, Other
 from provisioning.preflight.test_checks import GOOD, WARNING, found, with_facts
 
 OWN, OTHER = IPv4Interface("127.0.0.1/8"), IPv4Address("198.51.100.9")
-LEASE = probe.Offer(
+LEASE = probe.DhcpOffer(
     asked=FIRMWARES[7],
     server=OTHER,
     address=OTHER + 1,
@@ -39,7 +39,7 @@ def search(address=OWN, *, is_confirmed=True):
 
 
 def server(offer, source=OTHER):
-    return probe.Server(source=source, mac="", offers=[offer])
+    return probe.DhcpServer(source=source, mac="", offers=[offer])
 
 
 @pytest.mark.parametrize(

@@ -41,7 +41,7 @@ from provd.domain.provisioning.boot_mode import BootMode
 from provd.domain.provisioning.layout import Layout
 from provd.domain.provisioning.network import Interface, Special
 from provd.domain.provisioning.profile import Profile
-from provd.host_os.restore.preview import Forecast, Item
+from provd.host_os.restore.preview import PreviewItem, RestorePreview
 from provd.provisioning.preflight.fact_groups import (
     AddressFacts,
     ExternalInstaller,
@@ -52,7 +52,7 @@ from provd.provisioning.preflight.fact_groups import (
     RebuildChoices,
     Restoration,
 )
-from provd.provisioning.preflight.facts import Facts
+from provd.provisioning.preflight.facts import RebuildFacts
 from provd.provisioning.preflight.run import PreflightReport, run_checks
 from provd.proxmox.read.machine import CEPH, RUNNING_SYSTEM
 
@@ -126,8 +126,8 @@ SURVEY = Survey(
     releases={f"pve{number}": "9.2.2" for number in range(1, 6)},
 )
 JOB = ReplicationJob(id="100-0", guest=100, source="pve1", target="pve3")
-GOOD = Facts(
-    restoration=Restoration(forecast=Forecast()),
+GOOD = RebuildFacts(
+    restoration=Restoration(forecast=RestorePreview()),
     at=NOW,
     host=host(),
     server_type=None,
@@ -143,7 +143,7 @@ GOOD = Facts(
 )
 
 
-def with_facts(facts: Facts, **changes: Any) -> Facts:
+def with_facts(facts: RebuildFacts, **changes: Any) -> RebuildFacts:
     """Return the facts with these fields changed, in whichever group each one is."""
     for name in ("choices", "guards", "installer", "pxe", "addressing", "old_system"):
         group = getattr(facts, name)
@@ -159,20 +159,22 @@ RESTARTING = with_facts(DRAINED, restart_guests=True)
 NO_KEY = evolve(GOOD, credentials=Credentials(password=True, token=True, ssh_key=False))
 
 
-def seen(it: Facts = GOOD, **changes: Any) -> Facts:
+def seen(it: RebuildFacts = GOOD, **changes: Any) -> RebuildFacts:
     assert isinstance(it.survey, Survey)
     return evolve(it, survey=evolve(it.survey, **changes))
 
 
-def hidden(field: str, it: Facts = GOOD) -> Facts:
+def hidden(field: str, it: RebuildFacts = GOOD) -> RebuildFacts:
     return seen(it, **{field: None}, unseen={field: "the token may not"}, denied=frozenset({field}))
 
 
-def lab(count: int, *offline: int, it: Facts = GOOD, away: tuple[str, ...] = (), **changes: Any) -> Facts:
+def lab(
+    count: int, *offline: int, it: RebuildFacts = GOOD, away: tuple[str, ...] = (), **changes: Any
+) -> RebuildFacts:
     return evolve(seen(it, cluster=cluster(count, *offline, **changes)), away=Away(changing=frozenset(away)))
 
 
-def options(it: Facts = GOOD, **wanted: Any) -> Facts:
+def options(it: RebuildFacts = GOOD, **wanted: Any) -> RebuildFacts:
     return evolve(it, host=evolve(it.host, options=HostOptions(**wanted)))
 
 
@@ -183,7 +185,9 @@ def guest(vmid: int = 101, **changes: Any) -> Guest:
 GB = 1 << 30
 
 
-def moving(it: Facts, *guests: Guest, ha_services: tuple[HaService, ...] = (), **alike: Any) -> Facts:
+def moving(
+    it: RebuildFacts, *guests: Guest, ha_services: tuple[HaService, ...] = (), **alike: Any
+) -> RebuildFacts:
     """One other member has 10 GiB for them."""
     alike = {"nodes": OTHERS, **alike}
     each = [Migration(guest=one, **alike) for one in guests]
@@ -246,16 +250,16 @@ def with_nvme(*contents, names=("/dev/nvme0n1",)):
     )
 
 
-def with_osd_on(device: str) -> Facts:
+def with_osd_on(device: str) -> RebuildFacts:
     return evolve(seen(ceph_nodes=frozenset({"pve3"})), contents={**CONTENTS, device: [CEPH]})
 
 
-def with_network(card: str) -> Facts:
+def with_network(card: str) -> RebuildFacts:
     bridge = Interface(name="vmbr0", address=Special.MANAGEMENT, bridge_ports=(card,))
     return evolve(GOOD, profile=Profile(network=(bridge,)))
 
 
-CASES: list[tuple[str, Facts, Result | str, str]] = [
+CASES: list[tuple[str, RebuildFacts, Result | str, str]] = [
     ("host", with_facts(GOOD, busy="pve3 is busy: rebuild 7"), FINAL, "rebuild 7"),
     ("way back", GOOD, OK, "keeps its old system"),
     ("way back", with_facts(GOOD, awaits_old_system=True), BLOCKED, "provd host repair pve3"),
@@ -336,7 +340,9 @@ CASES: list[tuple[str, Facts, Result | str, str]] = [
     ("settings", evolve(GOOD, restoration=Restoration(unread="timeout")), UNKNOWN, "clean system"),
     (
         "settings",
-        evolve(GOOD, restoration=Restoration(forecast=Forecast(lost=[Item("hook", breaks=True)]))),
+        evolve(
+            GOOD, restoration=Restoration(forecast=RestorePreview(lost=[PreviewItem("hook", breaks=True)]))
+        ),
         BLOCKED,
         "Hook",
     ),
@@ -690,14 +696,14 @@ CASES: list[tuple[str, Facts, Result | str, str]] = [
 ]
 
 
-def found(it: Facts, name: str) -> Check | None:
+def found(it: RebuildFacts, name: str) -> Check | None:
     checks = [check for check in run_checks(it).checks if check.name == name]
     assert len(checks) <= 1
     return checks[0] if checks else None
 
 
 @pytest.mark.parametrize(("name", "it", "result", "fact"), CASES)
-def test_each_check(name: str, it: Facts, result: Result | str, fact: str) -> None:
+def test_each_check(name: str, it: RebuildFacts, result: Result | str, fact: str) -> None:
     """The result, the important value, and whether it can be overridden."""
     check = found(it, name)
     assert check is not None
@@ -747,7 +753,7 @@ def test_a_member_of_a_healthy_cluster_passes() -> None:
         ),
     ],
 )
-def test_skips_checks_that_do_not_apply(name: str, it: Facts) -> None:
+def test_skips_checks_that_do_not_apply(name: str, it: RebuildFacts) -> None:
     """A new host has no guests. Without a survey, one check lists what is unknown."""
     assert found(it, name) is None
 
@@ -849,7 +855,7 @@ a_survey = st.builds(
     ),
 )
 a_situation = st.builds(
-    Facts,
+    RebuildFacts,
     at=st.just(NOW),
     host=st.builds(
         host,
@@ -888,7 +894,7 @@ a_situation = st.builds(
 
 
 @given(a_situation)
-def test_random_facts_have_a_result(it: Facts) -> None:
+def test_random_facts_have_a_result(it: RebuildFacts) -> None:
     """Without an exception. It is blocked exactly if one check blocks."""
     report: PreflightReport = run_checks(it)
     blockers = [check for check in report.checks if check.result in (BLOCKED, UNKNOWN)]
@@ -900,7 +906,7 @@ def test_random_facts_have_a_result(it: Facts) -> None:
 
 
 @given(a_situation)
-def test_unknown_facts_never_pass(it: Facts) -> None:
+def test_unknown_facts_never_pass(it: RebuildFacts) -> None:
     """If a check needs them, whatever the other facts are."""
     results = {check.name: check.result for check in run_checks(it).checks}
     if isinstance(it.survey, NoAnswer):
@@ -916,7 +922,7 @@ def test_unknown_facts_never_pass(it: Facts) -> None:
 
 
 @given(a_situation)
-def test_no_member_leaves_without_quorum(it: Facts) -> None:
+def test_no_member_leaves_without_quorum(it: RebuildFacts) -> None:
     """This cannot be overridden. Exception: a cluster of two whose expected votes can be lowered."""
     if it.cluster is None or it.member is None:
         return
@@ -932,7 +938,7 @@ def test_no_member_leaves_without_quorum(it: Facts) -> None:
 
 
 @given(a_situation)
-def test_a_passed_preflight_leads_to_the_end(it: Facts) -> None:
+def test_a_passed_preflight_leads_to_the_end(it: RebuildFacts) -> None:
     """After other operations have ended, the member can leave and join."""
     checks = {check.name: check for check in run_checks(it).checks}
     cluster = it.cluster

@@ -15,9 +15,9 @@ from provd.domain.errors import ClusterFailed
 from provd.domain.failures import NoAnswer
 from provd.domain.provisioning.profile import Profile, Repositories
 from provd.domain.provisioning.restore import Restore
-from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.config_backup.tar import Entry
-from provd.host_os.restore.plan import Plan
+from provd.host_os.restore.plan import RestorePlan
 from provd.provisioning.preflight.checks import old_system
 from provd.provisioning.preflight.fact_groups import Restoration
 from provd.proxmox.read.machine import CEPH
@@ -136,9 +136,9 @@ def test_each_repository_that_is_advised_beside_a_key_works():
 )
 def test_a_key_blocks_unless_it_comes_back(restore, saved, result):
     def system(key):
-        return Settings({"etc/crypttab": Entry.of("data UUID=1 /root/key"), "root/key": Entry.of(key)})
+        return SystemFiles({"etc/crypttab": Entry.of("data UUID=1 /root/key"), "root/key": Entry.of(key)})
 
-    restoration = Restoration(present=system("key"), plan=Plan(system(saved), restore))
+    restoration = Restoration(present=system("key"), plan=RestorePlan(system(saved), restore))
     facts = with_facts(READ, risks=Risks(keys={"data": "/root/key"}), restoration=restoration)
     assert old_system.keys(facts).result is result
 

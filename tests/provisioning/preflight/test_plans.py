@@ -7,7 +7,7 @@ from attrs import evolve
 
 from provd.cli.recovery.replace import _plan
 from provd.domain.updates.packages import Package, Updates
-from provd.updates.checks import GuestChoice, NodeChecks
+from provd.updates.checks import GuestConsent, NodeChecks
 from provd.web.updates.api import _outlook_view
 from provisioning.preflight.test_checks import GOOD, cluster, seen
 
@@ -25,7 +25,7 @@ CURL = (Package("curl", "1", "2"),)
 async def test_an_update_promises_no_restart_only_if_none_can_follow(packages, restart, summary):
     pending = Mock(ask=AsyncMock(return_value=Updates(packages=packages)), check_kernel=lambda *_: [])
     checks = NodeChecks(Mock(collect_node=AsyncMock(return_value=GOOD)), pending)
-    found = await checks.update(GOOD.host.id, GuestChoice(), restart=restart)
+    found = await checks.update(GOOD.host.id, GuestConsent(), restart=restart)
     assert _outlook_view(found.report.outlook, "")["summary"] == summary
 
 
@@ -52,5 +52,5 @@ async def test_a_pair_hears_beforehand_what_an_unexpected_restart_costs(count, r
     facts = seen(cluster=evolve(cluster(3), nodes=cluster(3).nodes[-count:]))
     pending = Mock(ask=AsyncMock(return_value=Updates(packages=CURL)), check_kernel=lambda *_: [])
     checks = NodeChecks(Mock(collect_node=AsyncMock(return_value=facts)), pending)
-    found = await checks.update(GOOD.host.id, GuestChoice(), restart=restart)
+    found = await checks.update(GOOD.host.id, GuestConsent(), restart=restart)
     assert [one.result for one in found.report.checks if one.name == "quorum"] == ["warning"] * warns

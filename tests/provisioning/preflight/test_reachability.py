@@ -10,16 +10,16 @@ from attrs import evolve
 
 from provd.cluster.dead_node import power_check
 from provd.config.provisioning import SshSection
-from provd.domain.cluster.config_backup import ConfigBackup, Membership, NodeFacts
+from provd.domain.cluster.config_backup import ClusterEntry, ConfigBackup, NodeFacts
 from provd.domain.cluster.untested import Untested
 from provd.domain.hosts import HostOptions
 from provd.domain.lifecycle import State
 from provd.domain.provisioning.profile import NO_PROFILE
 from provd.domain.provisioning.restore import Restore
-from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.config_backup.tar import Entry
 from provd.host_os.restore.address import choose_address
-from provd.host_os.restore.plan import Plan
+from provd.host_os.restore.plan import RestorePlan
 from provd.provisioning.preflight.checks import reachability
 from provd.provisioning.preflight.checks.installation import boot_entry, boot_evidence
 from provd.provisioning.preflight.checks.network import kept_address
@@ -94,11 +94,11 @@ def system(short=PLAIN, address=STATIC, files=()):
         "etc/resolv.conf": f"nameserver {address.dns}\n",
         "provd/cards": f"lan {MAC}\nsan 02:00:00:00:00:0b\n",
     }
-    return Settings({path: Entry.of(one) for path, one in (texts | dict(files)).items()})
+    return SystemFiles({path: Entry.of(one) for path, one in (texts | dict(files)).items()})
 
 
 def facts_of(old, address=STATIC, *, runs=True, restore=Restore.ESSENTIALS):
-    plan = Plan(old, restore, NO_PROFILE, frozenset(), None, 0)
+    plan = RestorePlan(old, restore, NO_PROFILE, frozenset(), None, 0)
     return evolve(
         options(address=address),
         plan=evolve(GOOD.plan, address=address, management_nic=None),
@@ -345,7 +345,7 @@ BEFORE, AFTER, WISH = GOOD.at - timedelta(days=1), GOOD.at + timedelta(days=1), 
     ],
 )
 def test_a_dead_node_gets_its_newest_address(option, used_at, saved, listed, expected):
-    facts = NodeFacts(membership=Membership(links={0: str(saved.cidr.ip)}))
+    facts = NodeFacts(membership=ClusterEntry(links={0: str(saved.cidr.ip)}))
     snapshot = ConfigBackup(
         id=1, operation_id=None, taken_at=GOOD.at, facts=facts, has_archive=True, pinned=False, missing=None
     )

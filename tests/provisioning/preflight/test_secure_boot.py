@@ -4,12 +4,12 @@ import pytest
 from attrs import evolve
 
 from provd.provisioning.preflight.secure_boot_facts import SecureBootFacts
-from provd.proxmox.read.firmware import Firmware
+from provd.proxmox.read.firmware import FirmwareState
 from provisioning.preflight.test_checks import BLOCKED, GOOD, NO_KEY, OK, UNKNOWN, WARNING, found
 from provisioning.preflight.test_install_facts import read
 
 NEW = evolve(GOOD, survey=None)
-ON = Firmware.SECURE_BOOT
+ON = FirmwareState.SECURE_BOOT
 
 
 @pytest.mark.parametrize(
@@ -18,8 +18,8 @@ ON = Firmware.SECURE_BOOT
         (GOOD, {"firmware": ON}, BLOCKED, "provd host move"),
         (GOOD, {"firmware": ON, "problem": ""}, OK, "signed"),
         (GOOD, {"firmware": ON, "problem": "", "unsigned_option": "ipxe.efi"}, BLOCKED, "remove that option"),
-        (GOOD, {"firmware": Firmware.UEFI}, None, ""),
-        (GOOD, {"firmware": Firmware.BIOS}, None, ""),
+        (GOOD, {"firmware": FirmwareState.UEFI}, None, ""),
+        (GOOD, {"firmware": FirmwareState.BIOS}, None, ""),
         (GOOD, {"problem": ""}, None, ""),
         (GOOD, {"was_on": False}, UNKNOWN, "override"),
         (NO_KEY, {}, WARNING, "GRUB 2.06"),

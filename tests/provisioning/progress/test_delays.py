@@ -6,8 +6,8 @@ import pytest
 from attrs import evolve
 
 from provd.baremetal.progress.timeline import MILESTONES
-from provd.baremetal.pxe.boot_progress import BootStep, CurrentBoot, Missing, TimedContact
-from provd.domain.baremetal.machine_contacts import Contact, Hop
+from provd.baremetal.pxe.boot_progress import BootStep, CurrentBoot, MissingContact, TimedContact
+from provd.domain.baremetal.machine_contacts import BootContact, Hop
 from provd.domain.hosts import Mac, OperationId
 from provd.domain.lifecycle import SETTLED, State
 from provd.provisioning.progress.delays import Evidence, assess_delay
@@ -42,7 +42,7 @@ def after(seconds: float, **more: object) -> Evidence:
 
 def heard(hop: Hop, seconds: float, message: str = "x") -> TimedContact:
     return TimedContact(
-        contact=Contact(mac=MAC, hop=hop, message=message), at=START + timedelta(seconds=seconds)
+        contact=BootContact(mac=MAC, hop=hop, message=message), at=START + timedelta(seconds=seconds)
     )
 
 
@@ -53,7 +53,7 @@ def boot(*passed: Hop, missing: str = "", at: float = 30) -> CurrentBoot:
         stations={hop: BootStep(message=f"passed {hop}", first=first, last=first) for hop in passed},
         latest=passed[-1],
         watch=None,
-        missing=Missing(after=passed[-1], next=(), message=missing, at=START + timedelta(seconds=at))
+        missing=MissingContact(after=passed[-1], next=(), message=missing, at=START + timedelta(seconds=at))
         if missing
         else None,
     )

@@ -9,7 +9,7 @@ from attrs import evolve
 
 from provd.domain.cluster.baseline import Baseline
 from provd.domain.cluster.cluster import Cluster, Guest, Node
-from provd.domain.cluster.config_backup import Membership, NodeFacts
+from provd.domain.cluster.config_backup import ClusterEntry, NodeFacts
 from provd.domain.errors import ClusterFailed, Conflict
 from provd.domain.lifecycle import State
 from provd.domain.operations import Departure, Kind, OperationOptions, Safeguards, Stage
@@ -152,7 +152,7 @@ async def test_a_join_that_the_record_lacks_is_not_undone(about_to_join, admin, 
 
 
 async def test_a_join_that_the_record_lacks_lists_the_votes(about_to_join, admin, monkeypatch):
-    monkeypatch.setattr(Context, "membership", Membership(votes=3))
+    monkeypatch.setattr(Context, "membership", ClusterEntry(votes=3))
     admin.cluster.return_value = ONLINE
     await JOIN.undo.do(about_to_join)
     assert about_to_join.has_unfinished("restore_votes")

@@ -13,12 +13,12 @@ from provd.domain.errors import ClusterFailed
 from provd.domain.failures import NoAnswer
 from provd.host_os.apt.replies import named_facts
 from provd.provisioning.selftest.node import StorageSpace, offer_command, parse_offer
-from provd.provisioning.selftest.placement import Candidate, Needs, best_placement, place_on
-from provd.proxmox.read.firmware import Firmware
+from provd.provisioning.selftest.placement import CandidateNode, VmNeeds, best_placement, place_on
+from provd.proxmox.read.firmware import FirmwareState
 from provd.system.ssh import Completed
 
 GIB = 1 << 30
-NEEDS = Needs(memory=8 * GIB, disks=32 * GIB, subnet=IPv4Network("192.0.2.0/24"))
+NEEDS = VmNeeds(memory=8 * GIB, disks=32 * GIB, subnet=IPv4Network("192.0.2.0/24"))
 VLANS = "VLAN Dev name    | VLAN ID\nName-Type: VLAN_NAME_TYPE_RAW_PLUS_VID_NO_PAD\n"
 
 
@@ -48,7 +48,7 @@ def node(tmp_path):
         done = subprocess.run(["sh", "-c", offer_command()], env=environ, capture_output=True, text=True)
         reply = Completed(exit_status=done.returncode, stdout=done.stdout, stderr=done.stderr)
         offer = parse_offer(named_facts(reply), "pve1")
-        return Candidate(name="pve1", address="192.0.2.11", offer=offer, memory=20 * GIB)
+        return CandidateNode(name="pve1", address="192.0.2.11", offer=offer, memory=20 * GIB)
 
     return read
 
@@ -113,10 +113,10 @@ def test_an_unreadable_list_of_storages_is_an_error(node):
 @pytest.mark.parametrize(
     ("files", "expected"),
     [
-        ({}, Firmware.BIOS),
-        ({SECURE_BOOT: "\6\0\0\0\1"}, Firmware.SECURE_BOOT),
-        ({SECURE_BOOT: "\6\0\0\0\0"}, Firmware.UEFI),
-        ({"sys/firmware/efi/efivars/BootOrder": ""}, Firmware.UEFI),
+        ({}, FirmwareState.BIOS),
+        ({SECURE_BOOT: "\6\0\0\0\1"}, FirmwareState.SECURE_BOOT),
+        ({SECURE_BOOT: "\6\0\0\0\0"}, FirmwareState.UEFI),
+        ({"sys/firmware/efi/efivars/BootOrder": ""}, FirmwareState.UEFI),
         ({"sys/firmware/efi/systab": ""}, None),
         ({SECURE_BOOT: ""}, None),
     ],

@@ -5,21 +5,21 @@ from attrs import evolve
 
 from provd.domain.activity import Event
 from provd.domain.provisioning.layout import Layout
-from provd.domain.provisioning.selftest import Model, Place, Selftest, Vm
+from provd.domain.provisioning.selftest import Model, Selftest, Vm, VmPlace
 from provd.provisioning.selftest.verify import Installed, faults, proof_of, unread
-from provd.proxmox.read.firmware import Firmware
+from provd.proxmox.read.firmware import FirmwareState
 
 VM = Vm.of("0123456789abcdef" * 2)
 TEST = Selftest(
     model=Model(host_id=1, name="pve1", uefi=True, secure_boot=True, filesystem="zfs", raid="raid1", disks=2),
-    place=Place(node="pve2", storage="local", bridge="vmbr0"),
+    place=VmPlace(node="pve2", storage="local", bridge="vmbr0"),
     vm=VM,
     memory_mib=8192,
     image_id=1,
     image="proxmox-ve_9.2-1",
 )
 LAYOUT = Layout(filesystem="zfs", raid="raid1", disks=VM.system_disks(2)[::-1])
-RIGHT = Installed(firmware=Firmware.SECURE_BOOT, data_digest="same", layout=LAYOUT)
+RIGHT = Installed(firmware=FirmwareState.SECURE_BOOT, data_digest="same", layout=LAYOUT)
 
 
 @pytest.mark.parametrize(
@@ -27,7 +27,7 @@ RIGHT = Installed(firmware=Firmware.SECURE_BOOT, data_digest="same", layout=LAYO
     [
         ({}, 0, 0),
         ({"data_digest": "other"}, 1, 0),
-        ({"firmware": Firmware.UEFI}, 1, 0),
+        ({"firmware": FirmwareState.UEFI}, 1, 0),
         ({"layout": evolve(LAYOUT, raid="raid0")}, 1, 0),
         ({"layout": evolve(LAYOUT, disks=(LAYOUT.disks[0], VM.data_disk))}, 1, 0),
         ({"data_digest": None, "firmware": None, "layout": None}, 0, 3),

@@ -18,7 +18,7 @@ from provd.baremetal.progress.deadlines import HostDeadlines
 from provd.domain.activity import Event
 from provd.domain.baremetal.hardware import Disk, Hardware
 from provd.domain.baremetal.identity import parse_label
-from provd.domain.baremetal.machine_contacts import Contact, Hop
+from provd.domain.baremetal.machine_contacts import BootContact, Hop
 from provd.domain.baremetal.wipe import DiskState
 from provd.domain.errors import MachineRefused
 from provd.domain.hosts import Host, Mac
@@ -185,7 +185,7 @@ async def test_a_restart_ends_the_wipe(parts: Parts, monkeypatch: pytest.MonkeyP
     await order(parts, operation)
     await report(parts, operation, "erasing", "sda erasing 10 overwrite")
     await trio.testing.wait_all_tasks_blocked()
-    parts.baremetal.trail.heard(Contact(mac=MAC, hop=Hop.DISCOVER, message="asked for a boot server"))
+    parts.baremetal.trail.heard(BootContact(mac=MAC, hop=Hop.DISCOVER, message="asked for a boot server"))
     await parts.fleet.write_pending()
 
     await parts.fleet.found(host.id, lambda db: operations.get(db, operation.id).outcome)

@@ -27,7 +27,7 @@ from provd.proxmox.api.client import (
     Ticket,
     parse_status,
 )
-from provd.proxmox.api.logins import Logins
+from provd.proxmox.api.logins import ApiLogins
 from provd.proxmox.api.responses import error_text, parse, read_response
 from provd.system.http_client import Response
 from timeouts import TIMEOUT
@@ -51,7 +51,7 @@ class Served:
     @asynccontextmanager
     async def open(self, password: Secret = PASSWORD, fingerprint: str = "") -> AsyncIterator[ApiClient]:
         pin = fingerprint or self.cluster.fingerprint("pve1")
-        async with Logins() as logins:
+        async with ApiLogins() as logins:
             yield await logins.log_in("127.0.0.1", self.port, pin, password)
 
 
@@ -177,7 +177,7 @@ async def test_an_unreachable_member(tmp_path: Path) -> None:
 async def test_invalid_addresses(address: str) -> None:
     """An error, and no request to another machine."""
     with trio.fail_after(TIMEOUT), pytest.raises(ClusterFailed, match="cannot connect"):
-        async with Logins() as logins:
+        async with ApiLogins() as logins:
             await logins.log_in(address, 1, WRONG, PASSWORD)
 
 

@@ -13,7 +13,7 @@ from provd.domain.errors import ClusterFailed
 from provd.domain.text.secrets import Secret
 from provd.proxmox.api import repeats
 from provd.proxmox.api.client import ApiClient
-from provd.proxmox.api.logins import Logins
+from provd.proxmox.api.logins import ApiLogins
 from provd.proxmox.credentials.api_token import ApiToken
 from proxmox.served_cluster import NET, PASSWORD, TOKEN, served_cluster
 
@@ -75,7 +75,7 @@ async def test_a_change_is_never_repeated() -> None:
 async def test_a_node_with_a_new_certificate_is_asked_itself(
     tmp_path: Path, login: Secret | ApiToken
 ) -> None:
-    async with served_cluster(tmp_path, 2) as cluster, Logins() as logins:
+    async with served_cluster(tmp_path, 2) as cluster, ApiLogins() as logins:
         member = await logins.log_in(f"{NET}.1", cluster.read().api_port, cluster.fingerprint("pve1"), login)
         before = await member.get("/nodes/pve2/version")
         with cluster.edit() as state:

@@ -7,12 +7,12 @@ from typing import Any
 import pytest
 from attrs import evolve
 
-from provd.cluster.drain.placement import Way, plan
+from provd.cluster.drain.placement import MigrationMode, plan
 from provd.domain.cluster.cluster import Guest
 from provd.domain.errors import ClusterFailed
 from provd.domain.failures import NoAnswer
 from provd.domain.guests.migration import Affinity, Capacity, Migration, Migrations, Needs
-from provd.proxmox.read.affinity import RuleRow, StatusRow, affinities
+from provd.proxmox.read.affinity import AffinityRow, StatusRow, affinities
 from provd.proxmox.read.capacity import RESERVE, parse_capacity
 from provd.proxmox.read.migrations import Answers, migrations_command, parse_migrations
 
@@ -173,9 +173,9 @@ def test_reads_ha_groups_and_rules():
         parsed(rules=None)
 
 
-@pytest.mark.parametrize(("strict", "way"), [(True, Way.STAYS), (False, Way.MOVES)])
+@pytest.mark.parametrize(("strict", "way"), [(True, MigrationMode.STAYS), (False, MigrationMode.MOVES)])
 def test_a_negative_rule_excludes_its_nodes(strict, way):
-    rule = RuleRow(resources="vm:100", nodes="pve1", affinity="negative", strict=strict)
+    rule = AffinityRow(resources="vm:100", nodes="pve1", affinity="negative", strict=strict)
     one = Migration(
         guest=Guest(vmid=100, kind="qemu", node="pve3", name="", status="running"), nodes={"pve1", "pve2"}
     )
@@ -223,7 +223,7 @@ def test_a_replicated_guest_moves_live_to_its_replica_and_needs_no_space_there()
     found = parsed(machine(local_disks=disks), config, jobs=[job])
     found = evolve(found, capacities=dict.fromkeys(("pve1", "pve2"), Capacity(memory=GB)))
     assert found.each[0].copied == {"tank": 8 * GB}
-    assert [(one.way, one.target) for one in plan(found, ["pve1", "pve2"])] == [(Way.MOVES, "pve1")]
+    assert [(one.way, one.target) for one in plan(found, ["pve1", "pve2"])] == [(MigrationMode.MOVES, "pve1")]
     assert plan(found, ["pve2"])[0].reason == "no job replicates it to pve2"
     assert "being removed" in parsed(machine(), jobs=[job | {"remove_job": "full"}]).each[0].obstacle
 
@@ -270,8 +270,8 @@ def test_the_reason_for_a_refused_target_is_passed_on(kind, why, reason):
 @pytest.mark.parametrize(
     ("answer", "way"),
     [
-        ("No 'get' handler defined for '/nodes/pve3/lxc/101/migrate'", Way.RESTARTS),
-        ("cluster not ready - no quorum?", Way.STAYS),
+        ("No 'get' handler defined for '/nodes/pve3/lxc/101/migrate'", MigrationMode.RESTARTS),
+        ("cluster not ready - no quorum?", MigrationMode.STAYS),
     ],
 )
 def test_a_container_moves_without_preconditions_only_if_its_release_has_none(answer, way):

@@ -6,7 +6,7 @@ import pytest
 
 from deploy.lab.cluster import Cluster
 from deploy.lab.cluster import state as simulated
-from provd.proxmox.api.logins import Logins
+from provd.proxmox.api.logins import ApiLogins
 from provd.proxmox.read.own_guest import OwnGuest
 from provd.proxmox.read.survey import read_guests
 from provd.system import own_machine
@@ -18,7 +18,7 @@ OURS = "02:00:00:00:00:99"
 async def update(own: OwnGuest, cluster: Cluster) -> str | None:
     """The node that hosts provd."""
     port = cluster.read().api_port
-    async with Logins() as logins:
+    async with ApiLogins() as logins:
         member = await logins.log_in(f"{NET}.1", port, cluster.fingerprint("pve1"), PASSWORD)
         await own.update(member, await read_guests(member))
     return own.last.node if own.last is not None else None

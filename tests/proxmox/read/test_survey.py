@@ -20,7 +20,7 @@ from provd.domain.cluster.cluster import Guest, HaRule, HaService, ReplicationJo
 from provd.domain.errors import ClusterFailed
 from provd.domain.text.secrets import Secret
 from provd.proxmox.api.client import ApiClient
-from provd.proxmox.api.logins import Logins
+from provd.proxmox.api.logins import ApiLogins
 from provd.proxmox.credentials.api_token import ApiToken
 from provd.proxmox.read.survey import survey
 from proxmox.served_cluster import NET, PASSWORD, TOKEN, served_cluster
@@ -28,7 +28,7 @@ from proxmox.served_cluster import NET, PASSWORD, TOKEN, served_cluster
 
 async def looked_at(cluster: Cluster, login: Secret | ApiToken = PASSWORD) -> Survey:
     port = cluster.read().api_port
-    async with Logins() as logins:
+    async with ApiLogins() as logins:
         return await survey(await logins.log_in(f"{NET}.1", port, cluster.fingerprint("pve1"), login))
 
 

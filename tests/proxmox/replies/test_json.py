@@ -58,7 +58,7 @@ LISTS = {
         {"node": "a", "type": "vzdump", "id": "100"},
     ),
     "resources": (table(migrations.ResourceRow), {"type": "storage", "node": "a", "maxdisk": 1}),
-    "affinities": (table(affinity.RuleRow), {"resources": "vm:100", "nodes": "a", "strict": 1}),
+    "affinities": (table(affinity.AffinityRow), {"resources": "vm:100", "nodes": "a", "strict": 1}),
     "live system": (
         lambda rows, _: parse_live_info(body(boot="1", network_interfaces=[], disks=rows)).disks,
         {"device": "/dev/sda", "model": "m", "serial": "s", "wwid": "w", "size": 1, "usb": False},

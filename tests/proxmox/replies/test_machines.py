@@ -10,10 +10,10 @@ from provd.domain.baremetal.hardware import Link
 from provd.domain.baremetal.wipe import DiskState, WipedDisk
 from provd.domain.errors import ProfileFailed
 from provd.domain.hosts import Mac
-from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.config_backup.tar import Entry
 from provd.host_os.config_backup.transfer import fetch
-from provd.host_os.config_backup.unpackaged_files import DiskFile, Kind, stock
+from provd.host_os.config_backup.unpackaged_files import DiskFile, FileKind, stock
 from provd.host_os.restore import coverage
 from provd.host_os.restore.kernel.drivers import drivers
 from provd.provisioning.callbacks.wipe_reports import _with_progress
@@ -30,13 +30,13 @@ async def test_a_transfer_with_a_gap_is_no_empty_archive(text):
 
 @pytest.mark.parametrize("gap", ["", "f  1 - a", "f 1 1  a", "f 1 1 - "])
 def test_a_gap_in_the_stock_shifts_no_other_file(gap):
-    system = Settings({"provd/stock": Entry.of(f"{gap}\0f 0 1 - srv/my file\0")})
-    assert stock(system) == {"srv/my file": DiskFile(Kind.FILE)}
+    system = SystemFiles({"provd/stock": Entry.of(f"{gap}\0f 0 1 - srv/my file\0")})
+    assert stock(system) == {"srv/my file": DiskFile(FileKind.FILE)}
 
 
 @pytest.mark.parametrize(("rivals", "replaces"), [("r8169", True), ("-", False), ("?", True), ("", True)])
 def test_a_driver_with_unknown_rivals_may_replace_any(rivals, replaces):
-    (driver,) = drivers(Settings({"provd/drivers": Entry.of(f"r8125/9 - 6.1 r8125 {rivals}\n")}))
+    (driver,) = drivers(SystemFiles({"provd/drivers": Entry.of(f"r8125/9 - 6.1 r8125 {rivals}\n")}))
     assert (driver.package, driver.replaces(["r8169"])) == ("", replaces)
 
 
@@ -72,5 +72,5 @@ def test_a_mount_without_a_source_still_hides_a_share():
 
 def test_a_dataset_with_an_empty_last_column_is_listed(monkeypatch):
     monkeypatch.setattr(coverage.mounts.Devices, "is_erased", lambda *_: True)
-    old = Settings({"provd/datasets": Entry.of("rpool/own\tvolume\t9\t0\t\n")})
+    old = SystemFiles({"provd/datasets": Entry.of("rpool/own\tvolume\t9\t0\t\n")})
     assert [(name, one.size) for name, one in coverage.volumes(Mock(old=old))] == [("rpool/own", 9)]

@@ -14,7 +14,7 @@ from provd.cluster.join import join
 from provd.domain.errors import ClusterFailed, JoinFailed, OutsideFailed
 from provd.host_os.config_backup import transfer
 from provd.host_os.config_backup.daily import read_running_node
-from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.config_backup.unpackaged_files import read_disk_files
 from provd.host_os.restore.kernel import drivers
 from provd.provisioning.hosts.import_nodes import NodeImporter
@@ -51,7 +51,7 @@ def answering(*replies):
         lambda it: read_running_node(it.old_system, Mock()),
         lambda it: transfer.fetch(it.run, ["etc/hosts"]),
         lambda it: transfer.upload(it.run, {}),
-        lambda it: read_disk_files(it.run, Settings({}), (), 1),
+        lambda it: read_disk_files(it.run, SystemFiles({}), (), 1),
         lambda it: drivers.build(it.run, [Mock()]),
         lambda it: drivers.build_or_pin(it.run, "6.1"),
     ],
@@ -131,7 +131,7 @@ async def test_files_that_were_not_compared_are_not_unchanged(tmp_path):
         continue  # The clock of a file system ticks only every few milliseconds.
     node.program("md5sum", "exit 137")
     with pytest.raises(OutsideFailed, match="md5sum"):
-        await read_disk_files(node.run, Settings({}), (), 60)
+        await read_disk_files(node.run, SystemFiles({}), (), 60)
 
 
 async def test_cards_that_cannot_be_read_are_a_fact_for_the_dry_run():

@@ -12,10 +12,10 @@ from provd.domain.health import Contact, Reading
 from provd.domain.recovery.forecast.result import (
     Cause,
     Failure,
+    GapReason,
     GuestForecast,
     NodeForecast,
     Origin,
-    Reason,
     Scenario,
     VolumeForecast,
     Way,
@@ -30,7 +30,10 @@ from provd.store.monitoring import node_readings
 from web.page_lab import app_of, register
 
 MINUTE, HOUR, DAY = timedelta(minutes=1), timedelta(hours=1), timedelta(days=1)
-CAUSES = {Origin.NOTHING: Cause(Reason.NO_JOB, storage="nas"), Origin.UNKNOWN: Cause(Reason.UNREAD, "nas")}
+CAUSES = {
+    Origin.NOTHING: Cause(GapReason.NO_JOB, storage="nas"),
+    Origin.UNKNOWN: Cause(GapReason.UNREAD, "nas"),
+}
 
 
 def volume(origin, key="scsi0", name="local:disk-0"):

@@ -12,7 +12,7 @@ from cluster.dead_node.test_guests import NOW, PVESH
 from fake_root import FakeRoot
 from provd.cluster.dead_node.disks import DeadNode
 from provd.domain.cluster.cluster import Guest, ReplicationJob
-from provd.domain.guests.infrastructure_guests import Servers
+from provd.domain.guests.infrastructure_guests import InfrastructureGuests
 from provd.proxmox.read.own_guest import OwnGuest
 from provd.recovery.forecast import forecaster, obstacles
 from provd.recovery.forecast.side_effects.own_facts import Destination, OwnFacts
@@ -60,7 +60,7 @@ class ScriptedCluster:
         self.survey = evolve(self.survey, cluster=evolve(cluster(3), nodes=cluster(3).nodes[-size:], **more))
 
     def uses(self, *services):
-        self.survey = evolve(self.survey, servers=Servers(services=services))
+        self.survey = evolve(self.survey, servers=InfrastructureGuests(services=services))
 
     def guest(self, vmid, *lines, on="local-lvm", node="pve3", status="running"):
         """A container."""

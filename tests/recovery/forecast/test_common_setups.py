@@ -4,7 +4,7 @@ import pytest
 from attrs import evolve
 
 from provd.domain.cluster.cluster import HaRule, HaService
-from provd.domain.guests.infrastructure_guests import Correction, Role, Service
+from provd.domain.guests.infrastructure_guests import Correction, InfrastructureRole, Service
 from provd.domain.recovery.forecast.gaps import gaps_of, risk_of
 from provd.proxmox.read import services
 from recovery.forecast.scripted_cluster import SERVER, SERVES, share
@@ -61,7 +61,7 @@ async def test_a_volume_group_may_be_on_the_iscsi_target_of_a_guest(site, portal
 
 
 async def test_a_server_behind_a_router_is_unknown_until_the_owner_names_it(site):
-    role = Role.BACKUP_SERVER
+    role = InfrastructureRole.BACKUP_SERVER
     backup_server(site, "10.9.0.5")
     site.uses(Service(role=role, host="10.9.0.5", storage="pbs", node="pve3", via="10.0.0.1"))
     site.machine(139, "net0: virtio=BC:24:11:00:00:60,tag=9")
@@ -98,7 +98,7 @@ async def test_a_loss_with_a_backup_server_on_the_node_names_its_assumption(site
 
 
 async def test_a_share_that_does_not_answer_is_no_loss(site):
-    site.uses(Service(role=Role.STORAGE, host="10.0.0.50", path="/srv", node="pve3"))
+    site.uses(Service(role=InfrastructureRole.STORAGE, host="10.0.0.50", path="/srv", node="pve3"))
     site.storages["dump"] = {"type": "dir", "path": "/srv", "content": "backup", "nodes": "pve3"}
     site.jobs = [JOB | {"storage": "dump"}]
     site.guest(101)
@@ -133,7 +133,7 @@ async def test_a_new_backup_does_not_hide_the_old_replica_that_ha_would_start(si
 
 @pytest.mark.parametrize("rules", [(), (HaRule(id="pair", kind="group", nodes=("pve2", "pve3")),)])
 async def test_ha_is_not_trusted_to_choose_the_node_with_the_replica(site, rules):
-    site.uses(Service(role=Role.GATEWAY, host=SERVER, node="pve3"))
+    site.uses(Service(role=InfrastructureRole.GATEWAY, host=SERVER, node="pve3"))
     site.guest(100, SERVES, on="tank")
     site.replicate(100, 1)
     service = HaService(sid="ct:100", node="pve3", state="started")
@@ -171,7 +171,7 @@ async def test_a_newer_backup_behind_a_server_is_restored_although_it_lacks_a_vo
 
 async def test_a_server_is_not_promised_the_newer_backup_for_which_it_does_not_wait(site):
     backup_server(site, SERVER)
-    site.uses(Service(role=Role.NAME_SERVER, host="10.0.0.53", node="pve3"))
+    site.uses(Service(role=InfrastructureRole.NAME_SERVER, host="10.0.0.53", node="pve3"))
     for vmid, card in ((139, SERVES), (101, SERVES.replace(SERVER, "10.0.0.53"))):
         site.guest(vmid, card, f"mp0: tank:vm-{vmid}-disk-1,mp=/data")
         site.back_up(vmid, "nas", 100)
@@ -279,7 +279,12 @@ async def test_a_guest_without_a_copy_takes_no_room_in_the_second_start(site):
 
 async def test_the_second_start_finds_the_share_of_a_server_that_is_back(site):
     old_replica_without_backup(site, "mp1: /mnt/data,mp=/data")
-    site.uses(*(Service(role=Role.STORAGE, host=SERVER, path="/mnt/data", node=it) for it in site.nodes))
+    site.uses(
+        *(
+            Service(role=InfrastructureRole.STORAGE, host=SERVER, path="/mnt/data", node=it)
+            for it in site.nodes
+        )
+    )
     for node in site.nodes.values():
         node.program("findmnt", 'case "$*" in */mnt/data) echo cifs;; *) echo ext4;; esac')
     [guest] = (one for one in (await site.observe()).scenarios[1].guests if one.vmid == 101)

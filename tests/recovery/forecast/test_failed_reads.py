@@ -7,8 +7,8 @@ from provd.cluster.dead_node import query
 from provd.cluster.dead_node.disks import DeadNode
 from provd.cluster.dead_node.guests import read_recoveries
 from provd.domain.errors import ClusterFailed
-from provd.domain.guests.infrastructure_guests import Role, Service
-from provd.proxmox.read.probe import ClusterView
+from provd.domain.guests.infrastructure_guests import InfrastructureRole, Service
+from provd.proxmox.read.probe import ClusterObservation
 from recovery.forecast.test_ways_back import gaps, ways
 from recovery.forecast.test_ways_back import lab as lab
 
@@ -73,11 +73,16 @@ async def test_backups_are_also_found_beyond_the_first_listing(lab, monkeypatch)
 
 
 async def test_a_real_plan_does_not_trust_a_mount_from_the_dead_node(lab):
-    lab.uses(*(Service(role=Role.STORAGE, host="10.0.0.3", path="/srv", node=it) for it in ("pve1", "pve2")))
+    lab.uses(
+        *(
+            Service(role=InfrastructureRole.STORAGE, host="10.0.0.3", path="/srv", node=it)
+            for it in ("pve1", "pve2")
+        )
+    )
     lab.guest(100, "mp0: /srv,mp=/srv,shared=1", on="nas")
     lab.nodes["pve1"].program("findmnt", "echo nfs4")
     await lab.observe()
-    view = ClusterView.of(evolve(lab.survey, cluster=lab.survey.cluster.with_off(["pve3"])))
+    view = ClusterObservation.of(evolve(lab.survey, cluster=lab.survey.cluster.with_off(["pve3"])))
     dead = DeadNode(lab.settings, None, frozenset({"10.0.0.3"}))
     [fate] = await read_recoveries(
         lambda node, command: lab.nodes[node].run(command), view, "pve3", dead=dead

@@ -10,12 +10,18 @@ from attrs import evolve
 from fake_root import FakeRoot
 from provd.admin.self_backup import directory
 from provd.domain.cluster.cluster import Guest, HaService, Node
-from provd.domain.guests.infrastructure_guests import Candidate, Correction, Role, Servers, Service
+from provd.domain.guests.infrastructure_guests import (
+    Correction,
+    InfrastructureGuests,
+    InfrastructureRole,
+    KnownGuest,
+    Service,
+)
 from provd.domain.notifications import Topic
 from provd.domain.recovery.forecast.result import Severity
 from provd.domain.text.secrets import Secret
 from provd.monitoring.notifications.destinations import server_in
-from provd.monitoring.notifications.notifier import Target
+from provd.monitoring.notifications.notifier import Recipient
 from provd.proxmox.read.probe import Probe
 from provd.recovery.forecast.side_effects import own_facts
 from provd.recovery.forecast.side_effects.alert_delivery import of_alarm
@@ -23,7 +29,7 @@ from provd.recovery.forecast.side_effects.downtime import Downtime
 from provd.recovery.forecast.side_effects.network import of_network
 from provd.recovery.forecast.side_effects.own_facts import OwnFacts, read_own_facts
 from provd.recovery.forecast.side_effects.own_service import of_provd
-from provd.store.admin.self_backup import Kind, Place
+from provd.store.admin.self_backup import DestinationKind, Place
 from provd.store.database import now
 from recovery.forecast.scripted_cluster import SERVER, SERVES, share
 from recovery.forecast.test_ways_back import lab  # noqa: F401
@@ -40,10 +46,10 @@ def used(role, n):
     return tuple(Service(role=role, host=f"10.0.0.{n}", macs=macs, node=one) for one in ("", "pve1", "pve2"))
 
 
-SERVERS = Servers(
-    services=used(Role.GATEWAY, 1) + used(Role.NAME_SERVER, 2),
+SERVERS = InfrastructureGuests(
+    services=used(InfrastructureRole.GATEWAY, 1) + used(InfrastructureRole.NAME_SERVER, 2),
     candidates={
-        vmid: Candidate(vmid=vmid, name=name, configured=frozenset({f"bc:24:11:00:00:0{vmid - 100}"}))
+        vmid: KnownGuest(vmid=vmid, name=name, configured=frozenset({f"bc:24:11:00:00:0{vmid - 100}"}))
         for vmid, name in zip(NUMBERS, ["opnsense", "pihole", "ntfy", "nas", "provd"], strict=True)
     },
 )
@@ -78,7 +84,7 @@ async def read(node, *urls, beat="", places=(), topics=frozenset(Topic)):
     copies = Mock(places=places, state=Mock(declined=False, directory=str(node.root)))
     copies.connection.own_guest = Mock(last=OWN, doubt="")
     copies.contents.config.heartbeat.url = Secret(beat) if beat else None
-    targets = (Target(name=f"t{n}", topics=topics, url=Secret(url)) for n, url in enumerate(urls))
+    targets = (Recipient(name=f"t{n}", topics=topics, url=Secret(url)) for n, url in enumerate(urls))
     copies.contents.notifier.targets = {one.name: one for one in targets}
     return await read_own_facts(copies, Probe(lambda _, command: node.run(command)), ["pve1"])
 
@@ -88,21 +94,28 @@ def test_a_router_stops_and_a_name_server_unless_there_is_a_spare():
     router, names = of_network(downtime(ROUTER, DNS))
     assert "101 (opnsense)" in router.message
     assert "second DNS server" in names.advice
-    for spare, left in [(used(Role.NAME_SERVER, 9), 0), (used(Role.NAME_SERVER, 9)[1:], 1)]:
+    for spare, left in [
+        (used(InfrastructureRole.NAME_SERVER, 9), 0),
+        (used(InfrastructureRole.NAME_SERVER, 9)[1:], 1),
+    ]:
         assert len(list(of_network(downtime(DNS, servers=SERVERS.seeing(services=spare))))) == left
 
 
 def test_a_node_can_be_the_name_server_itself():
-    servers = evolve(SERVERS, services=(Service(role=Role.NAME_SERVER, host="10.0.0.11", node="pve2"),))
+    servers = evolve(
+        SERVERS, services=(Service(role=InfrastructureRole.NAME_SERVER, host="10.0.0.11", node="pve2"),)
+    )
     [names] = of_network(downtime(servers=servers))
     assert names.message == "Names would not resolve without pve1, because it is the DNS server."
 
 
 def test_the_owner_can_deny_a_router_that_is_only_guessed():
-    servers = evolve(SERVERS, services=used(Role.GATEWAY, 9))
+    servers = evolve(SERVERS, services=used(InfrastructureRole.GATEWAY, 9))
     [guess] = of_network(downtime(ROUTER, servers=servers))
     assert "deny 101 gateway" in guess.advice
-    denied = evolve(servers, corrections=(Correction(vmid=ROUTER, role=Role.GATEWAY, is_denied=True),))
+    denied = evolve(
+        servers, corrections=(Correction(vmid=ROUTER, role=InfrastructureRole.GATEWAY, is_denied=True),)
+    )
     assert list(of_network(downtime(ROUTER, servers=denied))) == []
 
 
@@ -168,14 +181,14 @@ async def test_neither_a_target_without_alarms_nor_an_unread_one_counts(node):
 @pytest.mark.parametrize(
     ("kind", "name", "days", "severity"),
     [
-        (Kind.NODE, "pve2", 0, Severity.NOTE),
-        (Kind.NODE, "pve2", 3, Severity.LOSS),
-        (Kind.NODE, "pve1", 0, Severity.LOSS),
-        (Kind.FILE, "download", 20, Severity.NOTE),
-        (Kind.DIRECTORY, "10.0.0.9", 0, Severity.NOTE),
-        (Kind.DIRECTORY, "10.0.0.4", 0, Severity.LOSS),
-        (Kind.DIRECTORY, "10.0.0.11", 0, Severity.LOSS),
-        (Kind.DIRECTORY, "10.7.0.1", 0, Severity.UNKNOWN),
+        (DestinationKind.NODE, "pve2", 0, Severity.NOTE),
+        (DestinationKind.NODE, "pve2", 3, Severity.LOSS),
+        (DestinationKind.NODE, "pve1", 0, Severity.LOSS),
+        (DestinationKind.FILE, "download", 20, Severity.NOTE),
+        (DestinationKind.DIRECTORY, "10.0.0.9", 0, Severity.NOTE),
+        (DestinationKind.DIRECTORY, "10.0.0.4", 0, Severity.LOSS),
+        (DestinationKind.DIRECTORY, "10.0.0.11", 0, Severity.LOSS),
+        (DestinationKind.DIRECTORY, "10.7.0.1", 0, Severity.UNKNOWN),
     ],
 )
 async def test_provd_needs_a_copy_that_survives_the_node(node, monkeypatch, kind, name, days, severity):

@@ -14,9 +14,9 @@ from provd.domain.recovery.forecast.result import (
     Cause,
     Effect,
     Failure,
+    GapReason,
     NodeForecast,
     Origin,
-    Reason,
     Scenario,
     Severity,
     Way,
@@ -72,7 +72,7 @@ def test_a_loss_that_now_needs_only_the_system_disk_is_news():
 
 
 def test_a_new_backup_that_is_out_of_reach_is_not_called_old():
-    locked_in = evolve(volume(BACKUP), cause=Cause(Reason.STORAGE_DIES))
+    locked_in = evolve(volume(BACKUP), cause=Cause(GapReason.STORAGE_DIES))
     found = result(machine=(evolve(guest(BACKUP), way=Way.BY_HAND, volumes=(locked_in,)),))
     assert told(found) == ["If pve1 died, VM 100 (web) would only come back with work by hand."]
 

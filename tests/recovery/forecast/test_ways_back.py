@@ -5,7 +5,7 @@ from datetime import timedelta
 import pytest
 from attrs import evolve
 
-from provd.domain.guests.infrastructure_guests import Role, Service
+from provd.domain.guests.infrastructure_guests import InfrastructureRole, Service
 from provd.domain.recovery.forecast.gaps import gaps_of, risk_of
 from provd.store.database import open_store
 from recovery.forecast.scripted_cluster import SERVER, SERVES, ScriptedCluster, share
@@ -148,8 +148,8 @@ async def test_a_guest_on_another_node_stops_with_the_origin_of_its_share(lab, o
 
 
 async def test_a_router_is_not_restored_from_behind_itself(lab):
-    nas = Service(role=Role.STORAGE, host="10.0.0.50", storage="nas", node="pve3", via=SERVER)
-    lab.uses(nas, Service(role=Role.GATEWAY, host=SERVER, node="pve3"))
+    nas = Service(role=InfrastructureRole.STORAGE, host="10.0.0.50", storage="nas", node="pve3", via=SERVER)
+    lab.uses(nas, Service(role=InfrastructureRole.GATEWAY, host=SERVER, node="pve3"))
     lab.guest(100, SERVES)
     lab.back_up(100, "nas", 5)
     found = await lab.observe()
@@ -206,7 +206,7 @@ async def test_a_guest_that_fits_nowhere_waits_for_its_node(lab, storage, way, s
 )
 async def test_the_votes_are_counted_without_a_qdevice_that_dies_too(lab, qdevice, expected):
     lab.shrink(2, qdevice_votes=int(bool(qdevice)))
-    lab.uses(Service(role=Role.QDEVICE, host=qdevice, node="pve3"))
+    lab.uses(Service(role=InfrastructureRole.QDEVICE, host=qdevice, node="pve3"))
     lab.guest(100, SERVES, on="nas")
     found = await lab.observe()
     assert [one[2] for one in gaps(found) if one[0] == "quorum"] == expected

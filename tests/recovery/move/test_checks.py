@@ -15,7 +15,7 @@ from provd.domain.disks.selection import DiskList
 from provd.domain.errors import Invalid
 from provd.domain.failures import NoAnswer, NoPlan
 from provd.domain.guests.final_backup import BackedUpGuest, FinalBackupPlan
-from provd.domain.guests.infrastructure_guests import Correction, Role, Servers
+from provd.domain.guests.infrastructure_guests import Correction, InfrastructureGuests, InfrastructureRole
 from provd.domain.recovery.move import Move
 from provd.provisioning.preflight.fact_groups import Restoration
 from provd.provisioning.preflight.install_facts import InstallFacts
@@ -73,7 +73,10 @@ async def test_the_only_node_with_the_router_is_sent_to_a_move_that_passes(read)
     facts = with_facts(
         ALONE, **{key: getattr(found, key) for key in ("survey", "configs", "views", "contents")}
     )
-    facts = seen(facts, servers=Servers(corrections=(Correction(vmid=100, role=Role.GATEWAY),)))
+    facts = seen(
+        facts,
+        servers=InfrastructureGuests(corrections=(Correction(vmid=100, role=InfrastructureRole.GATEWAY),)),
+    )
     assert "network-boot" in rebuild(facts)
     assert any("`provd host move pve3 --back-up-guests`" in one.advice for one in run_checks(facts).checks)
     assert move(facts) == {}

@@ -9,7 +9,13 @@ from provd.domain.guests.condition import Backup, GuestCondition, Place, Replica
 from provd.domain.guests.guest_orders import GuestTask, finding_of
 from provd.domain.guests.recovery_options import recovery_of
 from provd.domain.operations import Kind, Operation, Outcome
-from provd.recovery.next_step.decide import NextStepRequest, Presence, RecoveryFacts, failed_step, next_step
+from provd.recovery.next_step.decide import (
+    NextStepRequest,
+    NodePresence,
+    RecoveryFacts,
+    failed_step,
+    next_step,
+)
 from provd.recovery.next_step.guests import why_not_recommended
 
 NOW = datetime(2026, 2, 1, tzinfo=UTC)
@@ -19,8 +25,8 @@ BACKUP = Backup("nas:a", NOW - DAY, BOTH)
 OLD_REPLICA = Replica("pve2", NOW - 2 * DAY, BOTH)
 NEW_PARTIAL_REPLICA = Replica("pve2", NOW, frozenset({"rootfs"}))
 RUNNING = Operation(id=7, host_id=1, hostname="pve1", kind=Kind.GUESTS, started_by="me", started_at=NOW)
-DOWN = RecoveryFacts(name="pve1", presence=Presence.OFFLINE)
-BACK = RecoveryFacts(name="pve1", presence=Presence.ONLINE)
+DOWN = RecoveryFacts(name="pve1", presence=NodePresence.OFFLINE)
+BACK = RecoveryFacts(name="pve1", presence=NodePresence.ONLINE)
 
 
 def task(place=Place.ABSENT, *, was_off=False, node="pve1", **found):
@@ -44,11 +50,11 @@ def steps_of(facts):
         (DOWN, "rescue replace blocked"),
         (evolve(DOWN, needs_rescue=False), "replace blocked"),
         (evolve(DOWN, is_moving=True), "replace blocked"),
-        (evolve(DOWN, presence=Presence.UNLISTED, can_rejoin=True), "rejoin replace blocked"),
-        (evolve(DOWN, presence=Presence.SILENT), "find_node replace blocked"),
-        (evolve(DOWN, presence=Presence.SILENT, has_other_nodes=False), "replace blocked"),
-        (evolve(DOWN, presence=Presence.UNKNOWN), "blocked"),
-        (evolve(DOWN, presence=Presence.UNLISTED, is_node=False), "blocked"),
+        (evolve(DOWN, presence=NodePresence.UNLISTED, can_rejoin=True), "rejoin replace blocked"),
+        (evolve(DOWN, presence=NodePresence.SILENT), "find_node replace blocked"),
+        (evolve(DOWN, presence=NodePresence.SILENT, has_other_nodes=False), "replace blocked"),
+        (evolve(DOWN, presence=NodePresence.UNKNOWN), "blocked"),
+        (evolve(DOWN, presence=NodePresence.UNLISTED, is_node=False), "blocked"),
         (evolve(DOWN, last_operation=RUNNING), "wait"),
         (BACK, "none"),
         (evolve(BACK, has_quorum=False), "blocked"),

@@ -14,18 +14,18 @@ from provd.domain.disks.contents import RUNNING_SYSTEM, ZFS, Content
 from provd.domain.disks.selection import DiskList
 from provd.domain.failures import NoAnswer
 from provd.domain.guests.condition import GuestCondition, Place, VolumeCondition
-from provd.domain.guests.infrastructure_guests import Servers
+from provd.domain.guests.infrastructure_guests import InfrastructureGuests
 from provd.domain.guests.recovery_options import recovery_of
 from provd.domain.hosts import Mac
 from provd.domain.provisioning.boot_mode import BootMode
 from provd.host_os.config_backup.diff_versions import with_machine
-from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.config_backup.tar import Entry
 from provd.host_os.restore import network
 from provd.proxmox.read.guests import StorageDefinition
 from provd.proxmox.read.machine import Machine
 from provd.recovery.replace import checks, guest_checks
-from provd.recovery.replace.facts import Candidate, ReplacementFacts, ReplaceRequest
+from provd.recovery.replace.facts import OtherMachine, ReplacementFacts, ReplaceRequest
 from provisioning.preflight.test_checks import GOOD, SURVEY, cluster, host, with_facts
 
 SYSTEM, TANK = Disk(device="/dev/nvme0n1", serial="SYS1234"), Disk(device="/dev/sda", serial="TANK1234")
@@ -40,18 +40,20 @@ FILES = {
     LINK.format("san"): "[Match]\nPath=pci-0000:03:00.0\n[Link]\nName=san\n",
 }
 OLD = with_machine(
-    Settings({path: Entry.of(text) for path, text in FILES.items()}),
+    SystemFiles({path: Entry.of(text) for path, text in FILES.items()}),
     Machine(
         Identity(disks=(SYSTEM, TANK)),
         {SYSTEM.device: (RUNNING_SYSTEM, Content(ZFS, "fast")), TANK.device: (Content(ZFS, "tank"),)},
     ),
 )
-OTHER = Candidate(mac=Mac(NEW_ONE))
+OTHER = OtherMachine(mac=Mac(NEW_ONE))
 ON, OFF = (SignsOfLife(power=state, driver="IPMI") for state in (PowerState.ON, PowerState.OFF))
 
 
 def saved_place(node, volume, **storages):
-    return node.place_of(locate(volume, "pve3", node.in_cluster("pve3", storages, Servers())), "pve3")
+    return node.place_of(
+        locate(volume, "pve3", node.in_cluster("pve3", storages, InfrastructureGuests())), "pve3"
+    )
 
 
 def dead(members=None, life=None, candidate=None, **request):

@@ -8,7 +8,13 @@ from attrs import evolve
 
 from provd.domain.guests.condition import Backup, GuestCondition, Place, VolumeCondition
 from provd.domain.guests.final_backup import BackedUpGuest
-from provd.domain.guests.infrastructure_guests import Candidate, Proof, Role, Server, Servers
+from provd.domain.guests.infrastructure_guests import (
+    GuestRole,
+    InfrastructureGuests,
+    InfrastructureRole,
+    KnownGuest,
+    RoleEvidence,
+)
 from provd.domain.guests.recovery_options import recovery_of
 from provd.domain.recovery.failback import OldVolume, RescuedGuest
 from provd.domain.recovery.forecast.expendable import Mark
@@ -16,8 +22,8 @@ from provd.recovery.replace import guest_checks
 from provisioning.preflight.test_checks import GOOD
 from recovery.replace.test_checks import dead
 
-ROUTER = Server(role=Role.GATEWAY, vmid=101, address="10.0.0.1")
-KEEPER = Server(role=Role.BACKUP_SERVER, vmid=139, storage="pbs")
+ROUTER = GuestRole(role=InfrastructureRole.GATEWAY, vmid=101, address="10.0.0.1")
+KEEPER = GuestRole(role=InfrastructureRole.BACKUP_SERVER, vmid=139, storage="pbs")
 BACKUP = Backup("nas:backup/one", GOOD.at - timedelta(hours=2), frozenset({"rootfs"}))
 ON_KEEPER = {"unsearched": ["pbs"], "backups_wait_for": (KEEPER,)}
 
@@ -51,16 +57,18 @@ def test_a_server_needs_a_place_for_its_backup_that_it_does_not_serve(unsearched
 @pytest.mark.parametrize(
     ("proof", "was_off", "has_moved", "starts"),
     [
-        (Proof.ADDRESS, None, False, (101,)),
-        (Proof.ADDRESS, True, False, ()),
-        (Proof.ADDRESS, False, True, ()),
-        (Proof.NAME, None, False, ()),
-        (Proof.NAME, False, False, (101,)),
+        (RoleEvidence.ADDRESS, None, False, (101,)),
+        (RoleEvidence.ADDRESS, True, False, ()),
+        (RoleEvidence.ADDRESS, False, True, ()),
+        (RoleEvidence.NAME, None, False, ()),
+        (RoleEvidence.NAME, False, False, (101,)),
     ],
 )
 def test_an_intact_server_starts_unasked_if_it_ran_on_the_node(proof, was_off, has_moved, starts):
     router = guest(101, Place.SHARED, serves=(evolve(ROUTER, proof=proof),), has_moved=has_moved)
-    record = Servers(candidates={} if was_off is None else {101: Candidate(vmid=101, is_off=was_off)})
+    record = InfrastructureGuests(
+        candidates={} if was_off is None else {101: KnownGuest(vmid=101, is_off=was_off)}
+    )
     assert evolve(facts([router]), servers=record).outlook.starts == starts
 
 
@@ -84,7 +92,7 @@ def test_the_old_disk_is_worth_keeping_after_a_rescue_from_a_backup(may_be_dead,
 
 
 def test_a_guest_is_not_given_up_while_the_server_of_its_disks_sits_out():
-    nas = Server(role=Role.STORAGE, vmid=201, storage="nas")
+    nas = GuestRole(role=InfrastructureRole.STORAGE, vmid=201, storage="nas")
     dead_server = facts([guest(100, Place.UNREACHABLE, disks_wait_for=(nas,)), guest(201, serves=(nas,))])
     assert "cannot bring back: CT 100" in guest_checks.guests(dead_server).message
     moved = evolve(

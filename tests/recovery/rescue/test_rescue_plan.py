@@ -16,8 +16,13 @@ from provd.domain.errors import Invalid
 from provd.domain.failures import NoAnswer
 from provd.domain.guests.condition import Backup, GuestCondition, Place, Replica, VolumeCondition
 from provd.domain.guests.guest_orders import GuestTask, finding_of
-from provd.domain.guests.infrastructure_guests import Candidate, Role, Servers, Service
-from provd.domain.guests.migration import Affinity, Capacity, Migrations, Processor
+from provd.domain.guests.infrastructure_guests import (
+    InfrastructureGuests,
+    InfrastructureRole,
+    KnownGuest,
+    Service,
+)
+from provd.domain.guests.migration import Affinity, Capacity, CpuModel, Migrations
 from provd.domain.guests.recovery_options import recovery_of
 from provd.domain.recovery.rescue import GuestChoice, RescueRequest
 from provd.proxmox.read.backups import ListedBackup
@@ -32,11 +37,12 @@ from provisioning.preflight.test_checks import SURVEY, cluster
 NOW, NODES = SURVEY.at, ("pve1", "pve2")
 SERVED = {"pbs": 200, "files": 201}
 SHARED = frozenset({"nas", *SERVED})
-SERVERS = Servers(
+SERVERS = InfrastructureGuests(
     services=tuple(
-        Service(role=Role.STORAGE, host=f"10.0.0.{n}", storage=name) for name, n in SERVED.items()
+        Service(role=InfrastructureRole.STORAGE, host=f"10.0.0.{n}", storage=name)
+        for name, n in SERVED.items()
     ),
-    candidates={n: Candidate(vmid=n, configured=frozenset({f"10.0.0.{n}"})) for n in SERVED.values()},
+    candidates={n: KnownGuest(vmid=n, configured=frozenset({f"10.0.0.{n}"})) for n in SERVED.values()},
 )
 LOCAL, ON_NAS, ON_FILES = (f"scsi0: {storage}:a,size=10G" for storage in ("lvm", "nas", "files"))
 
@@ -68,7 +74,7 @@ def guest(vmid, *lines, backup=None, holder="", replica="", synced=0.1, was_off=
 
 def facts(*guests, memory=(8, 8), lvm=100, zfs=100, nas=0, **more):
     """Sizes are in GiB. Only pve2 has vmbr1, a graphics card and a mapped stick."""
-    processor = Processor(vendor="GenuineIntel", flags=frozenset({"sse4_2", "aes"}))
+    processor = CpuModel(vendor="GenuineIntel", flags=frozenset({"sse4_2", "aes"}))
     one, two = (Capacity(memory=size << 30, processor=processor) for size in memory)
     sizes = {"lvm": lvm, "zfs": zfs, "nas": nas}
     members = Migrations(
@@ -504,9 +510,9 @@ def test_the_data_of_volumes_without_a_limit_counts_once(free, target):
 
 @pytest.mark.parametrize(("host", "stays"), [("10.0.0.50", False), ("10.0.0.3", True), ("localhost", True)])
 def test_a_share_only_stays_on_the_dead_node_if_that_has_served_it(host, stays):
-    share = Service(role=Role.STORAGE, host=host, path="/mnt/cloud", node="pve3")
+    share = Service(role=InfrastructureRole.STORAGE, host=host, path="/mnt/cloud", node="pve3")
     container = guest(100, "rootfs: nas:a", "mp0: /mnt/cloud/files,mp=/data")
-    servers = Servers(services=(share,))
+    servers = InfrastructureGuests(services=(share,))
     layout = DeadNode().in_cluster("", {}, servers, cluster(3, 3).nodes)
     row = rows(facts(container, servers=servers, layout=layout))[100]
     [loss] = row.losses

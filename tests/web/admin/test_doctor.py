@@ -11,7 +11,7 @@ from quart_trio import QuartTrio
 
 from deploy.lab.homelab import free_port
 from provd.admin.doctor import doctor as doctors
-from provd.admin.doctor.doctor import Doctor, Report, TooSoon
+from provd.admin.doctor.doctor import Doctor, DoctorReport, TooSoon
 from provd.config.provisioning import Config, load_config
 from provd.config.server_types import ServerTypes
 from provd.domain.checks import Result, blocked, ok, unknown, warning
@@ -113,7 +113,7 @@ async def test_rejects_a_second_run_at_the_same_time(doctor: Doctor) -> None:
 
 async def test_the_findings_are_escaped(app: QuartTrio, doctor: Doctor) -> None:
     """They contain text from other machines."""
-    doctor.last = Report(
+    doctor.last = DoctorReport(
         now(),
         [ok("disk", "fine"), blocked("DHCP", EVIL, EVIL), warning("x", "y", "z"), unknown("s", "t")],
     )

@@ -89,7 +89,7 @@ async def test_other_files_are_not_served(parts, path):
 
 
 def test_html_in_a_page_stays_text():
-    page = Page(render(manual.Page("a", "a.md", "<script>alert(1)</script> [a](javascript:alert(1))")))
+    page = Page(render(manual.ManualPage("a", "a.md", "<script>alert(1)</script> [a](javascript:alert(1))")))
     assert [tag for tag, _ in page.elements] == ["p"]
 
 

@@ -22,7 +22,7 @@ from provd.parts import Parts
 from provd.proxmox.credentials.api_token import ApiToken
 from provd.store import inventory_outbox
 from provd.store.host_changes import Change
-from provd.store.inventory_outbox import Pending
+from provd.store.inventory_outbox import PendingRegistration
 from provd.web.admin.readiness import cluster, interface, inventory, loaders, machines
 from timeouts import TIMEOUT
 from web.page_lab import get, register, sighted, snapshot_of
@@ -186,7 +186,7 @@ async def test_the_inventory(parts: Parts) -> None:
     assert (inventory(parts).result, inventory(told).result) == ("ok", "ok")
 
     def refuse(change: Change) -> None:
-        pending = Pending(
+        pending = PendingRegistration(
             host_id=host.id,
             hardware_id="x",
             hostname="pve1",

@@ -153,7 +153,7 @@ def keys_of(kind, prefix=""):
 
 
 def driver_keys():
-    yield from keys_of(power.Settings)
+    yield from keys_of(power.DriverSettings)
     for driver in DRIVERS:
         yield f"**`driver: {attrs.fields(driver).driver.default}`**", "", summary(driver.__doc__)
         yield from keys_of(driver)
@@ -185,7 +185,7 @@ async def keys(_):
     yield table(header, keys_of(HostOptions))
 
 
-@pytest.mark.parametrize("kind", [Config, ServerType, Profile, HostOptions, power.Settings, *DRIVERS])
+@pytest.mark.parametrize("kind", [Config, ServerType, Profile, HostOptions, power.DriverSettings, *DRIVERS])
 def test_each_key_has_a_description(kind):
     assert [key for key, _, description in keys_of(kind) if not description] == []
 

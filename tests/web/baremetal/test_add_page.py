@@ -2,7 +2,7 @@
 
 import pytest
 
-from provd.admin.doctor.doctor import Report
+from provd.admin.doctor.doctor import DoctorReport
 from provd.config.provisioning import load_config
 from provd.domain.checks import blocked, ok, unknown
 from provd.domain.hosts import Mac
@@ -65,7 +65,7 @@ async def test_it_explains_the_boot_until_a_machine_appears(parts):
 )
 async def test_it_shows_the_results_that_bear_on_a_boot(tmp_path, checks, text):
     async with installation(tmp_path, LISTENING) as parts:
-        parts.admin.doctor.last = checks and Report(now(), checks)
+        parts.admin.doctor.last = checks and DoctorReport(now(), checks)
         page = Page(await html(parts, "/add"))
         assert text in page.text
         assert (NO_FAULT in page.text) is (text == NO_FAULT)
@@ -82,7 +82,7 @@ async def test_it_shows_the_results_that_bear_on_a_boot(tmp_path, checks, text):
 async def test_a_setting_counts_whatever_the_doctor_found(tmp_path, pxe, text, is_certain):
     async with installation(tmp_path, pxe) as parts:
         await register(parts, "pve1")
-        parts.admin.doctor.last = Report(now(), [ok("DHCP", "Fine.")])
+        parts.admin.doctor.last = DoctorReport(now(), [ok("DHCP", "Fine.")])
         page = Page(await html(parts, "/add"))
         assert text in page.text
         assert NO_FAULT not in page.text

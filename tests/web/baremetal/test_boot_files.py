@@ -15,7 +15,7 @@ from provd.baremetal.pxe.ipxe.boot_files import BootFiles
 from provd.baremetal.pxe.ipxe.loaders import Loader, Loaders
 from provd.baremetal.pxe.ipxe.scripts import autoexec_script
 from provd.domain.baremetal.architectures import Architecture
-from provd.domain.baremetal.machine_contacts import Contact, Hop
+from provd.domain.baremetal.machine_contacts import BootContact, Hop
 from provd.domain.errors import MachineRefused
 from provd.domain.hosts import Mac
 from provd.web.baremetal import boot_files
@@ -45,7 +45,7 @@ class World:
 
     loaders: Loaders
     greeted: list[tuple[str, str, str]] = field(factory=list)
-    contacts: list[Contact] = field(factory=list)
+    contacts: list[BootContact] = field(factory=list)
     known: bool = True
 
     def hello(self, mac_text: str, address: str, about: str, _model: str) -> str:
@@ -116,7 +116,7 @@ async def test_reports_a_complete_download(world: World) -> None:
         assert body == CONTENT
         await until(lambda: bool(world.contacts))
     assert world.contacts == [
-        Contact(
+        BootContact(
             mac=MAC,
             hop=Hop.LOADER,
             loader="snponly.efi",

@@ -21,7 +21,7 @@ from provd.domain.roles import Role
 from provd.host_os.config_backup import changes, reading
 from provd.host_os.config_backup.tar import Entry, encode
 from provd.store.database import timestamp
-from provd.store.host_os.content import Reader
+from provd.store.host_os.content import ChunkReader
 from provd.web.http import server
 from provd.web.http.request_security import class_of
 from saved_files import ODD_NAMES, add_archive, add_examples, add_snapshot
@@ -295,8 +295,8 @@ async def test_a_search_reads_once_what_versions_share(parts, host, monkeypatch)
     shared = {f"etc/many/{number}": Entry() for number in range(1000)}
     for number in range(3):
         await add_snapshot(parts, host, shared | {f"etc/many/500-{number}": Entry()})
-    reads, chunk = [], Reader.chunk
-    monkeypatch.setattr(Reader, "chunk", lambda self, one: reads.append(one) or chunk(self, one))
+    reads, chunk = [], ChunkReader.chunk
+    monkeypatch.setattr(ChunkReader, "chunk", lambda self, one: reads.append(one) or chunk(self, one))
     assert await matches(parts, "500-0") == {"/etc/many/500-0": "snapshot-4"}
     assert len(reads) == len(set(reads)) > 5
 
@@ -315,8 +315,8 @@ async def test_an_open_page_searches_again_only_when_a_version_is_new(parts, hos
         response = await client.get("/hosts/1/files?path=host*", headers={"X-Fragment": "main"})
         return await response.get_data(as_text=True)
 
-    first, reads, chunk = await refresh(), [], Reader.chunk
-    monkeypatch.setattr(Reader, "chunk", lambda self, one: reads.append(one) or chunk(self, one))
+    first, reads, chunk = await refresh(), [], ChunkReader.chunk
+    monkeypatch.setattr(ChunkReader, "chunk", lambda self, one: reads.append(one) or chunk(self, one))
     assert (await refresh() == first, len(reads)) == (True, 0)
     await add_snapshot(parts, host, {"opt/hostile": Entry()})
     assert "/opt/hostile" in await refresh()

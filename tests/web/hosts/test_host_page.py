@@ -26,7 +26,7 @@ from provd.store.database import timestamp
 from provd.store.host_changes import Change
 from provd.web.app import create_app
 from provd.web.hosts.host import note_of, rebuild_dialog
-from provd.web.hosts.host_status import Facts, blocked_actions, status_line
+from provd.web.hosts.host_status import StatusFacts, blocked_actions, status_line
 from provd.web.json_views import rfc3339
 from provd.web.rendering import RECENT, duration, environment
 from web import node
@@ -71,10 +71,10 @@ BUILT = an_operation(2, Kind.REBUILD, Outcome.DONE)
 @pytest.mark.parametrize(
     ("facts", "by", "why", "ahead"),
     [
-        (Facts(host=a_host(State.REGISTERED)), None, "", "Press Install"),
-        (Facts(host=a_host(State.REGISTERED), plan_problem="no such disk"), None, "", ""),
+        (StatusFacts(host=a_host(State.REGISTERED)), None, "", "Press Install"),
+        (StatusFacts(host=a_host(State.REGISTERED), plan_problem="no such disk"), None, "", ""),
         (
-            Facts(
+            StatusFacts(
                 host=a_host(State.REGISTERED),
                 past=(an_operation(1, Kind.REBUILD, Outcome.CANCELLED, "cancelled by me"),),
             ),
@@ -83,14 +83,16 @@ BUILT = an_operation(2, Kind.REBUILD, Outcome.DONE)
             "Press Install",
         ),
         (
-            Facts(host=a_host(State.REGISTERED), past=(an_operation(3, Kind.WIPE, Outcome.DONE), BUILT)),
+            StatusFacts(
+                host=a_host(State.REGISTERED), past=(an_operation(3, Kind.WIPE, Outcome.DONE), BUILT)
+            ),
             3,
             "",
             "Press Install",
         ),
-        (Facts(host=a_host(State.READY), past=(BUILT,)), 2, "", ""),
+        (StatusFacts(host=a_host(State.READY), past=(BUILT,)), 2, "", ""),
         (
-            Facts(
+            StatusFacts(
                 host=a_host(State.READY),
                 past=(an_operation(3, Kind.DECOMMISSION, Outcome.FAILED, "no quorum"), BUILT),
             ),
@@ -98,9 +100,9 @@ BUILT = an_operation(2, Kind.REBUILD, Outcome.DONE)
             "removal 3 failed: no quorum",
             "",
         ),
-        (Facts(host=a_host(State.READY)), None, "", ""),
+        (StatusFacts(host=a_host(State.READY)), None, "", ""),
         (
-            Facts(
+            StatusFacts(
                 host=a_host(State.FAILED),
                 past=(an_operation(4, Kind.REBUILD, Outcome.FAILED, "no power"),),
             ),
@@ -109,7 +111,7 @@ BUILT = an_operation(2, Kind.REBUILD, Outcome.DONE)
             "press Rebuild",
         ),
         (
-            Facts(
+            StatusFacts(
                 host=a_host(State.FAILED, datetime(2026, 3, 2, tzinfo=UTC)),
                 past=(an_operation(4, Kind.REJOIN, Outcome.CANCELLED, "cancelled by me"),),
             ),
@@ -118,13 +120,13 @@ BUILT = an_operation(2, Kind.REBUILD, Outcome.DONE)
             "“Continue”",
         ),
         (
-            Facts(host=a_host(State.READY), past=(an_operation(5, Kind.DECOMMISSION, None), BUILT)),
+            StatusFacts(host=a_host(State.READY), past=(an_operation(5, Kind.DECOMMISSION, None), BUILT)),
             5,
             "",
             "forgets it",
         ),
         (
-            Facts(
+            StatusFacts(
                 host=a_host(State.INSTALLING),
                 past=(an_operation(5, Kind.REBUILD, None),),
                 lacks_password=True,
@@ -135,7 +137,9 @@ BUILT = an_operation(2, Kind.REBUILD, Outcome.DONE)
         ),
     ],
 )
-def test_shows_the_operation_and_the_next_step(facts: Facts, by: int | None, why: str, ahead: str) -> None:
+def test_shows_the_operation_and_the_next_step(
+    facts: StatusFacts, by: int | None, why: str, ahead: str
+) -> None:
     """For ready, failed and busy hosts. Also the last failure, even if it changed nothing."""
     found = status_line(facts)
     assert (found.operation.id if found.operation is not None else None) == by
@@ -147,7 +151,7 @@ def test_shows_the_operation_and_the_next_step(facts: Facts, by: int | None, why
 
 def test_the_duration_is_that_of_the_build() -> None:
     """Not that of a later operation."""
-    found = status_line(Facts(host=a_host(State.READY), past=(BUILT,)))
+    found = status_line(StatusFacts(host=a_host(State.READY), past=(BUILT,)))
     assert "9 min 3 s" in found.text
     assert found.at == BUILT.finished_at
 
@@ -227,11 +231,13 @@ async def test_the_progress_bar(parts: Parts) -> None:
 
 def test_blocked_actions_have_reasons() -> None:
     """An active operation, or an invalid configuration."""
-    assert blocked_actions(Facts(host=a_host(State.READY), past=(BUILT,))) == {}
-    busy = blocked_actions(Facts(host=a_host(State.INSTALLING), past=(an_operation(5, Kind.REBUILD, None),)))
+    assert blocked_actions(StatusFacts(host=a_host(State.READY), past=(BUILT,))) == {}
+    busy = blocked_actions(
+        StatusFacts(host=a_host(State.INSTALLING), past=(an_operation(5, Kind.REBUILD, None),))
+    )
     assert list(busy) == ["busy"]
     assert "rebuild 5" in busy["busy"]
-    other = blocked_actions(Facts(host=a_host(State.READY), plan_problem="no such disk"))
+    other = blocked_actions(StatusFacts(host=a_host(State.READY), plan_problem="no such disk"))
     assert list(other) == ["rebuild"]
     assert "no such disk" in other["rebuild"]
 

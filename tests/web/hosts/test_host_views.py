@@ -4,7 +4,7 @@ from datetime import timedelta
 
 from attrs import evolve
 
-from provd.domain.baremetal.machine_contacts import Contact, Hop
+from provd.domain.baremetal.machine_contacts import BootContact, Hop
 from provd.domain.hosts import HostOptions, Mac
 from provd.domain.lifecycle import State
 from provd.domain.operations import Outcome
@@ -92,7 +92,7 @@ async def test_a_late_host_has_reasons(parts: Parts) -> None:
     path = f"/api/hosts/{host.id}/lateness"
     assert await (await get(parts, path)).get_json() == {"late": False, "reasons": []}
     parts.baremetal.boot_policy.heard(
-        Contact(mac=host.mac, hop=Hop.LOADER, message="downloaded snponly.efi by TFTP")
+        BootContact(mac=host.mac, hop=Hop.LOADER, message="downloaded snponly.efi by TFTP")
     )
     allowed = parts.baremetal.deadlines.seconds_allowed(host, host.state)
     assert allowed is not None

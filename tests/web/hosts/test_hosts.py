@@ -24,7 +24,7 @@ from provd.web.app import create_app
 from provd.web.hosts.host import note_of, notes_of
 from provd.web.json_views import View
 from provd.web.overview import page as hosts_page
-from provd.web.overview.page import SORTS, Choice, natural_sort_key
+from provd.web.overview.page import SORTS, HostFilter, natural_sort_key
 from web.page_lab import EVIL, Page, get, host_in, html, note, register
 
 
@@ -72,7 +72,7 @@ HOSTS = (
 )
 def test_a_choice_selects_and_orders(choice: Mapping[str, str], names: str) -> None:
     """By state, text and type, with pve2 before pve10."""
-    assert [host["hostname"] for host in Choice.read(MultiDict(choice)).of(HOSTS)] == names.split()
+    assert [host["hostname"] for host in HostFilter.read(MultiDict(choice)).of(HOSTS)] == names.split()
 
 
 @pytest.mark.parametrize("name", ["pve2", "10", "a-1-b", "PVE", ""])
@@ -83,10 +83,12 @@ def test_any_names_can_be_sorted(name: str) -> None:
 
 def test_unknown_choices_fall_back_to_defaults() -> None:
     """The last layout is remembered."""
-    assert Choice.read(MultiDict({"show": "x", "sort": "y", "view": "z"}), "table") == Choice(view="table")
-    assert Choice.read(MultiDict({"view": "tiles"}), "table").view == "tiles"
-    assert Choice.read(MultiDict(), "<evil>").view == "tiles"
-    assert set(SORTS) >= {Choice().sort}
+    assert HostFilter.read(MultiDict({"show": "x", "sort": "y", "view": "z"}), "table") == HostFilter(
+        view="table"
+    )
+    assert HostFilter.read(MultiDict({"view": "tiles"}), "table").view == "tiles"
+    assert HostFilter.read(MultiDict(), "<evil>").view == "tiles"
+    assert set(SORTS) >= {HostFilter().sort}
 
 
 async def test_the_url_selects_the_hosts(parts: Parts) -> None:
@@ -150,7 +152,7 @@ async def test_links_keep_the_selection(parts: Parts) -> None:
     }
     assert links["failed"] == "/?show=failed&q=a%26%22b&sort=name&view=table"
     assert links[""] == "/?q=a%26%22b&sort=name&view=table"
-    assert Choice().address("") == "/?view=tiles"
+    assert HostFilter().address("") == "/?view=tiles"
 
 
 async def test_a_request_for_the_fragment(parts: Parts) -> None:

@@ -47,7 +47,7 @@ class History:
     def bounds(self) -> tuple[int, int]:
         return (self.rows[0].id if self.rows else self.newest + 1, self.newest)
 
-    def feed(self, downloads: event_stream.Downloads | None = None) -> Feed:
+    def feed(self, downloads: event_stream.DownloadFeed | None = None) -> Feed:
         return Feed(
             frames_after=lambda last: encode_history(self.after(last), lambda row: {"message": row.message}),
             bounds=self.bounds,
@@ -56,7 +56,7 @@ class History:
         )
 
     def stream(
-        self, last_id: int | None = None, downloads: event_stream.Downloads | None = None, **more: Any
+        self, last_id: int | None = None, downloads: event_stream.DownloadFeed | None = None, **more: Any
     ) -> EventStream:
         return EventStream(self.feed(downloads), last_id, **more)
 
@@ -210,8 +210,8 @@ class Files:
         return [{"host_id": 1, "name": name, "sent": sent} for name, sent in self.running.items()]
 
     @property
-    def downloads(self) -> event_stream.Downloads:
-        return event_stream.Downloads(current=self.current, change_signal=self.change_signal)
+    def downloads(self) -> event_stream.DownloadFeed:
+        return event_stream.DownloadFeed(current=self.current, change_signal=self.change_signal)
 
 
 def progress(chunk: bytes) -> list[tuple[str, int, bool]]:

@@ -19,7 +19,7 @@ from hypothesis import strategies as st
 from trio.testing import MockClock
 
 from provd.baremetal.images.composite_file import CompositeFile, Extent
-from provd.baremetal.images.downloads import Downloads, Progress
+from provd.baremetal.images.downloads import DownloadProgress, Downloads
 from provd.baremetal.images.installer_access import Served
 from provd.domain.errors import BadImage
 from provd.domain.hosts import HostId, OperationId
@@ -59,7 +59,7 @@ class Library:
 class Site:
     shelf: Library
     content: dict[str, bytes]
-    told: list[Progress] = field(factory=list)
+    told: list[DownloadProgress] = field(factory=list)
 
     @property
     def downloads(self) -> Downloads:
@@ -471,7 +471,7 @@ async def test_a_stalled_client_times_out(site: Site, monkeypatch: pytest.Monkey
     monkeypatch.setattr(sendfile, "STALL_SECONDS", 0.2)
     finished = trio.Event()
 
-    def note(progress: Progress) -> None:
+    def note(progress: DownloadProgress) -> None:
         site.told.append(progress)
         finished.set()
 

@@ -18,7 +18,7 @@ from provd.domain.hosts import HostId, OperationId
 from provd.domain.lifecycle import REBUILD_STATES, Fact, State
 from provd.domain.operations import Departure, Kind, Operation, Outcome, Stage
 from provd.domain.text.secrets import Secret
-from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.config_backup.tar import Entry, unpack
 from provd.operation_registry import REGISTRY
 from provd.operations.unfinished import dismiss
@@ -530,9 +530,11 @@ async def test_a_pinned_snapshot_can_be_downloaded_and_is_named_before_a_rebuild
         config_backup.set_tree(change.db, snapshot, tree)
         config_backup.pin(change.db, host.id, snapshot)
 
-    system = Settings({"etc/hosts": Entry.of("text")})
+    system = SystemFiles({"etc/hosts": Entry.of("text")})
     async with parts.host_os.system_reader.snapshots.saving(system) as tree:
         await parts.fleet.change(take)
     assert "old-settings" in Page(await html(parts, "/ops/1")).all("id")
-    assert Settings(unpack(await (await get(parts, "/api/operations/1/old-settings")).get_data())) == system
+    assert (
+        SystemFiles(unpack(await (await get(parts, "/api/operations/1/old-settings")).get_data())) == system
+    )
     assert "pinned" in Page(await html(parts, "/hosts/1")).all("id")

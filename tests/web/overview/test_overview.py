@@ -10,7 +10,7 @@ from provd.domain.checks import blocked
 from provd.domain.failures import NoAnswer
 from provd.domain.health import Contact, Reading
 from provd.domain.operations import Kind
-from provd.domain.recovery.forecast.result import Cause, Origin, Reason
+from provd.domain.recovery.forecast.result import Cause, GapReason, Origin
 from provd.domain.steps import StepRow
 from provd.domain.updates.packages import UpdateReport, Updates
 from provd.monitoring.health.alerts import CHECK_CLUSTER, Alert, of_nodes
@@ -23,7 +23,7 @@ from provd.store.recovery import forecast
 from provd.store.updates import pending as updates
 from provd.web.navigation import counts
 from provd.web.overview import attention
-from provd.web.overview.answers import Answer, Tone
+from provd.web.overview.answers import StatusTile, Tone
 from provd.web.overview.overview import overview_of
 from provd.web.updates import pending
 from provd.wiring import open_parts
@@ -53,9 +53,9 @@ def changed(guest, nodes=3, **changes):
 async def test_a_cluster_with_one_gap(parts):
     await register(parts, "a-new-one", 9)
     found, page = overview(parts), Page(await html(parts, "/"))
-    assert found.state == Answer(Tone.GOOD, "3 nodes online, 8 guests running, 1 stopped")
-    assert found.updates == Answer(Tone.BUSY, "3 nodes have updates", "No schedule")
-    assert found.recovery == Answer(Tone.WARNING, "8 of 9 guests would come back", "pve3 is at risk")
+    assert found.state == StatusTile(Tone.GOOD, "3 nodes online, 8 guests running, 1 stopped")
+    assert found.updates == StatusTile(Tone.BUSY, "3 nodes have updates", "No schedule")
+    assert found.recovery == StatusTile(Tone.WARNING, "8 of 9 guests would come back", "pve3 is at risk")
     assert "VM 108 (test)" in found.attention[0].message
     assert "test at risk wiki mail photos" in page.text
     assert page.tiles == ["pve1", "pve2", "pve3", "a-new-one"]
@@ -69,7 +69,7 @@ async def test_a_dead_node_keeps_its_guests_also_after_a_restart(tmp_path):
     async with open_cluster(tmp_path, 3) as parts:
         await see(parts, changed("wiki", node="pve1"), dead=["pve3"])
         found = overview(parts)
-        assert found.state == Answer(Tone.BAD, "2 of 3 nodes online, 3 guests down, 5 running, 1 stopped")
+        assert found.state == StatusTile(Tone.BAD, "2 of 3 nodes online, 3 guests down, 5 running, 1 stopped")
         assert ("mail" in found.attention[0].message, found.attention[0].href) == (True, "/hosts/3")
         assert found.updates.text == "2 nodes have updates. pve3 may be missing updates"
         assert chips(parts, "pve3") == expected
@@ -77,7 +77,7 @@ async def test_a_dead_node_keeps_its_guests_also_after_a_restart(tmp_path):
     async with open_parts(parts.config, {}) as parts:
         assert chips(parts, "pve3") == expected
         assert set(chips(parts, "pve1").values()) == {"unknown"}
-        assert overview(parts).state == Answer(Tone.UNKNOWN, "provd is checking what is running")
+        assert overview(parts).state == StatusTile(Tone.UNKNOWN, "provd is checking what is running")
 
 
 @pytest.mark.parametrize("contact", [Contact.CUT_OFF, Contact.SILENT, Contact.UNKNOWN, Contact.UNLISTED])
@@ -94,7 +94,7 @@ async def test_guests_of_a_node_out_of_sight_are_unknown(parts, contact):
 async def test_a_missing_or_old_list_is_not_running(parts, change):
     last = parts.monitoring.cluster_monitor.last
     parts.monitoring.cluster_monitor.last = evolve(last, survey=evolve(last.survey, **change))
-    assert overview(parts).state == Answer(Tone.UNKNOWN, "3 nodes online, 9 guests unknown")
+    assert overview(parts).state == StatusTile(Tone.UNKNOWN, "3 nodes online, 9 guests unknown")
 
 
 async def test_a_guest_in_trouble_is_among_the_six_chips(tmp_path):
@@ -209,7 +209,9 @@ async def test_what_would_stop_a_replacement_needs_attention(parts):
 
 
 async def test_lasting_gaps_do_not_fold_a_new_fault_away(parts):
-    causes = [Cause(one, "daily", "nas") for one in (Reason.NO_JOB, Reason.EXCLUDED, Reason.JOB_DISABLED)]
+    causes = [
+        Cause(one, "daily", "nas") for one in (GapReason.NO_JOB, GapReason.EXCLUDED, GapReason.JOB_DISABLED)
+    ]
     lost = [made_up.guest(100 + n, "a", Origin.NOTHING, cause=one) for n, one in enumerate(causes)]
     await parts.store.write(lambda db: forecast.replace_all(db, [made_up.node("pve1", *lost)]))
     parts.fleet.failed_tasks["the watch"] = now(), "no luck"

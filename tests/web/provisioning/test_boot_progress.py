@@ -11,10 +11,10 @@ from quart_trio import QuartTrio
 from scapy.layers.inet import UDP
 from scapy.utils import PcapReader
 
-from provd.baremetal.images.downloads import Progress
+from provd.baremetal.images.downloads import DownloadProgress
 from provd.baremetal.pxe.boot_progress import BootTrail
 from provd.baremetal.pxe.capture import PacketRecorder
-from provd.domain.baremetal.machine_contacts import Contact, Hop
+from provd.domain.baremetal.machine_contacts import BootContact, Hop
 from provd.domain.errors import Reason
 from provd.domain.hosts import Host, HostId, HostOptions, Mac, OperationId
 from provd.domain.lifecycle import Fact
@@ -71,7 +71,7 @@ class World:
 
     def contact(self, *hops: Hop, message: str = "was there", address: str = "") -> None:
         for hop in hops:
-            self.trail.heard(Contact(mac=MAC, hop=hop, message=message, address=address))
+            self.trail.heard(BootContact(mac=MAC, hop=hop, message=message, address=address))
 
     async def stations(self) -> dict[str, str]:
         found = await (await self.app.test_client().get("/api/hosts/1/trail")).get_json()
@@ -353,7 +353,7 @@ def test_all_routes_need_a_sign_in() -> None:
 @pytest.mark.parametrize(("rate", "eta"), [(0.0, None), (50_000_000.4, 18)])
 def test_shows_rate_and_remaining_time_of_a_download(rate: float, eta: int | None) -> None:
     """As integers. A stalled download has no remaining time."""
-    progress = Progress(
+    progress = DownloadProgress(
         host_id=HostId(1),
         operation_id=OperationId(2),
         name="proxmox.iso",

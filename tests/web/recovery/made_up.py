@@ -7,7 +7,7 @@ from attrs import evolve
 
 from provd.domain.baremetal.hardware import Disk
 from provd.domain.disks.contents import ZFS, Content
-from provd.domain.guests.infrastructure_guests import Role, Server
+from provd.domain.guests.infrastructure_guests import GuestRole, InfrastructureRole
 from provd.domain.hosts import StaticAddress
 from provd.domain.provisioning.layout import Layout
 from provd.domain.recovery.forecast.result import (
@@ -15,18 +15,18 @@ from provd.domain.recovery.forecast.result import (
     Cause,
     Effect,
     Failure,
+    GapReason,
     GuestForecast,
     NodeForecast,
     Origin,
-    Reason,
     Scenario,
     Severity,
     VolumeForecast,
     Way,
 )
 from provd.provisioning.manual_install.sheet.sheet import SheetFacts
-from provd.recovery.runbook.facts import ClusterFacts, NodeFacts
-from provd.store.admin.self_backup import Kind, Place
+from provd.recovery.runbook.facts import ClusterFacts, RunbookNode
+from provd.store.admin.self_backup import DestinationKind, Place
 from provd.store.database import now
 from provd.store.recovery import forecast
 from web.page_lab import register
@@ -76,7 +76,7 @@ def node(name, *guests, disk=(), machine=(), **effects):
 
 
 def homelab():
-    no_job, excluded = Cause(Reason.NO_JOB, storage="nas"), Cause(Reason.EXCLUDED, storage="nas")
+    no_job, excluded = Cause(GapReason.NO_JOB, storage="nas"), Cause(GapReason.EXCLUDED, storage="nas")
     left_out = VolumeForecast(key="scsi1", name="tank:vm-112-disk-1", origin=Origin.NOTHING, cause=excluded)
     return [
         node("pve1", guest(100, "router", minutes=540), guest(105, "provd", minutes=540), stops=(PROVD,)),
@@ -88,7 +88,9 @@ def homelab():
             guest(112, "photos", minutes=540, more=[left_out]),
             guest(113, "test", Origin.NOTHING, cause=no_job),
             disk=[guest(114, "media", Origin.DATA_DISK)],
-            machine=[guest(114, "media", minutes=17_280, cause=Cause(Reason.JOB_DISABLED, "weekly", "nas"))],
+            machine=[
+                guest(114, "media", minutes=17_280, cause=Cause(GapReason.JOB_DISABLED, "weekly", "nas"))
+            ],
             obstacles=(NO_INSTALLER,),
         ),
     ]
@@ -115,7 +117,7 @@ def cluster(results):
         NAS, storage="pbs", kind="pbs", location="192.168.20.7:main", servers=("120 pbs",), is_encrypted=True
     )
     nodes = [
-        NodeFacts(
+        RunbookNode(
             evolve(one, backup_places=(NAS, evolve(pbs, survives=()) if one.node == "pve2" else pbs)),
             SheetFacts(
                 address=StaticAddress(
@@ -129,9 +131,14 @@ def cluster(results):
         )
         for number, one in enumerate(results, start=11)
     ]
-    places = [*((one.node, Kind.NODE) for one in results[:3]), ("/mnt/nas/provd", Kind.DIRECTORY)]
-    gateway = Server(role=Role.GATEWAY, vmid=100, name="router", address=str(router))
-    backups = Server(role=Role.BACKUP_SERVER, vmid=120, name="pbs", address="192.168.20.7", storage="pbs")
+    places = [
+        *((one.node, DestinationKind.NODE) for one in results[:3]),
+        ("/mnt/nas/provd", DestinationKind.DIRECTORY),
+    ]
+    gateway = GuestRole(role=InfrastructureRole.GATEWAY, vmid=100, name="router", address=str(router))
+    backups = GuestRole(
+        role=InfrastructureRole.BACKUP_SERVER, vmid=120, name="pbs", address="192.168.20.7", storage="pbs"
+    )
     return ClusterFacts(
         at=AT,
         name="homelab",
@@ -139,7 +146,7 @@ def cluster(results):
         ssh_port=22,
         nodes=nodes,
         size=len(nodes),
-        servers=(gateway, evolve(gateway, role=Role.NAME_SERVER), backups),
+        servers=(gateway, evolve(gateway, role=InfrastructureRole.NAME_SERVER), backups),
         homes={100: "pve1", 120: "pve2"},
         copies=[
             Place(name=name, kind=kind, taken_at=AT, is_elsewhere=name != "pve1") for name, kind in places

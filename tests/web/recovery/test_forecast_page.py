@@ -8,7 +8,7 @@ from attrs import evolve
 
 from provd.config.provisioning import load_config
 from provd.domain.recovery.forecast.gaps import gaps_of
-from provd.domain.recovery.forecast.result import Cause, NodeForecast, Origin, Reason
+from provd.domain.recovery.forecast.result import Cause, GapReason, NodeForecast, Origin
 from provd.domain.recovery.forecast.words import summary
 from provd.domain.roles import Role
 from provd.recovery.forecast.service import Forecasts
@@ -102,7 +102,7 @@ async def test_nothing_looks_safe_without_a_current_result(show, results, text):
 @pytest.mark.parametrize("path", ["/recovery", "/recovery/sheet"])
 async def test_names_stay_text(show, path):
     lost = evolve(
-        guest(100, EVIL, Origin.NOTHING, cause=Cause(Reason.JOB_DISABLED, EVIL, EVIL)), message=EVIL
+        guest(100, EVIL, Origin.NOTHING, cause=Cause(GapReason.JOB_DISABLED, EVIL, EVIL)), message=EVIL
     )
     result = node(EVIL, lost, stops=(evolve(NO_INSTALLER, message=EVIL, advice=EVIL),))
     page = await show([evolve(result, problem=EVIL)], path)
@@ -188,7 +188,7 @@ async def test_guests_with_the_same_result_share_a_line(show):
 
 
 async def test_a_guest_that_is_lost_already_is_not_said_to_be_at_stake(show):
-    gone = guest(100, "a", Origin.NOTHING, cause=Cause(Reason.MISSING, is_final=True))
+    gone = guest(100, "a", Origin.NOTHING, cause=Cause(GapReason.MISSING, is_final=True))
     text = (await show([node("pve1", gone)])).text
     assert ("Lost already: VM 100 (a)." in text, "could lose" in text) == (True, False)
     assert "restore a backup" not in text

@@ -10,7 +10,7 @@ from provd.domain.hosts import Mac
 from provd.domain.provisioning.layout import Layout
 from provd.provisioning.preflight.checks.secure_boot import secure_boot
 from provd.provisioning.preflight.install_facts import InstallFacts
-from provd.recovery.replace.facts import Candidate, ReplaceRequest
+from provd.recovery.replace.facts import OtherMachine, ReplaceRequest
 from provd.store import hosts
 from provd.store.cluster import node_machines
 from provd.web.recovery.replace import _candidates
@@ -39,7 +39,7 @@ async def test_only_the_firmware_of_the_new_machine_counts(parts, bios, is_spare
         parts.baremetal.loader_records.set_secure_boot(host, False)
     reader = parts.recovery.replace_starter.reader
     known = InstallFacts(secure_boot=reader.preflight.install_facts.secure_boot.read(dead))
-    candidate = Candidate(mac=spare.mac, spare=spare) if is_spare else Candidate(mac=OTHER)
+    candidate = OtherMachine(mac=spare.mac, spare=spare) if is_spare else OtherMachine(mac=OTHER)
     request = ReplaceRequest(mac=candidate.mac)
     new = reader._new_host(evolve(dead, layout=Layout(bios=bios)), request, None)
     facts = reader._as_newcomer(evolve(GOOD, install_facts=known), new, candidate, request)

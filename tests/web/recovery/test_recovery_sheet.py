@@ -9,9 +9,9 @@ from provd.cli.recovery.runbook import print_recovery_sheet
 from provd.domain.recovery.forecast.result import NodeForecast, Severity
 from provd.domain.text.secrets import Secret
 from provd.provisioning.manual_install.sheet.sheet import SheetFacts
-from provd.recovery.runbook.facts import NodeFacts
+from provd.recovery.runbook.facts import RunbookNode
 from provd.recovery.runbook.sheet import recovery_sheet, without_credentials
-from provd.store.admin.self_backup import Kind, Place, put_place
+from provd.store.admin.self_backup import DestinationKind, Place, put_place
 from provd.store.recovery import forecast
 from provisioning.manual_install.test_sheet import FILES
 from web.page_lab import HASH, Page, get, html
@@ -53,7 +53,7 @@ def test_two_nodes_lower_the_votes():
 
 def test_a_node_without_a_result_has_its_address_and_changes_no_command():
     facts = cluster([evolve(one, lowers_votes=True) for one in homelab()[:2]])
-    unseen = NodeFacts(NodeForecast(node="pve2", at=AT), SheetFacts(has_settings=False), "192.168.20.12")
+    unseen = RunbookNode(NodeForecast(node="pve2", at=AT), SheetFacts(has_settings=False), "192.168.20.12")
     partial = evolve(facts, nodes=[facts.nodes[0], unseen])
     assert commands(partial) == commands(facts)
     assert recovery_sheet(partial)["nodes"][1]["address"] == "192.168.20.12"
@@ -104,7 +104,7 @@ async def test_each_form_has_the_stored_facts_and_no_secret(member, capsys):
     place = evolve(NAS, location=f"https://me:{secret}@nas/dump?token={secret}")
     result = evolve(homelab()[0], backup_places=(place,), problem=secret)
     await parts.store.write(lambda db: forecast.replace_all(db, [result]))
-    copy = Place(name="/mnt/a/provd", kind=Kind.DIRECTORY, taken_at=AT, problem=secret)
+    copy = Place(name="/mnt/a/provd", kind=DestinationKind.DIRECTORY, taken_at=AT, problem=secret)
     await parts.store.write(lambda db: put_place(db, copy))
     sheet = await (await get(parts, "/api/recovery/sheet")).get_json()
     print_recovery_sheet(sheet)

@@ -11,7 +11,7 @@ from provd.domain.steps import StepRow
 from provd.domain.updates.kernels import Kernel
 from provd.domain.updates.packages import Package, Updates
 from provd.domain.updates.results import GuestResult, Interruption, UpdateResult
-from provd.domain.updates.schedule import Opening, Run, RunResult
+from provd.domain.updates.schedule import Opening, RunResult, ScheduledRun
 from provd.store import operations, steps
 from provd.store.cluster import nodes
 from provd.store.database import now
@@ -77,7 +77,7 @@ async def past_update(parts, hosts, days_ago, result=RESULT, failure=""):
 
 async def skipped_window(parts, days_ago):
     at = now() - timedelta(days_ago)
-    run = Run(at=at, result=RunResult.NOT_STARTED, message="pve2 is offline")
+    run = ScheduledRun(at=at, result=RunResult.NOT_STARTED, message="pve2 is offline")
     await parts.store.write(
         lambda db: schedule.add_run(db, Opening(name=str(at), opens_at=at, closes_at=at), run)
     )

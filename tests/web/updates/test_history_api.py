@@ -18,7 +18,7 @@ from provd.domain.operations import Kind, Outcome
 from provd.domain.updates.observations import Observation, Observations, with_guests
 from provd.domain.updates.packages import Package
 from provd.domain.updates.results import GuestResult, Interruption, UpdateResult
-from provd.domain.updates.schedule import Opening, Run, RunResult
+from provd.domain.updates.schedule import Opening, RunResult, ScheduledRun
 from provd.monitoring.notifications.messages import news_of
 from provd.monitoring.notifications.update_results import with_result
 from provd.store import hosts, operations
@@ -57,7 +57,7 @@ def add(db, host, when, result=None, *, cause="", kind=Kind.UPDATE):
 
 def add_window(db, day, result, message):
     opening = Opening(name=str(day), opens_at=at(day), closes_at=at(day, 59))
-    schedule.add_run(db, opening, Run(at=at(day), result=result, message=message))
+    schedule.add_run(db, opening, ScheduledRun(at=at(day), result=result, message=message))
 
 
 @pytest.fixture

@@ -7,7 +7,7 @@ import trio
 from attrs import evolve
 from trio.testing import wait_all_tasks_blocked
 
-from provd.cluster.drain.placement import Placement, Way
+from provd.cluster.drain.placement import MigrationMode, Placement
 from provd.cluster.drain.plan import GuestPlan
 from provd.domain.cluster.cluster import Guest
 from provd.domain.health import Contact
@@ -114,7 +114,11 @@ async def test_offers_the_free_repository_where_it_helps(parts):
 
 def test_each_guest_of_a_plan_is_named_once():
     a, b, c, d, e = (Guest(vmid=1, kind="qemu", node="pve1", name=name, status="running") for name in "abcde")
-    moves = [Placement(a, Way.MOVES), Placement(evolve(b, kind="lxc"), Way.MOVES), Placement(c, Way.STAYS)]
+    moves = [
+        Placement(a, MigrationMode.MOVES),
+        Placement(evolve(b, kind="lxc"), MigrationMode.MOVES),
+        Placement(c, MigrationMode.STAYS),
+    ]
     assert guest_words(GuestPlan(moves=moves, shut_down=[d], busy=[e])) == (
         "Guests: VM 1 (c) cannot migrate · VM 1 (d) must shut down · CT 1 (b) restarts · VM 1 (a) "
         "migrates live · VM 1 (e) is busy with a task"

@@ -5,7 +5,7 @@ machines can start at the same time. Requests have their own parser: scapy's doe
 (RFC 3396), does not support option overload, reads past END, and drops all options after a malformed one.
 The tests compare both implementations in both directions.
 
-`Reply` has no field for an address, router, netmask or lease: provd cannot hand them out by mistake.
+`DhcpReply` has no field for an address, router, netmask or lease: provd cannot hand them out by mistake.
 """
 
 import struct
@@ -76,7 +76,7 @@ class MessageType(IntEnum):
 
 
 @frozen(kw_only=True)
-class Request:
+class DhcpRequest:
     """A client's request. Missing options are empty, or None where empty is a valid value."""
 
     xid: int
@@ -108,7 +108,7 @@ class Request:
 
 
 @frozen(kw_only=True)
-class Reply:
+class DhcpReply:
     """provd's reply to a client."""
 
     message_type: MessageType
@@ -128,7 +128,7 @@ class Reply:
     max_size: int = field(default=SMALLEST_LIMIT)
 
 
-def parse(data: bytes) -> Request:
+def parse(data: bytes) -> DhcpRequest:
     """Parse a datagram. Raises only `BadPacket`, for anything that is not a client's request.
 
     Options that provd relies on must be well-formed; other malformed options count as missing.
@@ -152,7 +152,7 @@ def parse(data: bytes) -> Request:
             collect_options(fields[name], options)
     get = options.get
     size = get(MAX_SIZE, b"")
-    return Request(
+    return DhcpRequest(
         xid=xid,
         secs=secs,
         flags=flags,
@@ -240,7 +240,7 @@ def _features(value: bytes) -> frozenset[int]:
     return frozenset(code for code, content in features.items() if any(content))
 
 
-def build(reply: Reply) -> bytes:
+def build(reply: DhcpReply) -> bytes:
     """Build the datagram for a reply. Raises `BadPacket` if it exceeds the client's size limit.
 
     Option 82 must be last (RFC 3046 §2.2). The boot file name comes right before it and ends with a NUL,

@@ -22,7 +22,7 @@ from provd.baremetal.pxe.dhcp.packet import (
     MessageType,
     collect_options,
 )
-from provd.baremetal.pxe.interfaces import Interface
+from provd.baremetal.pxe.interfaces import LocalInterface
 from provd.baremetal.pxe.neighbours import Neighbours
 from provd.domain.baremetal.architectures import FIRMWARES, Firmware, Via
 from provd.domain.errors import BadPacket
@@ -55,7 +55,7 @@ WANTED = bytes([1, 3, 6, 12, 15, 43, 54, 60, 66, 67, 97, 128, 129, 130, 131, 132
 
 
 @frozen(kw_only=True)
-class Offer:
+class DhcpOffer:
     """One DHCPOFFER. Texts are printable ASCII, whatever the server sent."""
 
     asked: Firmware
@@ -82,13 +82,13 @@ class Offer:
 
 
 @frozen(kw_only=True)
-class Server:
+class DhcpServer:
     """A server and its offers."""
 
     source: IPv4Address
     mac: str
     """Empty if the kernel has no ARP entry for the address."""
-    offers: Sequence[Offer]
+    offers: Sequence[DhcpOffer]
 
 
 # --- the packets ----------------------------------------------------------------------------------
@@ -116,7 +116,7 @@ def build_discover(architecture: int, xid: int) -> bytes:
     return (header + body + bytes([END])).ljust(300, b"\0")
 
 
-def parse_offer(data: bytes) -> Offer:
+def parse_offer(data: bytes) -> DhcpOffer:
     """Parse a DHCPOFFER that answers the probe. Raises `BadPacket` for anything else."""
     if len(data) < HEADER.size:
         raise BadPacket("too short for DHCP")
@@ -135,7 +135,7 @@ def parse_offer(data: bytes) -> Offer:
     if options.get(53) != bytes([MessageType.OFFER]):
         raise BadPacket("not an offer")
     server = options.get(54, b"")
-    return Offer(
+    return DhcpOffer(
         asked=FIRMWARES[TRANSACTIONS[xid]],
         server=IPv4Address(server) if len(server) == 4 else None,
         address=IPv4Address(yiaddr) if any(yiaddr) else None,
@@ -156,13 +156,13 @@ def text(raw: bytes) -> str:
 # --- the wire -------------------------------------------------------------------------------------
 
 
-async def ask(interface: Interface, seconds: float) -> Sequence[Server]:
+async def ask(interface: LocalInterface, seconds: float) -> Sequence[DhcpServer]:
     """Broadcast three DISCOVERs on `interface` and collect offers for `seconds`.
 
     Unanswered ones are repeated once. Servers are listed in the order of their replies. Raises `OSError`:
     EADDRINUSE if another program uses port 68 exclusively, EACCES without permission.
     """
-    heard: list[tuple[IPv4Address, Offer]] = []
+    heard: list[tuple[IPv4Address, DhcpOffer]] = []
     with await udp.open_udp("0.0.0.0", CLIENT, interface=interface.name, broadcast=True, share=True) as sock:
         async with trio.open_nursery() as nursery:
             nursery.start_soon(listen, sock, interface, heard)
@@ -180,7 +180,7 @@ async def ask(interface: Interface, seconds: float) -> Sequence[Server]:
 
 
 async def listen(
-    sock: trio.socket.SocketType, interface: Interface, heard: list[tuple[IPv4Address, Offer]]
+    sock: trio.socket.SocketType, interface: LocalInterface, heard: list[tuple[IPv4Address, DhcpOffer]]
 ) -> None:
     """Append each DHCP offer to the probe, with its sender, to `heard`, until `MOST_OFFERS` or cancelled.
 
@@ -201,12 +201,12 @@ async def listen(
 
 
 def by_server(
-    heard: Iterable[tuple[IPv4Address, Offer]], mac_of: Callable[[IPv4Address], str]
-) -> Sequence[Server]:
+    heard: Iterable[tuple[IPv4Address, DhcpOffer]], mac_of: Callable[[IPv4Address], str]
+) -> Sequence[DhcpServer]:
     """Group the offers by server, without duplicates."""
-    offers: dict[IPv4Address, list[Offer]] = {}
+    offers: dict[IPv4Address, list[DhcpOffer]] = {}
     for source, offer in dict.fromkeys(heard):
         offers.setdefault(source, []).append(offer)
     return tuple(
-        Server(source=source, mac=mac_of(source), offers=tuple(sent)) for source, sent in offers.items()
+        DhcpServer(source=source, mac=mac_of(source), offers=tuple(sent)) for source, sent in offers.items()
     )

@@ -14,10 +14,10 @@ from uuid import UUID
 from attrs import frozen
 
 from provd.baremetal.pxe.boot_policy import Policy
-from provd.baremetal.pxe.dhcp.packet import NOBODY, MessageType, Reply, Request
+from provd.baremetal.pxe.dhcp.packet import NOBODY, DhcpReply, DhcpRequest, MessageType
 from provd.config.provisioning import Unknown
 from provd.domain.baremetal.architectures import FIRMWARES, Firmware, Via, firmware_of
-from provd.domain.baremetal.machine_contacts import Contact, Hop
+from provd.domain.baremetal.machine_contacts import BootContact, Hop
 from provd.domain.hosts import Discovery, Mac
 from provd.domain.lifecycle import Boots
 
@@ -94,12 +94,12 @@ class BootLocations:
 
 
 @frozen(kw_only=True)
-class Answer:
+class ReplyDecision:
     """The decision to reply: the reply, its destination, and the boot step to record."""
 
-    reply: Reply
+    reply: DhcpReply
     target: tuple[str, int]
-    contact: Contact
+    contact: BootContact
 
 
 @frozen(kw_only=True)
@@ -108,7 +108,7 @@ class NoReply:
 
     reason: str
     """The reason for the log."""
-    contact: Contact | None = None
+    contact: BootContact | None = None
     """The boot step that is shown to the operator. None for requests that are not meant for provd."""
     warning: bool = False
     """Whether the operator has to fix something."""
@@ -132,7 +132,7 @@ class ClientInfo:
 class PxeRequest:
     """A request from a PXE client that provd may answer."""
 
-    request: Request
+    request: DhcpRequest
     arrival: Arrival
     answered_with: MessageType
     client: ClientInfo
@@ -142,11 +142,11 @@ class PxeRequest:
         """Whether the client is a Raspberry Pi: it identifies as BIOS and has a MAC prefix of the Pi."""
         return self.client.pi_or_pc and str(self.request.mac)[:8] in RASPBERRY_PI
 
-    def contact(self, outcome: str) -> Contact:
+    def contact(self, outcome: str) -> BootContact:
         """Return the boot step to record for this request, with a message that ends in `outcome`."""
         ipxe, port, ciaddr = self.client.ipxe, self.arrival.dhcp_port, self.request.ciaddr
         question = "its script" if ipxe else QUESTIONS[port]
-        return Contact(
+        return BootContact(
             mac=self.request.mac,
             hop=Hop.IPXE if ipxe else HOPS[port],
             message=f"{self.client.name} asked for {question} and {outcome}",
@@ -169,14 +169,14 @@ def uuid_of(machine_id: bytes) -> str:
 
 
 def decide(
-    request: Request,
+    request: DhcpRequest,
     arrival: Arrival,
     *,
     policy_of: Callable[[Mac], Policy],
     directions: BootLocations,
     unknown: Unknown,
     ports: Ports,
-) -> Answer | NoReply:
+) -> ReplyDecision | NoReply:
     """Decide how to reply to a DHCP packet: with a boot loader, with iPXE's script URL, or not at all.
 
     `policy_of` is called for PXE clients only.
@@ -227,7 +227,7 @@ def reason_to_ignore(policy: Policy, unknown: Unknown) -> str:
     return ""
 
 
-def client_info(request: Request) -> ClientInfo | None:
+def client_info(request: DhcpRequest) -> ClientInfo | None:
     """Identify the client from the packet. None: not a PXE client."""
     return _client_info(
         request.vendor_class, request.architectures, request.user_classes, request.ipxe_features
@@ -264,7 +264,9 @@ def _client_info(
     )
 
 
-def _answer(pxe_request: PxeRequest, policy: Policy, ports: Ports, *, file: str, outcome: str) -> Answer:
+def _answer(
+    pxe_request: PxeRequest, policy: Policy, ports: Ports, *, file: str, outcome: str
+) -> ReplyDecision:
     """Build the proxy DHCP reply that names `file` as the boot file, with its destination and boot step."""
     request, arrival = pxe_request.request, pxe_request.arrival
     offer = arrival.dhcp_port is DhcpPort.DHCP
@@ -272,7 +274,7 @@ def _answer(pxe_request: PxeRequest, policy: Policy, ports: Ports, *, file: str,
     ipxe = pxe_request.client.ipxe
     http = pxe_request.client.via is Via.HTTP and not ipxe
     skips_discovery = offer and not http and policy.discovery is Discovery.OFFER
-    reply = Reply(
+    reply = DhcpReply(
         message_type=pxe_request.answered_with,
         xid=request.xid,
         # The client has no address yet, so every offer is a broadcast.
@@ -289,14 +291,14 @@ def _answer(pxe_request: PxeRequest, policy: Policy, ports: Ports, *, file: str,
         relay_agent=request.relay_agent,
         max_size=request.max_size,
     )
-    return Answer(
+    return ReplyDecision(
         reply=reply,
         target=_target(request, arrival, ports),
         contact=pxe_request.contact(outcome),
     )
 
 
-def _target(request: Request, arrival: Arrival, ports: Ports) -> tuple[str, int]:
+def _target(request: DhcpRequest, arrival: Arrival, ports: Ports) -> tuple[str, int]:
     """Return address and port for the reply: the sender on port 4011, else the relay, else a broadcast.
 
     These are the cases of RFC 2131 §4.1 that apply to a proxy.

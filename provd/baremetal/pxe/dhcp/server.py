@@ -18,14 +18,14 @@ from attrs import define, field, frozen
 from provd.baremetal.pxe import interfaces
 from provd.baremetal.pxe.boot_policy import BootPolicy
 from provd.baremetal.pxe.capture_protocol import Recorder
-from provd.baremetal.pxe.dhcp.packet import NOBODY, MessageType, Request, build, parse
+from provd.baremetal.pxe.dhcp.packet import NOBODY, DhcpRequest, MessageType, build, parse
 from provd.baremetal.pxe.dhcp.proxy import (
-    Answer,
     Arrival,
     BootLocations,
     DhcpPort,
     NoReply,
     Ports,
+    ReplyDecision,
     client_info,
     decide,
 )
@@ -104,7 +104,7 @@ class Responder:
             ports=self.ports,
         )
         answer: Outgoing | None = None
-        if isinstance(decision, Answer):
+        if isinstance(decision, ReplyDecision):
             try:
                 data = build(decision.reply)
             except BadPacket as exc:
@@ -144,7 +144,7 @@ class Responder:
         return datagram.local if datagram.target == datagram.local else self.server_address.address
 
     def _record(
-        self, request: Request, incoming: Datagram, answer: Outgoing | None, dhcp_port: DhcpPort
+        self, request: DhcpRequest, incoming: Datagram, answer: Outgoing | None, dhcp_port: DhcpPort
     ) -> None:
         """Capture the exchange with a PXE client. Other DHCP traffic is not recorded."""
         if client_info(request) is None:
@@ -156,7 +156,7 @@ class Responder:
             there = str(answer.source), port
             self.recorder.record(request.mac, source=there, target=answer.target, payload=answer.data)
 
-    def _remember(self, request: Request) -> None:
+    def _remember(self, request: DhcpRequest) -> None:
         """Remember which MAC uses the IP address in a DHCPREQUEST. Other messages are ignored."""
         address = request.requested_address or request.ciaddr
         if request.message_type == MessageType.REQUEST and address != NOBODY:

@@ -23,7 +23,7 @@ from provd.domain.hosts import LocalBoot, Mac, parse_hostname
 _BASE_URL = re.compile(r"https?://[A-Za-z0-9.:\[\]-]{1,255}(/[A-Za-z0-9._~/=+-]{0,1000})?")
 
 
-class Form(StrEnum):
+class InitrdForm(StrEnum):
     """How the ISO gets into the initrd, where the installer looks for /proxmox.iso."""
 
     SEPARATE = "separate"
@@ -34,27 +34,27 @@ class Form(StrEnum):
     """The live system downloads it, after other tasks."""
 
 
-def form_for(version: IpxeVersion | None) -> Form:
+def form_for(version: IpxeVersion | None) -> InitrdForm:
     """Return how this iPXE version gets the ISO: as a second initrd if it can, else merged into one.
 
     MERGED works with all versions.
     """
-    return Form.SEPARATE if version is not None and version.merges_initrds else Form.MERGED
+    return InitrdForm.SEPARATE if version is not None and version.merges_initrds else InitrdForm.MERGED
 
 
 # On UEFI the kernel opens the file named by `initrd=`: `initrd.magic` contains all initrds of the script
 # (iPXE since May 2021), any other name only that image. BIOS ignores the argument.
-_LOAD: Mapping[Form, str] = {
-    Form.SEPARATE: """\
+_LOAD: Mapping[InitrdForm, str] = {
+    InitrdForm.SEPARATE: """\
 kernel ${{base}}/vmlinuz initrd=initrd.magic {arguments} || goto failed
 initrd ${{base}}/initrd.img || goto failed
 initrd ${{base}}/proxmox.iso proxmox.iso || goto failed
 """,
-    Form.MERGED: """\
+    InitrdForm.MERGED: """\
 kernel ${{base}}/vmlinuz initrd=installer.img {arguments} || goto failed
 initrd ${{base}}/installer.img || goto failed
 """,
-    Form.LIVE: """\
+    InitrdForm.LIVE: """\
 kernel ${{base}}/vmlinuz initrd=live.img {arguments} || goto failed
 initrd ${{base}}/live.img || goto failed
 """,
@@ -195,7 +195,7 @@ def installer_script(
     *,
     hostname: str,
     base_url: str,
-    form: Form = Form.SEPARATE,
+    form: InitrdForm = InitrdForm.SEPARATE,
     arguments: Sequence[str] = (),
     local_boot: LocalBoot = LocalBoot.EXIT,
 ) -> str:
@@ -259,7 +259,7 @@ def live_script(
         name="live system",
         hostname=name,
         base_url=_safe_url(base_url),
-        load=_LOAD[Form.LIVE].format(arguments=" ".join(["quiet", *arguments])),
+        load=_LOAD[InitrdForm.LIVE].format(arguments=" ".join(["quiet", *arguments])),
         boot_disk=_boot_disk(local_boot),
     )
 

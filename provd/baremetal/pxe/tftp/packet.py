@@ -39,7 +39,7 @@ class ErrorCode(IntEnum):
 
 
 @frozen(kw_only=True)
-class Request:
+class TftpRequest:
     """A read or write request (RRQ or WRQ)."""
 
     write: bool
@@ -60,7 +60,7 @@ class ClientError:
 
 
 @lru_cache(maxsize=16)
-def parse_request(data: bytes) -> Request:
+def parse_request(data: bytes) -> TftpRequest:
     """Parse a request. The caller limits its length. Raises `BadPacket`.
 
     Cached, because tftpy's parser is the slowest part of starting a transfer.
@@ -75,7 +75,7 @@ def parse_request(data: bytes) -> Request:
         packet = FACTORY.parse(data[:2] + name.encode("ascii", "replace") + nul + rest)
     except (TftpException, struct.error, ValueError) as exc:
         raise BadPacket("a malformed TFTP request") from exc
-    return Request(
+    return TftpRequest(
         write=isinstance(packet, TftpPacketWRQ),
         name=name,
         mode=packet.mode,

@@ -12,10 +12,10 @@ from attrs import define, field, frozen
 from provd.baremetal.pxe.tftp.blocks import netascii
 from provd.baremetal.pxe.tftp.log_throttle import LogThrottle
 from provd.baremetal.pxe.tftp.options import Bounds, negotiate
-from provd.baremetal.pxe.tftp.packet import ErrorCode, Request, build_error, parse_request
+from provd.baremetal.pxe.tftp.packet import ErrorCode, TftpRequest, build_error, parse_request
 from provd.baremetal.pxe.tftp.poller import Poller
 from provd.baremetal.pxe.tftp.socket import open_socket
-from provd.baremetal.pxe.tftp.transfer import Outcome, Read, Transfer, run_transfer
+from provd.baremetal.pxe.tftp.transfer import Read, Transfer, TransferOutcome, run_transfer
 from provd.baremetal.pxe.udp import Datagram, open_udp, receive
 from provd.domain.errors import BadPacket
 from provd.domain.text.untrusted_json import one_line
@@ -33,7 +33,7 @@ LONGEST_NAME = 255
 MODES = frozenset({"octet", "netascii"})
 
 
-class BootFiles(Protocol):
+class TftpFiles(Protocol):
     def read(self, name: str) -> bytes | None:
         """Return the content of a file, or None. Must not block.
 
@@ -55,7 +55,7 @@ class Limits:
 
 
 async def serve(
-    files: BootFiles,
+    files: TftpFiles,
     address: str,
     *,
     port: int = 69,
@@ -72,7 +72,7 @@ async def serve(
     with await open_udp(address, port) as sock, Poller() as poller:
         async with trio.open_nursery() as nursery:
             own: Address = sock.getsockname()
-            server = Server(
+            server = TftpServer(
                 files=files,
                 limits=limits or Limits(),
                 on_read=on_read,
@@ -105,7 +105,7 @@ def boot_name(name: str) -> str | None:
 
 
 @define(kw_only=True, eq=False)
-class Running:
+class RunningTransfer:
     """A transfer in progress, with the request that started it."""
 
     transfer: Transfer
@@ -116,8 +116,8 @@ class Running:
 
 
 @define(kw_only=True, eq=False)
-class Server:
-    files: BootFiles
+class TftpServer:
+    files: TftpFiles
     limits: Limits
     on_read: Callable[[Read], None]
     on_packet: OnPacket | None
@@ -128,7 +128,7 @@ class Server:
     first_blocks: RateLimit = field(factory=lambda: RateLimit(burst=100, seconds=0.1))
     """Blocks sent without an OACK, by address. They are larger than the request, whose sender may be forged.
     Firmware always requests options, and then gets a short OACK first."""
-    running: dict[Address, Running] = field(factory=dict)
+    running: dict[Address, RunningTransfer] = field(factory=dict)
     per_address: Counter[str] = field(factory=Counter)
 
     def take(self, datagram: Datagram) -> None:
@@ -170,10 +170,10 @@ class Server:
                 transfer.repeat_first(trio.current_time())
             return True
         self._release(earlier)
-        transfer.end(Outcome.ABORTED, "the client sent a new request")
+        transfer.end(TransferOutcome.ABORTED, "the client sent a new request")
         return False
 
-    def _decide(self, request: Request, host: str) -> bytes | ErrorCode | None:
+    def _decide(self, request: TftpRequest, host: str) -> bytes | ErrorCode | None:
         """Return the content of the requested file, or the TFTP error to reply with.
 
         None means no reply, because there are too many transfers.
@@ -206,10 +206,12 @@ class Server:
         if silent is None:
             return False
         self._release(silent)
-        silent.transfer.end(Outcome.GAVE_UP, "no reply from the client, and the transfer limit was reached")
+        silent.transfer.end(
+            TransferOutcome.GAVE_UP, "no reply from the client, and the transfer limit was reached"
+        )
         return True
 
-    def _refuse(self, code: ErrorCode, request: Request, datagram: Datagram) -> None:
+    def _refuse(self, code: ErrorCode, request: TftpRequest, datagram: Datagram) -> None:
         """Send the client a TFTP error from a new port, and capture and log the rejection."""
         error = build_error(code)
         with open_socket(datagram.local, datagram.peer) as sock:
@@ -224,7 +226,7 @@ class Server:
             code.name.lower().replace("_", " "),
         )
 
-    def _begin(self, content: bytes, request: Request, datagram: Datagram) -> None:
+    def _begin(self, content: bytes, request: TftpRequest, datagram: Datagram) -> None:
         """Negotiate the options, open a socket, and start the task that sends `content` to the client.
 
         A request without accepted options is dropped if its address exceeds the rate limit.
@@ -237,7 +239,7 @@ class Server:
             return
         sock = open_socket(datagram.local, datagram.peer)
         transfer = Transfer(content, terms, sock)
-        running = Running(
+        running = RunningTransfer(
             transfer=transfer,
             peer=datagram.peer,
             name=boot_name(request.name) or "",
@@ -251,13 +253,13 @@ class Server:
         # Even if cancelled, the task runs to its first checkpoint and closes the socket.
         self.nursery.start_soon(self._run, running, sock)
 
-    async def _run(self, running: Running, sock: socket.socket) -> None:
+    async def _run(self, running: RunningTransfer, sock: socket.socket) -> None:
         """Run a transfer to its end, free its slot, log the result, and pass that to `on_read`."""
         transfer = running.transfer
         try:
             await run_transfer(transfer, sock, self.poller)
         except OSError as exc:
-            transfer.end(Outcome.ABORTED, str(exc.strerror))
+            transfer.end(TransferOutcome.ABORTED, str(exc.strerror))
         finally:
             self._release(running)
         assert transfer.outcome is not None
@@ -274,7 +276,7 @@ class Server:
         self._log_result(read)
         self.on_read(read)
 
-    def _release(self, running: Running) -> None:
+    def _release(self, running: RunningTransfer) -> None:
         """Remove a transfer from the list of running ones. No-op if already removed."""
         if self.running.get(running.peer) is running:
             del self.running[running.peer]
@@ -290,7 +292,7 @@ class Server:
 
     def _log_result(self, read: Read) -> None:
         """Log the result of a transfer, unless it was only a size probe."""
-        if read.outcome is Outcome.DONE:
+        if read.outcome is TransferOutcome.DONE:
             self.log_throttle.log(
                 logging.INFO,
                 "%s downloaded %s by TFTP: %d bytes in %.2f s, %d packets repeated",
@@ -300,7 +302,7 @@ class Server:
                 read.seconds,
                 read.retransmissions,
             )
-        elif read.outcome is not Outcome.PROBE:
+        elif read.outcome is not TransferOutcome.PROBE:
             self.log_throttle.log(
                 logging.INFO,
                 "%s failed to download %s by TFTP: %s after %d of %d bytes and %.2f s%s",

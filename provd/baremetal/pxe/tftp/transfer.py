@@ -48,7 +48,7 @@ read, write, writev = os.read, os.write, os.writev
 FIRST_ACK = HEADER.pack(ACK, 0)
 
 
-class Outcome(StrEnum):
+class TransferOutcome(StrEnum):
     DONE = "done"
     """The client has acknowledged the last block."""
     PROBE = "probe"
@@ -69,7 +69,7 @@ class Read:
     size: int
     """Bytes to send. In netascii more than the file size."""
     seconds: float
-    outcome: Outcome
+    outcome: TransferOutcome
     reason: str
     """Why it was aborted, for the log; otherwise empty."""
     retransmissions: int
@@ -87,7 +87,7 @@ class Transfer:
         """`sock` is from `open_socket`. The caller closes it."""
         self.content = content
         self.oack = build_oack(terms.answer) if terms.answer else b""
-        self.outcome: Outcome | None = None
+        self.outcome: TransferOutcome | None = None
         self.reason = ""
         self.retransmissions = 0
         self.over = trio.Event()
@@ -170,7 +170,7 @@ class Transfer:
         if now - self._sent_at >= SHORTEST_TIMEOUT:
             self._repeat(now)
 
-    def end(self, outcome: Outcome, reason: str = "") -> None:
+    def end(self, outcome: TransferOutcome, reason: str = "") -> None:
         """End the transfer. Only the first call counts."""
         if self.outcome is None:
             self.outcome, self.reason = outcome, reason
@@ -196,7 +196,7 @@ class Transfer:
             self._update_round_trip(now - self._sent_at)
         self._acknowledged = self._sent
         if self._acknowledged == self._last:
-            self.end(Outcome.DONE)
+            self.end(TransferOutcome.DONE)
         else:
             self._send_window(now)
 
@@ -206,7 +206,7 @@ class Transfer:
         if self.outcome is not None or now < self.due:
             return
         if self._repeats == TRIES - 1:
-            self.end(Outcome.GAVE_UP)
+            self.end(TransferOutcome.GAVE_UP)
             return
         self._repeats += 1
         self._backoff += 1
@@ -225,9 +225,11 @@ class Transfer:
         if opcode == ERROR:
             refusal = parse_refusal(data)
             if self.oack and not self._sent:
-                self.end(Outcome.PROBE)
+                self.end(TransferOutcome.PROBE)
             else:
-                self.end(Outcome.ABORTED, f"client error {refusal.code}: {one_line(refusal.message)!r}")
+                self.end(
+                    TransferOutcome.ABORTED, f"client error {refusal.code}: {one_line(refusal.message)!r}"
+                )
         elif opcode == ACK:
             ahead = (block - self._acknowledged) & 0xFFFF
             if 0 < ahead < self._sent - self._acknowledged:
@@ -327,11 +329,11 @@ class Transfer:
     def _fail(self, exc: OSError) -> None:
         """End the transfer after a socket error: done if the final ACK is still queued, else aborted."""
         if self._sent == self._last and any(data == self._awaited for data in self._queued_datagrams()):
-            self.end(Outcome.DONE)
+            self.end(TransferOutcome.DONE)
         elif isinstance(exc, ConnectionRefusedError):
-            self.end(Outcome.ABORTED, "the client closed its port")
+            self.end(TransferOutcome.ABORTED, "the client closed its port")
         else:
-            self.end(Outcome.ABORTED, str(exc.strerror))
+            self.end(TransferOutcome.ABORTED, str(exc.strerror))
 
     def _queued_datagrams(self) -> Iterator[bytes]:
         """Yield the datagrams still queued from a client whose closed port the kernel reported first."""
@@ -348,6 +350,6 @@ async def run_transfer(transfer: Transfer, sock: socket.socket, poller: Poller) 
             transfer.start(trio.current_time())
             with trio.move_on_after(DEADLINE):
                 await transfer.over.wait()
-            transfer.end(Outcome.ABORTED, f"timed out after {DEADLINE:.0f} s")
+            transfer.end(TransferOutcome.ABORTED, f"timed out after {DEADLINE:.0f} s")
         finally:
             poller.forget(sock.fileno())

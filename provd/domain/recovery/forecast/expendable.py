@@ -5,7 +5,7 @@ from datetime import datetime
 
 from attrs import evolve, field, frozen
 
-from provd.domain.recovery.forecast.result import GuestForecast, NodeForecast, Reason, VolumeForecast
+from provd.domain.recovery.forecast.result import GapReason, GuestForecast, NodeForecast, VolumeForecast
 from provd.domain.text.wording import guest_label
 
 EXCLUDE_PATH = "exclude-path"
@@ -83,7 +83,7 @@ def has_ended(mark: Mark, current: Iterable[NodeForecast], vmids: Collection[int
         volume
         for guest in guests
         for volume in guest.volumes
-        if volume.cause and volume.cause.reason is Reason.UNSEEN
+        if volume.cause and volume.cause.reason is GapReason.UNSEEN
     )
     if any(volume.key == mark.key for volume in unread):
         return False

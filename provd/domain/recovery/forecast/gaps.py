@@ -9,9 +9,9 @@ from provd.domain.recovery.forecast.result import (
     Cause,
     Effect,
     GuestForecast,
+    GuestOutcome,
     NodeForecast,
     Origin,
-    Outcome,
     Severity,
     VolumeForecast,
     Way,
@@ -35,9 +35,9 @@ _OF_PROBLEM = {
 }
 _OF_ORIGIN = {Origin.NOTHING: Severity.LOSS, Origin.UNKNOWN: Severity.UNKNOWN}
 _OF_OUTCOME = {
-    Outcome.LOST: Severity.LOSS,
-    Outcome.INCOMPLETE: Severity.LOSS,
-    Outcome.UNKNOWN: Severity.UNKNOWN,
+    GuestOutcome.LOST: Severity.LOSS,
+    GuestOutcome.INCOMPLETE: Severity.LOSS,
+    GuestOutcome.UNKNOWN: Severity.UNKNOWN,
 }
 
 

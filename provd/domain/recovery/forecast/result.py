@@ -56,7 +56,7 @@ class Way(StrEnum):
     NONE = "none"
 
 
-class Outcome(StrEnum):
+class GuestOutcome(StrEnum):
     """What would become of a guest. The worst comes first."""
 
     LOST = "lost"
@@ -68,7 +68,7 @@ class Outcome(StrEnum):
     """It may not come back whole, and the owner accepts that."""
 
 
-class Reason(StrEnum):
+class GapReason(StrEnum):
     NO_JOB = "no_job"
     JOB_DISABLED = "job_disabled"
     JOB_ELSEWHERE = "job_elsewhere"
@@ -102,7 +102,7 @@ class Reason(StrEnum):
 class Cause:
     """Why a volume has no recent copy. Volumes with the same one share a gap."""
 
-    reason: Reason
+    reason: GapReason
     subject: str = ""
     """The job or the storage that is at fault."""
     storage: str = ""
@@ -195,22 +195,22 @@ class GuestForecast:
         )
 
     @property
-    def outcome(self) -> Outcome:
+    def outcome(self) -> GuestOutcome:
         """What would become of the guest.
 
         Anything but a full return is `EXPENDABLE` for an expendable guest.
         """
         if self.way is Way.NONE:
-            outcome = Outcome.UNKNOWN if self.origin is Origin.UNKNOWN else Outcome.LOST
+            outcome = GuestOutcome.UNKNOWN if self.origin is Origin.UNKNOWN else GuestOutcome.LOST
         elif self._has(Origin.NOTHING):
-            outcome = Outcome.INCOMPLETE
+            outcome = GuestOutcome.INCOMPLETE
         elif self._has(Origin.UNKNOWN):
-            outcome = Outcome.UNKNOWN
+            outcome = GuestOutcome.UNKNOWN
         elif self.way is Way.BY_HAND:
-            outcome = Outcome.BY_HAND
+            outcome = GuestOutcome.BY_HAND
         else:
-            return Outcome.COMES_BACK
-        return Outcome.EXPENDABLE if self.is_expendable else outcome
+            return GuestOutcome.COMES_BACK
+        return GuestOutcome.EXPENDABLE if self.is_expendable else outcome
 
     @property
     def is_gone(self) -> bool:

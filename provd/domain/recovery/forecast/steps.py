@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from attrs import frozen
 
 from provd.domain.cluster.cluster import program_of
-from provd.domain.recovery.forecast.result import Cause, GuestForecast, Reason, VolumeForecast
+from provd.domain.recovery.forecast.result import Cause, GapReason, GuestForecast, VolumeForecast
 from provd.domain.text.wording import listed
 
 MOST_NAMED = 8
@@ -21,7 +21,7 @@ class Command:
 
 
 @frozen
-class Step:
+class Remedy:
     message: str
     advice: str
     commands: tuple[Command, ...] = ()
@@ -37,7 +37,7 @@ class Exposed:
     volume: VolumeForecast
 
 
-def step_for(cause: Cause, exposed: Sequence[Exposed]) -> Step:
+def step_for(cause: Cause, exposed: Sequence[Exposed]) -> Remedy:
     """Return the message, advice and shell commands that fix this cause for the exposed volumes."""
     guests = sorted({item.guest.vmid: item.guest for item in exposed}.values(), key=lambda guest: guest.vmid)
     names, nodes = (
@@ -56,7 +56,7 @@ def step_for(cause: Cause, exposed: Sequence[Exposed]) -> Step:
         return (Command(guests[0].node, shlex.join(["pvesh", *arguments])), *run)
 
     match cause.reason:
-        case Reason.NO_JOB | Reason.STORAGE_DIES:
+        case GapReason.NO_JOB | GapReason.STORAGE_DIES:
             vmids = ",".join(str(guest.vmid) for guest in guests)
             new_job = (
                 f"add a job that saves {names} to {cause.storage}, and press “Run now”. "
@@ -66,7 +66,7 @@ def step_for(cause: Cause, exposed: Sequence[Exposed]) -> Step:
                 f"add {names} to the job {cause.job}, which saves to {cause.storage}, and press “Run now”. "
                 "If you run the commands below instead, they add another job. Give that one a retention."
             )
-            return Step(
+            return Remedy(
                 _storage_dies_message(subject, names, nodes)
                 if subject
                 else f"{lack}, and provd found no job for that.",
@@ -84,97 +84,97 @@ def step_for(cause: Cause, exposed: Sequence[Exposed]) -> Step:
                     "zstd",
                 ),
             )
-        case Reason.NO_STORAGE if cause.job:
-            return Step(
+        case GapReason.NO_STORAGE if cause.job:
+            return Remedy(
                 f"{lack}.",
                 f"{_JOBS}, add {names} to the job {cause.job}, and press “Run now”. That covers the death of "
                 "the system disk. For the loss of the machine, you need a backup storage on another machine.",
             )
-        case Reason.NO_STORAGE:
-            return Step(
+        case GapReason.NO_STORAGE:
+            return Remedy(
                 _storage_dies_message(subject, names, nodes) if subject else f"{lack} on another machine.",
                 "Under Datacenter > Storage in Proxmox VE, add a NAS or a Proxmox Backup Server on another "
                 "machine. Then add a backup job for it, and press “Run now”.",
             )
-        case Reason.STORAGE_DISABLED:
-            return Step(
+        case GapReason.STORAGE_DISABLED:
+            return Remedy(
                 f"provd cannot look for backups of {names} on {subject}, because that storage is disabled.",
                 "Start its server, enable it under Datacenter > Storage in Proxmox VE, and check again. "
                 "If it is off most of the time or gone, add a job for a storage that is always on.",
             )
-        case Reason.HOLDS_BACKUPS:
-            return Step(
+        case GapReason.HOLDS_BACKUPS:
+            return Remedy(
                 f"Backups leave out {volumes}, which seems to hold {subject}.",
                 "If it only has backups, also save those guests to another machine, and mark it as "
                 f"expendable. Otherwise take {names} out of each job for {subject} before you add that data "
                 "to a backup, or that job saves it into itself until it is full.",
             )
-        case Reason.JOB_DISABLED:
-            return Step(
+        case GapReason.JOB_DISABLED:
+            return Remedy(
                 f"{lack}, because the backup job {subject} is disabled.",
                 f"{_JOBS}, enable that job, and press “Run now”.",
                 pvesh("set", job, "--enabled", "1"),
             )
-        case Reason.JOB_ELSEWHERE:
-            return Step(
+        case GapReason.JOB_ELSEWHERE:
+            return Remedy(
                 f"{lack}, because the backup job {subject} only runs on another node.",
                 f"{_JOBS}, let that job run on all nodes, and press “Run now”.",
                 pvesh("set", job, "--delete", "node"),
             )
-        case Reason.JOB_WITHOUT_RESULT:
-            return Step(
+        case GapReason.JOB_WITHOUT_RESULT:
+            return Remedy(
                 f"{lack}, although the backup job {subject} should make one.",
                 f"{_JOBS}, press “Run now” for that job. If it fails, its log says why. "
                 "It has to run at least weekly.",
                 run,
             )
-        case Reason.SHARED_ID:
-            return Step(
+        case GapReason.SHARED_ID:
+            return Remedy(
                 f"{lack}. The newest backups with such an ID on {subject} are of another guest.",
                 f"{shared_id_advice(subject)} Then back the guests up.",
                 run,
             )
-        case Reason.TOO_LARGE:
-            return Step(
+        case GapReason.TOO_LARGE:
+            return Remedy(
                 f"There is no recent backup of {volumes}, and one may not fit on the storage {subject}.",
                 "A full storage fails the backups of all its guests. Compare the used space with the free "
                 "space in `pvesm status`, and only back such a volume up to a storage that has the room. "
                 "If you save it in another way, leave “Backup” unticked, and mark it as expendable.",
             )
-        case Reason.EXCLUDED:
+        case GapReason.EXCLUDED:
             locked = listed([guest.label for guest in guests if _refuses_edits(guest)], MOST_NAMED)
             first = f"Turn “Protection” off meanwhile, under Options of {locked}. " if locked else ""
-            return Step(
+            return Remedy(
                 f"Backups leave out {volumes}.",
                 "In Proxmox VE, edit each such volume under Hardware or Resources, and tick “Backup”. "
                 f"A running container needs a restart for that. {first}Then back the guest up.",
                 (*(command for guest in guests for command in _include(guest, exposed)), *run),
             )
-        case Reason.MISSING if cause.is_final:
-            return Step(
+        case GapReason.MISSING if cause.is_final:
+            return Remedy(
                 f"Lost already, without a backup: {volumes}.",
                 "If you have no backup elsewhere, remove the guest or the volume in Proxmox VE. "
                 "To keep its configuration, mark it as expendable.",
             )
-        case Reason.MISSING:
-            return Step(
+        case GapReason.MISSING:
+            return Remedy(
                 f"No backup can be made of a volume that is missing already: {volumes}.",
                 f"`provd host guests {guests[0].node.lower()}` shows what provd can bring back. Otherwise "
                 "restore a backup under a new ID in Proxmox VE, or mark the volume as expendable.",
             )
-        case Reason.UNUSED:
-            return Step(
+        case GapReason.UNUSED:
+            return Remedy(
                 f"No backup has a disk that is not attached: {volumes}.",
                 "If you need its data, attach it under Hardware or Resources in Proxmox VE, tick “Backup”, "
                 "and back the guest up. Otherwise mark it as expendable.",
             )
-        case Reason.OUTSIDE:
-            return Step(
+        case GapReason.OUTSIDE:
+            return Remedy(
                 f"The backups of Proxmox VE do not have {volumes}.",
                 "Move that data into a volume with “Backup” ticked, as in `provd manual forecast`. "
                 "If you save it in another way, mark it as expendable.",
             )
-        case Reason.PATHS:
+        case GapReason.PATHS:
             paths = listed(sorted({item.volume.name for item in exposed}), MOST_NAMED)
             homes = sorted({guest.node for guest in guests})
             where = f"the backup job {subject}" if subject else f"/etc/vzdump.conf of {listed(homes)}"
@@ -182,38 +182,38 @@ def step_for(cause: Cause, exposed: Sequence[Exposed]) -> Step:
                 Command(home, "sed -i '/^[[:space:]]*exclude-path:/s/^/#/' /etc/vzdump.conf")
                 for home in homes
             )
-            return Step(
+            return Remedy(
                 f"The backups of {names} leave out {paths}, because {where} says so.",
                 "Remove `exclude-path` there, and back the guests up. If you can do without those files, "
                 "mark them as expendable.",
                 pvesh("set", job, "--delete", "exclude-path") if subject else (*edits, *run),
             )
-        case Reason.UNSEEN:
-            return Step(
+        case GapReason.UNSEEN:
+            return Remedy(
                 f"provd could not read {subject}, so {names} may have data that is in no backup.",
                 "Make sure that provd can log in to the nodes: `provd cluster check`. Then check again.",
             )
-        case Reason.REPLICATION if cause.is_disabled:
-            return Step(
+        case GapReason.REPLICATION if cause.is_disabled:
+            return Remedy(
                 f"The replication job {subject} of {names} is disabled.",
                 "Its replica can have data that the guest lacks, and the next run overwrites it. Save what "
                 "you need from it. Then enable the job under Replication of that guest in Proxmox VE.",
             )
-        case Reason.REPLICATION:
-            return Step(
+        case GapReason.REPLICATION:
+            return Remedy(
                 f"The replication job {subject} has not copied {names} lately.",
                 "Under Replication of that guest in Proxmox VE, press “Schedule now”. "
                 "If it fails, its log says why.",
                 (Command(guests[0].node, shlex.join(["pvesr", "schedule-now", subject])),),
             )
-        case Reason.CLOCK:
-            return Step(
+        case GapReason.CLOCK:
+            return Remedy(
                 f"The backup or replica of {names} has a date in the future, so it may be old.",
                 "Compare `date` on the nodes and on provd's machine, and correct the wrong clock. If a "
                 "backup keeps such a date, make a new one, and then move the other one off the storage.",
             )
-        case Reason.UNREAD:
-            return Step(
+        case GapReason.UNREAD:
+            return Remedy(
                 f"provd could not read {subject}, so it cannot tell what would be left of {names}.",
                 "Make its server answer, and mount that share on the node. Then check again."
                 if subject.startswith("/")

@@ -9,11 +9,11 @@ from provd.domain.guests.recovery_options import in_older_backups
 from provd.domain.recovery.forecast.gaps import risk_of
 from provd.domain.recovery.forecast.result import (
     Failure,
+    GapReason,
     GuestForecast,
+    GuestOutcome,
     NodeForecast,
     Origin,
-    Outcome,
-    Reason,
     Scenario,
     VolumeForecast,
     Way,
@@ -41,15 +41,15 @@ _ORIGINS = {
     Origin.NOTHING: "Nothing",
 }
 _OUTCOMES = {
-    Outcome.LOST: ("is lost", "are lost"),
-    Outcome.INCOMPLETE: ("loses data", "lose data"),
-    Outcome.UNKNOWN: ("may be lost", "may be lost"),
-    Outcome.BY_HAND: ("needs work by hand", "need work by hand"),
-    Outcome.COMES_BACK: ("comes back", "come back"),
-    Outcome.EXPENDABLE: ("is expendable", "are expendable"),
+    GuestOutcome.LOST: ("is lost", "are lost"),
+    GuestOutcome.INCOMPLETE: ("loses data", "lose data"),
+    GuestOutcome.UNKNOWN: ("may be lost", "may be lost"),
+    GuestOutcome.BY_HAND: ("needs work by hand", "need work by hand"),
+    GuestOutcome.COMES_BACK: ("comes back", "come back"),
+    GuestOutcome.EXPENDABLE: ("is expendable", "are expendable"),
 }
-_FINE = (Outcome.COMES_BACK, Outcome.EXPENDABLE)
-_STORAGE_FAILS = (Reason.NO_STORAGE, Reason.STORAGE_DIES)
+_FINE = (GuestOutcome.COMES_BACK, GuestOutcome.EXPENDABLE)
+_STORAGE_FAILS = (GapReason.NO_STORAGE, GapReason.STORAGE_DIES)
 
 
 def forecast_hint(node: str) -> str:
@@ -106,17 +106,17 @@ def answers(forecast: NodeForecast) -> dict[str, str]:
 def _answer(forecast: NodeForecast, scenario: Scenario) -> str:
     """Return the answer for one failure, like `all 3 guests come back from usb (up to 10 h old)`."""
     text, outcomes = summary([scenario]), [guest.outcome for guest in scenario.guests]
-    back = [guest for guest in scenario.guests if guest.outcome is Outcome.COMES_BACK]
+    back = [guest for guest in scenario.guests if guest.outcome is GuestOutcome.COMES_BACK]
     dying = {
         volume.cause.subject
         for guest in scenario.guests
         for volume in guest.volumes
-        if guest.outcome is Outcome.LOST and volume.cause and volume.cause.reason in _STORAGE_FAILS
+        if guest.outcome is GuestOutcome.LOST and volume.cause and volume.cause.reason in _STORAGE_FAILS
     } - {""}
     if dying:
         text += f" (the backup storage {listed(sorted(dying))} fails too)"
     if back and not set(outcomes) <= {*_FINE}:
-        text += f", {len(back)} {_OUTCOMES[Outcome.COMES_BACK][len(back) > 1]}"
+        text += f", {len(back)} {_OUTCOMES[GuestOutcome.COMES_BACK][len(back) > 1]}"
     elif times := [guest.data_at for guest in back if guest.data_at]:
         storages = {guest.backup.partition(":")[0] for guest in back}
         place = f" from {min(storages)}" if len(storages) == 1 and "" not in storages else ""
@@ -140,9 +140,9 @@ def capacity(scenario: Scenario) -> str:
 def summary(scenarios: Sequence[Scenario]) -> str:
     """Count the guests by their worst outcome, like `1 guest is lost, 2 guests lose data`."""
     outcomes = list(worst_outcomes(scenarios).values())
-    if len(outcomes) > 1 and set(outcomes) == {Outcome.COMES_BACK}:
+    if len(outcomes) > 1 and set(outcomes) == {GuestOutcome.COMES_BACK}:
         return "both guests come back" if len(outcomes) == 2 else f"all {len(outcomes)} guests come back"
-    named = [outcome for outcome in Outcome if outcome in outcomes and outcome not in _FINE] or _FINE
+    named = [outcome for outcome in GuestOutcome if outcome in outcomes and outcome not in _FINE] or _FINE
     counts = ((outcome, outcomes.count(outcome)) for outcome in named)
     parts = [
         f"{counted(count, 'guest')} {_OUTCOMES[outcome][count > 1]}" for outcome, count in counts if count
@@ -150,14 +150,14 @@ def summary(scenarios: Sequence[Scenario]) -> str:
     return ", ".join(parts) or "it has no guests"
 
 
-def worst_outcomes(scenarios: Sequence[Scenario]) -> dict[int, Outcome]:
+def worst_outcomes(scenarios: Sequence[Scenario]) -> dict[int, GuestOutcome]:
     """Return each guest's worst outcome in these scenarios, by its ID.
 
     One that is expendable in any of them does not count as coming back.
     """
     order = [
-        Outcome.COMES_BACK,
-        *(outcome for outcome in reversed(Outcome) if outcome is not Outcome.COMES_BACK),
+        GuestOutcome.COMES_BACK,
+        *(outcome for outcome in reversed(GuestOutcome) if outcome is not GuestOutcome.COMES_BACK),
     ]
     pairs = [(guest.vmid, guest.outcome) for scenario in scenarios for guest in scenario.guests]
     return dict(sorted(pairs, key=lambda pair: order.index(pair[1])))

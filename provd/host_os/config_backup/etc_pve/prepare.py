@@ -26,7 +26,7 @@ _SECTION = re.compile(r"(?m)^(\w+): *(\S+).*\n?((?:[ \t]+\S.*\n?)*)")
 
 
 @frozen
-class Section:
+class ConfigSection:
     """A section of a file like storage.cfg."""
 
     type: str
@@ -127,21 +127,21 @@ class ClusterFiles:
         return files | {KEYS: Entry.of("".join(f"{line}\n" for line in kept))}
 
 
-def _label(section: Section, path: str) -> str:
+def _label(section: ConfigSection, path: str) -> str:
     """Return the ID of a section for display, followed by its former state if it is an HA resource."""
     return one_line(section.id + (f" (was {section.options.get('state', 'started')})" if path == HA else ""))
 
 
-def _is_enabled(section: Section) -> bool:
+def _is_enabled(section: ConfigSection) -> bool:
     return section.options.get("disable", "0") == "0"
 
 
-def _is_own_ceph(section: Section) -> bool:
+def _is_own_ceph(section: ConfigSection) -> bool:
     """Whether a section is an enabled RBD or CephFS storage on the cluster's own Ceph, not another one."""
     return section.type in ("rbd", "cephfs") and "monhost" not in section.options and _is_enabled(section)
 
 
-_HOLDS: Mapping[str, tuple[str, str, Callable[[Section], bool]]] = {
+_HOLDS: Mapping[str, tuple[str, str, Callable[[ConfigSection], bool]]] = {
     # HA would fence the missing nodes, and start their guests here.
     HA: ("state", "ignored", lambda section: section.options.get("state") != "ignored"),
     # A guest that comes from a backup would overwrite its newer replica.
@@ -152,16 +152,16 @@ _HOLDS: Mapping[str, tuple[str, str, Callable[[Section], bool]]] = {
 """For each file: the option and value that disable a section, and which sections get them."""
 
 
-def _sections(text: str) -> Iterator[tuple[re.Match[str], Section]]:
+def _sections(text: str) -> Iterator[tuple[re.Match[str], ConfigSection]]:
     """Yield each section of a file like storage.cfg, with the regex match that locates it in the text."""
     for found in _SECTION.finditer(text):
         pairs = (line.split(None, 1) for line in found[3].splitlines())
         options = {words[0]: words[1].strip() if len(words) > 1 else "1" for words in pairs if words}
         name = f"{found[1]}:{found[2]}" if found[1] in ("vm", "ct") else found[2]
-        yield found, Section(found[1], name, options)
+        yield found, ConfigSection(found[1], name, options)
 
 
-def _set_option(text: str, key: str, value: str, applies: Callable[[Section], bool]) -> str:
+def _set_option(text: str, key: str, value: str, applies: Callable[[ConfigSection], bool]) -> str:
     """Return a file's text with the option `key` set to `value` in each section that `applies` selects."""
     for found, section in reversed(list(_sections(text))):
         if applies(section):

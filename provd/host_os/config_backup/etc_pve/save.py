@@ -5,7 +5,7 @@ from importlib.resources import files
 
 from provd.domain.text.untrusted_json import one_line
 from provd.host_os.config_backup import transfer
-from provd.host_os.config_backup.saved_system import Settings, listing
+from provd.host_os.config_backup.saved_system import SystemFiles, listing
 from provd.host_os.config_backup.tar import Files
 from provd.host_os.restore.preview import shown
 from provd.host_os.scripts import Run
@@ -23,14 +23,14 @@ async def read_cluster_files(run: Run) -> Files:
     return {path.removeprefix("provd/"): entry for path, entry in found.items() if not entry.is_directory}
 
 
-def with_cluster_files(system: Settings, cluster: Files) -> Settings:
+def with_cluster_files(system: SystemFiles, cluster: Files) -> SystemFiles:
     """Return a node's settings with the files of /etc/pve and their list, to store both as one backup."""
     added = {PVE + path: entry for path, entry in cluster.items()}
     names = listing({path: entry.size for path, entry in added.items()})
-    return Settings({**added, **system.entries, f"provd/{_LIST}": names})
+    return SystemFiles({**added, **system.entries, f"provd/{_LIST}": names})
 
 
-def own_part(stored: Settings) -> Settings:
+def own_part(stored: SystemFiles) -> SystemFiles:
     """Return a configuration backup without the cluster's files that `with_cluster_files` has added.
 
     This is all that a rebuild or a replacement in a running cluster uses.
@@ -40,10 +40,10 @@ def own_part(stored: Settings) -> Settings:
     entries = {path: entry for path, entry in stored.entries.items() if path not in names}
     if damaged := stored.sizes("damaged"):
         entries["provd/damaged"] = listing({path: damaged[path] for path in damaged.keys() - names})
-    return Settings(entries)
+    return SystemFiles(entries)
 
 
-def cluster_part(stored: Settings) -> Files | None:
+def cluster_part(stored: SystemFiles) -> Files | None:
     """Return the files of /etc/pve in a configuration backup, by paths like `storage.cfg`.
 
     Returns None if an earlier release or a rebuild took the backup, or one of these files is damaged.

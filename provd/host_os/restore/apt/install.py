@@ -5,18 +5,18 @@ from importlib.resources import files
 
 from provd.domain.errors import ProfileFailed
 from provd.host_os.config_backup import transfer
-from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.config_backup.tar import encode
 from provd.host_os.restore.apt.packages import (
     PINNED_KERNEL,
-    Offer,
-    Package,
+    InstalledPackage,
+    PackageOffer,
     PackageOutcome,
     installed,
     offers,
 )
 from provd.host_os.restore.kernel import drivers
-from provd.host_os.restore.plan import Plan
+from provd.host_os.restore.plan import RestorePlan
 from provd.host_os.restore.preview import shown
 from provd.host_os.scripts import HELPERS, Run, cause, run_script
 from provd.proxmox.ssh.shell import shell
@@ -33,7 +33,7 @@ apt-cache policy "$@" >"$d/offers"
 _RESTART_FOR = ("-kernel-", "-dkms", "-microcode", "firmware")
 
 
-async def restore(run: Run, plan: Plan, new: Settings) -> Sequence[str]:
+async def restore(run: Run, plan: RestorePlan, new: SystemFiles) -> Sequence[str]:
     """Install the old packages that the new system lacks, and restore their marks, holds and the kernel pin.
 
     Returns what it changed. If a promised package fails, it does the rest, and then raises `ProfileFailed`.
@@ -44,7 +44,7 @@ async def restore(run: Run, plan: Plan, new: Settings) -> Sequence[str]:
     failed, problem = await _install(run, plan, new, wanted) if wanted else (set(), "")
     done = [package for package in wanted if package.name not in failed]
     marks = chosen.marks(
-        {**present, **{package.name: Package(name=package.name, is_manual=True) for package in done}}
+        {**present, **{package.name: InstalledPackage(name=package.name, is_manual=True) for package in done}}
     )
     for command, names in marks.items():
         if names:
@@ -65,13 +65,15 @@ async def restore(run: Run, plan: Plan, new: Settings) -> Sequence[str]:
     return changes
 
 
-async def _install(run: Run, plan: Plan, new: Settings, wanted: Sequence[Package]) -> tuple[set[str], str]:
+async def _install(
+    run: Run, plan: RestorePlan, new: SystemFiles, wanted: Sequence[InstalledPackage]
+) -> tuple[set[str], str]:
     """Install the `wanted` packages, and return the names of those that failed, and why.
 
     A package that fails in its old version is tried in any version, unless the owner has fixed its version.
     """
     chosen = plan.packages(new.release)
-    facts = Settings(await transfer.read_facts(run, _OFFERS, *(package.name for package in wanted)))
+    facts = SystemFiles(await transfer.read_facts(run, _OFFERS, *(package.name for package in wanted)))
     offered = offers(facts.read("provd/offers"))
     requests = {
         package.name: _request(package, offered.get(package.name, {}), exact=chosen.is_exact)
@@ -96,7 +98,7 @@ async def _install(run: Run, plan: Plan, new: Settings, wanted: Sequence[Package
     return failed, ". ".join(problems)
 
 
-def _request(package: Package, offered: Mapping[str, Offer], *, exact: bool) -> str:
+def _request(package: InstalledPackage, offered: Mapping[str, PackageOffer], *, exact: bool) -> str:
     """Return the argument for `apt-get install`: `NAME=VERSION` if `exact` and that is offered, else `NAME`.
 
     With `exact`, a held package whose version is not offered gives an empty text: it must not be installed.

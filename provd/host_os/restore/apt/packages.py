@@ -7,7 +7,7 @@ from enum import StrEnum
 from attrs import evolve, frozen
 
 from provd.domain.provisioning.restore import Restore
-from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.restore import interfaces
 from provd.host_os.restore.kernel import drivers
 from provd.host_os.restore.software import OFFICIAL
@@ -54,7 +54,7 @@ class PackageOutcome(StrEnum):
 
 
 @frozen
-class Offer:
+class PackageOffer:
     """A version of a package in a source."""
 
     site: str
@@ -63,7 +63,7 @@ class Offer:
 
 
 @frozen(kw_only=True)
-class Package:
+class InstalledPackage:
     """An installed package, with the versions that the system's sources offer."""
 
     name: str
@@ -77,7 +77,7 @@ class Package:
     """Its dependencies that have no alternative."""
     uses: frozenset[str] = frozenset()
     """All its dependencies, including the alternatives, and what it recommends."""
-    offers: Mapping[str, Offer] = {}
+    offers: Mapping[str, PackageOffer] = {}
     """The sources that offer it, by version."""
 
     @property
@@ -91,7 +91,7 @@ class Package:
         return f"{self.name} ({about})" if about else self.name
 
 
-def installed(system: Settings) -> Mapping[str, Package]:
+def installed(system: SystemFiles) -> Mapping[str, InstalledPackage]:
     """Return a system's installed packages by name.
 
     They have no versions and no sources if an earlier release saved the system, or it was read through the
@@ -105,7 +105,7 @@ def installed(system: Settings) -> Mapping[str, Package]:
     for name, state, priority, *used in ([*line.split(), "", ""] for line in system.lines("provd/installed")):
         _, wish, version, needs, *_ = details.get(name, [""] * 4)
         if _NAME.fullmatch(name):
-            packages[name] = Package(
+            packages[name] = InstalledPackage(
                 name=name,
                 version=version,
                 is_held=wish == "hold",
@@ -124,12 +124,12 @@ def _names(words: Iterable[str]) -> Iterable[str]:
     return (name[0].removesuffix(":any") for word in words if (name := _NAME.match(word)))
 
 
-def offers(policy: str) -> Mapping[str, Mapping[str, Offer]]:
+def offers(policy: str) -> Mapping[str, Mapping[str, PackageOffer]]:
     """Parse the output of `apt-cache policy` into the offers by package name and version.
 
     Local repositories are left out, because a new system does not have them.
     """
-    offered: dict[str, dict[str, Offer]] = {}
+    offered: dict[str, dict[str, PackageOffer]] = {}
     name = version = priority = ""
     for line in policy.splitlines():
         if re.fullmatch(r"\S+:", line):
@@ -138,7 +138,7 @@ def offers(policy: str) -> Mapping[str, Mapping[str, Offer]]:
             version, priority = row.groups()
         elif priority and (row := re.match(r" {6,}(-?\d{1,9}) ((?!file:|copy:|cdrom:)[\w+]+:\S+)", line)):
             is_chosen = int(row[1]) < USUAL_PRIORITY or int(priority) > int(row[1])
-            offered.setdefault(name, {}).setdefault(version, Offer(row[2].rstrip("/"), is_chosen))
+            offered.setdefault(name, {}).setdefault(version, PackageOffer(row[2].rstrip("/"), is_chosen))
     return offered
 
 
@@ -146,12 +146,12 @@ def offers(policy: str) -> Mapping[str, Mapping[str, Offer]]:
 class Packages:
     """The packages of the old system, and what becomes of each."""
 
-    every: Mapping[str, Package]
+    every: Mapping[str, InstalledPackage]
     courses: Mapping[str, PackageOutcome]
     is_exact: bool
     """Whether the new system gets these packages in their versions, and none that they only recommend."""
 
-    def on(self, *courses: PackageOutcome) -> list[Package]:
+    def on(self, *courses: PackageOutcome) -> list[InstalledPackage]:
         """Return the packages that have one of these outcomes, sorted by name."""
         return [self.every[name] for name, course in sorted(self.courses.items()) if course in courses]
 
@@ -163,7 +163,7 @@ class Packages:
             PackageOutcome.BASE,
         )
 
-    def unmet(self, new: Mapping[str, Package], *courses: PackageOutcome) -> list[Package]:
+    def unmet(self, new: Mapping[str, InstalledPackage], *courses: PackageOutcome) -> list[InstalledPackage]:
         """Return the packages with one of these outcomes that the new system still needs.
 
         It lacks them, has not finished them, or has another version than the owner has chosen.
@@ -176,7 +176,7 @@ class Packages:
             or (self.is_exact and package.is_fixed and package.version != new[package.name].version)
         ]
 
-    def marks(self, new: Mapping[str, Package]) -> Mapping[str, list[str]]:
+    def marks(self, new: Mapping[str, InstalledPackage]) -> Mapping[str, list[str]]:
         """Return the packages of the new system that need `apt-mark manual`, `auto` or `hold`, by that
         command.
         """
@@ -192,7 +192,7 @@ class Packages:
             "hold": self.unheld(new),
         }
 
-    def unheld(self, new: Mapping[str, Package]) -> list[str]:
+    def unheld(self, new: Mapping[str, InstalledPackage]) -> list[str]:
         """Return the names of the packages that were held, and that the new system has without a hold.
 
         There are none unless the exact versions are restored.
@@ -206,7 +206,7 @@ class Packages:
 
 
 def choose(
-    old: Settings, restore: Restore, release: str, *, named: Collection[str] = (), closed: str = ""
+    old: SystemFiles, restore: Restore, release: str, *, named: Collection[str] = (), closed: str = ""
 ) -> Packages:
     """Decide for each package of the old system whether it is restored, and if not, why.
 
@@ -235,7 +235,7 @@ def choose(
     }
     kernels = {old.read("provd/kernel").strip(), *old.lines(PINNED_KERNEL)}
 
-    def course(package: Package) -> PackageOutcome:
+    def course(package: InstalledPackage) -> PackageOutcome:
         """Decide whether one package is restored, is left to the installer, or is lost."""
         is_wanted = package.name in wanted or restore is Restore.EVERYTHING
         kernel = _KERNEL.fullmatch(package.name)
@@ -283,11 +283,11 @@ def choose(
         lost |= more
     if restore is not Restore.CLEAN:
         for name in _implied(old, release) - every.keys():
-            every, courses[name] = {**every, name: Package(name=name)}, PackageOutcome.CARRIED
+            every, courses[name] = {**every, name: InstalledPackage(name=name)}, PackageOutcome.CARRIED
     return Packages(every, courses, is_exact)
 
 
-def _essential(old: Settings, every: Mapping[str, Package], *, is_exact: bool) -> set[str]:
+def _essential(old: SystemFiles, every: Mapping[str, InstalledPackage], *, is_exact: bool) -> set[str]:
     """Return the packages that networks and mounts need, and official NIC drivers with the kernel headers.
 
     With `is_exact`, the packages of the pinned kernel count too.
@@ -303,7 +303,7 @@ def _essential(old: Settings, every: Mapping[str, Package], *, is_exact: bool) -
     return names | {name for name in every if (kernel := _KERNEL.fullmatch(name)) and kernel[1] in pinned}
 
 
-def _implied(old: Settings, release: str) -> set[str]:
+def _implied(old: SystemFiles, release: str) -> set[str]:
     """Return the packages that the old settings need, even if the old system does not list them."""
     names = set()
     if any(stanza.values("ovs-type") for stanza in interfaces.stanzas(interfaces.flattened(old))):
@@ -314,7 +314,9 @@ def _implied(old: Settings, release: str) -> set[str]:
 
 
 def _closure(
-    every: Mapping[str, Package], roots: Iterable[str], following: Callable[[Package], frozenset[str]]
+    every: Mapping[str, InstalledPackage],
+    roots: Iterable[str],
+    following: Callable[[InstalledPackage], frozenset[str]],
 ) -> set[str]:
     """Return the names of the installed `roots`, and of all installed packages that `following` leads to."""
     reached, waiting = set(), list(roots)

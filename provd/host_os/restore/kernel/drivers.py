@@ -6,8 +6,8 @@ from importlib.resources import files
 
 from attrs import frozen
 
-from provd.host_os.config_backup.saved_system import Settings
-from provd.host_os.config_backup.unpackaged_files import Kind, stock
+from provd.host_os.config_backup.saved_system import SystemFiles
+from provd.host_os.config_backup.unpackaged_files import FileKind, stock
 from provd.host_os.scripts import Run, run_script
 
 LOADER = files(__package__).joinpath("loader.sh").read_text()
@@ -25,7 +25,7 @@ _NAME = re.compile(r"\w[\w.+-]*/\w[\w.+~:-]*", re.ASCII)
 
 
 @frozen(kw_only=True)
-class Driver:
+class KernelDriver:
     """A driver that did not come with the kernel, but was built with DKMS or by hand."""
 
     name: str
@@ -52,10 +52,10 @@ class Driver:
         return bool(others if self.rivals is None else others & self.rivals)
 
 
-def drivers(system: Settings) -> Sequence[Driver]:
+def drivers(system: SystemFiles) -> Sequence[KernelDriver]:
     """Return the drivers that were added to a system's kernels, with DKMS or by hand."""
     dkms = [
-        Driver(
+        KernelDriver(
             name=name.partition("/")[0],
             version=name.partition("/")[2],
             package=package.removeprefix("-").partition(",")[0],
@@ -67,7 +67,7 @@ def drivers(system: Settings) -> Sequence[Driver]:
         if _NAME.fullmatch(name) and kernels != "-"
     ]
     known = {module for driver in dkms for module in driver.modules}
-    built = (_MODULE.fullmatch(path) for path, file in stock(system).items() if file.kind is Kind.FILE)
+    built = (_MODULE.fullmatch(path) for path, file in stock(system).items() if file.kind is FileKind.FILE)
     by_hand = module_names(",".join(module[1] for module in built if module)) - known
     # Without DKMS, only a NIC tells which modules a driver replaces.
     rivals = {
@@ -76,13 +76,13 @@ def drivers(system: Settings) -> Sequence[Driver]:
     return [
         *dkms,
         *(
-            Driver(name=name, modules=frozenset([name]), rivals=rivals.get(name, frozenset()))
+            KernelDriver(name=name, modules=frozenset([name]), rivals=rivals.get(name, frozenset()))
             for name in sorted(by_hand)
         ),
     ]
 
 
-def nics_of(system: Settings, driver: Driver) -> Sequence[str]:
+def nics_of(system: SystemFiles, driver: KernelDriver) -> Sequence[str]:
     """Return the names of a system's NICs that use this driver."""
     return [nic for nic, module in system.rows("provd/card-drivers", 2) if module in driver.modules]
 
@@ -94,12 +94,12 @@ def blacklisted(text: str) -> frozenset[str]:
     return module_names(",".join("".join(groups) for groups in re.findall(pattern, text)))
 
 
-def without_blacklists(arguments: Iterable[str], missing: Collection[Driver]) -> list[str]:
+def without_blacklists(arguments: Iterable[str], missing: Collection[KernelDriver]) -> list[str]:
     """Return the kernel arguments, except those that blacklist a module that a `missing` driver replaces."""
     return [word for word in arguments if not any(driver.replaces(blacklisted(word)) for driver in missing)]
 
 
-async def build(run: Run, wanted: Sequence[Driver]) -> Sequence[Driver]:
+async def build(run: Run, wanted: Sequence[KernelDriver]) -> Sequence[KernelDriver]:
     """Build DKMS drivers for the kernel of the next boot, and return those that fail.
 
     Raises `ProfileFailed`.

@@ -9,8 +9,8 @@ from attrs import evolve, frozen
 from provd.domain.errors import ProfileFailed
 from provd.host_os.config_backup import paths, transfer
 from provd.host_os.config_backup.collect import Detail, read_settings
-from provd.host_os.config_backup.paths import Topic
-from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.paths import FileTopic
+from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.config_backup.tar import Files, encode
 from provd.host_os.restore import network
 from provd.host_os.restore.kernel import drivers
@@ -95,11 +95,11 @@ async def _fix_missing_driver(run: Run) -> str:
     It pins the running kernel if the next one lacks a driver. Otherwise it disables the modprobe files and
     kernel arguments that block one. Returns an empty text if there is nothing to change.
     """
-    new = Settings(await transfer.read_facts(run, drivers.FUNCTIONS + _READ))
+    new = SystemFiles(await transfer.read_facts(run, drivers.FUNCTIONS + _READ))
     nics = [ConnectedNic.from_row(*row) for row in new.rows("provd/cards", 4)]
     if not nics:
         return ""
-    new = Settings({**new.entries, **await transfer.fetch(run, new.lines("provd/settings"))})
+    new = SystemFiles({**new.entries, **await transfer.fetch(run, new.lines("provd/settings"))})
     running, following = (new.read(f"provd/{fact}").strip() for fact in ("kernel", "next-kernel"))
     if (undriven := [nic.name for nic in nics if not nic.modules]) and following not in ("", running):
         await drivers.pin(run, running)
@@ -138,7 +138,7 @@ async def pin_nic_names(run: Run) -> None:
     if len(set((await run_script(run, drivers.FUNCTIONS + _KERNELS)).split())) < 2:
         return
     new = await read_settings(run, Detail.FILES)
-    own = {path: entry for path, entry in new.files.items() if paths.topic_of(path) is Topic.NIC_NAMES}
+    own = {path: entry for path, entry in new.files.items() if paths.topic_of(path) is FileTopic.NIC_NAMES}
     used = {mac: name for mac, name in network.nic_names(new).items() if name in network.used_nics(new)}
     if links := {
         path: entry for path, entry in network.link_files(used, own).items() if own.get(path) != entry

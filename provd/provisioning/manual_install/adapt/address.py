@@ -9,7 +9,7 @@ from attrs import evolve
 from provd.domain.errors import HostKeyMismatch, ProfileFailed, SshFailed
 from provd.domain.hosts import IPAddress, StaticAddress
 from provd.host_os.config_backup import transfer
-from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.config_backup.tar import Entry, encode
 from provd.host_os.network import ATTEMPT_SECONDS, TRIAL_SECONDS, try_network
 from provd.host_os.restore import interfaces, network
@@ -30,9 +30,9 @@ async def set_address(
     Without that login, the system reverts after `seconds`. `there` runs commands at the new address, and
     `anywhere` also at the former. Raises `ProfileFailed`.
     """
-    new = Settings(await transfer.fetch(anywhere, [interfaces.MAIN]))
+    new = SystemFiles(await transfer.fetch(anywhere, [interfaces.MAIN]))
     target = Entry.of(f"iface vmbr0 inet static\naddress {wanted.cidr}\ngateway {wanted.gateway}\n")
-    moved = network.with_new_address(new, Settings({interfaces.MAIN: target}))
+    moved = network.with_new_address(new, SystemFiles({interfaces.MAIN: target}))
     holders = [stanza.name for stanza in network.stanzas(moved) if wanted.cidr in stanza.addresses]
     if not holders:
         raise ProfileFailed(f"no interface in /{interfaces.MAIN} has a static address and a gateway")

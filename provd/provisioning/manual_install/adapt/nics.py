@@ -6,12 +6,12 @@ from itertools import chain, count
 
 from provd.host_os.config_backup import paths
 from provd.host_os.config_backup.collect import Detail, read_settings
-from provd.host_os.config_backup.paths import Topic
-from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.paths import FileTopic
+from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.config_backup.tar import Entry
 from provd.host_os.restore import actions, network
 from provd.host_os.restore.nics import PhysicalNic, read_nics
-from provd.host_os.restore.plan import Plan
+from provd.host_os.restore.plan import RestorePlan
 from provd.host_os.restore.preview import shown
 from provd.host_os.scripts import Run, run_script
 
@@ -43,7 +43,7 @@ def other_names(
     return names
 
 
-async def name_nics(run: Run, plan: Plan) -> str:
+async def name_nics(run: Run, plan: RestorePlan) -> str:
     """Rename the system's NICs to the names in the restore plan, and rebuild the initrd if needed.
 
     Returns a text that lists the renames. Raises `ProfileFailed`.
@@ -59,9 +59,9 @@ async def name_nics(run: Run, plan: Plan) -> str:
     if changed:
         # udev takes the first file that matches a NIC, and ignores an empty one.
         stale = {path: Entry.of("") for path, name in pins.items() if name in changed}
-        rest = Settings({path: entry for path, entry in new.entries.items() if path not in stale})
+        rest = SystemFiles({path: entry for path, entry in new.entries.items() if path not in stale})
         missing = plan.missing_files(rest)
-        old = {path: entry for path, entry in missing.items() if paths.topic_of(path) is Topic.NIC_NAMES}
+        old = {path: entry for path, entry in missing.items() if paths.topic_of(path) is FileTopic.NIC_NAMES}
         moved = network.link_files({mac: name for mac, name in others.items() if name != present[mac]}, {})
         await actions.rename_nics(run, new, wanted, {**stale, **moved, **old})
     await run_script(run, _FINISH)

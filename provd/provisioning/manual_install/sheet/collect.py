@@ -16,7 +16,7 @@ from provd.domain.text import wording
 from provd.domain.text.untrusted_json import one_line
 from provd.host_os.config_backup.diff_versions import machine_of
 from provd.host_os.config_backup.read_node import SystemReader
-from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.restore import network
 from provd.host_os.restore.address import choose_address
 from provd.provisioning.manual_install.releases import Releases
@@ -55,7 +55,7 @@ async def for_host(
     return facts if old is None else _with_uplink(facts, old, host)
 
 
-def _with_uplink(facts: SheetFacts, old: Settings, host: Host) -> SheetFacts:
+def _with_uplink(facts: SheetFacts, old: SystemFiles, host: Host) -> SheetFacts:
     """Return the facts with the MAC addresses, VLAN tag and LACP use of the old system's management uplink.
 
     Of several uplinks, the simplest one counts.
@@ -87,7 +87,7 @@ def _was_node(db: Db, host: Host) -> bool:
     return node_machines.is_member(db, host) or config_backup.latest(db, host.id) is not None
 
 
-def _release(old: Settings | None, survey: Survey | None) -> str:
+def _release(old: SystemFiles | None, survey: Survey | None) -> str:
     """Return the Proxmox VE release to install as text, or an empty text if it is unknown."""
     best = Releases.of(old, survey).best
     return wording.release(best) if best else ""

@@ -5,7 +5,7 @@ from attrs import evolve
 from provd.domain.checks import Check
 from provd.domain.cluster.untested import Untested
 from provd.domain.provisioning.products import Product
-from provd.provisioning.preflight.facts import Facts
+from provd.provisioning.preflight.facts import RebuildFacts
 
 _NEEDED = {
     "image",
@@ -26,7 +26,7 @@ def blocks_pxe_boot(check: Check) -> bool:
     return check.blocks and check.name in {*_NEEDED, Untested.NETWORK_BOOT}
 
 
-def usb_stick_advice(facts: Facts) -> str:
+def usb_stick_advice(facts: RebuildFacts) -> str:
     """Return a sentence with the commands for installing this host from a USB stick.
 
     It is empty if that is not possible: for another product than Proxmox VE, or without a cluster.
@@ -43,7 +43,7 @@ def usb_stick_advice(facts: Facts) -> str:
     return f"To use a USB stick instead, see `provd host sheet {name}` and {way}."
 
 
-def with_usb_stick(check: Check, facts: Facts) -> Check:
+def with_usb_stick(check: Check, facts: RebuildFacts) -> Check:
     """Return the check with the advice to use a USB stick appended, if it blocks only the PXE boot."""
     if not blocks_pxe_boot(check):
         return check

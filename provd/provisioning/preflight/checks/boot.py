@@ -6,13 +6,13 @@ from provd.domain.failures import NoPlan
 from provd.domain.provisioning.boot_mode import BootMode
 from provd.domain.provisioning.install_plan import InstallPlan
 from provd.domain.text.wording import listed
-from provd.provisioning.preflight.facts import Facts
+from provd.provisioning.preflight.facts import RebuildFacts
 
 OFFERS = "provd asks before it erases anything, and offers to erase that disk too."
 REMOVE = "Remove that disk, erase it, or install on it too."
 
 
-def boot(facts: Facts) -> Check | None:
+def boot(facts: RebuildFacts) -> Check | None:
     """Check that no pool or volume group on the disks that stay keeps the new system from booting."""
     erased = facts.disk_selection.chosen
     kept = [disk for disk in facts.disks or () if disk not in erased]
@@ -37,7 +37,7 @@ def boot(facts: Facts) -> Check | None:
     return ok("boot", "The disks that stay hold no pool or volume group of an old system.")
 
 
-def new_system(facts: Facts, plan: InstallPlan) -> NewSystem:
+def new_system(facts: RebuildFacts, plan: InstallPlan) -> NewSystem:
     """Describe the system that `plan` installs, with the machine's firmware mode and its selected disks."""
     layout, hardware = facts.host.layout, facts.hardware
     reported_bios = hardware.bios if hardware else None

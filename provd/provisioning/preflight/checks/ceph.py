@@ -9,17 +9,17 @@ from provd.domain.failures import NoAnswer
 from provd.domain.provisioning.profile import Repositories
 from provd.domain.text.wording import listed
 from provd.host_os.ceph.osds import RELEASES
-from provd.provisioning.preflight.facts import Facts
+from provd.provisioning.preflight.facts import RebuildFacts
 from provd.proxmox.read.machine import CEPH
 from provd.proxmox.read.risks import Risks
 
 
-def runs_ceph(facts: Facts) -> bool:
+def runs_ceph(facts: RebuildFacts) -> bool:
     """Whether the host's node runs Ceph, according to the cluster, its services or only its disks."""
     return facts.member is not None and (gate.runs_ceph(facts) or bool(_osd_disks(facts) or _services(facts)))
 
 
-def osds(facts: Facts) -> Check | None:
+def osds(facts: RebuildFacts) -> Check | None:
     """Check whether the node runs Ceph, and if so, whether its OSDs survive the rebuild."""
     survey, node = facts.survey, facts.member
     if not isinstance(survey, Survey) or node is None:
@@ -37,7 +37,7 @@ def osds(facts: Facts) -> Check | None:
     return ok("ceph", f"{facts.name} does not run Ceph.", evidence)
 
 
-def packages(facts: Facts) -> Check | None:
+def packages(facts: RebuildFacts) -> Check | None:
     """Check that the new system can install the release of Ceph that the old one runs."""
     if not isinstance(facts.old_system.risks, Risks) or not facts.old_system.risks.ceph_services:
         return None
@@ -81,12 +81,12 @@ def packages(facts: Facts) -> Check | None:
     return ok(name, f"Proxmox VE {facts.installer.image} offers Ceph {release}.")
 
 
-def _services(facts: Facts) -> frozenset[str]:
+def _services(facts: RebuildFacts) -> frozenset[str]:
     """Return the kinds of Ceph services that the node has reported, such as `osd`. Empty if unknown."""
     return facts.old_system.risks.ceph_services if isinstance(facts.old_system.risks, Risks) else frozenset()
 
 
-def _check_osds_survive(facts: Facts, evidence: str) -> Check:
+def _check_osds_survive(facts: RebuildFacts, evidence: str) -> Check:
     """Return the check for a node with Ceph: it blocks if OSDs may be erased, and else needs consent."""
     lost = [device for device in facts.erased if device in _osd_disks(facts)]
     unplaced = "osd" in _services(facts) and not _osd_disks(facts)
@@ -101,6 +101,6 @@ def _check_osds_survive(facts: Facts, evidence: str) -> Check:
     )
 
 
-def _osd_disks(facts: Facts) -> list[str]:
+def _osd_disks(facts: RebuildFacts) -> list[str]:
     """Return the devices of the node that hold data of Ceph."""
     return [device for device, contents in facts.contents.items() if CEPH in contents]

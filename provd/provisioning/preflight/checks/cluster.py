@@ -11,10 +11,10 @@ from provd.domain.cluster.cluster import CREATE_CLUSTER_FIRST, FIELDS, NOT_IN_CL
 from provd.domain.errors import Invalid
 from provd.domain.failures import NoAnswer
 from provd.domain.text.wording import listed
-from provd.provisioning.preflight.facts import Facts
+from provd.provisioning.preflight.facts import RebuildFacts
 
 
-def reached(facts: Facts) -> Check:
+def reached(facts: RebuildFacts) -> Check:
     """Check that the cluster which the host is to join responds, and through another node than the host.
 
     A standalone host passes, unless the cluster still lists it.
@@ -64,7 +64,7 @@ def reached(facts: Facts) -> Check:
     return ok("cluster", f"The cluster {survey.cluster.name} responds.", evidence)
 
 
-def _of_standalone_node(facts: Facts, node: str) -> Check:
+def _of_standalone_node(facts: RebuildFacts, node: str) -> Check:
     """Pass for the standalone node itself, and refuse any other host, which has no cluster to join."""
     if facts.is_this_host(node):
         return ok("cluster", f"{node} is a standalone node, and stays one.")
@@ -76,7 +76,7 @@ def _of_standalone_node(facts: Facts, node: str) -> Check:
     )
 
 
-def _standalone_advice(facts: Facts) -> str:
+def _standalone_advice(facts: RebuildFacts) -> str:
     """Return the advice for a host that is configured as standalone, but is still in the cluster."""
     keep = (
         "To keep it in the cluster, run `provd export hosts.yaml`, remove its option `cluster` or give it "
@@ -92,7 +92,7 @@ def _standalone_advice(facts: Facts) -> str:
     )
 
 
-def credentials(facts: Facts) -> Check | None:
+def credentials(facts: RebuildFacts) -> Check | None:
     """Check that provd has the root password or an SSH key to remove and join the node."""
     if facts.survey is None:
         return None
@@ -120,7 +120,7 @@ def credentials(facts: Facts) -> Check | None:
     )
 
 
-def permissions(facts: Facts) -> Check | None:
+def permissions(facts: RebuildFacts) -> Check | None:
     """Check that provd may read everything that it needs about the cluster, and warn if not."""
     if not isinstance(facts.survey, Survey):
         return None
@@ -134,7 +134,7 @@ def permissions(facts: Facts) -> Check | None:
     )
 
 
-def certificate(facts: Facts) -> Check | None:
+def certificate(facts: RebuildFacts) -> Check | None:
     """Warn if the TLS certificate of the node through which the host joins expires soon or is unreadable."""
     if not isinstance(facts.survey, Survey) or facts.cluster is None:
         return None
@@ -157,7 +157,7 @@ def certificate(facts: Facts) -> Check | None:
     )
 
 
-def release(facts: Facts) -> Check | None:
+def release(facts: RebuildFacts) -> Check | None:
     """Warn if the image is newer than the other nodes, has an older major release, or that is unknown.
 
     The nodes of one cluster should have one major release (pvecm(1)).

@@ -7,7 +7,7 @@ from attrs import evolve
 from provd.baremetal.installer.disk_setup import disk_selector
 from provd.domain.baremetal.hardware import Disk
 from provd.domain.checks import Check, blocked, impossible, ok, warning
-from provd.domain.disks.names import Form, form_of, is_emmc_or_sd
+from provd.domain.disks.names import NameForm, form_of, is_emmc_or_sd
 from provd.domain.disks.recognition import stable_name
 from provd.domain.disks.resolution import (
     MissingDisk,
@@ -23,7 +23,7 @@ from provd.domain.provisioning.boot_mode import BootMode
 from provd.domain.provisioning.install_plan import InstallPlan
 from provd.domain.text.wording import capitalized, listed
 from provd.provisioning.preflight.checks.boot import new_system
-from provd.provisioning.preflight.facts import Facts
+from provd.provisioning.preflight.facts import RebuildFacts
 
 BY_SERIAL = (
     "Name the disk by its serial number: in `boot_disk` of the server type, in the host's option `disks`, "
@@ -32,7 +32,7 @@ BY_SERIAL = (
 ASKS = "If it is unclear which disk is meant, provd asks before anything is erased."
 
 
-def disks(facts: Facts) -> Check | None:
+def disks(facts: RebuildFacts) -> Check | None:
     """Check that it is clear and safe which disks the rebuild erases. The evidence lists the known disks."""
     plan, selection, known = facts.plan, facts.disk_selection, facts.disks
     if isinstance(plan, NoPlan):
@@ -57,13 +57,13 @@ def _unselectable(selection: DiskSelection) -> Check | None:
     return None
 
 
-def _check_selection(facts: Facts, plan: InstallPlan, selection: DiskSelection) -> Check:
+def _check_selection(facts: RebuildFacts, plan: InstallPlan, selection: DiskSelection) -> Check:
     """Match the plan's disks against the known ones, and return a check that says which are erased.
 
     It blocks if a disk is unusable, missing or ambiguous, or if the running system is on other disks.
     """
     known = facts.disks
-    has_rule = any(form_of(name) is Form.RULE for name in plan.disks)
+    has_rule = any(form_of(name) is NameForm.RULE for name in plan.disks)
     try:
         check_usable(plan.disks)
         if known is None or (has_rule and not all(disk.size for disk in known)):
@@ -101,25 +101,25 @@ def _check_selection(facts: Facts, plan: InstallPlan, selection: DiskSelection) 
     return ok("disks", message)
 
 
-def _how_to_select(facts: Facts) -> str:
+def _how_to_select(facts: RebuildFacts) -> str:
     """Return the advice on how to name a disk in this kind of request."""
     return "Name the disk by its key in the inspection." if facts.choices.chooses_system else BY_SERIAL
 
 
-def _needs_ssd(facts: Facts) -> str:
+def _needs_ssd(facts: RebuildFacts) -> str:
     """Return the advice for a machine with only disks that the installer cannot use, or an empty text."""
     has_only_cards = facts.disks and all(is_emmc_or_sd(disk.device) for disk in facts.disks)
     return "The machine has only an eMMC or SD card, so it needs an SSD." if has_only_cards else ""
 
 
-def _unverified_message(facts: Facts, selection: DiskSelection) -> str:
+def _unverified_message(facts: RebuildFacts, selection: DiskSelection) -> str:
     """Return the sentences that say what is erased if provd cannot identify the selected disks beforehand."""
     names = listed(selection.names, 12)
     if facts.installer.boot_mode is BootMode.LIVE:
         return f"provd inspects the machine, then erases {names}. {ASKS}"
     if facts.installer.boot_mode is BootMode.RELAY:
         return f"provd looks for {names} in the installer's list of disks, then erases it. {ASKS}"
-    if any(form_of(name) is Form.KERNEL for name in selection.names):
+    if any(form_of(name) is NameForm.KERNEL for name in selection.names):
         return (
             f"{names} will be erased, whatever is on it. provd cannot inspect the machine first, and "
             "any disk may get this name."
@@ -131,7 +131,7 @@ def _doubts(selection: DiskSelection) -> Iterator[str]:
     """Yield a warning for each selected disk whose name may mean another disk at the next boot."""
     known, devices = selection.latest.disks, [disk.device for disk in selection.chosen]
     for name in selection.names:
-        if form_of(name) is Form.KERNEL and name not in devices:
+        if form_of(name) is NameForm.KERNEL and name not in devices:
             yield (
                 f"Disk names change at each boot, so provd takes {name} to mean the system disk. To erase "
                 "another disk, name it by its serial number."

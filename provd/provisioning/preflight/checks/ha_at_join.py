@@ -3,14 +3,14 @@
 from provd.domain.checks import Check, warning
 from provd.domain.cluster.cluster import Survey
 from provd.domain.text.wording import listed
-from provd.provisioning.preflight.facts import Facts
+from provd.provisioning.preflight.facts import RebuildFacts
 
 NAME = "ha at join"
 WAITING_STATES = ("recovery", "fence")
 """The HA states of a service that waits for a node."""
 
 
-def ha_at_join(facts: Facts) -> Check | None:
+def ha_at_join(facts: RebuildFacts) -> Check | None:
     """Warn if HA can start guests on the host as soon as it joins, before provd has checked it."""
     if not isinstance(survey := facts.survey, Survey) or survey.cluster is None:
         return None
@@ -22,7 +22,7 @@ def ha_at_join(facts: Facts) -> Check | None:
     return warning(NAME, f"{message}: {listed(reasons)}.", advice="" if facts.drains else advice)
 
 
-def _reasons(facts: Facts, survey: Survey) -> list[str]:
+def _reasons(facts: RebuildFacts, survey: Survey) -> list[str]:
     """Return why HA may start guests on the host when it joins: waiting services, and rules that name it.
 
     HA services or rules that could not be read are a reason too.

@@ -3,10 +3,10 @@
 from provd.domain.checks import Check, blocked, impossible, ok, unknown, warning
 from provd.domain.text.wording import listed
 from provd.provisioning.preflight.checks.network import chosen_address, node_address
-from provd.provisioning.preflight.facts import Facts
+from provd.provisioning.preflight.facts import RebuildFacts
 
 
-def name(facts: Facts) -> Check:
+def name(facts: RebuildFacts) -> Check:
     """Check that no other host has this host's name, and that a node with that name is the same machine."""
     if namesakes := [other for other in facts.addressing.others if facts.is_this_host(other.hostname)]:
         return impossible("name", f"{len(namesakes) + 1} registered hosts are named {facts.name}.")
@@ -51,7 +51,7 @@ def name(facts: Facts) -> Check:
     )
 
 
-def address(facts: Facts) -> Check:
+def address(facts: RebuildFacts) -> Check:
     """Check that no other node or host has the host's IP addresses, and report if its address changes."""
     nodes = facts.rest.nodes if facts.rest is not None else ()
     used = {
@@ -89,7 +89,7 @@ def address(facts: Facts) -> Check:
     return ok("address", f"{facts.name} uses DHCP.", f"last: {last or 'none'}; {evidence}")
 
 
-def address_in_use(facts: Facts) -> Check | None:
+def address_in_use(facts: RebuildFacts) -> Check | None:
     """Block if another machine has a new address of the host, and warn if provd could not probe it."""
     if taken := [conflict for conflict in facts.addressing.address_conflicts if conflict.who]:
         message = f"{listed([f'{conflict.address} is the address of {conflict.who}' for conflict in taken])}."
@@ -105,7 +105,7 @@ def address_in_use(facts: Facts) -> Check | None:
     return None
 
 
-def nodeid(facts: Facts) -> Check | None:
+def nodeid(facts: RebuildFacts) -> Check | None:
     """Check that no other node has the corosync node ID in the host's options."""
     wanted = facts.host.options.nodeid
     if facts.rest is None or wanted is None:

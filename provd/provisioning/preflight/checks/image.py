@@ -5,10 +5,10 @@ from attrs import evolve
 from provd.baremetal.images.files import IMPORT_AGAIN
 from provd.domain.checks import Check, Result, blocked, impossible, ok, unknown, warning
 from provd.provisioning.preflight.fact_groups import ExternalInstaller
-from provd.provisioning.preflight.facts import Facts
+from provd.provisioning.preflight.facts import RebuildFacts
 
 
-def image(facts: Facts) -> Check:
+def image(facts: RebuildFacts) -> Check:
     """Check that there is an undamaged installer image. An external installer gets a warning."""
     if facts.install_facts.image_problem:
         return impossible("image", facts.install_facts.image_problem, advice=IMPORT_AGAIN)
@@ -29,7 +29,7 @@ def image(facts: Facts) -> Check:
             return ok("image", f"{facts.product.label} {release} will be installed.")
 
 
-def first_use(facts: Facts) -> Check | None:
+def first_use(facts: RebuildFacts) -> Check | None:
     """Block an image that has failed a test installation, and warn of an unproven one for a running node."""
     if (test := facts.installer.image_refuted_by) is not None:
         return blocked(
@@ -49,7 +49,7 @@ def first_use(facts: Facts) -> Check | None:
     )
 
 
-def download(facts: Facts) -> Check | None:
+def download(facts: RebuildFacts) -> Check | None:
     """Check the result of the trial download of the installer. None if there was no trial."""
     error = facts.install_facts.download_error
     if error is None and facts.install_facts.unread:

@@ -19,18 +19,18 @@ from provd.host_os.restore import software
 from provd.provisioning.manual_install.sheet.offer import usb_stick_advice
 from provd.provisioning.preflight.checks.only_node import routers_shut_down
 from provd.provisioning.preflight.checks.reachability import switch_needs
-from provd.provisioning.preflight.facts import Facts
+from provd.provisioning.preflight.facts import RebuildFacts
 
 NEVER_SEEN = "has not reported its hardware yet"
 COSTS_A_REBOOT = "A failed PXE boot costs a reboot."
 
 
-def not_busy(facts: Facts) -> Check | None:
+def not_busy(facts: RebuildFacts) -> Check | None:
     """Block the rebuild if the host is busy with another operation, or provd changes no machine at all."""
     return impossible("host", f"{facts.guards.busy}.") if facts.guards.busy is not None else None
 
 
-def protection(facts: Facts) -> Check | None:
+def protection(facts: RebuildFacts) -> Check | None:
     """Block the rebuild if the host is protected from being erased."""
     if not facts.guards.protected:
         return None
@@ -42,7 +42,7 @@ def protection(facts: Facts) -> Check | None:
     return impossible("protection", f"{facts.guards.protected}.", advice=advice)
 
 
-def power(facts: Facts) -> Check | None:
+def power(facts: RebuildFacts) -> Check | None:
     """Report whether provd can power the machine on. None without a power driver, or with Wake-on-LAN."""
     match facts.pxe.power:
         case None | WakeOnLan():
@@ -54,7 +54,7 @@ def power(facts: Facts) -> Check | None:
             return ok("power", "provd can start the machine.", driver.name)
 
 
-def memory_size(facts: Facts) -> Check:
+def memory_size(facts: RebuildFacts) -> Check:
     """Check that the machine has enough memory to load the installer over the network."""
     release = facts.installer.image if isinstance(facts.installer.image, str) else _last_release(facts)
     installer = installer_release(facts.product, version_of(release))
@@ -84,12 +84,12 @@ def memory_size(facts: Facts) -> Check:
     )
 
 
-def network_boot(facts: Facts) -> Check | None:
+def network_boot(facts: RebuildFacts) -> Check | None:
     """Block the rebuild while PXE boot is off, because no administrator has confirmed the network."""
     return None if facts.pxe.network_confirmed else unconfirmed_network("network boot")
 
 
-def kernel_arguments(facts: Facts) -> Check | None:
+def kernel_arguments(facts: RebuildFacts) -> Check | None:
     """Report the kernel arguments that the installer gets, and the node's workarounds that it cannot get."""
     old, found = facts.machine_system, facts.needs.kernel_arguments
     configured = facts.server_type.installer_arguments if facts.server_type is not None else ()
@@ -118,7 +118,7 @@ def kernel_arguments(facts: Facts) -> Check | None:
     return warning("kernel arguments", message, evidence, _advice(facts) if missing else "")
 
 
-def boot_entry(facts: Facts) -> Check | None:
+def boot_entry(facts: RebuildFacts) -> Check | None:
     """Warn if nothing shows that the host's NIC can PXE boot, and name the node's other NICs that can."""
     node, never = facts.install_facts, f"{facts.name} has never booted from provd with {facts.host.mac}"
     booted = [card for card in node.cards if card.mac in facts.pxe.booted_nics - {facts.host.mac}]
@@ -144,7 +144,7 @@ def boot_entry(facts: Facts) -> Check | None:
     return warning("boot entry", message, advice=_advice(facts, *ways, stays))
 
 
-def boot_servers(facts: Facts) -> Check | None:
+def boot_servers(facts: RebuildFacts) -> Check | None:
     """Warn if another server also answers PXE boots, or if provd could not search for one."""
     if not (findings := facts.pxe.other_boot_servers):
         return None
@@ -161,13 +161,13 @@ def boot_servers(facts: Facts) -> Check | None:
     )
 
 
-def _advice(facts: Facts, *sentences: str) -> str:
+def _advice(facts: RebuildFacts, *sentences: str) -> str:
     """Join the sentences, and add the advice to rehearse the PXE boot unless this is a rehearsal."""
     rehearse = f"`provd host rebuild {facts.name} --rehearse` tries the boot, and erases nothing."
     return " ".join(sentences if facts.choices.is_rehearsal else [*sentences, rehearse])
 
 
-def _boot_doubts(facts: Facts) -> dict[str, str]:
+def _boot_doubts(facts: RebuildFacts) -> dict[str, str]:
     """Return each doubt about the switch or the router that needs the owner's consent, with its advice.
 
     A consent is stored as the text of its doubt.
@@ -181,7 +181,7 @@ def _boot_doubts(facts: Facts) -> dict[str, str]:
     return doubts
 
 
-def accepted_boot_doubts(facts: Facts) -> frozenset[str]:
+def accepted_boot_doubts(facts: RebuildFacts) -> frozenset[str]:
     """Return the present doubts about the PXE boot that the owner accepts, now or in an earlier request."""
     doubts = frozenset(_boot_doubts(facts))
     return (
@@ -191,7 +191,7 @@ def accepted_boot_doubts(facts: Facts) -> frozenset[str]:
     )
 
 
-def boot_evidence(facts: Facts) -> Check | None:
+def boot_evidence(facts: RebuildFacts) -> Check | None:
     """Require the owner's confirmation if the switch or the router may keep the host from a PXE boot."""
     if not (doubts := _boot_doubts(facts)):
         return None
@@ -205,7 +205,7 @@ def boot_evidence(facts: Facts) -> Check | None:
     return evolve(check, advice=" ".join([*doubts.values(), how_to_accept])) if check.blocks else check
 
 
-def plan(facts: Facts) -> Check:
+def plan(facts: RebuildFacts) -> Check:
     """Check that the host's configuration gives a valid install plan, and summarize that plan."""
     if isinstance(facts.plan, NoPlan):
         return impossible("plan", f"The configuration is not valid: {facts.plan}.")
@@ -221,7 +221,7 @@ def plan(facts: Facts) -> Check:
     )
 
 
-def answer(facts: Facts) -> Check | None:
+def answer(facts: RebuildFacts) -> Check | None:
     """Check that there is a root password, and that the installer would accept the complete answer file."""
     if isinstance(facts.plan, NoPlan):
         return None
@@ -242,6 +242,6 @@ def answer(facts: Facts) -> Check | None:
     return ok("answer", "The answer file is valid.", for_release)
 
 
-def _last_release(facts: Facts) -> str:
+def _last_release(facts: RebuildFacts) -> str:
     """Return the release of the installer that last ran on the machine, or else the assumed release."""
     return wording.release(facts.hardware.installer if facts.hardware is not None else ASSUMED_RELEASE)

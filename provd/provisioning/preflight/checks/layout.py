@@ -16,13 +16,13 @@ from provd.domain.provisioning.local_storage import (
 )
 from provd.domain.text.wording import listed
 from provd.provisioning.preflight.checks.storage import how_to_restrict
-from provd.provisioning.preflight.facts import Facts
+from provd.provisioning.preflight.facts import RebuildFacts
 
 LOCAL_STORAGE = {kind: storage.id for kind, storage in LOCAL_STORAGES.items()}
 """The storage that the installer creates for guests on the system disk, by the kind of file system."""
 
 
-def layout(facts: Facts) -> Check | None:
+def layout(facts: RebuildFacts) -> Check | None:
     """Check that the planned disk layout can be installed, and report how it differs from the old one.
 
     It blocks if encryption, other partitions or a storage would be lost, or if the disks are unhealthy or too
@@ -66,14 +66,14 @@ def layout(facts: Facts) -> Check | None:
     return ok("layout", f"{facts.name} keeps {listed(list(kept(old, plan)))}.")
 
 
-def _how_to_choose(facts: Facts) -> str:
+def _how_to_choose(facts: RebuildFacts) -> str:
     """Return the advice on how to choose another file system or other disks."""
     if facts.choices.chooses_system:
         return "Choose another file system, or other disks."
     return "Set `filesystem`, `raid` and `disks` in the host's options or its server type."
 
 
-def _check_disk_state(facts: Facts, old: Layout) -> Check | None:
+def _check_disk_state(facts: RebuildFacts, old: Layout) -> Check | None:
     """Return a blocking check if the running node's system disks are encrypted or unhealthy, and else None.
 
     This applies whichever file system it gets.
@@ -142,7 +142,7 @@ def _unequal_disks(plan: InstallPlan, disks: Sequence[Disk]) -> Sequence[Disk]:
     )
 
 
-def _missing_storage(facts: Facts, plan: InstallPlan) -> str:
+def _missing_storage(facts: RebuildFacts, plan: InstallPlan) -> str:
     """Return the cluster's local storage, such as `local-lvm`, that the planned file system cannot provide.
 
     Empty if there is none. A join replaces the new system's list of storages with that of the cluster.

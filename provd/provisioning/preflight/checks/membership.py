@@ -5,12 +5,12 @@ from provd.domain.cluster.cluster import Survey
 from provd.domain.cluster.recognition import Lookup, Recognized
 from provd.domain.failures import NoAnswer
 from provd.domain.text.wording import listed
-from provd.provisioning.preflight.facts import Facts
+from provd.provisioning.preflight.facts import RebuildFacts
 
 NAME = "machine"
 
 
-def machine(facts: Facts) -> Check | None:
+def machine(facts: RebuildFacts) -> Check | None:
     """Check that the host's machine is not a cluster node under another name, or in another cluster."""
     check = other_node(facts.name, facts.lookup)
     if check is None and facts.survey is None and isinstance(facts.lookup.survey, NoAnswer):

@@ -28,15 +28,15 @@ from provd.domain.provisioning.network import (
     is_virtual,
 )
 from provd.domain.text.wording import listed
-from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.restore import network as old_network
 from provd.host_os.restore.nics import PhysicalNic
-from provd.provisioning.preflight.facts import Facts
+from provd.provisioning.preflight.facts import RebuildFacts
 
 # --- NICs ---
 
 
-def nic(facts: Facts) -> Check | None:
+def nic(facts: RebuildFacts) -> Check | None:
     """Check that the machine has the NIC that is to be its management interface."""
     if isinstance(facts.plan, NoPlan):
         return None
@@ -68,7 +68,7 @@ def nic(facts: Facts) -> Check | None:
     return ok("nic", f"The management interface is {name} ({card.mac}).", _reported(facts))
 
 
-def _nic_advice(facts: Facts) -> str:
+def _nic_advice(facts: RebuildFacts) -> str:
     """Return what to do if the machine may not have its management NIC."""
     if isinstance(facts.plan, InstallPlan) and facts.plan.management_nic:
         return (
@@ -80,7 +80,7 @@ def _nic_advice(facts: Facts) -> str:
     return "Register the host with its current MAC address."
 
 
-def profile(facts: Facts) -> Check:
+def profile(facts: RebuildFacts) -> Check:
     """Check that the machine has all NICs that the network in its profile needs.
 
     It passes if the old network files are restored, or the profile has no network.
@@ -115,7 +115,7 @@ def profile(facts: Facts) -> Check:
     )
 
 
-def _known_nics(facts: Facts) -> Sequence[PhysicalNic] | None:
+def _known_nics(facts: RebuildFacts) -> Sequence[PhysicalNic] | None:
     """Return the NICs of the running node, else those of the last hardware report.
 
     None if they are unknown.
@@ -128,7 +128,7 @@ def _known_nics(facts: Facts) -> Sequence[PhysicalNic] | None:
     return [PhysicalNic(name=link.name, mac=link.mac, new_name=link.name) for link in facts.hardware.links]
 
 
-def _management_nic(facts: Facts) -> PhysicalNic | None:
+def _management_nic(facts: RebuildFacts) -> PhysicalNic | None:
     """Return the known NIC that `management_nic` names or, if that is unset, the default one."""
     name = None if isinstance(facts.plan, NoPlan) else facts.plan.management_nic
     cards = {Link(card.new_name, card.mac): card for card in _known_nics(facts) or ()}
@@ -136,14 +136,14 @@ def _management_nic(facts: Facts) -> PhysicalNic | None:
     return cards[link] if link is not None else None
 
 
-def _lacks(facts: Facts) -> str:
+def _lacks(facts: RebuildFacts) -> str:
     """Return the end of a sentence about a missing NIC. It depends on where the list of NICs comes from."""
     if facts.install_facts.cards:
         return "the new system will not have"
     return "the machine did not report at its last installation"
 
 
-def _reported(facts: Facts) -> str:
+def _reported(facts: RebuildFacts) -> str:
     """Return the evidence for a check: the list of the reported NICs, or that none were reported yet."""
     cards = _known_nics(facts)
     if cards is None:
@@ -151,7 +151,7 @@ def _reported(facts: Facts) -> str:
     return f"reported: {listed([str(card) for card in cards], 12)}"
 
 
-def _unread(name: str, facts: Facts) -> Check:
+def _unread(name: str, facts: RebuildFacts) -> Check:
     """Return the check `name` with an unknown result, because provd could not read the node's NICs."""
     return unknown(
         name,
@@ -164,7 +164,7 @@ def _unread(name: str, facts: Facts) -> Check:
 # --- the management address ---
 
 
-def kept_address(facts: Facts) -> StaticAddress | None:
+def kept_address(facts: RebuildFacts) -> StaticAddress | None:
     """Return the static address that a rebuild saves as the host's option `address`, or None.
 
     That is a newer one, or that of a node that was set up by hand, if the installer can set it up again.
@@ -190,13 +190,13 @@ def kept_address(facts: Facts) -> StaticAddress | None:
     return address
 
 
-def _installed_ip(facts: Facts) -> IPAddress | None:
+def _installed_ip(facts: RebuildFacts) -> IPAddress | None:
     """Return the address that the host got from its last installation, or None for an imported node."""
     is_imported = facts.hardware is not None and not facts.hardware.identity
     return None if is_imported and facts.host.hardware_id is None else facts.host.ip
 
 
-def _has_management_port(facts: Facts) -> bool:
+def _has_management_port(facts: RebuildFacts) -> bool:
     """Whether the NIC that the installer uses carries the node's management address now."""
     card, present = _management_nic(facts), facts.restoration.present
     if card is not None and (card.new_name or card.name) in facts.install_facts.management_ports:
@@ -204,7 +204,7 @@ def _has_management_port(facts: Facts) -> bool:
     return present is not None and installer_nic(facts, present) in old_network.management_ports(present)
 
 
-def installer_nic(facts: Facts, system: Settings) -> str | None:
+def installer_nic(facts: RebuildFacts, system: SystemFiles) -> str | None:
     """Return the name that the old `system` has for the NIC that the installer uses, or None if unknown."""
     names = old_network.nic_names(system)
     configured = isinstance(facts.plan, InstallPlan) and facts.plan.management_nic
@@ -214,7 +214,7 @@ def installer_nic(facts: Facts, system: Settings) -> str | None:
     return names.get(str(card.mac if card is not None else facts.management_mac))
 
 
-def chosen_address(facts: Facts) -> Check | None:
+def chosen_address(facts: RebuildFacts) -> Check | None:
     """Return the check `address` if the sources of the host's address disagree, and else None."""
     choice = facts.addressing.address_choice
     if choice.address is None or not choice.sources:
@@ -244,7 +244,7 @@ def _described(value: StaticAddress | IPAddress) -> str:
     )
 
 
-def node_address(facts: Facts) -> Check | None:
+def node_address(facts: RebuildFacts) -> Check | None:
     """Return the check `address` for a node whose address is neither configured nor from its last rebuild.
 
     It says whether the node keeps that address, moves to another, or falls back to DHCP.
@@ -276,7 +276,7 @@ def node_address(facts: Facts) -> Check | None:
 # --- corosync ---
 
 
-def links(facts: Facts) -> Check | None:
+def links(facts: RebuildFacts) -> Check | None:
     """Check that the new system has an address for each corosync link that reaches the other nodes."""
     if facts.rest is None or not facts.rest.nodes or facts.rest.is_standalone:
         return None
@@ -321,7 +321,7 @@ def links(facts: Facts) -> Check | None:
     return ok("links", f"The host has an address for each corosync link.{hosts}", evidence)
 
 
-def _planned_addresses(facts: Facts) -> tuple[Sequence[IPInterface], Sequence[HostAddress]]:
+def _planned_addresses(facts: RebuildFacts) -> tuple[Sequence[IPInterface], Sequence[HostAddress]]:
     """Return the addresses that the new system sets up, and its candidates for the corosync links.
 
     Raises `Invalid` if the network of the profile does not fit.
@@ -350,7 +350,7 @@ def _planned_addresses(facts: Facts) -> tuple[Sequence[IPInterface], Sequence[Ho
 
 
 def _link_problem(
-    facts: Facts, link: CorosyncLink, address: HostAddress, planned: Sequence[IPInterface]
+    facts: RebuildFacts, link: CorosyncLink, address: HostAddress, planned: Sequence[IPInterface]
 ) -> str:
     """Return why the address declared for a corosync link may not work there, or an empty text.
 

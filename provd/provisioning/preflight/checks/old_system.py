@@ -5,12 +5,12 @@ from provd.domain.cluster.cluster import Survey
 from provd.domain.failures import NoAnswer
 from provd.domain.recovery.paused_replication import MAY_STAY_OFF
 from provd.domain.text.wording import listed
-from provd.provisioning.preflight.facts import Facts
+from provd.provisioning.preflight.facts import RebuildFacts
 from provd.proxmox.read.machine import RUNNING_SYSTEM
 from provd.proxmox.read.risks import Risks
 
 
-def system(facts: Facts) -> Check | None:
+def system(facts: RebuildFacts) -> Check | None:
     """Check that provd could read from the running node what a rebuild would erase."""
     if facts.member is None:
         return None
@@ -33,7 +33,7 @@ def system(facts: Facts) -> Check | None:
     return ok("system", f"provd has read the running system of {facts.name}.")
 
 
-def unknown_system(facts: Facts) -> Check | None:
+def unknown_system(facts: RebuildFacts) -> Check | None:
     """Block the rebuild if the host runs a Proxmox system that provd does not know."""
     if not facts.old_system.unknown_system_address:
         return None
@@ -46,7 +46,7 @@ def unknown_system(facts: Facts) -> Check | None:
     )
 
 
-def _why_incomplete(facts: Facts, risks: Risks | NoAnswer) -> str:
+def _why_incomplete(facts: RebuildFacts, risks: Risks | NoAnswer) -> str:
     """Return why provd's view of the node's disks and guests is incomplete, or an empty text."""
     if isinstance(risks, NoAnswer):
         return risks.reason
@@ -60,7 +60,7 @@ def _why_incomplete(facts: Facts, risks: Risks | NoAnswer) -> str:
     return ""
 
 
-def keys(facts: Facts) -> Check | None:
+def keys(facts: RebuildFacts) -> Check | None:
     """Block the rebuild if it would erase key files of encrypted volumes that provd does not restore."""
     if not isinstance(facts.old_system.risks, Risks):
         return None

@@ -7,14 +7,14 @@ from urllib.parse import urlsplit
 from provd.cluster.drain.plan import plan_guests
 from provd.cluster.ok_to_stop.data_locations import Places
 from provd.domain.checks import Check, blocked, impossible, warning
-from provd.domain.guests.infrastructure_guests import NETWORK, Role, Server
+from provd.domain.guests.infrastructure_guests import NETWORK, GuestRole, InfrastructureRole
 from provd.domain.provisioning.restore import Restore
 from provd.domain.text.wording import listed
 from provd.provisioning.preflight.checks.ceph import runs_ceph
-from provd.provisioning.preflight.facts import Facts
+from provd.provisioning.preflight.facts import RebuildFacts
 
 
-def cluster(facts: Facts) -> Check | None:
+def cluster(facts: RebuildFacts) -> Check | None:
     """Check that provd can save and restore the cluster when it rebuilds the only node.
 
     None if nothing blocks.
@@ -38,7 +38,7 @@ def cluster(facts: Facts) -> Check | None:
     return None
 
 
-def _servers_shut_down(facts: Facts) -> list[Server]:
+def _servers_shut_down(facts: RebuildFacts) -> list[GuestRole]:
     """Return the running infrastructure guests that provd shuts down for their final backup.
 
     In a larger cluster, that is mostly a router with its own NIC.
@@ -53,12 +53,12 @@ def _servers_shut_down(facts: Facts) -> list[Server]:
     ]
 
 
-def routers_shut_down(facts: Facts) -> list[Server]:
+def routers_shut_down(facts: RebuildFacts) -> list[GuestRole]:
     """Return the routers among the guests that provd shuts down for their final backup."""
-    return [server for server in _servers_shut_down(facts) if server.role is Role.GATEWAY]
+    return [server for server in _servers_shut_down(facts) if server.role is InfrastructureRole.GATEWAY]
 
 
-def dhcp(facts: Facts) -> Check | None:
+def dhcp(facts: RebuildFacts) -> Check | None:
     """Warn if provd shuts down a router or DNS server that may be the DHCP server, which PXE boot needs.
 
     provd cannot see which machine hands out leases. A router usually does, and some DNS servers do.
@@ -81,7 +81,7 @@ def dhcp(facts: Facts) -> Check | None:
     )
 
 
-def route_to_provd(facts: Facts) -> Check | None:
+def route_to_provd(facts: RebuildFacts) -> Check | None:
     """Check that provd can reach the host without a router that it shuts down for the rebuild.
 
     It blocks if provd is outside the node's subnet, and warns if that is unknown. Behind that router, provd

@@ -8,7 +8,7 @@ from provd.domain.checks import Check, ok, unknown, warning
 from provd.domain.cluster.cluster import Guest
 from provd.domain.guests.infrastructure_guests import NETWORK
 from provd.domain.text.wording import duration, listed
-from provd.provisioning.preflight.facts import Facts
+from provd.provisioning.preflight.facts import RebuildFacts
 from provd.proxmox.read.own_guest import NAME_IT
 from provd.proxmox.read.services import of_provd
 from provd.store import run_marker
@@ -23,7 +23,7 @@ def _afterwards() -> str:
     return f"If provd is back within {limit}, it continues by itself. Otherwise {waits}"
 
 
-def unknown_provd_location(facts: Facts) -> Check | None:
+def unknown_provd_location(facts: RebuildFacts) -> Check | None:
     """Return a blocking check if provd cannot tell whether it runs on this online node, and else None.
 
     So the owner is asked before a node is erased, or its guests are stopped.
@@ -37,7 +37,7 @@ def unknown_provd_location(facts: Facts) -> Check | None:
     )
 
 
-def check_provd(facts: Facts, plan: GuestPlan, own: Guest | None) -> Iterator[Check]:
+def check_provd(facts: RebuildFacts, plan: GuestPlan, own: Guest | None) -> Iterator[Check]:
     """Yield the checks that say whether a reboot of the node stops provd, or a router or DNS server it needs.
 
     `own` is the guest in which provd runs.

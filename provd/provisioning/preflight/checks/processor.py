@@ -3,10 +3,10 @@
 from provd.domain.checks import Check, blocked, warning
 from provd.domain.cluster.cluster import Survey
 from provd.domain.provisioning.products import Product
-from provd.provisioning.preflight.facts import Facts
+from provd.provisioning.preflight.facts import RebuildFacts
 
 
-def processor(facts: Facts) -> Check | None:
+def processor(facts: RebuildFacts) -> Check | None:
     """Block or warn if the image is for another processor architecture than the node or the cluster.
 
     It only reports a difference, and never says that an image fits.

@@ -3,16 +3,16 @@
 from provd.cluster.ok_to_stop.quorum import REMOVE_QDEVICE
 from provd.domain.checks import Check, blocked, ok, warning
 from provd.domain.cluster.untested import Untested
-from provd.provisioning.preflight.facts import Facts
+from provd.provisioning.preflight.facts import RebuildFacts
 
 SET_UP_AGAIN = "run `pvecm qdevice remove` on a node first, and `pvecm qdevice setup ADDRESS` afterwards"
 
 
-def has_qdevice(facts: Facts) -> bool:
+def has_qdevice(facts: RebuildFacts) -> bool:
     return facts.cluster is not None and facts.cluster.qdevice_votes > 0
 
 
-def qdevice(facts: Facts) -> Check | None:
+def qdevice(facts: RebuildFacts) -> Check | None:
     """Check that provd can connect the new system to the cluster's QDevice, and that one is still needed."""
     if (cluster := facts.cluster) is None:
         return None

@@ -2,20 +2,22 @@
 
 from provd.cluster.ok_to_stop.quorum import after_others, in_maintenance, regain_quorum
 from provd.domain.checks import Check, impossible, ok, warning
-from provd.domain.cluster.config_backup import Membership
+from provd.domain.cluster.config_backup import ClusterEntry
 from provd.domain.cluster.quorum import Quorum, quorum_during_join
 from provd.domain.recovery.paused_replication import MAY_STAY_OFF
 from provd.domain.text.wording import listed
-from provd.provisioning.preflight.facts import Facts
+from provd.provisioning.preflight.facts import RebuildFacts
 
 
-def joining(facts: Facts) -> Check | None:
+def joining(facts: RebuildFacts) -> Check | None:
     """Check that quorum holds from the moment the cluster lists the joining host until it votes."""
     cluster, rest, node = facts.cluster, facts.rest, facts.member
     if cluster is None or rest is None or not rest.nodes or cluster.is_standalone:
         return None
     name, offline = facts.name, listed(rest.offline)
-    new_votes = Membership(votes=node.votes if node else 1, keep_entry=facts.choices.keep_entry).votes_to_join
+    new_votes = ClusterEntry(
+        votes=node.votes if node else 1, keep_entry=facts.choices.keep_entry
+    ).votes_to_join
     expected = rest.expected_votes + new_votes
     present = rest.votes_without(facts.others_away | facts.others_off)
     votes = f"{present} of {expected} votes present while it joins, {expected // 2 + 1} needed"

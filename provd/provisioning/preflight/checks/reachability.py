@@ -13,12 +13,12 @@ from provd.domain.provisioning.network import BondMode
 from provd.domain.provisioning.restore import Restore
 from provd.domain.text.wording import listed
 from provd.host_os.config_backup.paths import SSHD_CONFIG
-from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.restore import network
 from provd.host_os.restore.uplinks import Uplink
 from provd.provisioning.manual_install.sheet.offer import usb_stick_advice
 from provd.provisioning.preflight.checks.network import installer_nic, kept_address
-from provd.provisioning.preflight.facts import Facts
+from provd.provisioning.preflight.facts import RebuildFacts
 from provd.provisioning.preflight.first_network import BRIDGE, keeps_guest_network, tag_number
 
 UPLINK = "uplink"
@@ -28,7 +28,7 @@ _NIC_NAME = re.compile(r"(en|eth|nic)\w+")
 _SSH_CLIENT = re.compile(r"etc/ssh/ssh_config(\.d/.*\.conf)?|root/\.ssh/config")
 
 
-def vlan(facts: Facts) -> Check | None:
+def vlan(facts: RebuildFacts) -> Check | None:
     """Check that the first boot can set up the VLAN tag of the management address, if that has one."""
     way = facts.switch_uplinks
     if not way or not (tag := way[0].tag):
@@ -71,12 +71,12 @@ def vlan(facts: Facts) -> Check | None:
     return warning("vlan", f"{message}.", advice=_boot_advice(facts))
 
 
-def _may_have_unread_tag(facts: Facts) -> bool:
+def _may_have_unread_tag(facts: RebuildFacts) -> bool:
     """Whether the node is online, but provd could not read whether its management address has a VLAN tag."""
     return facts.is_online and bool(facts.restoration.unread) and not facts.install_facts.management_ports
 
 
-def _unknown_tag(facts: Facts) -> Check | None:
+def _unknown_tag(facts: RebuildFacts) -> Check | None:
     """Return the check `vlan` if provd cannot tell whether the host needs a VLAN tag, and else None."""
     old, way = facts.restoration.newest, facts.switch_uplinks
     message = f"provd cannot tell whether {facts.name} needs a VLAN tag, and sets up none."
@@ -96,7 +96,7 @@ def _unknown_tag(facts: Facts) -> Check | None:
     return None
 
 
-def other_vlan(facts: Facts) -> Check | None:
+def other_vlan(facts: RebuildFacts) -> Check | None:
     """Block a new management address in another VLAN than the old one, if the network files are restored.
 
     The restored files would have the new address in place of the former one, in the former VLAN.
@@ -115,7 +115,7 @@ def other_vlan(facts: Facts) -> Check | None:
     )
 
 
-def guest_network(facts: Facts) -> Check | None:
+def guest_network(facts: RebuildFacts) -> Check | None:
     """Block or warn if the new vmbr0 would connect guests to another NIC or VLAN than the old one.
 
     Without network files or a profile, the network of the first boot stays. A host without a known network is
@@ -139,7 +139,7 @@ def guest_network(facts: Facts) -> Check | None:
     )
 
 
-def switch_needs(facts: Facts) -> str:
+def switch_needs(facts: RebuildFacts) -> str:
     """Return a sentence on what PXE boot needs of a switch port with a VLAN tag or a bond, or an empty text.
 
     provd cannot see the switch.
@@ -162,12 +162,12 @@ def switch_needs(facts: Facts) -> str:
     return f"{facts.name} only boots from the network if its port on the switch has {', and '.join(needs)}."
 
 
-def _first_boot_has_nics(facts: Facts) -> bool:
+def _first_boot_has_nics(facts: RebuildFacts) -> bool:
     """Whether the first boot moves the address to known NICs, whichever the installer has used."""
     return bool((first := facts.first_network) and first.cards)
 
 
-def _boot_advice(facts: Facts) -> str:
+def _boot_advice(facts: RebuildFacts) -> str:
     """Return the advice on what PXE boot needs of the switch port. Empty if nothing, or the node is online.
 
     A running node needs the owner's confirmation instead, in the check `network-boot`.
@@ -177,7 +177,7 @@ def _boot_advice(facts: Facts) -> str:
     return f"{needs} Otherwise nothing is erased. {usb_stick_advice(facts)}".strip()
 
 
-def uplink(facts: Facts) -> Check | None:
+def uplink(facts: RebuildFacts) -> Check | None:
     """Block if the installer would put the static address on a NIC that does not lead to its network."""
     old = facts.restoration.newest
     untagged = frozenset(link for link in facts.uplinks if not link.tag and not link.is_wireless)
@@ -202,7 +202,7 @@ def uplink(facts: Facts) -> Check | None:
     return None
 
 
-def cable(facts: Facts) -> Check | None:
+def cable(facts: RebuildFacts) -> Check | None:
     """Block if the old system reaches its management network only by Wi-Fi or a bridge without a NIC.
 
     The installer needs a wired NIC. A bridge without ports leads only to guests, such as a router that has
@@ -223,7 +223,7 @@ def cable(facts: Facts) -> Check | None:
     )
 
 
-def bond(facts: Facts) -> Check | None:
+def bond(facts: RebuildFacts) -> Check | None:
     """Warn that the new system sets up a bond at its first boot, if it does."""
     first = facts.first_network
     if first is None or first.bond_mode is None:
@@ -232,7 +232,7 @@ def bond(facts: Facts) -> Check | None:
     return warning("bond", message, advice="" if first.tag else _boot_advice(facts))
 
 
-def ssh(facts: Facts) -> Check | None:
+def ssh(facts: RebuildFacts) -> Check | None:
     """Check that SSH works on the new system if provd uses another user than root or another port than 22.
 
     The first-boot script opens provd's SSH port. Accounts and the client's settings come back later.
@@ -256,7 +256,7 @@ def ssh(facts: Facts) -> Check | None:
     return None
 
 
-def _port_of_peer(facts: Facts) -> Check | None:
+def _port_of_peer(facts: RebuildFacts) -> Check | None:
     """Warn if another node accepts SSH only on a custom port, because the new system connects to port 22."""
     peer, port = facts.peer, facts.ssh.port
     if peer is None or peer.system is None or not _with_port(peer.system, port, SSHD_CONFIG):
@@ -271,7 +271,7 @@ def _port_of_peer(facts: Facts) -> Check | None:
     )
 
 
-def _with_port(old: Settings, port: int, files: re.Pattern[str]) -> list[str]:
+def _with_port(old: SystemFiles, port: int, files: re.Pattern[str]) -> list[str]:
     """Return the paths of the old system's files that match `files` and have the line `Port <port>`."""
     line = re.compile(rf"(?im)^\s*Port[\s=]+{port}\s*$")
     paths = (path for path in old.files if files.fullmatch(path))

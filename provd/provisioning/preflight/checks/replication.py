@@ -6,10 +6,10 @@ from provd.domain.checks import Check, blocked, ok
 from provd.domain.cluster.cluster import Survey
 from provd.domain.cluster.untested import Untested
 from provd.domain.text.wording import listed
-from provd.provisioning.preflight.facts import Facts
+from provd.provisioning.preflight.facts import RebuildFacts
 
 
-def replication(facts: Facts) -> Check | None:
+def replication(facts: RebuildFacts) -> Check | None:
     """Check that provd can suspend the node's replication jobs, which needs its SSH key and consent."""
     if facts.member is None:
         return None
@@ -41,7 +41,7 @@ def replication(facts: Facts) -> Check | None:
     )
 
 
-def protected_volumes_erased(facts: Facts) -> Check | None:
+def protected_volumes_erased(facts: RebuildFacts) -> Check | None:
     """Block the rebuild of a host outside the cluster if that may erase protected volumes on its disks.
 
     The ok-to-stop gate only checks nodes, but a machine keeps its disks when it leaves the cluster.

@@ -4,22 +4,22 @@ from provd.domain.checks import Check, blocked, ok, unknown, warning
 from provd.domain.failures import NoPlan
 from provd.domain.provisioning.restore import Restore
 from provd.domain.text.wording import size
-from provd.host_os.restore.preview import Forecast, Item
+from provd.host_os.restore.preview import PreviewItem, RestorePreview
 from provd.provisioning.preflight.checks import layout
 from provd.provisioning.preflight.checks.network import kept_address
-from provd.provisioning.preflight.facts import Facts
+from provd.provisioning.preflight.facts import RebuildFacts
 
 
-def rebuild_forecast(facts: Facts) -> Forecast | None:
+def rebuild_forecast(facts: RebuildFacts) -> RestorePreview | None:
     """Return what a rebuild restores, changes, archives and loses, or None if no old system is known."""
     files = facts.restoration.forecast
     if files is None and facts.member is None:
         return None
-    files = files or Forecast(
-        lost=[Item("all settings and data on the system disk, which provd could not read")]
+    files = files or RestorePreview(
+        lost=[PreviewItem("all settings and data on the system disk, which provd could not read")]
     )
     installer = _installer_forecast(facts)
-    return Forecast(
+    return RestorePreview(
         installer.comes_back + files.comes_back,
         installer.changes + files.changes,
         installer.lost + files.lost,
@@ -27,29 +27,33 @@ def rebuild_forecast(facts: Facts) -> Forecast | None:
     )
 
 
-def _installer_forecast(facts: Facts) -> Forecast:
+def _installer_forecast(facts: RebuildFacts) -> RestorePreview:
     """Return what the installation itself keeps, changes and loses: name, address, layout, node ID, keys."""
-    forecast, kept = Forecast(), ["the name"]
+    forecast, kept = RestorePreview(), ["the name"]
     before, after = facts.install_facts.address, facts.host.options.address or kept_address(facts)
     if before is not None and after is not None and before.cidr == after.cidr:
         kept.append(f"the address {after.cidr}")
     elif before is not None:
         forecast.changes.append(
-            Item(f"the address {before.cidr} becomes {after.cidr if after else 'the one from DHCP'}")
+            PreviewItem(f"the address {before.cidr} becomes {after.cidr if after else 'the one from DHCP'}")
         )
     if (old := facts.host.layout) is not None and not isinstance(facts.plan, NoPlan):
         kept += layout.kept(old, facts.plan)
-        forecast.changes.extend(Item(sentence.rstrip(".")) for sentence in layout.changes(old, facts.plan))
+        forecast.changes.extend(
+            PreviewItem(sentence.rstrip(".")) for sentence in layout.changes(old, facts.plan)
+        )
         if old.other_partitions:
-            forecast.lost.append(Item("other partitions of the system disks", old.other_partitions))
-    forecast.comes_back.append(Item(", ".join(kept)))
+            forecast.lost.append(PreviewItem("other partitions of the system disks", old.other_partitions))
+    forecast.comes_back.append(PreviewItem(", ".join(kept)))
     if facts.member is not None and facts.host.options.nodeid in (None, facts.member.nodeid):
-        forecast.comes_back.append(Item("node ID and votes"))
-    forecast.changes.append(Item("new SSH keys for the host and for root, and empty logs", is_usual=True))
+        forecast.comes_back.append(PreviewItem("node ID and votes"))
+    forecast.changes.append(
+        PreviewItem("new SSH keys for the host and for root, and empty logs", is_usual=True)
+    )
     return forecast
 
 
-def settings(facts: Facts) -> Check | None:
+def settings(facts: RebuildFacts) -> Check | None:
     """Check which settings and data of the old system would be lost.
 
     It blocks if guests or the cluster need them.
@@ -93,7 +97,7 @@ def settings(facts: Facts) -> Check | None:
     return ok("settings", f"provd found no setting or data of {facts.name} that would be lost.")
 
 
-def script(facts: Facts) -> Check | None:
+def script(facts: RebuildFacts) -> Check | None:
     """Check that provd can read the script of the host's profile, if that has one."""
     if not facts.profile.script:
         return None

@@ -1,21 +1,21 @@
 """Whether Secure Boot lets the machine start the boot loader that provd has for it."""
 
 from provd.domain.checks import Check, blocked, ok, unknown, warning
-from provd.provisioning.preflight.facts import Facts
-from provd.proxmox.read.firmware import Firmware
+from provd.provisioning.preflight.facts import RebuildFacts
+from provd.proxmox.read.firmware import FirmwareState
 
 NAME = "secure boot"
 
 
-def secure_boot(facts: Facts) -> Check | None:
+def secure_boot(facts: RebuildFacts) -> Check | None:
     """Block if a running node has Secure Boot on, and provd has no signed loader for it.
 
     A machine that provd cannot ask gets a warning: its owner may have changed the setting.
     """
     known, name = facts.install_facts.secure_boot, facts.name
-    if known is None or known.firmware in (Firmware.BIOS, Firmware.UEFI):
+    if known is None or known.firmware in (FirmwareState.BIOS, FirmwareState.UEFI):
         return None
-    is_on = known.firmware is Firmware.SECURE_BOOT
+    is_on = known.firmware is FirmwareState.SECURE_BOOT
     if known.unsigned_option:
         reason = f"its boot option `loader` names the unsigned {known.unsigned_option}"
     elif not (reason := known.problem):
@@ -38,7 +38,7 @@ def secure_boot(facts: Facts) -> Check | None:
     return warning(NAME, message, evidence, advice)
 
 
-def _has_bios(facts: Facts) -> bool:
+def _has_bios(facts: RebuildFacts) -> bool:
     """Whether the machine has last booted by BIOS, which has no Secure Boot."""
     reported = facts.hardware if facts.hardware and facts.hardware.may_have(facts.host.mac) else None
     last = facts.host.layout or reported

@@ -11,10 +11,10 @@ from provd.domain.provisioning.local_storage import (
     restriction,
 )
 from provd.host_os.config_backup.diff_versions import machine_of
-from provd.provisioning.preflight.facts import Facts
+from provd.provisioning.preflight.facts import RebuildFacts
 
 
-def guest_storage(facts: Facts) -> Check | None:
+def guest_storage(facts: RebuildFacts) -> Check | None:
     """Announce the storage that provd adds for the node. Without this note, it adds none."""
     if (own := _new_storage(facts)) is None:
         return None
@@ -27,11 +27,11 @@ def guest_storage(facts: Facts) -> Check | None:
     return warning("guest storage", message, change.command)
 
 
-def adds_storage(facts: Facts) -> bool:
+def adds_storage(facts: RebuildFacts) -> bool:
     return guest_storage(facts) is not None
 
 
-def how_to_restrict(facts: Facts, name: str) -> str:
+def how_to_restrict(facts: RebuildFacts, name: str) -> str:
     """Return a sentence with the command that takes the storage `name` away from the host, or nothing."""
     if not isinstance(facts.survey, Survey) or facts.cluster is None:
         return ""
@@ -45,7 +45,7 @@ def how_to_restrict(facts: Facts, name: str) -> str:
     )
 
 
-def _new_storage(facts: Facts) -> LocalStorage | None:
+def _new_storage(facts: RebuildFacts) -> LocalStorage | None:
     """Return the installer's storage, if the host is new or is known to get another kind of file system.
 
     Any other node keeps the storages that its owner has given it.

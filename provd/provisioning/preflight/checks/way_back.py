@@ -4,10 +4,10 @@ from attrs import evolve
 
 from provd.cluster.way_back.disable import console_advice_in
 from provd.domain.checks import Check, blocked, ok
-from provd.provisioning.preflight.facts import Facts
+from provd.provisioning.preflight.facts import RebuildFacts
 
 
-def way_back(facts: Facts) -> Check | None:
+def way_back(facts: RebuildFacts) -> Check | None:
     """Say how the old system comes back, also without provd. Block while an earlier rebuild keeps it away."""
     if facts.cluster is None or facts.member is None:
         return None

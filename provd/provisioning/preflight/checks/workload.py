@@ -7,10 +7,10 @@ from provd.cluster.ok_to_stop.guests import MOVE_FIRST, guests
 from provd.domain.checks import Check, blocked, impossible, ok, unknown, warning
 from provd.domain.failures import NoAnswer
 from provd.domain.text.wording import counted, listed
-from provd.provisioning.preflight.facts import Facts
+from provd.provisioning.preflight.facts import RebuildFacts
 
 
-def own_guest(facts: Facts) -> Check | None:
+def own_guest(facts: RebuildFacts) -> Check | None:
     """Block the rebuild if provd runs in a guest on the host, unless that guest migrates first.
 
     provd does not erase itself, whatever the operator forces.
@@ -31,7 +31,7 @@ def own_guest(facts: Facts) -> Check | None:
     return impossible("provd", f"{facts.guards.own_guest}.", advice=advice)
 
 
-def maintenance(facts: Facts) -> Check | None:
+def maintenance(facts: RebuildFacts) -> Check | None:
     """Warn if the node is already in HA maintenance, and say whether provd ends that after the rebuild."""
     if (survey := facts.node_survey) is None or survey.ha_maintenance is None:
         return None
@@ -50,7 +50,7 @@ def maintenance(facts: Facts) -> Check | None:
     return ok("maintenance", f"{facts.name} is not in HA maintenance.", f"in maintenance: {others}")
 
 
-def backups(facts: Facts) -> Check | None:
+def backups(facts: RebuildFacts) -> Check | None:
     """Block the rebuild if backups of guests on the system disk would be erased, or could not be listed."""
     count = facts.old_system.backups if facts.contents else facts.old_system.listed_backups
     if count is None:  # The check `system` says why.
@@ -67,7 +67,7 @@ def backups(facts: Facts) -> Check | None:
     )
 
 
-def rules(facts: Facts) -> Check | None:
+def rules(facts: RebuildFacts) -> Check | None:
     """Report the HA rules and groups that name the node, and that apply again after the rebuild."""
     if (survey := facts.node_survey) is None:
         return None

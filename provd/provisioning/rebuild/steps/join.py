@@ -16,7 +16,7 @@ from provd.cluster.join.join import REMOVAL_SECONDS, ClusterJoin, was_added
 from provd.cluster.join.rules import membership_problem
 from provd.cluster.join.weighted_votes import RESTORE_VOTES, mark_votes_unfinished
 from provd.cluster.last_node.revival import is_first_node, revival_of
-from provd.cluster.last_node.steps import LastNode
+from provd.cluster.last_node.steps import LastNodeRestore
 from provd.cluster.leave.steps import LEAVE_OFFLINE
 from provd.cluster.qdevice.steps import plan_connection
 from provd.cluster.replication.steps import keep_old_disks
@@ -86,7 +86,7 @@ async def _confirm(context: Context) -> str:
     )
 
 
-def _joiner(context: Context) -> ClusterCreation | ClusterJoin | LastNode:
+def _joiner(context: Context) -> ClusterCreation | ClusterJoin | LastNodeRestore:
     """Return what gets the host into a cluster: by restoring it as its last node, creating it or joining it.
 
     Raises `JoinFailed` if the host is no longer configured to join one.
@@ -95,7 +95,7 @@ def _joiner(context: Context) -> ClusterCreation | ClusterJoin | LastNode:
     if not services.access.joins(context.host):
         raise JoinFailed(f"{context.operation.hostname} is no longer configured to join a cluster")
     if (revival := revival_of(context)) is not None:
-        return LastNode(revival)
+        return LastNodeRestore(revival)
     return services[ClusterCreation] if services.access.creates(context.host) else services[ClusterJoin]
 
 

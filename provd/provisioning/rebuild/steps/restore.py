@@ -16,7 +16,7 @@ from provd.host_os.profile.apply import run_profile_steps
 from provd.host_os.restore import actions
 from provd.host_os.restore.compare import SETTLING, Differences, differences
 from provd.host_os.restore.operation_plan import restore_plan
-from provd.host_os.restore.plan import Plan
+from provd.host_os.restore.plan import RestorePlan
 from provd.host_os.restore.preview import forecast, shown
 from provd.host_os.scripts import Run
 from provd.operations.context import Context
@@ -46,7 +46,7 @@ def part_title(name: str) -> str:
 
 
 def _restore_step(
-    part: str, action: Callable[[Run, Plan], Awaitable[str]], seconds: float, advice: str
+    part: str, action: Callable[[Run, RestorePlan], Awaitable[str]], seconds: float, advice: str
 ) -> Step:
     """Build the step that restores one `part` of the configuration backup by running `action` on the host.
 
@@ -65,7 +65,7 @@ def _restore_step(
         take = action
         if action is actions.restore_network and not context.has_temporary_key:
             take = actions.check_network if await cluster_needs_network(context) else action
-        step = profile_steps.Step(
+        step = profile_steps.SetupStep(
             title=part_title(part), take=lambda run: take(run, plan), advice=advice, seconds=seconds
         )
         return await run_profile_steps(context, context.run, [step], "restoring")
@@ -92,7 +92,7 @@ async def _apply_sdn(context: Context) -> str:
         if not await actions.has_sdn(context.run):
             return "the cluster has none"
     advice = "Apply it in Proxmox VE: Datacenter → SDN"
-    step = profile_steps.Step(title="SDN", take=actions.apply_sdn, advice=advice, seconds=300)
+    step = profile_steps.SetupStep(title="SDN", take=actions.apply_sdn, advice=advice, seconds=300)
     return await run_profile_steps(context, context.run, [step])
 
 
@@ -132,7 +132,9 @@ async def _compare(context: Context) -> str:
     return result
 
 
-async def _announced_losses(context: Context, backup: ConfigBackup, plan: Plan, release: str) -> list[str]:
+async def _announced_losses(
+    context: Context, backup: ConfigBackup, plan: RestorePlan, release: str
+) -> list[str]:
     """Return log lines about what was never meant to come back: what is archived, not restored or lost.
 
     The archive is that of the operation that took the configuration backup.
@@ -152,7 +154,7 @@ async def _announced_losses(context: Context, backup: ConfigBackup, plan: Plan, 
     ]
 
 
-async def _differences(context: Context, plan: Plan) -> tuple[Differences, str]:
+async def _differences(context: Context, plan: RestorePlan) -> tuple[Differences, str]:
     """Read the new system, and return how it differs from the restore plan, and its release.
 
     Raises `Incomplete` if it cannot be read.

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator
 
-from provd.domain.guests.infrastructure_guests import NETWORK, Role, Service, canonical_ip
+from provd.domain.guests.infrastructure_guests import NETWORK, InfrastructureRole, Service, canonical_ip
 from provd.domain.recovery.forecast.result import Effect, Severity
 from provd.recovery.forecast.side_effects.downtime import Downtime, is_on_internet
 from provd.recovery.forecast.side_effects.network import lost_by_provd
@@ -60,15 +60,19 @@ def _why_unreached(target: Destination, downtime: Downtime) -> str:
 
     provd repeats a message, so a restart by HA only delays it.
     """
-    roles = list[Role](NETWORK)
+    roles = list[InfrastructureRole](NETWORK)
     if (server := target.server) is not None:
         if target.is_beside_provd:
             return ""
         if why := _why_off(server, downtime):
             return why
-        if server.via and (router := downtime.stopped(Service(role=Role.GATEWAY, host=server.via))):
+        if server.via and (
+            router := downtime.stopped(Service(role=InfrastructureRole.GATEWAY, host=server.via))
+        ):
             return f"needs the gateway, {router}"
-        roles = [Role.GATEWAY] * is_on_internet(server) + [Role.NAME_SERVER] * (not canonical_ip(server.host))
+        roles = [InfrastructureRole.GATEWAY] * is_on_internet(server) + [InfrastructureRole.NAME_SERVER] * (
+            not canonical_ip(server.host)
+        )
     lost = (f"needs the {role.noun}, {name}" for role in roles if (name := lost_by_provd(downtime, role)))
     return next(lost, "")
 

@@ -6,7 +6,7 @@ from ipaddress import ip_address
 from attrs import frozen
 
 from provd.domain.cluster.cluster import Node
-from provd.domain.guests.infrastructure_guests import Servers, Service
+from provd.domain.guests.infrastructure_guests import InfrastructureGuests, Service
 from provd.domain.text.wording import listed
 
 
@@ -17,7 +17,7 @@ class Downtime:
     node: str
     addresses: frozenset[str]
     others: tuple[Node, ...] = ()
-    servers: Servers
+    servers: InfrastructureGuests
     off: frozenset[int] = frozenset()
     """The guests that run now and would stay off, also those on other nodes that lose their disks."""
     restarted: frozenset[int] = frozenset()

@@ -4,7 +4,7 @@ from collections.abc import Collection, Iterator
 
 from attrs import evolve
 
-from provd.domain.guests.infrastructure_guests import NETWORK, Proof, Role
+from provd.domain.guests.infrastructure_guests import NETWORK, InfrastructureRole, RoleEvidence
 from provd.domain.recovery.forecast.result import Effect, Severity
 from provd.domain.text.wording import listed
 from provd.recovery.forecast.side_effects.downtime import Downtime
@@ -13,12 +13,14 @@ PROVD = ""
 """The node name that stands for provd's own machine in the record of infrastructure guests."""
 
 _RESULT = {
-    Role.GATEWAY: "The internet and other subnets would be out of reach",
-    Role.NAME_SERVER: "Names would not resolve",
+    InfrastructureRole.GATEWAY: "The internet and other subnets would be out of reach",
+    InfrastructureRole.NAME_SERVER: "Names would not resolve",
 }
 _ADVICE = {
-    Role.GATEWAY: "Run the router on a machine of its own, or let HA restart it on another node.",
-    Role.NAME_SERVER: "Add a second DNS server that runs on another machine: under System > DNS of each "
+    InfrastructureRole.GATEWAY: "Run the router on a machine of its own, or let "
+    "HA restart it on another node.",
+    InfrastructureRole.NAME_SERVER: "Add a second DNS server that runs on another "
+    "machine: under System > DNS of each "
     "node in Proxmox VE, and on provd's machine.",
 }
 
@@ -55,7 +57,7 @@ def of_download(downtime: Downtime, part: str, back: Collection[int], advice: st
         yield Effect(name="downloads", severity=Severity.NOTE, message=message, advice=advice)
 
 
-def lost_by_provd(downtime: Downtime, role: Role) -> str:
+def lost_by_provd(downtime: Downtime, role: InfrastructureRole) -> str:
     """Return the names of the routers or DNS servers (by `role`) that provd needs and that would stop.
 
     The result is empty if provd keeps one.
@@ -65,12 +67,14 @@ def lost_by_provd(downtime: Downtime, role: Role) -> str:
     if not any((service.role, service.node) == (role, PROVD) for service in downtime.servers.services):
         return listed(_lost_in_use(downtime, role, downtime.node.lower()))
     named = {
-        server.vmid for server in downtime.servers.all if server.role is role and server.proof is Proof.OWNER
+        server.vmid
+        for server in downtime.servers.all
+        if server.role is role and server.proof is RoleEvidence.OWNER
     }
     return downtime.names(_lost_unused(downtime, role) & named)
 
 
-def _lost_in_use(downtime: Downtime, role: Role, user: str) -> list[str]:
+def _lost_in_use(downtime: Downtime, role: InfrastructureRole, user: str) -> list[str]:
     """Return the names of the stopping machines whose loss leaves the node `user` without this role.
 
     A second DNS server is a spare, so all must stop. A second router leads to other networks, so each counts.
@@ -80,10 +84,10 @@ def _lost_in_use(downtime: Downtime, role: Role, user: str) -> list[str]:
         for service in downtime.servers.services
         if (service.role, service.node) == (role, user)
     ]
-    return sorted(set(each) - {""}) if role is Role.GATEWAY or all(each) else []
+    return sorted(set(each) - {""}) if role is InfrastructureRole.GATEWAY or all(each) else []
 
 
-def _lost_unused(downtime: Downtime, role: Role) -> set[int]:
+def _lost_unused(downtime: Downtime, role: InfrastructureRole) -> set[int]:
     """Return the guests with this role that no node is seen to use, if all running ones would stop.
 
     Only their names or the owner identify these, so any other running guest with that role is a spare.
@@ -102,7 +106,7 @@ def _lost_unused(downtime: Downtime, role: Role) -> set[int]:
     return running - used
 
 
-def _effect(role: Role, message: str, advice: str) -> Effect:
+def _effect(role: InfrastructureRole, message: str, advice: str) -> Effect:
     """Return a forecast note about the loss of a network role."""
     return Effect(
         name=role.value, severity=Severity.NOTE, message=message, advice=advice, href="/cluster#servers"

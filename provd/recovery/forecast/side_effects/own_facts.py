@@ -13,13 +13,13 @@ from provd.admin.self_backup.write import BackupWriter
 from provd.domain.cluster.cluster import Guest
 from provd.domain.errors import StoreError
 from provd.domain.failures import NoAnswer
-from provd.domain.guests.infrastructure_guests import Role, Service, canonical_ip
+from provd.domain.guests.infrastructure_guests import InfrastructureRole, Service, canonical_ip
 from provd.domain.notifications import Topic
 from provd.monitoring.infrastructure_guests.probe import locate
 from provd.monitoring.notifications.destinations import server_in
 from provd.proxmox.read.probe import Probe
 from provd.recovery.forecast.side_effects.downtime import Downtime
-from provd.store.admin.self_backup import Kind, Place
+from provd.store.admin.self_backup import DestinationKind, Place
 from provd.store.database import now
 from provd.system.own_machine import is_own
 
@@ -70,13 +70,15 @@ async def read_own_facts(copies: BackupWriter, probe: Probe, online: Sequence[st
     }
     heartbeat = server_in(beat) if beat is not None else None
     places = [place for place in copies.places if is_recent(place, now()) and not place.is_offline]
-    places = [place for place in places if place.is_elsewhere or place.kind is Kind.NODE]
+    places = [place for place in places if place.is_elsewhere or place.kind is DestinationKind.NODE]
     share = None
-    if any(place.kind is Kind.DIRECTORY for place in places):
+    if any(place.kind is DestinationKind.DIRECTORY for place in places):
         with suppress(StoreError):
             share = await directory.read_server(Path(copies.state.directory))
     hosts = sorted({host for host in (*targets.values(), heartbeat, share) if host and not _is_own(host)})
-    asked = tuple(Service(role=Role.STORAGE if host == share else None, host=host) for host in hosts)
+    asked = tuple(
+        Service(role=InfrastructureRole.STORAGE if host == share else None, host=host) for host in hosts
+    )
     found = await probe.ask(online, locate, "", asked)
     located = dict(zip(hosts, asked if isinstance(found, NoAnswer) else found, strict=False))
 

@@ -7,7 +7,7 @@ from provd.domain.recovery.forecast.result import Effect, Severity
 from provd.proxmox.read.own_guest import NAME_IT
 from provd.recovery.forecast.side_effects.downtime import Downtime
 from provd.recovery.forecast.side_effects.own_facts import OwnFacts
-from provd.store.admin.self_backup import Kind, Place
+from provd.store.admin.self_backup import DestinationKind, Place
 
 _effect = partial(Effect, name="provd")
 OWN_REPLICA = "own replica"
@@ -75,9 +75,9 @@ def _where(own: OwnFacts, downtime: Downtime) -> str:
 
 def _survives(own: OwnFacts, downtime: Downtime, copy: Place) -> bool | None:
     """Whether this backup of provd can be read before anything is rescued, or None if that is unknown."""
-    if copy.kind is Kind.NODE:
+    if copy.kind is DestinationKind.NODE:
         return copy.name.lower() != downtime.node.lower()
-    if copy.kind is Kind.FILE or own.share.server is None:
+    if copy.kind is DestinationKind.FILE or own.share.server is None:
         return True
     if own.share.is_beside_provd or downtime.stopped(own.share.server):
         return False
@@ -86,7 +86,11 @@ def _survives(own: OwnFacts, downtime: Downtime, copy: Place) -> bool | None:
 
 def _name(copy: Place) -> str:
     """Return how a message refers to a backup of provd, like "the copy on pve2"."""
-    return "the backup that you have downloaded" if copy.kind is Kind.FILE else f"the backup on {copy.name}"
+    return (
+        "the backup that you have downloaded"
+        if copy.kind is DestinationKind.FILE
+        else f"the backup on {copy.name}"
+    )
 
 
 def _advice(own: OwnFacts, downtime: Downtime) -> str:

@@ -16,7 +16,7 @@ from provd.baremetal.pxe.dhcp.proxy import BootLocations, Ports
 from provd.baremetal.pxe.dhcp.server import serve
 from provd.baremetal.pxe.neighbours import Neighbours
 from provd.config.provisioning import Unknown
-from provd.domain.baremetal.machine_contacts import Contact
+from provd.domain.baremetal.machine_contacts import BootContact
 from provd.domain.hosts import Mac
 from provd.domain.lifecycle import Boots
 
@@ -39,7 +39,7 @@ class InstallerPolicy:
     def policy(self, mac: Mac) -> Policy:
         return INSTALL
 
-    def heard(self, contact: Contact) -> None:
+    def heard(self, contact: BootContact) -> None:
         if not self.quiet:
             say(mac=str(contact.mac), hop=contact.hop, message=contact.message)
 

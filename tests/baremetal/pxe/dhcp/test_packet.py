@@ -11,7 +11,7 @@ from scapy.layers.dhcp import BOOTP, DHCP
 
 from baremetal.pxe.dhcp.client import DISCOVER, FEATURES, GUID, MAC, REQUEST, Captured, client_packets, packet
 from baremetal.pxe.dhcp.reply_checker import check_reply, read
-from provd.baremetal.pxe.dhcp.packet import MessageType, Reply, Request, build, parse
+from provd.baremetal.pxe.dhcp.packet import DhcpReply, DhcpRequest, MessageType, build, parse
 from provd.domain.errors import BadPacket
 from provd.domain.hosts import Mac
 
@@ -19,7 +19,7 @@ CLIENTS = client_packets()
 NO_DISCOVERY = bytes([6, 1, 8, 255])
 
 
-def reply(**changes: object) -> Reply:
+def reply(**changes: object) -> DhcpReply:
     fields: dict[str, object] = {
         "message_type": MessageType.OFFER,
         "xid": 0x11223344,
@@ -31,7 +31,7 @@ def reply(**changes: object) -> Reply:
         "vendor_options": NO_DISCOVERY,
         "machine_id": GUID[1],
     }
-    return Reply(**{**fields, **changes})  # type: ignore[arg-type]
+    return DhcpReply(**{**fields, **changes})  # type: ignore[arg-type]
 
 
 # --- reading -------------------------------------------------------------------------------------
@@ -76,7 +76,7 @@ def test_every_field_of_a_packet_is_read() -> None:
         REQUEST, options=[*said, (175, FEATURES), (82, relay)], secs=7, hops=3, ciaddr="10.0.0.9",
         giaddr="10.1.0.1", flags=0,
     )  # fmt: skip
-    assert parse(data) == Request(
+    assert parse(data) == DhcpRequest(
         xid=0x11223344,
         secs=7,
         flags=0,
@@ -295,7 +295,7 @@ def test_agrees_with_an_independent_parser(
 )
 def test_builds_replies_like_scapy(**fields: object) -> None:
     """Byte for byte."""
-    made = Reply(**fields)  # type: ignore[arg-type]
+    made = DhcpReply(**fields)  # type: ignore[arg-type]
     options = [
         (53, bytes([made.message_type])),
         (54, made.server.packed),

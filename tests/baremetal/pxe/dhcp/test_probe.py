@@ -14,7 +14,7 @@ from provd.baremetal.pxe.dhcp.probe import (
     PROBE_MAC,
     RAW_MAC,
     TRANSACTIONS,
-    Offer,
+    DhcpOffer,
     build_discover,
     parse_offer,
     text,
@@ -121,7 +121,7 @@ def test_random_bytes_raise_only_bad_packet(options: bytes, file: bytes, sname: 
             read = parse_offer(packet)
         except BadPacket:
             continue
-        assert isinstance(read, Offer)
+        assert isinstance(read, DhcpOffer)
         for words in (read.vendor_class, read.boot_file, read.server_name):
             assert words.isascii()
             assert words == "" or words.isprintable()

@@ -24,18 +24,18 @@ from baremetal.pxe.dhcp.reply_checker import Packet, check_reply
 from provd.baremetal.pxe.boot_policy import Policy
 from provd.baremetal.pxe.dhcp.packet import build, parse
 from provd.baremetal.pxe.dhcp.proxy import (
-    Answer,
     Arrival,
     BootLocations,
     DhcpPort,
     NoReply,
     Ports,
+    ReplyDecision,
     decide,
     uuid_of,
 )
 from provd.config.provisioning import Unknown
 from provd.domain.baremetal.architectures import FIRMWARES, Architecture, Firmware, Via
-from provd.domain.baremetal.machine_contacts import Contact, Hop
+from provd.domain.baremetal.machine_contacts import BootContact, Hop
 from provd.domain.hosts import Discovery, Mac
 from provd.domain.lifecycle import Boots
 
@@ -72,7 +72,7 @@ def judge(
     unknown: Unknown = Unknown.LOG,
     directions: BootLocations = DIRECTIONS,
     peer: tuple[str, int] = ("0.0.0.0", 68),
-) -> Answer | NoReply:
+) -> ReplyDecision | NoReply:
     arrival = Arrival(dhcp_port=dhcp_port, local=IPv4Address(SERVER), peer=peer)
     return decide(
         parse(data),
@@ -84,10 +84,10 @@ def judge(
     )
 
 
-def answer(data: bytes, **how: object) -> tuple[Packet, Answer]:
+def answer(data: bytes, **how: object) -> tuple[Packet, ReplyDecision]:
     """The reply, after the checks that hold for every reply."""
     decision = judge(data, **how)  # type: ignore[arg-type]
-    assert isinstance(decision, Answer), decision
+    assert isinstance(decision, ReplyDecision), decision
     return check_reply(build(decision.reply), data, server=SERVER), decision
 
 
@@ -121,7 +121,7 @@ def test_a_uefi_machine_is_offered_its_loader() -> None:
     assert seen.option(175) is None
     assert seen.option(97) == GUID[1]
     assert made.target == ("255.255.255.255", 68)
-    assert made.contact == Contact(
+    assert made.contact == BootContact(
         mac=Mac(MAC),
         hop=Hop.DISCOVER,
         message="UEFI x64 asked for a boot server and got snponly.efi by TFTP",
@@ -161,7 +161,7 @@ def test_each_known_firmware_gets_its_own_build(number: int) -> None:
         assert isinstance(decision, NoReply)
         assert decision.warning
         return
-    assert isinstance(decision, Answer)
+    assert isinstance(decision, ReplyDecision)
     expected = f"http://{SERVER}:8081/loaders/{build_name}" if firmware.via is Via.HTTP else build_name
     assert decision.reply.file.decode() == expected
 
@@ -301,7 +301,7 @@ def test_an_unregistered_machine_is_answered_only_for_the_menu(unknown: Unknown)
     """With `pxe.unknown: menu` they get iPXE, then a script. They are always reported."""
     for data in (packet(), packet(options=[IPXE])):
         decision = judge(data, policy=Policy(boots=None), unknown=unknown)
-        assert isinstance(decision, Answer) == (unknown is Unknown.MENU)
+        assert isinstance(decision, ReplyDecision) == (unknown is Unknown.MENU)
         assert decision.contact is not None
 
 
@@ -351,7 +351,7 @@ def test_the_boot_server_replies_to_the_source(port: int, options: list[tuple[in
     assert (seen.ciaddr, seen.flags, seen.boot_file) == ("10.9.0.130", 0, "snponly.efi")
     assert (seen.option(60), seen.option(97), seen.option(43)) == (b"PXEClient", GUID[1], None)
     assert made.target == ("10.9.0.130", port)
-    assert made.contact == Contact(
+    assert made.contact == BootContact(
         mac=Mac(MAC),
         hop=Hop.BOOT_SERVER,
         message="UEFI x64 asked for its boot file and got snponly.efi by TFTP",
@@ -391,7 +391,7 @@ def test_ipxe_gets_its_script(kind: str) -> None:
     """iPXE is recognized by name or features, never by version."""
     seen, made = answer(packet(options=[GUID, *IPXES[kind]]))
     assert (seen.boot_file, seen.option(60), seen.option(175)) == (SCRIPT, b"PXEClient", b"\1\1\1")
-    assert made.contact == Contact(
+    assert made.contact == BootContact(
         mac=Mac(MAC),
         hop=Hop.IPXE,
         message=f"iPXE on UEFI x64 asked for its script and was sent to {SCRIPT}",
@@ -468,7 +468,7 @@ def test_replies_to_captured_packets_of_real_firmware(client: Captured) -> None:
     if expected is None:
         assert isinstance(decision, NoReply)
         return
-    assert isinstance(decision, Answer)
+    assert isinstance(decision, ReplyDecision)
     assert decision.contact.firmware in map(str, FIRMWARES.values())
     seen = check_reply(build(decision.reply), client.payload, server=SERVER)
     script = f"http://{SERVER}:8080/ipxe/{str(request.mac).replace(':', '-')}"
@@ -488,4 +488,4 @@ def test_ignores_a_machine_in_a_boot_loop() -> None:
         "UEFI x64 asked for a boot server and got no reply: iPXE boot loop: it loaded iPXE three times and "
         "never requested its script"
     )
-    assert isinstance(judge(packet(options=[(77, b"iPXE")]), policy=looping), Answer)
+    assert isinstance(judge(packet(options=[(77, b"iPXE")]), policy=looping), ReplyDecision)

@@ -27,7 +27,7 @@ from provd.baremetal.pxe.dhcp.sockets import Sharing, open_boot_server, open_dhc
 from provd.baremetal.pxe.neighbours import Neighbours
 from provd.baremetal.pxe.udp import Datagram, open_udp, send
 from provd.config.provisioning import Unknown
-from provd.domain.baremetal.machine_contacts import Contact, Hop
+from provd.domain.baremetal.machine_contacts import BootContact, Hop
 from provd.domain.errors import ConfigError
 from provd.domain.hosts import Mac
 from provd.domain.lifecycle import Boots
@@ -45,12 +45,12 @@ Endpoint = tuple[str, int]
 @define
 class FixedPolicy:
     strangers: set[str] = field(factory=set)
-    contacts: list[Contact] = field(factory=list)
+    contacts: list[BootContact] = field(factory=list)
 
     def policy(self, mac: Mac) -> Policy:
         return Policy(boots=None) if str(mac) in self.strangers else INSTALL
 
-    def heard(self, contact: Contact) -> None:
+    def heard(self, contact: BootContact) -> None:
         self.contacts.append(contact)
 
 
@@ -138,7 +138,7 @@ async def test_reports_contacts_and_records_packets(world: World) -> None:
     await world.broadcast(question)
     data = await world.answer()
     assert world.desk.contacts == [
-        Contact(
+        BootContact(
             mac=Mac(MAC),
             hop=Hop.DISCOVER,
             message="UEFI x64 asked for a boot server and got x64.efi by TFTP",
@@ -181,7 +181,7 @@ async def test_reports_but_does_not_answer_unregistered_machines(world: World) -
     world.desk.strangers.add(MAC)
     await world.broadcast(packet())
     await world.hears_nothing_more()
-    assert world.desk.contacts[0] == Contact(
+    assert world.desk.contacts[0] == BootContact(
         mac=Mac(MAC),
         hop=Hop.DISCOVER,
         message="UEFI x64 asked for a boot server and got no reply: the MAC is not registered",

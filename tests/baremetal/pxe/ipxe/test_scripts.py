@@ -10,7 +10,7 @@ from hypothesis import strategies as st
 from deploy.lab.machine.ipxe import Boots, BootsLocalDisk, FetchFailed, run_script
 from provd.baremetal.pxe.ipxe.loaders import IpxeVersion
 from provd.baremetal.pxe.ipxe.scripts import (
-    Form,
+    InitrdForm,
     autoexec_script,
     form_for,
     installer_script,
@@ -36,7 +36,7 @@ UNKNOWN = unknown_script(mac=MAC, base_url=ROOT)
 AUTOEXEC = autoexec_script(ROOT)
 INSTALLERS = [
     installer_script(hostname="nuc1", base_url=BASE, form=form, local_boot=local_boot)
-    for form in Form
+    for form in InitrdForm
     for local_boot in LocalBoot
 ]
 FINAL = [*INSTALLERS, LOCAL_DISK, local_disk_script("nuc1", LocalBoot.SANBOOT), UNKNOWN]
@@ -47,7 +47,7 @@ FINAL = [*INSTALLERS, LOCAL_DISK, local_disk_script("nuc1", LocalBoot.SANBOOT), 
     ("name", "script"),
     [
         ("installer", INSTALLER),
-        ("installer-merged", installer_script(hostname="nuc1", base_url=BASE, form=Form.MERGED)),
+        ("installer-merged", installer_script(hostname="nuc1", base_url=BASE, form=InitrdForm.MERGED)),
         (
             "installer-sanboot",
             installer_script(hostname="nuc1", base_url=BASE, local_boot=LocalBoot.SANBOOT),
@@ -127,13 +127,13 @@ async def test_boots_the_installer(platform: str) -> None:
 def test_selects_the_form_by_ipxe_version() -> None:
     """Separate initrds only for versions that support them on UEFI."""
     for text, form in (
-        ("1.0.0+git-20190125.36a4c85-5.1", Form.MERGED),
-        ("1.21.1+", Form.MERGED),
-        ("1.21.1+git20250501.dad20602+dfsg-1", Form.SEPARATE),
-        ("2.0.0+dfsg-5", Form.SEPARATE),
+        ("1.0.0+git-20190125.36a4c85-5.1", InitrdForm.MERGED),
+        ("1.21.1+", InitrdForm.MERGED),
+        ("1.21.1+git20250501.dad20602+dfsg-1", InitrdForm.SEPARATE),
+        ("2.0.0+dfsg-5", InitrdForm.SEPARATE),
     ):
         assert form_for(IpxeVersion.parse(text)) is form
-    assert form_for(None) is Form.MERGED
+    assert form_for(None) is InitrdForm.MERGED
 
 
 SANBOOT = "sanboot --no-describe --drive 0x80"

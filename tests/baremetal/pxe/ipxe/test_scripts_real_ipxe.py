@@ -20,7 +20,7 @@ from attrs import define, field
 from deploy.lab.machine.ipxe import BootsLocalDisk, FetchFailed, run_script
 from provd.baremetal.pxe.ipxe import scripts
 from provd.baremetal.pxe.ipxe.loaders import IpxeVersion
-from provd.baremetal.pxe.ipxe.scripts import Form
+from provd.baremetal.pxe.ipxe.scripts import InitrdForm
 from provd.domain.hosts import LocalBoot, Mac
 from timeouts import TIMEOUT
 
@@ -193,7 +193,7 @@ BOTH = 8192 + 110 + 14 + 5000
 """Two files of 5000 bytes: the first padded to whole pages, the second behind a cpio header with a name."""
 
 
-def installer(form: Form) -> str:
+def installer(form: InitrdForm) -> str:
     return scripts.installer_script(hostname="nuc1", base_url=f"http://base.invalid{FILES}", form=form)
 
 
@@ -208,7 +208,7 @@ def installer_files(*initrds: str) -> dict[str, bytes]:
 async def test_boots_the_installer_with_its_iso(tmp_path: Path) -> None:
     """Downloads kernel, initrd and ISO in this order. The kernel gets both as one initrd."""
     files = installer_files("initrd.img", "proxmox.iso")
-    async with machine(tmp_path, installer(Form.SEPARATE), files) as (screen, web):
+    async with machine(tmp_path, installer(InitrdForm.SEPARATE), files) as (screen, web):
         await screen.until("KERNEL", DONE)
         assert web.asked == [SCRIPT, *(f"{FILES}/{n}" for n in ("vmlinuz", "initrd.img", "proxmox.iso"))]
         assert screen.shows("ramdisk_size=16777216 rw quiet splash=silent proxmox-start-auto-installer")
@@ -220,7 +220,10 @@ async def test_boots_the_installer_with_its_iso(tmp_path: Path) -> None:
 
 async def test_boots_the_merged_installer(tmp_path: Path) -> None:
     """The kernel gets the single initrd unchanged."""
-    async with machine(tmp_path, installer(Form.MERGED), installer_files("installer.img")) as (screen, web):
+    async with machine(tmp_path, installer(InitrdForm.MERGED), installer_files("installer.img")) as (
+        screen,
+        web,
+    ):
         await screen.until("KERNEL", DONE)
         assert web.asked == [SCRIPT, f"{FILES}/vmlinuz", f"{FILES}/installer.img"]
         assert screen.shows("initrd=installer.img ramdisk_size")
@@ -230,7 +233,7 @@ async def test_boots_the_merged_installer(tmp_path: Path) -> None:
 async def test_retries_after_a_404(tmp_path: Path) -> None:
     """With a message on the screen. All files are downloaded again, and partial ones are discarded."""
     files = installer_files("initrd.img", "proxmox.iso")
-    async with machine(tmp_path, hurried(installer(Form.SEPARATE)), files) as (screen, web):
+    async with machine(tmp_path, hurried(installer(InitrdForm.SEPARATE)), files) as (screen, web):
         web.lost[f"{FILES}/proxmox.iso"] = 1
         await screen.until("failed to load the installer, retrying in 5 seconds")
         await screen.until("KERNEL", DONE)
@@ -241,7 +244,7 @@ async def test_retries_after_a_404(tmp_path: Path) -> None:
 
 async def test_boots_the_local_disk_if_the_installer_is_unavailable(tmp_path: Path) -> None:
     """The last message says that nothing was changed."""
-    async with machine(tmp_path, hurried(installer(Form.SEPARATE)), {}) as (screen, web):
+    async with machine(tmp_path, hurried(installer(InitrdForm.SEPARATE)), {}) as (screen, web):
         await screen.until("the disks were not changed", "DISK")
         assert web.asked == [SCRIPT, *[f"{FILES}/vmlinuz"] * 6]
 

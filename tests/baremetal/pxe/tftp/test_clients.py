@@ -10,7 +10,7 @@ import trio
 from trio.testing import MockClock
 
 from baremetal.pxe.tftp.tftp_lab import FILES, Client, Impairments, bad_network, lengthen_timers, open_server
-from provd.baremetal.pxe.tftp.transfer import Outcome
+from provd.baremetal.pxe.tftp.transfer import TransferOutcome
 from timeouts import TIMEOUT
 
 CLIENTS: dict[str, Callable[[str, int, str, str], Sequence[str]]] = {
@@ -53,7 +53,7 @@ async def test_real_clients(client: Callable[[str, int, str, str], Sequence[str]
                 await trio.run_process(command, capture_stdout=True, capture_stderr=True)
                 reads = await server.wait_reads(number)
             assert (tmp_path / name).read_bytes() == FILES[name]
-            assert (reads[-1].name, reads[-1].outcome) == (name, Outcome.DONE)
+            assert (reads[-1].name, reads[-1].outcome) == (name, TransferOutcome.DONE)
 
 
 @pytest.mark.full
@@ -128,4 +128,4 @@ async def test_duplicate_acks_cause_no_duplicate_blocks(monkeypatch: pytest.Monk
         with trio.fail_after(TIMEOUT):
             await client.fetch("exact", again=TIMEOUT)
             (read,) = await server.wait_reads(1)
-        assert (read.outcome, read.retransmissions) == (Outcome.DONE, 0)
+        assert (read.outcome, read.retransmissions) == (TransferOutcome.DONE, 0)

@@ -7,7 +7,7 @@ from hypothesis import strategies as st
 from baremetal.pxe.tftp.tftp_lab import request
 from provd.baremetal.pxe.tftp.packet import (
     ErrorCode,
-    Request,
+    TftpRequest,
     build_error,
     build_oack,
     parse_refusal,
@@ -21,7 +21,7 @@ WORD = st.text(st.characters(min_codepoint=1, max_codepoint=126), min_size=1, ma
 def test_request() -> None:
     """Opcode, file name, mode and options as in RFC 1350 §5 and RFC 2347. The mode is case-insensitive."""
     data = b"\0\1/x/ipxe.efi\0OcTet\0BLKSIZE\x001432\0tsize\x000\0"
-    assert parse_request(data) == Request(
+    assert parse_request(data) == TftpRequest(
         write=False, name="/x/ipxe.efi", mode="octet", options=(("BLKSIZE", "1432"), ("tsize", "0"))
     )
     assert parse_request(b"\0\2up\0octet\0").write
@@ -30,7 +30,7 @@ def test_request() -> None:
 @given(WORD, st.sampled_from(["octet", "netascii"]), st.dictionaries(WORD, WORD, max_size=5))
 def test_request_round_trip(name: str, mode: str, options: dict[str, str]) -> None:
     """For any valid file name and options."""
-    assert parse_request(request(name, mode, options)) == Request(
+    assert parse_request(request(name, mode, options)) == TftpRequest(
         write=False, name=name, mode=mode, options=tuple(options.items())
     )
 
@@ -86,7 +86,7 @@ def test_random_bytes_raise_only_bad_packet(data: bytes) -> None:
         parsed = parse_request(data)
     except BadPacket:
         return
-    assert isinstance(parsed, Request)
+    assert isinstance(parsed, TftpRequest)
 
 
 @given(st.binary(max_size=300) | st.binary(max_size=300).map(lambda tail: b"\0\5" + tail))

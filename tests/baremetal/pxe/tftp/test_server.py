@@ -36,7 +36,7 @@ from baremetal.pxe.tftp.tftp_lab import (
 from provd.baremetal.pxe.tftp.log_throttle import LINES, LINES_PERIOD
 from provd.baremetal.pxe.tftp.options import Bounds
 from provd.baremetal.pxe.tftp.server import Limits, boot_name
-from provd.baremetal.pxe.tftp.transfer import Outcome
+from provd.baremetal.pxe.tftp.transfer import TransferOutcome
 from timeouts import TIMEOUT
 
 PCAPS = Path(__file__).parents[1] / "pcaps"
@@ -97,7 +97,7 @@ async def test_plain_transfer() -> None:
                 await client.send(ack(block))
             (read,) = await server.wait_reads(1)
         assert content == FILES["exact"]
-        assert (read.peer, read.name, read.outcome) == ("127.0.0.1", "exact", Outcome.DONE)
+        assert (read.peer, read.name, read.outcome) == ("127.0.0.1", "exact", TransferOutcome.DONE)
         assert (read.sent, read.size, read.retransmissions, read.reason) == (1024, 1024, 0, "")
 
 
@@ -112,7 +112,7 @@ async def test_downloads_with_any_options(name: str, window: int, blksize: int) 
         with trio.fail_after(TIMEOUT):
             assert await client.fetch(name, **options) == FILES[name]
             (read,) = await server.wait_reads(1)
-        assert read.outcome is Outcome.DONE
+        assert read.outcome is TransferOutcome.DONE
 
 
 async def test_the_oack_has_the_granted_options() -> None:
@@ -230,7 +230,7 @@ async def test_ignores_other_ports_and_addresses() -> None:
             assert (await client.receive()).block == 3
             await client.send(ack(3))
             (read,) = await server.wait_reads(1)
-        assert read.outcome is Outcome.DONE
+        assert read.outcome is TransferOutcome.DONE
         assert stranger.waiting() == []
 
 
@@ -262,8 +262,8 @@ async def test_a_new_request_ends_the_transfer_of_its_port() -> None:
             await client.send(ack(1))
             reads = await server.wait_reads(2)
         assert {read.name: read.outcome for read in reads} == {
-            "loader.efi": Outcome.ABORTED,
-            "small": Outcome.DONE,
+            "loader.efi": TransferOutcome.ABORTED,
+            "small": TransferOutcome.DONE,
         }
 
 
@@ -295,7 +295,7 @@ async def test_a_restarted_client_can_repeat_its_request(autojump_clock: MockClo
         assert (fresh.opcode, fresh.block) == (DATA, 1)
         assert fresh.peer != second.peer
         (read,) = await server.wait_reads(1)
-        assert read.outcome is Outcome.ABORTED
+        assert read.outcome is TransferOutcome.ABORTED
 
 
 async def test_gives_up_silent_clients(autojump_clock: MockClock) -> None:
@@ -305,7 +305,7 @@ async def test_gives_up_silent_clients(autojump_clock: MockClock) -> None:
         await client.ask("loader.efi", tsize=0)
         (read,) = await server.wait_reads(1)
         assert [packet.opcode for packet in client.waiting()] == [OACK] * 6
-    assert read.outcome is Outcome.GAVE_UP
+    assert read.outcome is TransferOutcome.GAVE_UP
     assert read.retransmissions == 5
     assert read.seconds == pytest.approx(31, abs=0.5)
     assert trio.current_time() - begun == pytest.approx(31, abs=0.5)
@@ -333,7 +333,7 @@ async def test_lost_oack(autojump_clock: MockClock) -> None:
         assert (await client.receive()).data == FILES["small"]
         await client.send(ack(1))
         (read,) = await server.wait_reads(1)
-        assert (read.outcome, read.retransmissions) == (Outcome.DONE, 1)
+        assert (read.outcome, read.retransmissions) == (TransferOutcome.DONE, 1)
 
 
 async def test_resends_a_lost_block_quickly(autojump_clock: MockClock) -> None:
@@ -354,7 +354,7 @@ async def test_deadline(autojump_clock: MockClock) -> None:
     async with open_server() as server, Client(server.address) as client:
         await client.ask("loader.efi", timeout=255)
         (read,) = await server.wait_reads(1)
-        assert read.outcome is Outcome.ABORTED
+        assert read.outcome is TransferOutcome.ABORTED
         assert read.seconds == pytest.approx(600, abs=0.1)
 
 
@@ -373,7 +373,7 @@ async def test_ends_when_the_port_of_the_client_is_closed(autojump_clock: MockCl
             assert server_side is not None
             dying.sendto(ack(4), server_side)
         (read,) = await server.wait_reads(1)
-    assert read.outcome is Outcome.ABORTED
+    assert read.outcome is TransferOutcome.ABORTED
     assert "closed" in read.reason
     assert trio.current_time() - begun < 1.5
 
@@ -389,7 +389,7 @@ async def test_size_probe_of_ovmf(autojump_clock: MockClock) -> None:
             assert packet.options == {"tsize": "100001", "blksize": "1468", "windowsize": "4"}
             await client.send(error(8, "User aborted the transfer"))
             (read,) = await server.wait_reads(1)
-            assert (read.outcome, read.sent, read.retransmissions) == (Outcome.PROBE, 0, 0)
+            assert (read.outcome, read.sent, read.retransmissions) == (TransferOutcome.PROBE, 0, 0)
             assert client.waiting() == []
         async with Client(server.address) as client:
             await client.send(read_it)
@@ -405,7 +405,7 @@ async def test_size_probe_of_ovmf(autojump_clock: MockClock) -> None:
                 await client.send(ack(packet.block))
             assert content == FILES["loader.efi"]
             reads = await server.wait_reads(2)
-            assert reads[1].outcome is Outcome.DONE
+            assert reads[1].outcome is TransferOutcome.DONE
         async with Client(server.address) as client:
             await client.send(autoexec)
             assert (await client.receive()).block == 1
@@ -507,10 +507,10 @@ async def test_forged_requests_do_not_block_clients(
                 await client.send(ack(0 if first.opcode == OACK else 1))
                 await client.receive()
                 reads = await server.wait_reads(number)
-                assert (reads[-1].outcome, reads[-1].peer) == (Outcome.GAVE_UP, given_up.address[0])
+                assert (reads[-1].outcome, reads[-1].peer) == (TransferOutcome.GAVE_UP, given_up.address[0])
             await reader.send(error(0))
             reads = await server.wait_reads(3)
-            assert (reads[-1].outcome, reads[-1].peer) == (Outcome.ABORTED, reader.address[0])
+            assert (reads[-1].outcome, reads[-1].peer) == (TransferOutcome.ABORTED, reader.address[0])
 
 
 async def test_a_transfer_keeps_its_file() -> None:
@@ -652,7 +652,7 @@ async def test_two_hundred_clients(monkeypatch: pytest.MonkeyPatch) -> None:
             digests = await trio.to_thread.run_sync(read_many, server.address, 200, abandon_on_cancel=True)
             reads = await server.wait_reads(200)
     assert digests == [hashlib.sha256(content).digest()] * 200
-    assert {(read.outcome, read.sent) for read in reads} == {(Outcome.DONE, 1 << 20)}
+    assert {(read.outcome, read.sent) for read in reads} == {(TransferOutcome.DONE, 1 << 20)}
 
 
 def read_many(server: tuple[str, int], count: int) -> list[bytes]:

@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 from baremetal.pxe.tftp.tftp_lab import ACK, DATA, ERROR, OACK, Packet, ack, error, parse
 from provd.baremetal.pxe.tftp.options import Terms
 from provd.baremetal.pxe.tftp.socket import open_socket
-from provd.baremetal.pxe.tftp.transfer import Outcome, Transfer
+from provd.baremetal.pxe.tftp.transfer import Transfer, TransferOutcome
 
 LOCALHOST = IPv4Address("127.0.0.1")
 SO_NO_CHECK = 11
@@ -92,7 +92,7 @@ def test_last_block(size: int, lengths: list[int]) -> None:
             assert packet.block == len(seen)
             each.say(ack(packet.block))
         assert seen == lengths
-        assert each.transfer.outcome is Outcome.DONE
+        assert each.transfer.outcome is TransferOutcome.DONE
         assert each.transfer.sent == size
         assert each.sent_packets() == []
 
@@ -109,7 +109,7 @@ def test_all_bytes_arrive(content: bytes, blksize: int, window: int, oack: bool)
     terms = Terms(blksize=blksize, windowsize=window, answer=OPTIONS if oack else ())
     with wire(content, terms) as each:
         assert each.read() == content
-        assert each.transfer.outcome is Outcome.DONE
+        assert each.transfer.outcome is TransferOutcome.DONE
         assert each.transfer.retransmissions == 0
 
 
@@ -157,7 +157,7 @@ def test_timeouts_double() -> None:
             waits.append(each.wait())
             assert each.sent_packets() == ([first] if each.transfer.outcome is None else [])
         assert waits == [1, 2, 4, 8, 8, 8]
-        assert each.transfer.outcome is Outcome.GAVE_UP
+        assert each.transfer.outcome is TransferOutcome.GAVE_UP
         assert each.transfer.retransmissions == 5
 
 
@@ -236,7 +236,7 @@ def test_lost_last_ack() -> None:
         while each.transfer.outcome is None:
             each.wait()
         assert each.blocks() == [1] + [2] * 6
-        assert each.transfer.outcome is Outcome.GAVE_UP
+        assert each.transfer.outcome is TransferOutcome.GAVE_UP
         assert each.transfer.sent == 600
 
 
@@ -262,7 +262,7 @@ def test_a_size_probe(code: int) -> None:
     with wire(2000, Terms(answer=OPTIONS)) as each:
         each.sent_packets()
         each.say(error(code, "Aborted"))
-        assert each.transfer.outcome is Outcome.PROBE
+        assert each.transfer.outcome is TransferOutcome.PROBE
         assert each.sent_packets() == []
 
 
@@ -272,7 +272,7 @@ def test_an_error_ends_the_transfer() -> None:
         each.say(ack(0))
         each.sent_packets()
         each.say(error(3, "disk\nfull\x1b[2J"))
-        assert each.transfer.outcome is Outcome.ABORTED
+        assert each.transfer.outcome is TransferOutcome.ABORTED
         assert "disk" in each.transfer.reason
         assert each.transfer.reason.isprintable()
         each.say(ack(1))
@@ -283,7 +283,7 @@ def test_sends_nothing_after_the_end() -> None:
     """A late ACK is ignored."""
     with wire(50_000, Terms(windowsize=4)) as each:
         each.sent_packets()
-        each.transfer.end(Outcome.ABORTED, "the client began anew")
+        each.transfer.end(TransferOutcome.ABORTED, "the client began anew")
         each.say(ack(4))
         each.say(ack(2))
         each.say(b"")
@@ -300,7 +300,7 @@ def test_window() -> None:
         each.say(ack(8))
         assert each.blocks() == [9, 10]
         each.say(ack(10))
-        assert each.transfer.outcome is Outcome.DONE
+        assert each.transfer.outcome is TransferOutcome.DONE
 
 
 def test_ack_inside_the_window() -> None:
@@ -399,7 +399,7 @@ def test_closed_port() -> None:
         each.client.close()
         each.wait()
         each.transfer.receive(each.now)
-        assert each.transfer.outcome is Outcome.ABORTED
+        assert each.transfer.outcome is TransferOutcome.ABORTED
 
 
 def test_a_client_can_close_its_port_after_the_last_ack() -> None:
@@ -409,7 +409,7 @@ def test_a_client_can_close_its_port_after_the_last_ack() -> None:
         each.client.close()
         each.wait()
         each.transfer.receive(each.now)
-        assert each.transfer.outcome is Outcome.DONE
+        assert each.transfer.outcome is TransferOutcome.DONE
 
 
 @settings(max_examples=100)
@@ -426,6 +426,6 @@ def test_random_packets_of_the_client(answers: list[bytes], window: int) -> None
         finished = any(data[:2] == bytes((0, ACK)) and len(data) >= 4 for data in answers)
         assert each.transfer.outcome in {
             None,
-            *((Outcome.ABORTED,) if refused else ()),
-            *((Outcome.DONE,) if finished else ()),
+            *((TransferOutcome.ABORTED,) if refused else ()),
+            *((TransferOutcome.DONE,) if finished else ()),
         }
