@@ -137,19 +137,19 @@ async def run_parts(
     async with open_parts(config, environ) as parts, trio.open_nursery() as services:
         add_background_jobs(parts, https_expiry(config))
         # Every task runs in one of these, so that only a failure to start ends the daemon.
-        running, serving = partial(keep_running, parts.fleet), partial(keep_serving, parts.fleet)
+        running, serving = partial(keep_running, parts.app_state), partial(keep_serving, parts.app_state)
         services.start_soon(running, "the measurement of delays", parts.loop_delay.measure)
         await services.start(stop_on_signal, runtime, services.cancel_scope, parts)
         watch_types = partial(parts.server_types.watch, partial(report_server_types, parts))
         await services.start(serving, "the watch of server-types.yaml", watch_types)
-        await first_access.accept_environment_token(parts.fleet, environ)
-        await first_access.follow_configured_cluster(parts.fleet, parts.proxmox.connection)
+        await first_access.accept_environment_token(parts.app_state, environ)
+        await first_access.follow_configured_cluster(parts.app_state, parts.proxmox.connection)
 
         # Before any machine can ask what to boot.
         await services.start(resume_operations, parts, RunMarker(runtime_dir(environ), parts.store))
 
-        services.start_soon(running, "the activity log", parts.fleet.serve)
-        services.start_soon(running, "the boot progress", parts.baremetal.trail.serve)
+        services.start_soon(running, "the activity log", parts.app_state.serve)
+        services.start_soon(running, "the boot progress", parts.baremetal.boot_tracker.serve)
         services.start_soon(running, "the reset of hanging machines", parts.baremetal.network_start.watch)
         files = ServedFiles(
             parts.baremetal.installer_access,
@@ -188,7 +188,7 @@ async def run_parts(
         services.start_soon(
             running, "the clean-up of test machines", parts.provisioning.selftest_machines.serve
         )
-        announce = partial(pending_updates.serve, parts.fleet, parts.updates.pending.members)
+        announce = partial(pending_updates.serve, parts.app_state, parts.updates.pending.nodes)
         services.start_soon(running, "the notification of pending updates", announce)
         app = create_app(parts)
         extension.install(app, environ)
@@ -200,7 +200,7 @@ async def run_parts(
 
         watchdog = partial(systemd.feed_watchdog, systemd.watchdog_interval(environ))
         services.start_soon(running, "the watchdog", watchdog)
-        services.start_soon(run_background_jobs, parts.fleet)
+        services.start_soon(run_background_jobs, parts.app_state)
         sign_in = partial(first_access.log_sign_in_links, config, parts.store)
         services.start_soon(running, "the sign-in link", sign_in)
         services.start_soon(running, "the check of URL and clock", parts.admin.background_checks.watch)
@@ -208,7 +208,7 @@ async def run_parts(
         systemd.notify("READY=1")
         on_ready(parts)
         due = partial(parts.admin.settings.wait_until_due, partial(reload_blocker, parts))
-        changed = await keep_running(parts.fleet, "the watch of the settings", due)
+        changed = await keep_running(parts.app_state, "the watch of the settings", due)
         await trio.lowlevel.checkpoint_if_cancelled()  # A signal to stop wins.
         log.info("applying the changed settings: %s", ", ".join(parts.admin.settings.pending) or "all")
         services.cancel_scope.cancel(reason="the settings changed")
@@ -217,21 +217,21 @@ async def run_parts(
 
 def add_background_jobs(parts: Parts, https_end: datetime | None) -> None:
     """Register the background jobs that no part has added itself."""
-    fleet, reader, connection = parts.fleet, parts.host_os.system_reader, parts.proxmox.connection
-    check_certificates = partial(certificates.check, fleet, parts.monitoring.cluster_monitor, https_end)
-    self_checks.add_background_jobs(fleet)
+    app_state, reader, connection = parts.app_state, parts.host_os.system_reader, parts.proxmox.connection
+    check_certificates = partial(certificates.check, app_state, parts.monitoring.cluster_monitor, https_end)
+    self_checks.add_background_jobs(app_state)
     for job in (
         ScheduledJob(WATCH),
         ScheduledJob(pending_updates.ANNOUNCING),
         ScheduledJob(certificates.CERTIFICATES, lambda _: check_certificates(), at_start=True),
         ScheduledJob(PRUNE, lambda _: prune(parts), at_start=True),
-        NodeHardware(fleet, connection).scheduled_job,
-        temporary_options.scheduled_job(fleet, reader.admin),
+        NodeHardware(app_state, connection).scheduled_job,
+        temporary_options.scheduled_job(app_state, reader.admin),
         OldSystems(parts.sequencer.services, parts.operations).scheduled_job,
-        LateDownloads(fleet, reader.admin, parts.operations).scheduled_job,
-        *SavedFilesCleanup(reader.snapshots, reader.archives, connection.clock_doubt).scheduled_jobs,
+        LateDownloads(app_state, reader.admin, parts.operations).scheduled_job,
+        *SavedFilesCleanup(reader.backup_files, reader.archives, connection.clock_doubt).scheduled_jobs,
     ):
-        fleet.background_jobs.add(job)
+        app_state.background_jobs.add(job)
 
 
 def with_duplicate_sockets(
@@ -298,7 +298,7 @@ async def report_server_types(parts: Parts) -> None:
             f"{parts.server_types.problem}",
             level=Level.ERROR,
         )
-    await parts.fleet.note(new_activity)
+    await parts.app_state.note(new_activity)
 
 
 async def deliver_to_inventory(parts: Parts, environ: Mapping[str, str]) -> None:
@@ -312,7 +312,7 @@ async def deliver_to_inventory(parts: Parts, environ: Mapping[str, str]) -> None
         credentials_dir(environ),
     )
     async with open_client() as client:
-        await inventory_outbox.serve(parts.fleet, section, token, client)
+        await inventory_outbox.serve(parts.app_state, section, token, client)
 
 
 async def resume_operations(
@@ -336,11 +336,11 @@ async def resume_operations(
 
     if doubt:
         # The next start trusts a database that is marked, so it must contain the pauses by then.
-        await keep_running(parts.fleet, "the pause of all operations", partial(save_doubt, doubt))
+        await keep_running(parts.app_state, "the pause of all operations", partial(save_doubt, doubt))
     async with trio.open_nursery() as nursery:
-        watch = partial(marker.serve, parts.fleet.change_signal, pause)
-        nursery.start_soon(keep_running, parts.fleet, "the run marker", watch)
-        nursery.start_soon(keep_running, parts.fleet, "the rollout", parts.updates.rollouts.serve)
+        watch = partial(marker.serve, parts.app_state.change_signal, pause)
+        nursery.start_soon(keep_running, parts.app_state, "the run marker", watch)
+        nursery.start_soon(keep_running, parts.app_state, "the rollout", parts.updates.rollouts.serve)
 
 
 async def prune(parts: Parts) -> None:
@@ -376,7 +376,7 @@ async def stop_on_signal(
         task_status.started()
         async for number in signals:
             if number == signal.SIGHUP:
-                with reporting_errors(parts.fleet, "the reload of server-types.yaml"):
+                with reporting_errors(parts.app_state, "the reload of server-types.yaml"):
                     parts.server_types.reload()
                     await report_server_types(parts)
                 continue

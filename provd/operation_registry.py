@@ -38,14 +38,14 @@ KINDS: Mapping[Kind, Definition] = {
     Kind.INSPECTION: inspection.INSPECTION,
     Kind.PROFILE: repair.PROFILE,
     Kind.REPAIR: repair.REPAIR,
-    Kind.GUESTS: operation.GUESTS,
-    Kind.HOMECOMING: failback.FAILBACK,
+    Kind.RESCUE: operation.GUESTS,
+    Kind.FAILBACK: failback.FAILBACK,
     Kind.SELFTEST: selftest.SELFTEST,
     Kind.REHEARSAL: rehearsal.REHEARSAL,
     Kind.UPDATE: update.UPDATE,
-    Kind.RESTART: update.RESTART,
+    Kind.REBOOT: update.RESTART,
     Kind.MAINTENANCE: update.MAINTENANCE,
-    Kind.RETURN: update.RETURN,
+    Kind.END_MAINTENANCE: update.RETURN,
 }
 
 

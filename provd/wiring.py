@@ -29,7 +29,7 @@ from provd.recovery.parts import RecoveryParts
 from provd.rehearsal.start import RehearsalStarter
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import open_store
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 from provd.store.parts import CoreParts
 from provd.store.reserve import free_reserve
 from provd.system.keys import Seal, load_master_key
@@ -50,15 +50,23 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
     free_reserve(config.paths.state_dir)
     with open_store(config.paths.database) as store:
         store.check()
-        seal, fleet = Seal(load_master_key(config.paths.state_dir, credentials)), Fleet(store, ChangeSignal())
-        core = CoreParts(
-            config=config, environ=environ, server_types=server_types, store=store, seal=seal, fleet=fleet
+        seal, app_state = (
+            Seal(load_master_key(config.paths.state_dir, credentials)),
+            AppState(store, ChangeSignal()),
         )
-        notifier = Notifier(fleet, read_targets(config, credentials), config.dashboard_url)
+        core = CoreParts(
+            config=config,
+            environ=environ,
+            server_types=server_types,
+            store=store,
+            seal=seal,
+            app_state=app_state,
+        )
+        notifier = Notifier(app_state, read_targets(config, credentials), config.dashboard_url)
         settings = await open_settings(core, notifier)
         async with (
             open_proxmox(core, cluster_credentials) as proxmox,
-            open_image_jobs(config, fleet) as image_jobs,
+            open_image_jobs(config, app_state) as image_jobs,
             open_engine(core, proxmox, REGISTRY) as engine,
         ):
             baremetal = await BaremetalParts.build(core, proxmox, engine, boot, image_jobs)
@@ -90,5 +98,5 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
             connect_alarms(parts)
             yield parts
         with trio.move_on_after(WRITE_SECONDS):
-            await baremetal.trail.discovered_machines.write()
-            await fleet.write_pending()
+            await baremetal.boot_tracker.discovered_machines.write()
+            await app_state.write_pending()

@@ -31,7 +31,7 @@ async def add_snapshot(parts, host, files):
     def add(db):
         config_backup.set_tree(db, config_backup.add(db, host.id, None, NodeFacts(), now()), tree)
 
-    async with parts.host_os.system_reader.snapshots.saving(SystemFiles(files)) as tree:
+    async with parts.host_os.system_reader.backup_files.saving(SystemFiles(files)) as tree:
         await parts.store.write(add)
 
 

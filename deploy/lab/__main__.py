@@ -16,7 +16,7 @@ from deploy.lab.cluster.cluster import Cluster
 from deploy.lab.cluster.program_server import program_server, share_address
 from deploy.lab.demo import guests, once, owner, phone, requirements, tour
 from deploy.lab.demo.steps import MORTAL
-from deploy.lab.machines import ALL_MEMBERS, NEW, UNKNOWN
+from deploy.lab.machines import ALL_NODES, NEW, UNKNOWN
 from deploy.lab.new_installation import as_new_installation
 from deploy.lab.progress import CannotStart
 
@@ -55,11 +55,11 @@ def main() -> int:
             requirements.check_ports(arguments.directory, arguments.port)
             trio.run(requirements.check_ssh, arguments.directory.resolve())
         elif arguments.command == "prepare":
-            specs = NEW if arguments.bare else UNKNOWN if arguments.connect else ALL_MEMBERS
+            specs = NEW if arguments.bare else UNKNOWN if arguments.connect else ALL_NODES
             made = homelab.prepare(
                 arguments.directory,
                 port=arguments.port,
-                members=0,
+                nodes=0,
                 specs=tuple(evolve(spec, router=ROUTER, has_updates=not arguments.bare) for spec in specs),
                 trusted=not arguments.connect,
                 own_images=True,

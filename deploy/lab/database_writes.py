@@ -8,7 +8,7 @@ import trio
 
 T = TypeVar("T")
 
-FIRST_PATIENCE, LONGEST_PATIENCE = 0.5, 2.0
+FIRST_TIME_LIMIT, LONGEST_TIME_LIMIT = 0.5, 2.0
 """Seconds until the next look without a write: two writes can have the same time, and not all is stored."""
 
 
@@ -17,15 +17,15 @@ async def when(
 ) -> T:
     """The first result of `look` that is `right`. It is called again when provd has written to its
     database, which is checked every `pause` seconds."""
-    log, patience = state_dir / "provd.db-wal", FIRST_PATIENCE
+    log, time_limit = state_dir / "provd.db-wal", FIRST_TIME_LIMIT
     while True:
         before = _last_write(log)
         if right(found := await look()):
             return found
-        with trio.move_on_after(patience) as quiet:
+        with trio.move_on_after(time_limit) as quiet:
             while _last_write(log) == before:  # noqa: ASYNC110 - another process writes
                 await trio.sleep(pause)
-        patience = min(LONGEST_PATIENCE, 2 * patience) if quiet.cancelled_caught else FIRST_PATIENCE
+        time_limit = min(LONGEST_TIME_LIMIT, 2 * time_limit) if quiet.cancelled_caught else FIRST_TIME_LIMIT
 
 
 def _last_write(log: Path) -> int:

@@ -26,11 +26,11 @@ from deploy.lab.cluster.cluster import Cluster
 from deploy.lab.cluster.state import Guest, HaResource, HaRule, Storage, Token
 from deploy.lab.hypervisor import Hypervisor
 from deploy.lab.installer_image import write_installer_iso, write_programs
-from deploy.lab.machine.existing_member import make_existing_member
+from deploy.lab.machine.existing_member import make_existing_node
 from deploy.lab.machine.faults import Faults
 from deploy.lab.machine.hardware import Hardware, gpu_node, nuc
 from deploy.lab.machine.machine import Machine
-from deploy.lab.machine.member import Member
+from deploy.lab.machine.member import ClusterNode
 from deploy.lab.machine.packages import KERNEL, TOOLS, offer_updates
 from deploy.lab.machines import MACHINES, LabMachine
 from deploy.lab.operator import Operator
@@ -148,12 +148,12 @@ class Lab:
         headers = {} if token is None else {"authorization": f"Bearer {token}"}
         return httpx.AsyncClient(base_url=self.public_url, headers=headers, trust_env=False, timeout=60)
 
-    def members(self, say: Callable[[str], None]) -> list[Member]:
+    def nodes(self, say: Callable[[str], None]) -> list[ClusterNode]:
         """The cluster members that are not machines of this lab."""
         cluster = Cluster.open(self.cluster_dir)
         nodes = cluster.read().nodes
         return [
-            Member(cluster=cluster, name=name, ssh_port=self.ports.ssh, say=say)
+            ClusterNode(cluster=cluster, name=name, ssh_port=self.ports.ssh, say=say)
             for name, node in nodes.items()
             if node.root and Path(node.root).is_relative_to(self.cluster_dir)
         ]
@@ -170,7 +170,7 @@ def prepare(
     directory: Path,
     *,
     port: int,
-    members: int = 2,
+    nodes: int = 2,
     specs: tuple[LabMachine, ...] = MACHINES,
     trusted: bool = True,
     own_images: bool = False,
@@ -178,7 +178,7 @@ def prepare(
 ) -> Lab:
     """Create a lab for provd on 127.0.0.1 and `port`. Raises FileExistsError if there already is one.
 
-    The cluster has `members` nodes in addition to those in `specs`: pve1 at `CLUSTER_IP`, pve2 at the next
+    The cluster has `nodes` nodes in addition to those in `specs`: pve1 at `CLUSTER_IP`, pve2 at the next
     address, and so on. With no member at all, there is no cluster, and provd can create one. `trusted` gives
     provd an API token and an SSH key in addition to the password. With `own_images`, provd serves the
     installer, as it does for real machines.
@@ -188,12 +188,12 @@ def prepare(
         raise FileExistsError(f"{directory} already has a lab. Delete it to start again")
     directory.mkdir(parents=True, exist_ok=True)
     lab = Lab(directory=directory, ports=_free_ports(port), specs=specs)
-    clustered = bool(members) or any(spec.hostname for spec in specs)
+    clustered = bool(nodes) or any(spec.hostname for spec in specs)
     if clustered:
         cluster = Cluster.create(
             lab.cluster_dir,
             name=cluster_name,
-            first_node="pve1" if members else None,
+            first_node="pve1" if nodes else None,
             ip=CLUSTER_IP,
             api_port=lab.ports.api,
             root_password=CLUSTER_PASSWORD,
@@ -207,12 +207,12 @@ def prepare(
     if own_images:
         write_installer_iso(lab.iso)
     write_programs(lab.programs)
-    for number in range(2, members + 1):
-        cluster.add_member(f"pve{number}", member_ip(number), root_password=CLUSTER_PASSWORD)
+    for number in range(2, nodes + 1):
+        cluster.add_cluster_node(f"pve{number}", node_ip(number), root_password=CLUSTER_PASSWORD)
     for spec in specs:
         if spec.hostname is not None:
             machine = lab.machine(spec, pace=0, say=None)
-            make_existing_member(machine, spec.hostname, root_password=CLUSTER_PASSWORD)
+            make_existing_node(machine, spec.hostname, root_password=CLUSTER_PASSWORD)
     for spec in specs:  # the first ones missed the others
         if spec.hostname is not None:
             cluster.repair_configuration(spec.hostname)
@@ -233,7 +233,7 @@ def prepare(
     return lab
 
 
-def member_ip(number: int) -> str:
+def node_ip(number: int) -> str:
     """The address of `pve<number>`."""
     return str(ip_address(CLUSTER_IP) + number - 1)
 
@@ -361,8 +361,8 @@ async def run(
     """
     machines = tuple(lab.machine(spec, pace=pace, say=say) for spec in lab.specs)
     async with lab.client(token) as client, trio.open_nursery() as nursery:
-        for member in lab.members(say):
-            await nursery.start(member.run_until_off)
+        for node in lab.nodes(say):
+            await nursery.start(node.run_until_off)
         await nursery.start(serve_files, lab.directory / "files", lab.ports.files)
         for machine in machines:
             if machine.has_system:

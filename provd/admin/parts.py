@@ -24,7 +24,7 @@ from provd.store.parts import CoreParts
 
 async def open_settings(core: CoreParts, notifier: Notifier) -> Settings:
     """Return the stored settings, after saving what a start changes about them."""
-    settings = Settings(core.config, core.server_types, core.fleet, core.seal, notifier, core.environ)
+    settings = Settings(core.config, core.server_types, core.app_state, core.seal, notifier, core.environ)
     await settings.add_default_type()
     await settings.end_account_sessions()
     return settings
@@ -50,7 +50,7 @@ class AdminParts:
     ) -> "AdminParts":
         """Create the objects for provd's own backups and checks.
 
-        It also gives the fleet the authority that stops an outdated or locked-out provd.
+        It also gives `AppState` the authority that stops an outdated or locked-out provd.
         """
         config, boot = core.config, baremetal.boot
         contents = Contents(
@@ -64,7 +64,7 @@ class AdminParts:
             core.seal,
         )
         self_backup = SelfBackup.build(contents, cluster.connector, proxmox.admin, monitoring.cluster_monitor)
-        core.fleet.authority = CheckedAuthority(self_backup.copies)
+        core.app_state.authority = CheckedAuthority(self_backup.copies)
         return cls(
             settings=settings,
             self_backup=self_backup,

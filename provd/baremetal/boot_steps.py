@@ -37,7 +37,7 @@ async def _boot(context: Context) -> None:
     with context.services[HostDeadlines].deadline(context.host_id, State.PXE_READY):
         if context.host.state is State.PXE_READY:
             await context.services[NetworkStart].run(context.host_id)
-        await context.fleet.reached(context.host_id, State.PXE_BOOTED)
+        await context.app_state.reached(context.host_id, State.PXE_BOOTED)
 
 
 def _wait_while(name: str, state: State) -> Step:
@@ -52,7 +52,7 @@ def _wait_while(name: str, state: State) -> Step:
 async def _install(context: Context) -> None:
     """Wait until the installer has finished, then save the selected disks as an option of the host."""
     await context.services[HostDeadlines].wait_while(context.host_id, State.INSTALLING)
-    await context.fleet.change(partial(_remember_disks, context))
+    await context.app_state.change(partial(_remember_disks, context))
 
 
 def _remember_disks(context: Context, change: Change) -> None:

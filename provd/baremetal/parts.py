@@ -20,7 +20,7 @@ from provd.baremetal.progress.deadlines import HostDeadlines
 from provd.baremetal.protection import Protection
 from provd.baremetal.pxe import boot_servers
 from provd.baremetal.pxe.boot_once import ToolStarter
-from provd.baremetal.pxe.boot_progress import BootTrail
+from provd.baremetal.pxe.boot_progress import BootTracker
 from provd.baremetal.pxe.boot_servers import NetworkBoot
 from provd.baremetal.pxe.database_policy import HostBootPolicy
 from provd.baremetal.pxe.loader_records import LoaderRecords
@@ -41,7 +41,7 @@ class BaremetalParts:
     boot_policy: HostBootPolicy
     loader_records: LoaderRecords
     shim_finder: ShimFinder
-    trail: BootTrail
+    boot_tracker: BootTracker
     power: PowerControl
     power_passwords: PowerPasswords
     network_start: NetworkStart
@@ -58,11 +58,11 @@ class BaremetalParts:
         cls, core: CoreParts, proxmox: ProxmoxParts, engine: Engine, boot: NetworkBoot, image_jobs: ImageJobs
     ) -> "BaremetalParts":
         """Create the objects for PXE boot, power control and installers, and offer some to steps."""
-        config, fleet = core.config, core.fleet
+        config, app_state = core.config, core.app_state
         power_passwords = PowerPasswords(core.seal, credentials_dir(core.environ))
-        power = PowerControl(fleet, core.server_types, power_passwords, lambda: boot.lan)
-        trail = BootTrail(
-            fleet,
+        power = PowerControl(app_state, core.server_types, power_passwords, lambda: boot.lan)
+        boot_tracker = BootTracker(
+            app_state,
             public_url=config.server.public_url,
             installer_url=config.proxmox.installer_url or config.server.image_url,
             own_images=not config.proxmox.installer_url,
@@ -70,31 +70,34 @@ class BaremetalParts:
             downloading=lambda host_id: downloads.is_downloading(host_id),  # Each of the two needs the other.
             kernel_arguments=core.server_types.installer_arguments,
         )
-        downloads = Downloads(partial(boot_servers.report_download, fleet, trail.heard))
+        downloads = Downloads(partial(boot_servers.report_download, app_state, boot_tracker.on_contact))
         live_system = await trio.to_thread.run_sync(build_system)
         tool_access = ToolAccess(config.server.image_url, image_jobs.library.tools, core.store, core.seal)
         loader_records = LoaderRecords(core.store)
         parts = cls(
             boot=boot,
             boot_policy=HostBootPolicy(
-                fleet, config.pxe.unknown, trail.heard, lambda: boot.loaders, loader_records
+                app_state, config.pxe.unknown, boot_tracker.on_contact, lambda: boot.loaders, loader_records
             ),
             loader_records=loader_records,
             shim_finder=ShimFinder(
-                fleet=fleet, boot=boot, images_dir=config.paths.images_dir, read_file=proxmox.admin.read_file
+                app_state=app_state,
+                boot=boot,
+                images_dir=config.paths.images_dir,
+                read_file=proxmox.admin.read_file,
             ),
-            trail=trail,
+            boot_tracker=boot_tracker,
             power=power,
             power_passwords=power_passwords,
-            network_start=NetworkStart(fleet, power, trail),
-            tool_starter=ToolStarter(fleet, tool_access, power),
+            network_start=NetworkStart(app_state, power, boot_tracker),
+            tool_starter=ToolStarter(app_state, tool_access, power),
             installer_access=InstallerAccess(
-                config, fleet, core.seal, partial(_mode_file, config), live_system
+                config, app_state, core.seal, partial(_mode_file, config), live_system
             ),
             downloads=downloads,
             image_jobs=image_jobs,
             image_samples=ImageSamples(config.server.image_url, ImageFiles(config.paths.images_dir)),
-            deadlines=HostDeadlines(config, core.server_types, fleet),
+            deadlines=HostDeadlines(config, core.server_types, app_state),
             protection=Protection(proxmox.connection.own_guest),
         )
         engine.services.add(loader_records, parts.network_start, parts.deadlines, parts.protection)

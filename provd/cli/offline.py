@@ -42,7 +42,7 @@ from provd.store.admin.auth import User
 from provd.store.backup import back_up
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import Store, open_store
-from provd.store.host_changes import Change, Fleet
+from provd.store.host_changes import AppState, Change
 from provd.store.restore import KEPT, restore
 from provd.web.admin.running import read_configured_files
 from provd.web.baremetal.images import image_view
@@ -185,7 +185,7 @@ def import_image(
     with open_state(config) as store:
         if not os.access(iso, os.R_OK, effective_ids=True):
             raise Refused(f"provd's user cannot read {iso}. Start provd first, to upload the file")
-        library = ImageLibrary(config, Fleet(store, ChangeSignal()))
+        library = ImageLibrary(config, AppState(store, ChangeSignal()))
         work = partial(
             library.import_iso,
             iso.absolute(),
@@ -230,7 +230,7 @@ def unset_settings(file: Path | None, keys: Sequence[str]) -> None:
     if not config.paths.database.exists():
         raise NotFound(f"there is no database {config.paths.database} yet")
     with open_state(config) as store:
-        trio.run(partial(Fleet(store, ChangeSignal()).change, remove, deletes_secrets=True))
+        trio.run(partial(AppState(store, ChangeSignal()).change, remove, deletes_secrets=True))
 
 
 def save_backup(file: Path | None, target: IO[bytes]) -> None:

@@ -22,7 +22,7 @@ from provd.store import operations
 from provd.store.cluster import departures
 from provd.store.cluster.departures import LockHolder
 from provd.store.database import now
-from provd.store.host_changes import Change, Fleet
+from provd.store.host_changes import AppState, Change
 
 RETRY_SECONDS = 5.0
 """Pause between two checks of a cluster that is not ready for the change."""
@@ -44,14 +44,14 @@ async def no_obstacle(changing: frozenset[str]) -> str | None:
 class MembershipLock:
     """Lets one operation at a time add a node to the cluster or remove one."""
 
-    def __init__(self, fleet: Fleet) -> None:
-        self._fleet = fleet
+    def __init__(self, app_state: AppState) -> None:
+        self._app_state = app_state
         self._first = trio.Lock()
         """Only the first in the queue checks the cluster. The others sleep."""
 
     def holder(self) -> LockHolder | None:
         """Return the operation that holds the lock, or None if the lock is free."""
-        return self._fleet.store.read_cached(departures.lock_holder)
+        return self._app_state.store.read_cached(departures.lock_holder)
 
     async def acquire(
         self,
@@ -73,7 +73,7 @@ class MembershipLock:
                 return
             reported.add(reason)
             lasting = f", for {duration((now() - since).total_seconds())}" if since is not None else ""
-            await self._fleet.note(
+            await self._app_state.note(
                 NewActivity(
                     event=Event.OPERATION_WAITS,
                     message=f"waiting to change the cluster: {reason}{lasting}",
@@ -94,10 +94,12 @@ class MembershipLock:
                 await report(*self._reason(holder) if holder is not None else ("other hosts come first",))
             async with nullcontext() if is_ours else self._first:
                 while (holder := self.holder()) is not None and holder.operation_id != operation.id:
-                    changed = self._fleet.change_signal.next()
+                    changed = self._app_state.change_signal.next()
                     await report(*self._reason(holder))
                     await changed.wait()
-                changing = self._fleet.store.read(lambda db: departures.changing(db, except_for=operation.id))
+                changing = self._app_state.store.read(
+                    lambda db: departures.changing(db, except_for=operation.id)
+                )
                 try:
                     reason = await obstacle(changing)
                 except LoginRefused:
@@ -105,7 +107,7 @@ class MembershipLock:
                 except ClusterFailed as exc:
                     reason = str(exc)
                 if reason is None:
-                    await self._fleet.change(take)
+                    await self._app_state.change(take)
                     return
             if is_ours:
                 await self.release(operation)
@@ -114,12 +116,12 @@ class MembershipLock:
 
     async def release(self, operation: Operation) -> None:
         """Release the lock. Does nothing if the operation does not hold it."""
-        await self._fleet.change(lambda change: departures.release_lock(change.db, operation.id))
+        await self._app_state.change(lambda change: departures.release_lock(change.db, operation.id))
 
     def _reason(self, lock_holder: LockHolder) -> tuple[str, datetime]:
         """Return a clause that says what the lock's holder does, and the time at which it took the lock."""
-        holder = self._fleet.store.read(lambda db: operations.get(db, lock_holder.operation_id))
-        joins = holder.host_id is not None and self._fleet.host(holder.host_id).state is State.JOINING
+        holder = self._app_state.store.read(lambda db: operations.get(db, lock_holder.operation_id))
+        joins = holder.host_id is not None and self._app_state.host(holder.host_id).state is State.JOINING
         return (
             f"{lock_holder.hostname} is {'joining' if joins else TRAITS[holder.kind].locks}",
             lock_holder.since,

@@ -28,7 +28,7 @@ from provd.store.cluster import departures
 from provd.store.cluster.nodes import KnownNode
 from provd.store.database import now, timestamp
 from provd.store.guests import final_backup, guest_orders
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 from provd.store.monitoring import node_readings
 from provd.store.retry import retry_delay
 from provd.system.keys import KeyPair
@@ -100,7 +100,7 @@ class ClusterMonitor:
         ssh: SshSection,
         connection: ClusterConnection,
         keys: NodeKeys,
-        fleet: Fleet,
+        app_state: AppState,
         learn: Callable[[Cluster], Awaitable[object]] | None = None,
     ) -> None:
         """`learn` is called after each periodic check."""
@@ -112,15 +112,15 @@ class ClusterMonitor:
         self._ssh = ssh
         self._connection = connection
         self._keys = keys
-        self._fleet = fleet
+        self._app_state = app_state
         self._ssh_results: Mapping[str, SshFailed | None] | None = None
         self._pause = trio.CancelScope()
         self._each_node_at = -math.inf
         """When a periodic check has to ask each node again."""
         self._reported: Mapping[str, tuple[str, str]] = {}
         """The problems in the activity log that have not ended, as `troubles` returns them."""
-        deferral = partial(cluster_deferral, fleet.store)
-        fleet.background_jobs.add(
+        deferral = partial(cluster_deferral, app_state.store)
+        app_state.background_jobs.add(
             ScheduledJob(SURVEY, subjects=lambda: [""] if self.can_check else [], deferral=deferral)
         )
 
@@ -157,13 +157,13 @@ class ClusterMonitor:
         The next check comes sooner after an incomplete one, and after an operation has changed the cluster.
         """
         while not self.can_check:
-            changed = self._fleet.change_signal.next()
+            changed = self._app_state.change_signal.next()
             if not self.can_check:
                 await changed.wait()
         await trio.sleep(SOON)
         failures, again_at = 0, -math.inf
         while True:
-            before = self._fleet.store.read_cached(departures.affected)
+            before = self._app_state.store.read_cached(departures.affected)
             is_early = trio.current_time() < again_at
             if not self.busy:
                 report = await self.observe(is_routine=True)
@@ -188,8 +188,8 @@ class ClusterMonitor:
         `before` has the nodes that operations were changing at the start.
         """
         while True:
-            changed = self._fleet.change_signal.next()
-            changing = self._fleet.store.read_cached(departures.affected)
+            changed = self._app_state.change_signal.next()
+            changing = self._app_state.store.read_cached(departures.affected)
             if before - changing:
                 return
             before = changing
@@ -204,14 +204,14 @@ class ClusterMonitor:
         report = await self.examine(check_ssh=check_ssh, is_routine=is_routine)
         await self._log_changes(report)
         if self.can_check:
-            await self._fleet.background_jobs.report(SURVEY, error=report.failure)
+            await self._app_state.background_jobs.report(SURVEY, error=report.failure)
         survey = report.survey
         if survey is not None and survey.cluster is not None and survey.cluster.quorate:
             guests, at = survey.guests, survey.at
-            if guests is not None and self._fleet.store.read(guest_orders.counts):
-                await self._fleet.change(lambda change: guest_orders.drop_settled(change.db, guests, at))
-            if guests is not None and self._fleet.store.read(final_backup.vmids):
-                await self._fleet.change(lambda change: final_backup.forget_outdated(change.db, guests))
+            if guests is not None and self._app_state.store.read(guest_orders.counts):
+                await self._app_state.change(lambda change: guest_orders.drop_settled(change.db, guests, at))
+            if guests is not None and self._app_state.store.read(final_backup.vmids):
+                await self._app_state.change(lambda change: final_backup.forget_outdated(change.db, guests))
         return report
 
     async def examine(self, *, check_ssh: bool = False, is_routine: bool = False) -> ClusterReport:
@@ -221,10 +221,10 @@ class ClusterMonitor:
         node. Waits for a running check. Safe to cancel.
         """
         async with self.lock:
-            changing = self._fleet.store.read(departures.changing)
+            changing = self._app_state.store.read(departures.changing)
             survey, failure = await self._survey(is_routine=is_routine)
-            changing |= self._fleet.store.read(departures.changing)
-            lost = lost_votes(self._fleet.store.read_cached(node_readings.everyone))
+            changing |= self._app_state.store.read(departures.changing)
+            lost = lost_votes(self._app_state.store.read_cached(node_readings.everyone))
             survey = with_stopped_qdevice(survey, lost)
             if survey is not None and survey.cluster and survey.cluster.with_off(changing).is_frozen:
                 changing = frozenset()  # The operations do not explain why there is no quorum.
@@ -243,7 +243,7 @@ class ClusterMonitor:
             if self._access.exists and self._access.created is None and not self.can_check:
                 checks.append(await self._check_fingerprint())
             self.last = ClusterReport(at=at, survey=survey, failure=failure, checks=checks, settled=settled)
-            self._fleet.page_signal.notify()
+            self._app_state.page_signal.notify()
             return self.last
 
     async def _check_fingerprint(self) -> Check:
@@ -300,7 +300,9 @@ class ClusterMonitor:
         self._reported = problems
         for messages, level in ((began, Level.WARNING), (ended, Level.INFO)):
             for message in messages:
-                await self._fleet.note(NewActivity(event=Event.CLUSTER_CHANGED, message=message, level=level))
+                await self._app_state.note(
+                    NewActivity(event=Event.CLUSTER_CHANGED, message=message, level=level)
+                )
 
     async def _check_ssh(self, cluster: Cluster) -> Mapping[str, SshFailed | None] | None:
         """Try an SSH login on all online nodes at once, and return each one's error, or None for a success.

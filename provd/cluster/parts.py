@@ -37,14 +37,14 @@ class ClusterParts:
         settings: SshPortSetting,
     ) -> "ClusterParts":
         """Create the package's objects, register them as services for steps, and add its background jobs."""
-        config, admin, lock = core.config, proxmox.admin, MembershipLock(core.fleet)
+        config, admin, lock = core.config, proxmox.admin, MembershipLock(core.app_state)
         gate = Gate(proxmox.connection, StopFactsReader(admin), lock)
         old_machines = OldMachines(
             proxmox.node_machines, power, lambda: (config.proxmox.api_port, config.ssh.port)
         )
-        guard = ReplicationGuard(core.fleet, admin)
-        for scheduled_job in OldVolumeWatch(core.fleet, guard).scheduled_jobs:
-            core.fleet.background_jobs.add(scheduled_job)
+        guard = ReplicationGuard(core.app_state, admin)
+        for scheduled_job in OldVolumeWatch(core.app_state, guard).scheduled_jobs:
+            core.app_state.background_jobs.add(scheduled_job)
         engine.services.add(
             lock,
             gate,
@@ -60,7 +60,7 @@ class ClusterParts:
             connection=proxmox.connection,
             admin=admin,
             node_keys=proxmox.node_keys,
-            fleet=core.fleet,
+            app_state=core.app_state,
             settings=settings,
         )
         return cls(connector=connector, membership_lock=lock, gate=gate, old_machines=old_machines)

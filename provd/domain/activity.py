@@ -255,11 +255,11 @@ class Event(StrEnum):
     """It has run during a rescue or replacement, which ends the confirmation that it is off."""
     NODE_SEEN = "node.seen"
     """Any other change of what provd sees of a node."""
-    SNAPSHOT_SAVED = "snapshot.saved"
+    CONFIG_BACKUP_SAVED = "snapshot.saved"
     """A regular configuration backup of a node differs from the one before."""
-    SNAPSHOT_FAILS = "snapshot.fails"
+    CONFIG_BACKUP_FAILS = "snapshot.fails"
     """Several attempts in a row to back up the configuration have failed."""
-    SNAPSHOT_LOST_FILES = "snapshot.lost_files"
+    CONFIG_BACKUP_LOST_FILES = "snapshot.lost_files"
     """A regular configuration backup lacks essential files that the one before has."""
     ARCHIVE_PROGRESS = "archive.progress"
     """How much of the old system's files provd has received so far."""
@@ -389,21 +389,21 @@ class Event(StrEnum):
     """provd could not replace its API token. The message says when that expires."""
     CLUSTER_FORGOTTEN = "cluster.forgotten"
     """provd was disconnected from the cluster. The message says what has remained there."""
-    CLUSTER_RENEWAL_STARTED = "cluster.renewal_started"
+    CLUSTER_ROLLOUT_STARTED = "cluster.renewal_started"
     """A rollout has begun: provd updates, reboots or rebuilds one node at a time."""
-    CLUSTER_RENEWAL_PAUSED = "cluster.renewal_paused"
+    CLUSTER_ROLLOUT_PAUSED = "cluster.renewal_paused"
     """The rollout begins no further node until an operator resumes it."""
-    CLUSTER_RENEWAL_RESUMED = "cluster.renewal_resumed"
+    CLUSTER_ROLLOUT_RESUMED = "cluster.renewal_resumed"
     """An operator has let a paused rollout continue."""
-    CLUSTER_RENEWAL_CHANGED = "cluster.renewal_changed"
+    CLUSTER_ROLLOUT_CHANGED = "cluster.renewal_changed"
     """A node was left out of the rollout."""
-    CLUSTER_RENEWAL_WAITS = "cluster.renewal_waits"
+    CLUSTER_ROLLOUT_WAITS = "cluster.renewal_waits"
     """The next node of the rollout cannot begin yet. The message says why."""
-    CLUSTER_RENEWAL_ENDED = "cluster.renewal_ended"
+    CLUSTER_ROLLOUT_ENDED = "cluster.renewal_ended"
     """An operator ended the rollout before all hosts were done."""
-    CLUSTER_RENEWAL_DONE = "cluster.renewal_done"
+    CLUSTER_ROLLOUT_DONE = "cluster.renewal_done"
     """The rollout has finished its last node."""
-    CLUSTER_SERVERS_CHANGED = "cluster.servers_changed"
+    INFRASTRUCTURE_GUESTS_CHANGED = "cluster.servers_changed"
     """The set of infrastructure guests has changed, or the owner has corrected it."""
     CLUSTER_SCHEDULE_CHANGED = "cluster.schedule_changed"
     """The schedule of automatic updates was set, edited or removed."""
@@ -466,15 +466,15 @@ class Event(StrEnum):
     """An invalid sign-in link, password or token, or the role was not sufficient."""
 
     # Alerts
-    CONCERN_BEGAN = "concern.began"
+    ALERT_BEGAN = "concern.began"
     """There is a new alert. The message says what to do."""
-    CONCERN_WORSE = "concern.worse"
+    ALERT_WORSE = "concern.worse"
     """The cause of an existing alert has become more serious."""
-    CONCERN_ENDED = "concern.ended"
+    ALERT_ENDED = "concern.ended"
     """The cause of an alert is gone."""
-    CONCERN_ACCEPTED = "concern.accepted"
+    ALERT_ACCEPTED = "concern.accepted"
     """An operator has chosen to live with an alert. It returns if it gets worse."""
-    CONCERN_REOPENED = "concern.reopened"
+    ALERT_REOPENED = "concern.reopened"
     """The alert is no longer accepted."""
 
     NOTIFICATION_FAILED = "notification.failed"
@@ -557,7 +557,7 @@ class Activity:
     operation_id: OperationId | None = None
     before: State | None = None
     after: State | None = None
-    concern: str = ""
+    alert_id: str = ""
     """The ID of the alert that the entry is about."""
 
 
@@ -572,4 +572,4 @@ class NewActivity:
     operation_id: OperationId | None = None
     before: State | None = None
     after: State | None = None
-    concern: str = ""
+    alert_id: str = ""

@@ -41,7 +41,7 @@ class BackgroundJob:
 
     `NAME:{subject}` means an alert that has the subject among its facts.
     """
-    event: Event = Event.CONCERN_BEGAN
+    event: Event = Event.ALERT_BEGAN
     advice: str = "Read `{log}`, and restart provd if it names no cause."
     label: str = "Check provd"
     command: str = "provd doctor"
@@ -58,7 +58,7 @@ class BackgroundJob:
 class Record:
     """The attempts of a background job for one subject."""
 
-    owed_since: datetime
+    due_since: datetime
     tried_at: datetime | None = None
     succeeded_at: datetime | None = None
     failures: int = 0
@@ -70,7 +70,7 @@ class Record:
     @property
     def gap_since(self) -> datetime:
         """The time of the last success or, without one, the time since which the job is required."""
-        return self.succeeded_at or self.owed_since
+        return self.succeeded_at or self.due_since
 
     def after_attempt(self, at: datetime, error: str) -> "Record":
         """Return the record after an attempt at `at`.
@@ -79,12 +79,12 @@ class Record:
         """
         if error:
             return evolve(self, tried_at=at, failures=self.failures + 1, error=error)
-        return Record(owed_since=min(self.owed_since, at), tried_at=at, succeeded_at=at)
+        return Record(due_since=min(self.due_since, at), tried_at=at, succeeded_at=at)
 
 
 class JobVerdict(StrEnum):
     ON_TIME = "on_time"
-    EXCUSED = "excused"
+    DEFERRED = "excused"
     CATCHING_UP = "catching_up"
     OVERDUE = "overdue"
 
@@ -127,7 +127,7 @@ def job_status(
     """
     record, late_since = _without_future_times(record, at), None
     if deferral:
-        verdict = JobVerdict.EXCUSED
+        verdict = JobVerdict.DEFERRED
         if record.late_since and record.tried_at and record.tried_at >= record.late_since:
             late_since = record.late_since  # It has had its chance, so many short excuses hide nothing.
     elif record.late_since is None and at - record.gap_since < job.overdue_after:
@@ -152,7 +152,7 @@ def _without_future_times(record: Record, at: datetime) -> Record:
         return evolve(record, tried_at=None, late_since=min(record.late_since, at))
     return evolve(
         record,
-        owed_since=record.owed_since - ahead,
+        due_since=record.due_since - ahead,
         tried_at=None,
         succeeded_at=record.succeeded_at - ahead if record.succeeded_at else None,
         late_since=record.late_since - ahead if record.late_since else None,

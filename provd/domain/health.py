@@ -128,13 +128,13 @@ _WORK: Mapping[Kind, tuple[Status, str]] = {
     **dict.fromkeys(BUILDS, (Status.REBUILDING, "is being rebuilt")),
     Kind.ADD: (Status.REBUILDING, "is being added"),
     Kind.UPDATE: (Status.UPDATING, "is being updated"),
-    Kind.RESTART: (Status.RESTARTING, "is being rebooted"),
+    Kind.REBOOT: (Status.RESTARTING, "is being rebooted"),
     Kind.REHEARSAL: (Status.RESTARTING, "is being rebooted for a rehearsal"),
     Kind.DECOMMISSION: (Status.REMOVING, "is being removed"),
     Kind.WIPE: (Status.REMOVING, "is being erased"),
     Kind.MAINTENANCE: (Status.MAINTENANCE, "enters maintenance"),
     Kind.MOVE: (Status.MAINTENANCE, "is being prepared for its move"),
-    Kind.RETURN: (Status.MAINTENANCE, "returns from maintenance"),
+    Kind.END_MAINTENANCE: (Status.MAINTENANCE, "returns from maintenance"),
 }
 
 _AWAY: Mapping[Contact, str] = {

@@ -28,12 +28,12 @@ class Topic(StrEnum):
 
 TOPICS: Mapping[Event, Topic] = {
     Event.OPERATION_DONE: Topic.READY,
-    Event.CLUSTER_RENEWAL_DONE: Topic.READY,
+    Event.CLUSTER_ROLLOUT_DONE: Topic.READY,
     Event.OPERATION_FAILED: Topic.FAILED,
     Event.CLUSTER_SCHEDULE_FAILED: Topic.FAILED,
     Event.OPERATION_STALLED: Topic.ATTENTION,
     Event.OPERATION_PAUSED: Topic.ATTENTION,
-    Event.CLUSTER_RENEWAL_PAUSED: Topic.ATTENTION,
+    Event.CLUSTER_ROLLOUT_PAUSED: Topic.ATTENTION,
     Event.CLUSTER_SCHEDULE_NOT_STARTED: Topic.ATTENTION,
     Event.CLUSTER_SCHEDULE_UNFINISHED: Topic.ATTENTION,
     Event.UPDATE_FELL_BACK: Topic.ATTENTION,
@@ -47,7 +47,7 @@ TOPICS: Mapping[Event, Topic] = {
     Event.WIPE_UNDECIDED: Topic.ATTENTION,
     Event.BOOT_MISSING_HOP: Topic.ATTENTION,
     Event.SELFTEST_MACHINE_LEFT: Topic.ATTENTION,
-    Event.SNAPSHOT_FAILS: Topic.ATTENTION,
+    Event.CONFIG_BACKUP_FAILS: Topic.ATTENTION,
     Event.NODE_OFFLINE: Topic.ATTENTION,
     Event.NODE_UNCHECKED: Topic.ATTENTION,
     Event.NODE_BACK: Topic.ATTENTION,
@@ -57,9 +57,9 @@ TOPICS: Mapping[Event, Topic] = {
     Event.RECOVERY_OVERDUE: Topic.ATTENTION,
     Event.RECOVERY_LOCKED_OUT: Topic.ATTENTION,
     Event.FORECAST_WORSE: Topic.ATTENTION,
-    Event.CONCERN_BEGAN: Topic.ATTENTION,
-    Event.CONCERN_WORSE: Topic.ATTENTION,
-    Event.CONCERN_ENDED: Topic.ATTENTION,
+    Event.ALERT_BEGAN: Topic.ATTENTION,
+    Event.ALERT_WORSE: Topic.ATTENTION,
+    Event.ALERT_ENDED: Topic.ATTENTION,
     Event.HOST_OTHER_MACHINE: Topic.IDENTITY,
     Event.HOST_SECOND_MACHINE: Topic.IDENTITY,
     Event.HOST_HARDWARE_CHANGED: Topic.HARDWARE,
@@ -68,10 +68,10 @@ TOPICS: Mapping[Event, Topic] = {
 }
 """The topic of each event that causes a notification. Other events cause none."""
 
-ENDS = frozenset({Event.NODE_BACK, Event.NODE_WHOLE, Event.CONCERN_ENDED})
+ENDS = frozenset({Event.NODE_BACK, Event.NODE_WHOLE, Event.ALERT_ENDED})
 _WITHOUT_ALERT = frozenset(
     {
-        Event.CLUSTER_RENEWAL_PAUSED,
+        Event.CLUSTER_ROLLOUT_PAUSED,
         Event.CLUSTER_TOKEN_NOT_RENEWED,
         Event.FORECAST_WORSE,
         Event.HOST_POWER_OFF_NEEDED,

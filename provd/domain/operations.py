@@ -36,15 +36,15 @@ class Kind(StrEnum):
     """Repeats the unfinished steps of earlier operations."""
     UPDATE = "update"
     """Installs the updates of a running node, and reboots it if they need that."""
-    RESTART = "restart"
+    REBOOT = "restart"
     """Reboots a running node as an update would."""
     MAINTENANCE = "maintenance"
     """Drains a node for work on its hardware."""
-    RETURN = "return"
+    END_MAINTENANCE = "return"
     """Ends that maintenance."""
-    GUESTS = "guests"
+    RESCUE = "guests"
     """Starts or restores guests of a node that has died."""
-    HOMECOMING = "homecoming"
+    FAILBACK = "homecoming"
     """Failback: returns the guests that were rescued from the node."""
     SELFTEST = "selftest"
     """Installs a throwaway virtual machine like one of the hosts."""
@@ -55,12 +55,12 @@ class Kind(StrEnum):
 _WORDS: Mapping[str, str] = {
     Kind.REJOIN: "join",
     Kind.DECOMMISSION: "removal",
-    Kind.GUESTS: "guest rescue",
-    Kind.HOMECOMING: "return of guests",
+    Kind.RESCUE: "guest rescue",
+    Kind.FAILBACK: "return of guests",
     Kind.MOVE: "move preparation",
     Kind.PROFILE: "profile change",
-    Kind.RESTART: "reboot",
-    Kind.RETURN: "end of maintenance",
+    Kind.REBOOT: "reboot",
+    Kind.END_MAINTENANCE: "end of maintenance",
     Kind.SELFTEST: "test installation",
     Kind.WIPE: "disk erasure",
 }
@@ -168,7 +168,7 @@ TRAITS: Mapping[Kind, Traits] = {
         again_label="Update again",
         locks="being updated",
     ),
-    Kind.RESTART: Traits(
+    Kind.REBOOT: Traits(
         done="{host} was rebooted",
         running="The host stays in the cluster.",
         stopped="{host} stays in the cluster. Its page lists what is left.",
@@ -184,21 +184,21 @@ TRAITS: Mapping[Kind, Traits] = {
         again_label="Start maintenance again",
         locks="entering maintenance",
     ),
-    Kind.RETURN: Traits(
+    Kind.END_MAINTENANCE: Traits(
         done="{host} is back in service",
         running="provd verifies the host, and brings its guests back.",
         stopped="{host} stays in the cluster. Its page lists what is left.",
         again="leftovers",
         again_label="See what is left",
     ),
-    Kind.GUESTS: Traits(
+    Kind.RESCUE: Traits(
         done="Guests of {host} were started or restored",
         running="provd starts or restores the guests that you have chosen. It overwrites no disk.",
         stopped="The page of {host} lists the guests that still need attention.",
         again="guest-tasks",
         again_label="See its guests",
     ),
-    Kind.HOMECOMING: Traits(
+    Kind.FAILBACK: Traits(
         done="Rescued guests have returned to {host}",
         running="provd returns its rescued guests. It overwrites no old volume.",
         stopped="The page of {host} offers the return of the remaining guests.",
@@ -256,10 +256,10 @@ class Safeguards:
     unarchived: frozenset[str] | None = None
     """Only these paths may lack room in the archive. None: no archive was promised."""
     no_guests: bool = False
-    """No guest may be lost, except those in `given_up`. False: the operator has discarded them all."""
-    given_up: frozenset[int] = frozenset()
+    """No guest may be lost, except those in `discarded`. False: the operator has discarded them all."""
+    discarded: frozenset[int] = frozenset()
     """The guests that the overridden checks have named."""
-    sit_out: FinalBackupPlan | None = None
+    final_backup_plan: FinalBackupPlan | None = None
     """The guests that stay on the node, and need a verified backup first."""
     overridden: tuple[str, ...] = ()
     """The names of the checks that need not pass again."""
@@ -279,7 +279,7 @@ class OperationOptions:
     A kind that needs more has a subclass in its `options.py`.
     """
 
-    member: Node | None = None
+    cluster_node: Node | None = None
     """The host's entry in the cluster. None if it has none, or if the cluster is unavailable."""
     drain: bool = False
     """Whether the node goes into HA maintenance first."""

@@ -113,7 +113,7 @@ def _configure(directory: Path, nodes: Nodes) -> Config:
 async def _forecast(parts: Parts, nodes: Nodes, progress: Say) -> list[NodeForecast]:
     """Make each node a host, and run the forecast as the daemon does."""
     parts.proxmox.connection.own_guest = OwnGuest(macs=tuple)
-    await parts.fleet.change(partial(_add_hosts, nodes))
+    await parts.app_state.change(partial(_add_hosts, nodes))
     online = [node.name for node in nodes.status.nodes if node.online]
     layouts = dict(zip(online, await each(partial(_read_layout, nodes), online), strict=True))
     if (survey := await parts.monitoring.cluster_monitor.observe()).worst is not None:

@@ -30,7 +30,10 @@ class HostOsParts:
         return cls(
             system_reader=reader,
             config_backups=DailyConfigBackups(
-                fleet=core.fleet, access=proxmox.access, old_system=reader, is_on=config.proxmox.snapshots
+                app_state=core.app_state,
+                access=proxmox.access,
+                old_system=reader,
+                is_on=config.proxmox.snapshots,
             ),
             saved_files=SavedFiles(files, archives),
         )

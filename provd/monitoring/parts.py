@@ -32,14 +32,14 @@ class MonitoringParts:
 
         `follow` gets the cluster after each check of it.
         """
-        fleet, connection = core.fleet, proxmox.connection
+        app_state, connection = core.app_state, proxmox.connection
         monitor = ClusterMonitor(
-            proxmox.access, core.config.ssh, connection, proxmox.node_keys, fleet, follow
+            proxmox.access, core.config.ssh, connection, proxmox.node_keys, app_state, follow
         )
-        watch = NodeWatch(fleet=fleet, connection=connection, admin=proxmox.admin, monitor=monitor)
+        watch = NodeWatch(app_state=app_state, connection=connection, admin=proxmox.admin, monitor=monitor)
         return cls(
             notifier=notifier,
             cluster_monitor=monitor,
             node_watch=watch,
-            alerting=Alerting(fleet, watch.reports),
+            alerting=Alerting(app_state, watch.reports),
         )

@@ -21,7 +21,7 @@ from provd.proxmox.ssh.kept_login import KeptLogins, LogIn
 from provd.proxmox.ssh.temporary_key import TemporaryKeys
 from provd.store import operations, steps, unfinished_steps
 from provd.store.database import Store
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 from provd.system.polling import Pauses
 from provd.system.ssh import AuthRefused, Completed
 
@@ -44,7 +44,7 @@ class Services:
     """
 
     config: Config
-    fleet: Fleet
+    app_state: AppState
     access: ClusterAccess
     admin: ClusterAdmin
     keys: TemporaryKeys
@@ -55,7 +55,7 @@ class Services:
 
     @property
     def store(self) -> Store:
-        return self.fleet.store
+        return self.app_state.store
 
     def add(self, *services: object) -> None:
         """Register objects, so that steps can get each of them by its class."""
@@ -68,7 +68,7 @@ class Services:
     def context(self, operation: Operation) -> "Context":
         """Return the context for the steps of an operation, with the root password if provd has it."""
         password = self.passwords.of(operation.id)
-        return Context(fleet=self.fleet, operation=operation, password=password, services=self)
+        return Context(app_state=self.app_state, operation=operation, password=password, services=self)
 
 
 @frozen(kw_only=True)
@@ -102,7 +102,7 @@ class Context(OperationContext):
 
     async def include(self, *names: str) -> None:
         """Add steps to the plan, if this kind of operation has them."""
-        await self.fleet.change(lambda change: steps.include(change.db, self.operation.id, *names))
+        await self.app_state.change(lambda change: steps.include(change.db, self.operation.id, *names))
 
     def has_unfinished(self, step: str) -> bool:
         """Whether the host has an unfinished step with this name."""
@@ -113,11 +113,13 @@ class Context(OperationContext):
 
         Call this before making the change.
         """
-        await self.fleet.change(lambda change: unfinished_steps.put(change.db, self.host_id, step, message))
+        await self.app_state.change(
+            lambda change: unfinished_steps.put(change.db, self.host_id, step, message)
+        )
 
     async def resolve(self, step: str) -> None:
         """Remove the step with this name from the host's unfinished steps."""
-        await self.fleet.change(lambda change: unfinished_steps.resolve(change.db, self.host_id, step))
+        await self.app_state.change(lambda change: unfinished_steps.resolve(change.db, self.host_id, step))
 
     @property
     def ssh(self) -> HostSsh:

@@ -19,7 +19,7 @@ async def copy_first(context: Context, title: str, *, is_urgent: bool) -> None:
     """
     if context.host.is_test:
         return
-    authority = context.fleet.authority
+    authority = context.app_state.authority
     seconds = URGENT_SECONDS if is_urgent else SECONDS
     problem = f"it took more than {seconds:.0f} s"
     with trio.move_on_after(seconds):

@@ -26,7 +26,7 @@ async def open_engine(core: CoreParts, proxmox: ProxmoxParts, registry: Registry
     """Build the engine, whose operations run until the block ends. It resumes none yet."""
     services = Services(
         config=core.config,
-        fleet=core.fleet,
+        app_state=core.app_state,
         access=proxmox.access,
         admin=proxmox.admin,
         keys=proxmox.temporary_keys,
@@ -36,5 +36,5 @@ async def open_engine(core: CoreParts, proxmox: ProxmoxParts, registry: Registry
     )
     services.add(registry)
     sequencer = Sequencer(services)
-    async with open_operations(core.fleet, sequencer) as operations:
+    async with open_operations(core.app_state, sequencer) as operations:
         yield Engine(services, sequencer, operations)

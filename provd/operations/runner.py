@@ -39,7 +39,7 @@ from provd.domain.operations import UNEXPLAINED, Kind, Operation, OperationOptio
 from provd.domain.text.wording import ending
 from provd.store import hosts, operations, steps
 from provd.store.background import keep_running, reporting_errors
-from provd.store.host_changes import Change, Fleet
+from provd.store.host_changes import AppState, Change
 from provd.store.retry import until_available
 from provd.system.installation import log_command
 from provd.system.journal import log_context
@@ -122,8 +122,8 @@ class _Running:
 class Operations:
     """Starts, pauses, resumes and cancels operations, and runs each one as a task."""
 
-    def __init__(self, fleet: Fleet, workflow: Workflow, nursery: trio.Nursery) -> None:
-        self._fleet = fleet
+    def __init__(self, app_state: AppState, workflow: Workflow, nursery: trio.Nursery) -> None:
+        self._app_state = app_state
         self._workflow = workflow
         self._nursery = nursery
         self._live: dict[OperationId, _Running] = {}
@@ -158,8 +158,8 @@ class Operations:
             self._workflow.on_start(change, host, operation, options)
             return operation
 
-        await self._fleet.authority.require()
-        operation = await self._fleet.change(begin)
+        await self._app_state.authority.require()
+        operation = await self._app_state.change(begin)
         # No checkpoint since the commit, so that an operation in the database always runs in the nursery.
         self._launch(operation)
         return operation
@@ -170,8 +170,8 @@ class Operations:
         Those that are joining go first, because they may hold the membership lock. `paused`: operations on
         hosts in these states only continue when an operator resumes them. Call `save_pause` then.
         """
-        active = self._fleet.store.read(operations.active)
-        states = {operation.id: self._fleet.host(operation.host_id).state for operation in active}
+        active = self._app_state.store.read(operations.active)
+        states = {operation.id: self._app_state.host(operation.host_id).state for operation in active}
         for operation in sorted(active, key=lambda other: states[other.id] is not State.JOINING):
             state = states[operation.id]
             self._launch(operation, paused=state in paused or bool(operation.paused))
@@ -194,7 +194,7 @@ class Operations:
                 change.note(operations.pause_note(operation, reason))
             return paused
 
-        saved = await until_available("the pause of all operations", partial(self._fleet.change, write))
+        saved = await until_available("the pause of all operations", partial(self._app_state.change, write))
         self._stop_workflows(operation.id for operation in saved)  # some may have started meanwhile
 
     async def resume_paused(self, operation_id: OperationId, by: str) -> Operation:
@@ -203,8 +203,8 @@ class Operations:
         Raises `Conflict` if it is not paused, or if provd or its record is outdated.
         """
         if (paused := self._paused(operation_id)) is not None:
-            await self._fleet.authority.check_after_pause()
-            await self._fleet.authority.require()
+            await self._app_state.authority.check_after_pause()
+            await self._app_state.authority.require()
             await self._workflow.before_resume(paused)
 
         def write(change: Change) -> Operation:
@@ -221,11 +221,11 @@ class Operations:
             )
             return operation
 
-        operation = await self._fleet.change(write)
+        operation = await self._app_state.change(write)
         live = self._live.get(operation_id)
         if live is not None and live.resumed is not None and not live.ends:
             if operation.host_id is not None:
-                self._fleet.disarmed.discard(operation.host_id)
+                self._app_state.disarmed.discard(operation.host_id)
             live.resumed.set()
             live.resumed = None
         return operation
@@ -239,7 +239,7 @@ class Operations:
             if (paused := self._paused(operation_id)) is not None:
                 await self._workflow.before_cancel(paused)
         await self._end(operation_id, Outcome.CANCELLED, Reason(f"cancelled by {by}"))
-        return self._fleet.store.read(lambda db: operations.get(db, operation_id))
+        return self._app_state.store.read(lambda db: operations.get(db, operation_id))
 
     async def fail(self, operation_id: OperationId, error: ProvdError) -> None:
         """Fail an operation for a reason that its own task cannot see, and wait for its end.
@@ -256,7 +256,7 @@ class Operations:
         """
         live = self._live.get(operation_id)
         if live is None:
-            ended = self._fleet.store.read(lambda db: operations.get(db, operation_id))
+            ended = self._app_state.store.read(lambda db: operations.get(db, operation_id))
             raise Conflict(f"operation {operation_id} has already ended: {ended.outcome}")
         live.verdict = (outcome, reason)
         live.scope.cancel(reason=str(reason))
@@ -265,26 +265,26 @@ class Operations:
             with trio.move_on_after(ANSWER_SECONDS):
                 await live.over.wait()
                 return
-            if self._fleet.store.trouble:
+            if self._app_state.store.trouble:
                 break
         operation = live.operation
         raise StoreUnavailable(
             f"{operation.noun} {operation.id} of {operation.hostname} has stopped and its installer is no"
             " longer offered, but this is not saved yet:"
-            f" {self._fleet.store.trouble or 'the disk is slow'}. provd keeps trying."
+            f" {self._app_state.store.trouble or 'the disk is slow'}. provd keeps trying."
             " If provd restarts first, the operation resumes: cancel it again"
         )
 
     def _paused(self, operation_id: OperationId) -> Operation | None:
         """Return the operation if it is paused. None if it is not, or if only its clean-up is left."""
-        operation = self._fleet.store.read(lambda db: operations.get(db, operation_id))
+        operation = self._app_state.store.read(lambda db: operations.get(db, operation_id))
         return operation if operation.active and operation.paused and not operation.cleaning_up else None
 
     def _disarm(self, live: _Running) -> None:
         """Mark the operation as ending, so that its host boots from disk even before that is saved."""
         live.ends = True
         if live.operation.host_id is not None:
-            self._fleet.disarmed.add(live.operation.host_id)
+            self._app_state.disarmed.add(live.operation.host_id)
 
     def _stop_workflows(self, operation_ids: Iterable[OperationId]) -> None:
         """Pause the workflows of these operations in memory.
@@ -296,7 +296,7 @@ class Operations:
                 live.resumed = trio.Event()
                 live.workflow_scope.cancel(reason="paused")
                 if live.operation.host_id is not None:
-                    self._fleet.disarmed.add(live.operation.host_id)
+                    self._app_state.disarmed.add(live.operation.host_id)
 
     def _launch(self, operation: Operation, *, paused: bool = False) -> None:
         """Start the task that runs the operation. With `paused`, it waits until it is resumed."""
@@ -323,13 +323,13 @@ class Operations:
             self._disarm(live)
             if outcome is not Outcome.DONE:
                 decide = partial(self._decide, operation, outcome, reason)
-                outcome, reason = await keep_running(self._fleet, f"the outcome of {name}", decide)
+                outcome, reason = await keep_running(self._app_state, f"the outcome of {name}", decide)
             if outcome is not Outcome.DONE:
                 reason = await self._clean_up(operation, outcome, reason)
             close = partial(self._close, operation, outcome, reason)
-            await keep_running(self._fleet, f"the end of {name}", close)
+            await keep_running(self._app_state, f"the end of {name}", close)
             if operation.host_id is not None:
-                self._fleet.disarmed.discard(operation.host_id)
+                self._app_state.disarmed.discard(operation.host_id)
             del self._live[operation.id]
             live.over.set()
 
@@ -373,7 +373,7 @@ class Operations:
             steps.end_current(change.db, operation.id, outcome, reason.cause, change.at)
             return operations.decide(change.db, operation, outcome, reason)
 
-        decided = await self._fleet.change(write)
+        decided = await self._app_state.change(write)
         if decided.cleaning_up is None:  # the workflow has decided that it is done
             return Outcome.DONE, evolve(reason, cause=f"{decided.reason.cause}: {reason.cause}")
         return decided.cleaning_up, decided.reason
@@ -384,7 +384,7 @@ class Operations:
         If the clean-up fails or times out, it returns `reason` as it is.
         """
         what = f"the clean-up of {operation.noun} {operation.id}"
-        with reporting_errors(self._fleet, what), trio.move_on_after(CLEAN_UP_SECONDS):
+        with reporting_errors(self._app_state, what), trio.move_on_after(CLEAN_UP_SECONDS):
             try:
                 return await self._workflow.undo(operation, outcome, reason)
             except* StoreUnavailable as group:
@@ -418,7 +418,7 @@ class Operations:
                 )
             )
 
-        await self._fleet.change(close, deletes_secrets=True)
+        await self._app_state.change(close, deletes_secrets=True)
 
     async def wait_ended(self) -> None:
         """Wait for all operations that only have to save their result."""
@@ -427,13 +427,13 @@ class Operations:
 
 
 @asynccontextmanager
-async def open_operations(fleet: Fleet, workflow: Workflow) -> AsyncIterator[Operations]:
+async def open_operations(app_state: AppState, workflow: Workflow) -> AsyncIterator[Operations]:
     """Yield the `Operations` whose tasks run until the block ends. Then they stop without an outcome.
 
     Those that are ending get `STOP_SECONDS` to save their result.
     """
     async with trio.open_nursery() as nursery:
-        runner = Operations(fleet, workflow, nursery)
+        runner = Operations(app_state, workflow, nursery)
         yield runner
         with trio.move_on_after(STOP_SECONDS):
             await runner.wait_ended()

@@ -74,7 +74,7 @@ class Sequencer:
 
         A `strict` kind raises `Incomplete` instead if a step was incomplete.
         """
-        fleet, kind = self.services.fleet, self.registry.kinds[operation.kind]
+        app_state, kind = self.services.app_state, self.registry.kinds[operation.kind]
         await self._record(operation)
         context = self.services.context(operation)
         kind.on_run(context)
@@ -82,7 +82,7 @@ class Sequencer:
             await self._take_steps(operation)
         finally:
             context.forget_logins()
-        if not (failed := fleet.store.read(lambda db: steps.not_done(db, operation.id))):
+        if not (failed := app_state.store.read(lambda db: steps.not_done(db, operation.id))):
             warnings = " ".join(row.detail for row in self.rows(operation)).strip() if kind.warns else ""
             return Reason(warnings) if warnings else None
         cause = f"these steps did not succeed: {', '.join(row.title for row in failed)}"
@@ -98,7 +98,7 @@ class Sequencer:
         await self._record(operation)
         context, left, skipped = self.services.context(operation), [], []
         if context.was_paused:
-            await context.fleet.authority.check_after_pause()
+            await context.app_state.authority.check_after_pause()
         for step in self._to_undo(operation):
             if _is_forbidden(context, step):
                 skipped.append(step)
@@ -171,7 +171,7 @@ class Sequencer:
         `Incomplete` fails only that step, and any other error ends the run. A backup of provd precedes an
         irreversible step.
         """
-        fleet, kind = self.services.fleet, self.registry.kinds[operation.kind]
+        app_state, kind = self.services.app_state, self.registry.kinds[operation.kind]
         known = kind.steps
         while row := next((row for row in self.rows(operation) if row.started and not row.outcome), None):
             step, context = known[row.name], self.services.context(operation)
@@ -186,8 +186,8 @@ class Sequencer:
                 outcome, detail = Outcome.DONE, await step.do(context) or ""
             except Incomplete as exc:
                 outcome, detail = Outcome.FAILED, str(exc)
-                await fleet.write_pending()
-            await fleet.change(partial(_finish, context, step, outcome, detail))
+                await app_state.write_pending()
+            await app_state.change(partial(_finish, context, step, outcome, detail))
 
     def _to_undo(self, operation: Operation) -> Sequence[Step]:
         """Return the started steps that are not undone yet, in reverse, then those whose undo always runs."""
@@ -225,10 +225,10 @@ class Sequencer:
 
     async def _record(self, operation: Operation) -> None:
         """Save the steps of an operation that has none stored, because an earlier release has started it."""
-        fleet = self.services.fleet
-        if not fleet.store.read(lambda db: steps.of(db, operation.id)):
-            rows = fleet.store.read(lambda db: self._derive(db, operation))
-            await fleet.change(lambda change: steps.put(change.db, operation.id, rows))
+        app_state = self.services.app_state
+        if not app_state.store.read(lambda db: steps.of(db, operation.id)):
+            rows = app_state.store.read(lambda db: self._derive(db, operation))
+            await app_state.change(lambda change: steps.put(change.db, operation.id, rows))
 
 
 def _finish(context: Context, step: Step, outcome: Outcome, detail: str, change: Change) -> None:
@@ -251,7 +251,7 @@ def _finish(context: Context, step: Step, outcome: Outcome, detail: str, change:
 
 def _is_forbidden(context: Context, step: Step) -> bool:
     """Whether the step's undo must be skipped: it changes machines, and provd is outdated or locked out."""
-    return step.undo is not None and not step.undo.is_harmless and bool(context.fleet.authority.refusal)
+    return step.undo is not None and not step.undo.is_harmless and bool(context.app_state.authority.refusal)
 
 
 def _left_by(context: Context, skipped: Sequence[Step]) -> list[str]:
@@ -279,7 +279,7 @@ async def _undo(context: Context, step: Step, undo: Undo) -> str | None:
         left = f"“{step.title}” could not be undone: {cause}"
         await context.report(Event.CLUSTER_UNDO, left, Level.WARNING)
     if not left:
-        await context.fleet.change(
+        await context.app_state.change(
             lambda change: steps.set_undone(change.db, context.operation.id, step.name)
         )
     return left

@@ -31,9 +31,9 @@ class Situation:
     """Whether an earlier operation has begun to bring the host back as the only node."""
 
     @property
-    def is_member(self) -> bool:
+    def is_node(self) -> bool:
         """Whether the host is a node of the cluster when the operation starts."""
-        return self.options.member is not None
+        return self.options.cluster_node is not None
 
 
 SituationOf = Callable[[Host, OperationOptions], Situation]

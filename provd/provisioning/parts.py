@@ -61,19 +61,19 @@ class ProvisioningParts:
         settings: Settings,
     ) -> "ProvisioningParts":
         """Create the provisioning objects, and add those that steps need to the engine's services."""
-        config, server_types, fleet, operations = (
+        config, server_types, app_state, operations = (
             core.config,
             core.server_types,
-            core.fleet,
+            core.app_state,
             engine.operations,
         )
         access, passwords, installer_access = proxmox.access, proxmox.passwords, baremetal.installer_access
         preflight = build_preflight(core, proxmox, baremetal, host_os, cluster)
-        registry = HostRegistry(config, server_types, fleet, baremetal.power_passwords)
+        registry = HostRegistry(config, server_types, app_state, baremetal.power_passwords)
         manual_install_reader = ManualInstallReader(config, server_types, core.store)
-        selftest_machines = SelftestMachines(fleet, proxmox.admin, proxmox.connection)
+        selftest_machines = SelftestMachines(app_state, proxmox.admin, proxmox.connection)
         disk_wipe = DiskWipe(
-            fleet=fleet,
+            app_state=app_state,
             network_start=baremetal.network_start,
             deadlines=baremetal.deadlines,
             installer_access=installer_access,
@@ -84,13 +84,15 @@ class ProvisioningParts:
         rebuilds = RebuildStarter(
             access=access,
             admin=proxmox.admin,
-            fleet=fleet,
+            app_state=app_state,
             preflight=preflight,
             passwords=passwords,
             operations=operations,
             installer_access=installer_access,
         )
-        creator = ClusterCreator(access=access, server_types=server_types, fleet=fleet, rebuilds=rebuilds)
+        creator = ClusterCreator(
+            access=access, server_types=server_types, app_state=app_state, rebuilds=rebuilds
+        )
         return cls(
             registry=registry,
             node_importer=NodeImporter(
@@ -100,7 +102,7 @@ class ProvisioningParts:
                 machines=proxmox.node_machines,
                 server_types=server_types,
                 registry=registry,
-                fleet=fleet,
+                app_state=app_state,
                 settings=settings,
             ),
             preflight=preflight,
@@ -112,7 +114,7 @@ class ProvisioningParts:
                 config=config,
                 server_types=server_types,
                 access=access,
-                fleet=fleet,
+                app_state=app_state,
                 registry=registry,
                 operations=operations,
                 installer_access=installer_access,
@@ -131,10 +133,10 @@ class ProvisioningParts:
                 operations=operations,
             ),
             decommission_starter=DecommissionStarter(
-                fleet, proxmox.connection, passwords, operations, preflight, drain=config.proxmox.drain
+                app_state, proxmox.connection, passwords, operations, preflight, drain=config.proxmox.drain
             ),
             wipe_starter=WipeStarter(
-                fleet=fleet,
+                app_state=app_state,
                 protection=baremetal.protection,
                 preflight=preflight,
                 operations=operations,
@@ -142,7 +144,7 @@ class ProvisioningParts:
             ),
             selftest_starter=SelftestStarter(
                 SelftestChecks(
-                    config, fleet.store, server_types, selftest_machines, installer_access, baremetal.boot
+                    config, app_state.store, server_types, selftest_machines, installer_access, baremetal.boot
                 ),
                 operations,
             ),

@@ -151,8 +151,8 @@ class ClusterAccess:
         if not clustered or not self._server_types.is_standalone(host):
             return clustered
         # Options describe the next installation. They do not take a node out of its cluster.
-        is_member = partial(node_machines.is_member, host=host)
-        return self._store.read(is_member) if db is None else is_member(db)
+        is_node = partial(node_machines.is_node, host=host)
+        return self._store.read(is_node) if db is None else is_node(db)
 
     def can_log_in(self, host: Host) -> bool:
         """Whether the host is a ready node, and provd has an SSH key for the cluster."""
@@ -213,14 +213,14 @@ class ClusterAccess:
         elif (row := created_cluster.get(db)) is not None:
             created_cluster.put(db, evolve(row, sealed_token=self._seal.seal(text, _TOKEN)))
 
-    def identify_by(self, db: Db, member: KnownNode) -> None:
+    def identify_by(self, db: Db, node: KnownNode) -> None:
         """Make this node's address and certificate those by which provd recognizes the cluster.
 
         For a cluster from the configuration file, that only applies to the sign-in.
         """
         if (row := created_cluster.get(db)) is not None and row.exists:
-            created_cluster.put(db, evolve(row, address=member.address, fingerprint=member.fingerprint))
-        accounts.add_certificates(db, [member.fingerprint])
+            created_cluster.put(db, evolve(row, address=node.address, fingerprint=node.fingerprint))
+        accounts.add_certificates(db, [node.fingerprint])
 
     def _created(self) -> _Created | None:
         """Return the created or connected cluster with its decrypted credentials, or None.

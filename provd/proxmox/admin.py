@@ -80,7 +80,7 @@ class CleanedUp:
 
     copy: str = ""
     """The path of the backup of the removed files. Empty if there were none."""
-    member: str = ""
+    cluster_node: str = ""
     """The node that did the clean-up and has the backup."""
     guests: tuple[str, ...] = ()
     """The guests whose configurations were kept."""
@@ -101,9 +101,9 @@ class ClusterAdmin:
         return self._access.credentials.key
 
     @property
-    def servers(self) -> InfrastructureGuests:
+    def infrastructure_guests(self) -> InfrastructureGuests:
         """What provd has stored about the infrastructure guests."""
-        return self._connection.servers
+        return self._connection.infrastructure_guests
 
     @property
     def paused_replication(self) -> Mapping[int, PausedReplication]:
@@ -136,7 +136,7 @@ class ClusterAdmin:
         One node serves all, because without quorum each search for a node also waits for the dead ones.
         """
         reached = await self._connection.reach_again(avoid=avoid)
-        cluster, api = await _cluster_of(reached), reached.member
+        cluster, api = await _cluster_of(reached), reached.api
         services, permissions = await read_ha_services(api, reached.status.ha_reply), SharedAnswers()
         guests = await read_guests(api, permissions)
         return cluster, guests, services, await read_replication(api, guests, permissions)
@@ -165,7 +165,7 @@ class ClusterAdmin:
         if they cannot be compared.
         """
         reached = await self._connection.reach(password, avoid={name})
-        known = (reached.fingerprints or await reached.member.fingerprints()).get(name)
+        known = (reached.fingerprints or await reached.api.fingerprints()).get(name)
         if known is None:
             raise ClusterFailed(f"the cluster does not know the certificate of {name} yet")
         await check_certificate(str(address), self._connection.section.api_port, known)
@@ -244,7 +244,7 @@ class ClusterAdmin:
                 raise _refused(node, "the clean-up", done)
         facts = dict(line.partition(" ")[::2] for line in done.stdout.splitlines())
         return CleanedUp(
-            copy=facts.get("copy", ""), member=node, guests=tuple(facts.get("guests", "").split())
+            copy=facts.get("copy", ""), cluster_node=node, guests=tuple(facts.get("guests", "").split())
         )
 
     async def forget_in_ha_rules(self, name: str, password: Secret | None) -> list[str]:
@@ -404,21 +404,21 @@ class ClusterAdmin:
         raise ClusterFailed("; ".join(failures) or "no other node of the cluster is known")
 
     @asynccontextmanager
-    async def _connect(self, member: KnownNode, key: KeyPair) -> AsyncIterator[Session]:
+    async def _connect(self, node: KnownNode, key: KeyPair) -> AsyncIterator[Session]:
         """Open or reuse an SSH session on this node, and verify its host key. Raises `SshFailed`."""
-        host_keys = await self._keys.of(member)
+        host_keys = await self._keys.of(node)
         async with AsyncExitStack() as stack:
-            parameters = (member.address, self._ssh.port, self._ssh.user, key, host_keys)
+            parameters = (node.address, self._ssh.port, self._ssh.user, key, host_keys)
             login = self._connection.ssh_logins.lend(
-                member.name, key, parameters, partial(connect, *parameters)
+                node.name, key, parameters, partial(connect, *parameters)
             )
             try:
                 session = await stack.enter_async_context(login)
             except HostKeyMismatch as exc:
-                if host_keys != member.ssh_host_keys:
+                if host_keys != node.ssh_host_keys:
                     raise
                 raise HostKeyMismatch(
-                    f"{exc}; if {member.name} was reinstalled, run `provd cluster forget {member.name}` to"
+                    f"{exc}; if {node.name} was reinstalled, run `provd cluster forget {node.name}` to"
                     " accept its new key"
                 ) from exc
             yield session
@@ -440,13 +440,13 @@ class ClusterAdmin:
 
 async def _cluster_of(reached: Reached) -> Cluster:
     """Read the nodes and votes through a reached node. Raises `ClusterFailed` if it is in no cluster."""
-    cluster = await read_cluster(reached.member, reached.status)
+    cluster = await read_cluster(reached.api, reached.status)
     if cluster is None:
-        raise ClusterFailed(f"{reached.member.node_name} is not in the cluster", advice=[NOT_IN_CLUSTER])
+        raise ClusterFailed(f"{reached.api.node_name} is not in the cluster", advice=[NOT_IN_CLUSTER])
     return cluster
 
 
-def _refused(member: str, what: str, done: Completed) -> ClusterFailed:
+def _refused(node: str, what: str, done: Completed) -> ClusterFailed:
     """Return the error for a command that has failed on a node, with its output and exit status."""
     output = one_line(done.stderr.strip() or done.stdout.strip() or "no output")
-    return ClusterFailed(f"{what} failed on {member}: {output} (exit status {done.exit_status})")
+    return ClusterFailed(f"{what} failed on {node}: {output} (exit status {done.exit_status})")

@@ -13,7 +13,7 @@ from provd.proxmox.api.client import ApiClient, CertificateChanged
 from provd.proxmox.known_nodes import ApiEndpoint, KnownNodes
 from provd.store import hosts
 from provd.store.database import Db, Store, now
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 
 AFTER_JOIN = (
     "That has replaced its certificate, and provd's token and key. Run `provd cluster disconnect --force`, "
@@ -35,7 +35,7 @@ class CertificateChanges:
     _access: ClusterAccess
     _known: KnownNodes
     _store: Store
-    _fleet: Fleet
+    _app_state: AppState
     _warned: dict[tuple[str, str], datetime] = field(init=False, factory=dict)
     """When provd last warned about a certificate at an address."""
     _joined: dict[str, datetime] = field(init=False, factory=dict)
@@ -87,7 +87,7 @@ class CertificateChanges:
             else:
                 reason = self.explain(candidate, exc)
                 message = f"{reason}; using {served_by.node_name} instead"
-            await self._fleet.note(
+            await self._app_state.note(
                 NewActivity(
                     event=Event.CLUSTER_CERTIFICATE_CHANGED,
                     message=message,

@@ -43,7 +43,7 @@ from provd.store.cluster.nodes import KnownNode
 from provd.store.database import Store, now
 from provd.store.guests import infrastructure_guests as servers
 from provd.store.guests import known_guests
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 
 NODE_TIMEOUT_SECONDS = 30
 """Time limit for one node, before the next one is tried. A machine that hangs can still accept
@@ -71,7 +71,7 @@ class Reached:
     Ask again after any wait before a decision.
     """
 
-    member: ApiClient
+    api: ApiClient
     status: ClusterStatus
     fingerprints: Mapping[str, str] | None = None
     """The certificate of each node, or None if they were not requested."""
@@ -93,7 +93,7 @@ class ClusterConnection:
         self,
         access: ClusterAccess,
         store: Store,
-        fleet: Fleet,
+        app_state: AppState,
         logins: ApiLogins,
     ) -> None:
         self._access = access
@@ -103,7 +103,7 @@ class ClusterConnection:
         self.own_guest = OwnGuest()
         """The guest in which provd runs, as of the last survey."""
         self.known = KnownNodes(access, store)
-        self.certificates = CertificateChanges(access, self.known, store, fleet)
+        self.certificates = CertificateChanges(access, self.known, store, app_state)
         self._searches: dict[str, _Search] = {}
         """The last search that has found each address."""
         self._offline: set[str] = set()
@@ -139,7 +139,7 @@ class ClusterConnection:
         provd rebuilt has another root password. Raises `ClusterFailed` with the errors of all nodes, or
         `LoginRefused` if all of them rejected the login.
         """
-        return (await self._find(self._logins_for(password), avoid)).member
+        return (await self._find(self._logins_for(password), avoid)).api
 
     async def reach(
         self,
@@ -155,7 +155,7 @@ class ClusterConnection:
         found = await self._find(self._logins_for(password), avoid, before)
         if _is_in_quorate_cluster(found.status):
             return found
-        return Reached(found.member, await self._status(found.member))  # Trying the others took time.
+        return Reached(found.api, await self._status(found.api))  # Trying the others took time.
 
     async def reach_again(self, password: Secret | None = None, *, avoid: Collection[str] = ()) -> Reached:
         """Connect to a node like `reach`, but skip the certificates if the status is still that of a recent
@@ -174,13 +174,13 @@ class ClusterConnection:
         if (recent := self._recent(password, avoid)) is not None:
             quorate, ha_reply = False, None
             with suppress(ClusterFailed), trio.move_on_after(LAST_LOGIN_SECONDS):
-                quorate, ha_reply = await recent.member.quorum()
+                quorate, ha_reply = await recent.api.quorum()
             if quorate:
-                return recent.member, ha_reply
+                return recent.api, ha_reply
             if ha_reply is None:  # The search would wait for this login once more.
-                self._logins.forget(recent.member)
+                self._logins.forget(recent.api)
         found = await self._find(self._logins_for(password), avoid)
-        return found.member, found.status.ha_reply if _is_in_quorate_cluster(found.status) else None
+        return found.api, found.status.ha_reply if _is_in_quorate_cluster(found.status) else None
 
     def _recent(self, password: Secret | None, avoid: Collection[str]) -> Reached | None:
         """Return the result of a recent search, if a new one would begin with the same node and login."""
@@ -192,8 +192,8 @@ class ClusterConnection:
         if search is None or trio.current_time() >= search.recent_until:
             return None
         api = self._logins.last(candidate.address, self.section.api_port, candidate.fingerprint, login)
-        is_same = api is search.reached.member and search.candidates == frozenset(self.known.candidates())
-        return search.reached if is_same and search.reached.member.node_name.lower() not in avoid else None
+        is_same = api is search.reached.api and search.candidates == frozenset(self.known.candidates())
+        return search.reached if is_same and search.reached.api.node_name.lower() not in avoid else None
 
     def _attempts(
         self, logins: Sequence[Secret | ApiToken], avoid: Collection[str]
@@ -246,7 +246,7 @@ class ClusterConnection:
         node_details = node_details or is_dry_run()  # There, one survey serves all checks.
         reached = await (self.reach if node_details else self.reach_again)(password, avoid=avoid)
         # The status names the node that answers, so no node is checked with its own survey.
-        question = ("survey", reached.member.user, frozenset(reached.status.nodes), reached.status.quorate)
+        question = ("survey", reached.api.user, frozenset(reached.status.nodes), reached.status.quorate)
         read = partial(self._survey, reached, earlier, node_details=node_details)
         return await once_per_dry_run(question, read)
 
@@ -255,16 +255,16 @@ class ClusterConnection:
         quorum.
         """
         found = await survey(
-            reached.member, reached.status, reached.fingerprints, earlier, node_details=node_details
+            reached.api, reached.status, reached.fingerprints, earlier, node_details=node_details
         )
         with trio.move_on_after(OWN_GUEST_SECONDS):
-            await self.own_guest.update(reached.member, found.guests or ())
+            await self.own_guest.update(reached.api, found.guests or ())
         if found.guests is not None and found.cluster is not None and found.cluster.quorate:
             await self._remember_guests(found.guests)
-        return evolve(found, servers=self.servers)
+        return evolve(found, infrastructure_guests=self.infrastructure_guests)
 
     @property
-    def servers(self) -> InfrastructureGuests:
+    def infrastructure_guests(self) -> InfrastructureGuests:
         """What provd has stored about the infrastructure guests."""
         return self._store.read_cached(servers.get)
 
@@ -336,10 +336,12 @@ class ClusterConnection:
         with trio.move_on_after(CLOCK_SECONDS):
             async with trio.open_nursery() as nursery:
 
-                async def ask(member: KnownNode) -> None:
+                async def ask(cluster_node: KnownNode) -> None:
                     """Read one node's clock, and end the check once two nodes agree."""
                     with suppress(ClusterFailed):
-                        there = await read_clock(member.address, self.section.api_port, member.fingerprint)
+                        there = await read_clock(
+                            cluster_node.address, self.section.api_port, cluster_node.fingerprint
+                        )
                         alike = near if abs(there - now()) <= CLOCK_TOLERANCE else far
                         alike.append(there - now())
                         if len(alike) > 1:

@@ -14,7 +14,7 @@ from provd.domain.text.secrets import Secret
 from provd.store import activity, unfinished_steps
 from provd.store.cluster import departures, safeguards
 from provd.store.database import Store
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 from provd.store.host_os import config_backup, profile_steps
 from provd.store.host_os.profile_steps import ProfileStep
 
@@ -23,7 +23,7 @@ from provd.store.host_os.profile_steps import ProfileStep
 class OperationContext:
     """An operation with its host, its stored records, and its activity log."""
 
-    fleet: Fleet = field(repr=False)
+    app_state: AppState = field(repr=False)
     operation: Operation
     password: Secret | None = None
     """The cluster's root password. None: provd uses its own SSH key, or does not have to log in yet."""
@@ -38,12 +38,12 @@ class OperationContext:
 
     @property
     def store(self) -> Store:
-        return self.fleet.store
+        return self.app_state.store
 
     @property
     def host(self) -> Host:
         """The operation's host, as it is in the database now."""
-        return self.fleet.host(self.operation.host_id)
+        return self.app_state.host(self.operation.host_id)
 
     @property
     def host_id(self) -> HostId:
@@ -134,9 +134,9 @@ class OperationContext:
 
     def incomplete(self, event: Event, message: str) -> Incomplete:
         """Log a warning, and return the error for a step that the operation can do without."""
-        self.fleet.note_soon(self.activity(event, message, Level.WARNING))
+        self.app_state.note_soon(self.activity(event, message, Level.WARNING))
         return Incomplete(message)
 
     async def report(self, event: Event, message: str, level: Level = Level.INFO) -> None:
         """Write a line to the operation's activity log."""
-        await self.fleet.note(self.activity(event, message, level))
+        await self.app_state.note(self.activity(event, message, level))

@@ -126,7 +126,7 @@ class KnownNodes:
         return list(unique.values())
 
     async def remember(
-        self, candidate: ApiEndpoint, member: ApiClient, status: ClusterStatus, fingerprints: dict[str, str]
+        self, candidate: ApiEndpoint, api: ApiClient, status: ClusterStatus, fingerprints: dict[str, str]
     ) -> None:
         """Store the nodes, addresses and certificates that `candidate` has reported, and forget nodes that
         are gone.
@@ -135,7 +135,7 @@ class KnownNodes:
         ours = str(self._access.section.existing_node)
         configured = next((name for name, node in known.items() if node.address == ours), "")
         if candidate.configured:
-            configured = member.node_name.lower()
+            configured = api.node_name.lower()
         at = now()
         seen: list[KnownNode] = []
         for node in status.nodes:
@@ -154,7 +154,7 @@ class KnownNodes:
         listed = {node.name.lower() for node in status.nodes}
         kept = (listed | self._leaving()) & set(known) | {configured}
         gone = [node.name for node in self._store.read(nodes.everyone) if node.name.lower() not in kept]
-        identity = self._new_identity(seen, member)
+        identity = self._new_identity(seen, api)
         certificates = self._new_certificates(candidate, seen)
         created, name = self._access.created, status.name or ""
         # A standalone node has become a cluster, or the other way around.

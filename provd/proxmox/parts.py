@@ -33,14 +33,14 @@ class ProxmoxParts:
 @asynccontextmanager
 async def open_proxmox(core: CoreParts, credentials: ClusterCredentials) -> AsyncIterator[ProxmoxParts]:
     """Build the client, and keep its API and SSH logins until the block ends."""
-    config, store, fleet = core.config, core.store, core.fleet
+    config, store, app_state = core.config, core.store, core.app_state
     access = ClusterAccess(config, core.server_types, credentials, store, core.seal)
     logins = ApiLogins()
-    connection = ClusterConnection(access, store, fleet, logins)
+    connection = ClusterConnection(access, store, app_state, logins)
     connection.own_guest.named = config.proxmox.own_guest
     temporary_keys = TemporaryKeys(config.ssh, core.seal)
     temporary_keys.check_all(store)
-    node_keys = NodeKeys(fleet, config.ssh)
+    node_keys = NodeKeys(app_state, config.ssh)
     admin = ClusterAdmin(connection, node_keys, config.ssh, access)
     async with logins, connection.ssh_logins.keep():
         yield ProxmoxParts(
@@ -48,7 +48,7 @@ async def open_proxmox(core: CoreParts, credentials: ClusterCredentials) -> Asyn
             connection=connection,
             admin=admin,
             passwords=ClusterPasswords(access),
-            own_token=OwnToken(access, connection, admin, fleet, logins),
+            own_token=OwnToken(access, connection, admin, app_state, logins),
             node_keys=node_keys,
             node_machines=NodeMachines(store, connection, admin),
             temporary_keys=temporary_keys,

@@ -47,7 +47,7 @@ class RecoveryParts:
         admin: AdminParts,
     ) -> "RecoveryParts":
         """Create the recovery objects from the lower layers, and register the rescue cache as a service."""
-        fleet, operations = core.fleet, engine.operations
+        app_state, operations = core.app_state, engine.operations
         rescue_reader = RescueReader(host_os.system_reader, cluster.old_machines)
         engine.services.add(rescue_reader.cache)
         replacement_reader = ReplacementReader(
@@ -55,26 +55,29 @@ class RecoveryParts:
             preflight=provisioning.preflight,
             old_system=host_os.system_reader,
             old_machines=cluster.old_machines,
-            onto=provisioning.manual_install_reader,
+            manual_install=provisioning.manual_install_reader,
         )
         forecaster = Forecaster(replacement_reader, rescue_reader, admin.self_backup.copies)
         return cls(
             forecaster=forecaster,
             forecasts=Forecasts(
-                fleet=fleet,
+                app_state=app_state,
                 watch=monitoring.node_watch,
                 config_backups=host_os.config_backups,
                 observe=forecaster.observe,
             ),
-            rescues=Rescues(fleet, rescue_reader, operations),
-            task_list=TaskList(fleet, host_os.system_reader),
+            rescues=Rescues(app_state, rescue_reader, operations),
+            task_list=TaskList(app_state, host_os.system_reader),
             replace_starter=ReplaceStarter(
-                fleet=fleet, reader=replacement_reader, passwords=proxmox.passwords, operations=operations
+                app_state=app_state,
+                reader=replacement_reader,
+                passwords=proxmox.passwords,
+                operations=operations,
             ),
             move_starter=MoveStarter(core.store, provisioning.preflight, operations),
             ready_marker=ReadyMarker(
                 access=proxmox.access,
-                fleet=fleet,
+                app_state=app_state,
                 registry=engine.services[Registry],
                 inventory=core.config.infrastructure,
                 survey=proxmox.connection.survey,

@@ -32,7 +32,7 @@ def _start(
         rehearsal = evolve(rehearsal, image=image.name)
     rehearsals.put(change.db, operation.id, rehearsal)
     hosts.set_needs(change.db, host.id, options.needs)
-    if options.member is not None:
+    if options.cluster_node is not None:
         record_node(change, operation, options)
     else:
         hosts.arm(change.db, host.id, change.at + steps.OFFERED_FOR)
@@ -45,7 +45,7 @@ def _end_offer(services: Services, change: Change, host: Host, operation: Operat
 
 
 def _of_node(*listed: Step) -> list[Step]:
-    return [step.only_if(lambda situation: situation.is_member) for step in listed]
+    return [step.only_if(lambda situation: situation.is_node) for step in listed]
 
 
 REHEARSAL = Definition(

@@ -15,7 +15,7 @@ from provd.domain.hosts import HostId
 from provd.domain.operations import Kind, Operation
 from provd.domain.provisioning.boot_mode import BootMode
 from provd.domain.text.wording import listed
-from provd.domain.updates.packages import Outlook
+from provd.domain.updates.packages import UpdatePreview
 from provd.operations.runner import Operations
 from provd.provisioning.preflight.checks import (
     image,
@@ -80,21 +80,24 @@ class RehearsalStarter:
             *_of_machine(facts),
             *_of_foreign_iso(self.config.proxmox.installer_url, request),
         ]
-        reboot, outlook = UpdateOptions(), Outlook()
-        if facts.member is not None and facts.guards.busy is None:
+        reboot, update_preview = UpdateOptions(), UpdatePreview()
+        if facts.cluster_node is not None and facts.guards.busy is None:
             choice = GuestConsent(
                 restart_guests=request.restart_guests, shut_down_guests=request.shut_down_guests
             )
             node = await self.checks.restart(host_id, choice)
-            reboot, outlook = options_of(node, drain=node.drains, restart=True), node.report.outlook
-            checks += [*node.report.checks, *self._needed_guests(facts, outlook)]
+            reboot, update_preview = (
+                options_of(node, drain=node.drains, restart=True),
+                node.report.update_preview,
+            )
+            checks += [*node.report.checks, *self._needed_guests(facts, update_preview)]
         report = PreflightReport(
             host_id=host_id,
             hostname=facts.name,
             at=facts.at,
             checks=tuple(evolve(check, final=check.blocks) for check in checks),
             participle="rehearsed",
-            outlook=outlook,
+            update_preview=update_preview,
         )
         rehearsal = Rehearsal(
             mac=facts.host.mac,
@@ -112,14 +115,14 @@ class RehearsalStarter:
         report.raise_if_blocked()
         return await self.operations.start(host_id, Kind.REHEARSAL, by, options)
 
-    def _needed_guests(self, facts: RebuildFacts, outlook: Outlook) -> Iterator[Check]:
+    def _needed_guests(self, facts: RebuildFacts, update_preview: UpdatePreview) -> Iterator[Check]:
         """Yield a check if the PXE boot needs a guest that is off meanwhile."""
         own = self.checks.pending.connection.own_guest.last
-        if own is not None and any(guest.vmid == own.vmid for guest in outlook.shut_down):
+        if own is not None and any(guest.vmid == own.vmid for guest in update_preview.shut_down):
             message = f"provd runs in {own.label}, so it would be off while {facts.name} boots."
             yield impossible("boot server", message, advice="Move provd to another node or machine first.")
-        servers = {server.vmid for server in facts.servers().all if server.role in NETWORK}
-        if names := [guest.label for guest in outlook.shut_down if guest.vmid in servers]:
+        servers = {server.vmid for server in facts.infrastructure_guests().all if server.role in NETWORK}
+        if names := [guest.label for guest in update_preview.shut_down if guest.vmid in servers]:
             message = f"PXE boot needs a DHCP server, but provd shuts down {listed(names)}."
             yield warning("dhcp", message, advice="Go on only if another machine hands out addresses.")
 
@@ -146,7 +149,7 @@ def _of_machine(facts: RebuildFacts) -> Iterator[Check]:
         yield unknown(
             "cluster", f"provd could not read whether {facts.name} is a node.", facts.survey.reason, advice
         )
-    elif facts.member is None and facts.host.ip is not None:
+    elif facts.cluster_node is None and facts.host.ip is not None:
         message = f"{facts.name} is no node, so provd neither stops its guests nor sees its system come back."
         yield warning("restart", message, advice="Reboot it yourself, and choose PXE boot.")
 

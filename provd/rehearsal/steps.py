@@ -46,20 +46,20 @@ def _offer(context: Context, change: Change) -> None:
 
 
 async def _select_pxe(context: Context) -> str:
-    await context.fleet.change(partial(_offer, context))
+    await context.app_state.change(partial(_offer, context))
     await context.services[NetworkStart].select_network_boot(context.host)
     return pxe_once_command(context.host.mac)
 
 
 async def _reach_installer(context: Context) -> str:
     """Wait until the installer asks for its answer file, or the boot has failed. Both are a result."""
-    await context.fleet.change(partial(_offer, context))  # A pause ends the offer.
+    await context.app_state.change(partial(_offer, context))  # A pause ends the offer.
     async with trio.open_nursery() as nursery:
         if context.departure is None and not _record(context).has_result:
             nursery.start_soon(context.services[NetworkStart].run, context.host_id)
         problem = await _wait_for_result(context)
         nursery.cancel_scope.cancel(reason="the boot is over")
-    await context.fleet.write_pending()
+    await context.app_state.write_pending()
     has_booted = context.store.read(lambda db: activity.has_in(db, context.operation.id, _LOADED))
     loader = context.services[LoaderRecords].of(context.host).description if has_booted else ""
 
@@ -71,7 +71,7 @@ async def _reach_installer(context: Context) -> str:
             evolve(rehearsals.get(change.db, context.operation.id), loader=loader),
         )
 
-    await context.fleet.change(end)
+    await context.app_state.change(end)
     record = _record(context)
     if record.asked_at is not None:
         await context.report(

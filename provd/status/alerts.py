@@ -55,12 +55,12 @@ def findings_of(parts: Parts) -> list[Finding]:
     reports, last = watch.reports(), watch.monitor.last
     is_compared = parts.admin.background_checks.clock_compared_at is not None
     return search(
-        parts.fleet,
+        parts.app_state,
         lambda _: [alerts.outdated(watch.unsaved)] if watch.unsaved is not None else [],
         lambda _: alerts.of_nodes(reports.values()),
         lambda _: of_qdevice(reports.values(), last.survey if last is not None else None),
         lambda _: of_boot_disks(reports.values()),
-        lambda _: own_backup_alerts(parts.proxmox.connection.servers),
+        lambda _: own_backup_alerts(parts.proxmox.connection.infrastructure_guests),
         lambda _: update_alerts(reports.values()),
         lambda _: support_alerts(reports.values(), now()),
         lambda _: _of_hosts(parts),
@@ -73,7 +73,7 @@ def findings_of(parts: Parts) -> list[Finding]:
         lambda _: of_clock(own_checks.clock(parts), is_compared=is_compared),
         lambda _: backup_alerts(parts.admin.self_backup),
         lambda others: of_background_jobs(
-            parts.fleet.background_jobs.statuses(), read(hosts.everyone), others
+            parts.app_state.background_jobs.statuses(), read(hosts.everyone), others
         ),
     )
 

@@ -1,6 +1,6 @@
 """The activity log, append-only. The event stream reads from it, so slow readers need no queue.
 
-A report also reads a database that is not migrated yet, whose rows lack the column `concern`.
+A report also reads a database that is not migrated yet, whose rows lack the column `alert_id`.
 """
 
 from collections.abc import Collection, Iterable, Mapping
@@ -51,7 +51,7 @@ def append(db: Db, new_activity: NewActivity, at: datetime) -> Activity:
             new_activity.operation_id,
             new_activity.before,
             new_activity.after,
-            new_activity.concern,
+            new_activity.alert_id,
         ),
     )
     row = db.execute("SELECT * FROM activity WHERE id = ?", (cursor.lastrowid,)).fetchone()

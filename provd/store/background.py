@@ -14,7 +14,7 @@ from attrs import define
 
 from provd.domain.errors import ProvdError, flatten_errors
 from provd.store.database import now
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 from provd.store.retry import retry_delay, until_available
 
 T = TypeVar("T")
@@ -24,7 +24,7 @@ log = logging.getLogger("provd")
 LONGEST_PAUSE_SECONDS = 60.0
 
 
-async def keep_running(fleet: Fleet, what: str, work: Callable[[], Awaitable[T]]) -> T:
+async def keep_running(app_state: AppState, what: str, work: Callable[[], Awaitable[T]]) -> T:
     """Run `work` until it returns: report each error, and start it again after a pause.
 
     `what` names it in the log and in the health check.
@@ -34,12 +34,12 @@ async def keep_running(fleet: Fleet, what: str, work: Callable[[], Awaitable[T]]
         try:
             return await until_available(what, work)
         except* Exception as group:
-            report_failure(fleet, what, group)
+            report_failure(app_state, what, group)
         await backoff.wait()
 
 
 async def keep_serving(
-    fleet: Fleet,
+    app_state: AppState,
     what: str,
     serve: Callable[..., Awaitable[None]],
     *,
@@ -61,26 +61,26 @@ async def keep_serving(
         except* Exception as group:
             if not has_started:
                 raise
-            report_failure(fleet, what, group)
+            report_failure(app_state, what, group)
         await backoff.wait()
 
 
 @contextmanager
-def reporting_errors(fleet: Fleet, what: str) -> Iterator[None]:
+def reporting_errors(app_state: AppState, what: str) -> Iterator[None]:
     """Report any error of the block, and continue after it."""
     try:
         yield
     except* Exception as group:
-        report_failure(fleet, what, group)
+        report_failure(app_state, what, group)
 
 
-def report_failure(fleet: Fleet, what: str, group: ExceptionGroup[Exception]) -> str:
+def report_failure(app_state: AppState, what: str, group: ExceptionGroup[Exception]) -> str:
     """Log the failure of a background task, record it for the health check, and return the reason."""
     error = flatten_errors(group)[0]
     # Only the text of an expected error is known to have no secret.
     reason = str(error) if isinstance(error, ProvdError) else f"internal error ({type(error).__name__})"
     log.error("%s failed: %s", what, reason, exc_info=group)
-    fleet.failed_tasks[what] = (now(), reason)
+    app_state.failed_tasks[what] = (now(), reason)
     return reason
 
 

@@ -93,7 +93,7 @@ class Change:
         self.written.append(activity.append(self.db, new_activity, at or self.at))
 
 
-class Fleet:
+class AppState:
     """The shared state of all hosts: the database, the signals for its changes, and flags in memory."""
 
     def __init__(self, store: Store, change_signal: ChangeSignal) -> None:
@@ -110,7 +110,7 @@ class Fleet:
         """Hosts that provd resets now, because they hang. They get no installer meanwhile."""
         self.starting: set[HostId] = set()
         """Hosts that provd may switch on or reset until they boot. Their disks are not erased meanwhile."""
-        self.heard_at: dict[HostId, float] = {}
+        self.last_contact_at: dict[HostId, float] = {}
         """When each host last got the installer's boot script, or reported from it, on Trio's clock."""
         self.failed_tasks: dict[str, tuple[datetime, str]] = {}
         """When and why each background task failed last."""

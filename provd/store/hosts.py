@@ -243,14 +243,14 @@ def was_removed(db: Db, host_id: HostId) -> bool:
     return db.execute(query, {"id": host_id}).fetchone() is not None
 
 
-def note_sightings(db: Db, heard: Iterable[Sighting]) -> list[Sighting]:
+def note_sightings(db: Db, seen_machines: Iterable[Sighting]) -> list[Sighting]:
     """Record contacts from unregistered machines. Returns those seen for the first time.
 
     An empty `firmware` or `model` keeps the known value. Machines registered in the meantime are skipped, and
     so are the machines of test installations.
     """
     new = []
-    for sighting in heard:
+    for sighting in seen_machines:
         if db.execute("SELECT 1 FROM selftests WHERE mac = ?", (str(sighting.mac),)).fetchone() is not None:
             continue
         known = db.execute(

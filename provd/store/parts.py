@@ -7,7 +7,7 @@ from attrs import field, frozen
 from provd.config.provisioning import Config
 from provd.config.server_types import ServerTypes
 from provd.store.database import Store
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 from provd.system.keys import Seal
 
 
@@ -20,4 +20,4 @@ class CoreParts:
     server_types: ServerTypes
     store: Store
     seal: Seal
-    fleet: Fleet
+    app_state: AppState

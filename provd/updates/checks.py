@@ -17,7 +17,7 @@ from provd.domain.hosts import HostId
 from provd.domain.operations import Guests
 from provd.domain.recovery.paused_replication import MAY_STAY_OFF
 from provd.domain.text.wording import duration
-from provd.domain.updates.packages import Outlook, Updates
+from provd.domain.updates.packages import UpdatePreview, Updates
 from provd.host_os.apt.checks import apt_advice, check_updates
 from provd.host_os.apt.commands import READ_SECONDS
 from provd.host_os.kernels.pins import check_unpin
@@ -96,7 +96,9 @@ class NodeChecks:
         if why:
             checks.append(warning("restart", f"{name} needs a reboot later, because {why}."))
         elif checked.updates.packages and restart:
-            checked = evolve(checked, report=evolve(checked.report, outlook=Outlook(may_restart=True)))
+            checked = evolve(
+                checked, report=evolve(checked.report, update_preview=UpdatePreview(may_restart=True))
+            )
             checks.append(ok("restart", "provd expects no reboot, unless a package requests one."))
             checks += filter(
                 None, [unexpected_restart(checked.facts, f"Choose a quiet time. {WITHOUT_RESTART}")]
@@ -237,12 +239,12 @@ class NodeChecks:
         plan = plan_guests(stop_request, facts)
         own = self.pending.connection.own_guest.last
         checks = [*conditions.check(stop_request, facts), *boot, *check_provd(facts, plan, own)]
-        outlook = Outlook(
+        update_preview = UpdatePreview(
             restarts=True,
             moved_with_restart=tuple(plan.restarted),
             shut_down=tuple(plan.shut_down),
         )
-        checked = evolve(checked, report=evolve(checked.report, outlook=outlook))
+        checked = evolve(checked, report=evolve(checked.report, update_preview=update_preview))
         advised = [
             evolve(check, advice=f"{check.advice} {alternative}".strip()) if check.blocks else check
             for check in checks
@@ -297,12 +299,12 @@ def check_running_node(facts: RebuildFacts) -> Check:
         return unknown(
             "member", "provd could not ask the cluster.", facts.survey.reason, "Run `provd cluster check`."
         )
-    if facts.cluster is None or facts.member is None:
+    if facts.cluster is None or facts.cluster_node is None:
         return impossible("member", f"{name} is not in the cluster.")
     if not facts.credentials.ssh_key:
         advice = "Run `provd cluster connect`."
         return impossible("member", "provd has no SSH key for the cluster.", advice=advice)
-    if not facts.member.online:
+    if not facts.cluster_node.online:
         return impossible(
             "member",
             f"{name} is offline.",

@@ -21,9 +21,9 @@ from provd.updates.steps import fencing, old_kernels, packages, prepare, reboot,
 
 STARTED = {
     Kind.UPDATE: Event.UPDATE_STARTED,
-    Kind.RESTART: Event.RESTART_STARTED,
+    Kind.REBOOT: Event.RESTART_STARTED,
     Kind.MAINTENANCE: Event.MAINTENANCE_REQUESTED,
-    Kind.RETURN: Event.MAINTENANCE_END_REQUESTED,
+    Kind.END_MAINTENANCE: Event.MAINTENANCE_END_REQUESTED,
 }
 """The event that logs the start of each kind of operation."""
 
@@ -41,8 +41,8 @@ def record_node(change: Change, operation: Operation, options: UpdateOptions) ->
 
     The departure stays at its first stage, because the node never leaves the cluster.
     """
-    assert options.member is not None, "the checks require it"
-    departures.put(change.db, operation.id, Departure.of(options.member, options))
+    assert options.cluster_node is not None, "the checks require it"
+    departures.put(change.db, operation.id, Departure.of(options.cluster_node, options))
     safeguards.put(change.db, operation.id, options.safeguards)
     pending.begin(
         change.db,

@@ -35,8 +35,8 @@ class UpdateParts:
         provisioning: ProvisioningParts,
     ) -> "UpdateParts":
         """Create the objects for updates, reboots and rollouts, and make `NodeChecks` available to steps."""
-        fleet, connection = core.fleet, proxmox.connection
-        pending = PendingUpdates(fleet, proxmox.admin, connection)
+        app_state, connection = core.app_state, proxmox.connection
+        pending = PendingUpdates(app_state, proxmox.admin, connection)
         checks = NodeChecks(provisioning.preflight, pending)
         engine.services.add(checks)
         updates, restarts = (
@@ -44,11 +44,11 @@ class UpdateParts:
             RestartStarter(checks, engine.operations),
         )
         rollouts = Rollouts(
-            fleet=fleet,
+            app_state=app_state,
             starters={
                 Kind.REBUILD: provisioning.rebuild_starter,
                 Kind.UPDATE: updates,
-                Kind.RESTART: restarts,
+                Kind.REBOOT: restarts,
             },
             download=pending.download,
             clock_doubt=connection.clock_doubt,
@@ -60,9 +60,12 @@ class UpdateParts:
             pending=pending,
             update_starter=updates,
             restart_starter=restarts,
-            restart_previews=RestartPreviews(checks.preview, fleet.page_signal.notify),
+            restart_previews=RestartPreviews(checks.preview, app_state.page_signal.notify),
             rollouts=rollouts,
             scheduler=UpdateScheduler(
-                fleet=fleet, rollout_runner=rollouts, pending=pending, find_nodes=connection.api_client
+                app_state=app_state,
+                rollout_runner=rollouts,
+                pending=pending,
+                find_nodes=connection.api_client,
             ),
         )

@@ -24,7 +24,7 @@ from provd.store import hosts, operations
 from provd.store.background_jobs.deferrals import host_deferral
 from provd.store.background_jobs.registry import ScheduledJob
 from provd.store.database import Db, now
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 from provd.store.updates import pending
 from provd.updates.failed_kernels import check_kernel
 from provd.updates.result.complete_later import complete_results
@@ -57,15 +57,15 @@ UPDATES = BackgroundJob(
 class PendingUpdates:
     """Reads and stores the pending updates of nodes, on request and as a background job."""
 
-    fleet: Fleet
+    app_state: AppState
     admin: ClusterAdmin
     connection: ClusterConnection
     _limit: trio.CapacityLimiter = field(init=False, factory=lambda: trio.CapacityLimiter(AT_ONCE))
 
     def __attrs_post_init__(self) -> None:
         """Register the background job that checks each node for updates."""
-        deferral = partial(host_deferral, self.fleet.store)
-        self.fleet.background_jobs.add(
+        deferral = partial(host_deferral, self.app_state.store)
+        self.app_state.background_jobs.add(
             ScheduledJob(
                 UPDATES,
                 self._check,
@@ -77,24 +77,28 @@ class PendingUpdates:
             )
         )
 
-    def members(self) -> list[Host]:
+    def nodes(self) -> list[Host]:
         """Return the hosts that were nodes of the cluster when it was last read, sorted by name."""
         names = {node.name.lower() for node in self.connection.remembered()}
         nodes = [
-            host for host in self.fleet.store.read_cached(hosts.everyone) if host.hostname.lower() in names
+            host
+            for host in self.app_state.store.read_cached(hosts.everyone)
+            if host.hostname.lower() in names
         ]
         return sorted(nodes, key=lambda host: host.hostname)
 
     def last(self, host: Host) -> UpdateReport | None:
         """Return the host's stored report of pending updates. None if it has none, or was installed since."""
-        return self.fleet.store.read(lambda db: pending.report_of(db, host.id))
+        return self.app_state.store.read(lambda db: pending.report_of(db, host.id))
 
     def check_kernel(self, name: str, found: Updates, *, unattended: bool = False) -> list[Check]:
         """Return a check if the node would boot a new kernel whose trial has failed before, or else none.
 
         The check is a warning, but blocks an `unattended` update.
         """
-        return check_kernel(name, found, self.fleet.store.read(pending.failed_kernels), unattended=unattended)
+        return check_kernel(
+            name, found, self.app_state.store.read(pending.failed_kernels), unattended=unattended
+        )
 
     async def ask(self, host: Host, *, refresh: bool = True) -> Updates | NoAnswer:
         """Read and store the node's pending updates. Return them, or the reason why it did not answer.
@@ -103,7 +107,7 @@ class PendingUpdates:
         """
         updates = await self._ask(host, refresh=refresh)
         if refresh:
-            await self.fleet.background_jobs.report(UPDATES, host.hostname, error=_error(updates))
+            await self.app_state.background_jobs.report(UPDATES, host.hostname, error=_error(updates))
         return updates
 
     async def _ask(self, host: Host, *, refresh: bool) -> Updates | NoAnswer:
@@ -117,14 +121,14 @@ class PendingUpdates:
             try:
                 async with self.admin.open_node(host.hostname) as session:
                     updates = parse_updates(await session.run(commands.read_command(refresh=refresh)))
-                    await complete_results(self.fleet.store, host.id, session.run)
+                    await complete_results(self.app_state.store, host.id, session.run)
             except (ClusterFailed, SshFailed) as exc:
                 updates = NoAnswer(str(exc))
         last, kept = self.last(host), updates
         if not refresh and isinstance(updates, Updates) and last and isinstance(last.updates, Updates):
             kept = evolve(updates, repository_errors=last.updates.repository_errors)
         report = UpdateReport(at=now(), updates=kept)
-        await self.fleet.store.write(lambda db: pending.put_report(db, host.id, report))
+        await self.app_state.store.write(lambda db: pending.put_report(db, host.id, report))
         return updates
 
     async def ask_all(self, chosen: Iterable[Host]) -> None:
@@ -135,7 +139,7 @@ class PendingUpdates:
                 return operations.active_on(db, host.id) is not None
 
             async with self._limit:
-                if not self.fleet.store.read(busy):
+                if not self.app_state.store.read(busy):
                     await self.ask(host)
 
         async with trio.open_nursery() as nursery:
@@ -159,7 +163,7 @@ class PendingUpdates:
 
     def _subjects(self) -> dict[str, Host]:
         """Return the nodes that the background job checks, by name. There are none without an SSH key."""
-        return {host.hostname: host for host in self.members()} if self.admin.key is not None else {}
+        return {host.hostname: host for host in self.nodes()} if self.admin.key is not None else {}
 
     async def _check(self, name: str) -> str:
         """Refresh the pending updates of this node for the background job.
@@ -174,7 +178,7 @@ class PendingUpdates:
         It is if it has no report, as after an installation, and no attempt has failed. It also is if it did
         not answer last time, at least `AGAIN_AFTER_FAILURE` ago.
         """
-        if (last := self.fleet.store.read_cached(_reports)[name]) is None:
+        if (last := self.app_state.store.read_cached(_reports)[name]) is None:
             return not record.failures
         return isinstance(last.updates, NoAnswer) and abs(now() - last.at) >= AGAIN_AFTER_FAILURE
 

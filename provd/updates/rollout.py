@@ -45,7 +45,7 @@ from provd.proxmox.read.cache import one_dry_run
 from provd.store import hosts, unfinished_steps
 from provd.store.cluster import way_back
 from provd.store.database import Db, now
-from provd.store.host_changes import Change, Fleet
+from provd.store.host_changes import AppState, Change
 from provd.store.updates import pending, rollouts, schedule
 from provd.system.polling import Pauses
 from provd.updates import rollout_checks
@@ -122,7 +122,7 @@ class Waiting:
 class Rollouts:
     """Starts, pauses, resumes and ends rollouts, and starts the operation of each node in turn."""
 
-    fleet: Fleet
+    app_state: AppState
     starters: Mapping[Kind, NodeStarter]
     passwords: ClusterPasswords
     protection: Protection
@@ -137,7 +137,7 @@ class Rollouts:
     @property
     def latest(self) -> Rollout | None:
         """The most recent rollout, active or ended. None if there has been none."""
-        return self.fleet.store.read(rollouts.latest)
+        return self.app_state.store.read(rollouts.latest)
 
     async def check(
         self, request: Request, kind: Kind = Kind.REBUILD, *, scheduled: bool = False
@@ -190,7 +190,7 @@ class Rollouts:
         if own is None or not options.restart_hosts or not self.protection.own_guest_reason(host):
             return options
         report, _ = await self.starters[Kind.UPDATE].check_node(host.id, options)
-        return evolve(options, restart_hosts=keeps_running(own, report.outlook))
+        return evolve(options, restart_hosts=keeps_running(own, report.update_preview))
 
     async def start(
         self, request: Request, by: str, kind: Kind = Kind.REBUILD, scheduled: Scheduled | None = None
@@ -200,7 +200,7 @@ class Rollouts:
         For an update, all nodes but the first begin to download their packages. Nothing starts if a host is
         blocked: it raises `BlockedByChecks`, or the errors of `check`.
         """
-        await self.fleet.authority.require()
+        await self.app_state.authority.require()
         checked = await self.check(request, kind, scheduled=scheduled is not None)
         for report, _ in checked:
             report.raise_if_blocked()
@@ -228,9 +228,9 @@ class Rollouts:
                 offline=scheduled.offline if scheduled is not None else (),
             )
             names = ", ".join(report.hostname for report, _ in checked)
-            _note(change, Event.CLUSTER_RENEWAL_STARTED, f"{by} started {title_of(kind)}: {names}")
+            _note(change, Event.CLUSTER_ROLLOUT_STARTED, f"{by} started {title_of(kind)}: {names}")
 
-        await self.fleet.change(write)
+        await self.app_state.change(write)
         if kind is Kind.UPDATE:  # The first one downloads as a part of its update.
             await self.download([facts.host for _, facts in checked[1:]])
 
@@ -251,26 +251,26 @@ class Rollouts:
             else:
                 rollouts.pause(change.db, why)
                 message = f"{rollout.title} is paused: {reason}"
-                _note(change, Event.CLUSTER_RENEWAL_PAUSED, message, Level.WARNING)
+                _note(change, Event.CLUSTER_ROLLOUT_PAUSED, message, Level.WARNING)
 
         async with self._starting:
-            await self.fleet.change(write)
+            await self.app_state.change(write)
 
     async def resume(self, by: str) -> None:
         """Resume the paused rollout, which tries failed hosts again.
 
         Raises `Conflict` if it is not paused.
         """
-        await self.fleet.authority.check_after_pause()
-        await self.fleet.authority.require()
+        await self.app_state.authority.check_after_pause()
+        await self.app_state.authority.require()
 
         def write(change: Change) -> None:
             if not (rollout := _active(change)).paused:
                 raise Conflict("the rollout is not paused")
             rollouts.resume(change.db)
-            _note(change, Event.CLUSTER_RENEWAL_RESUMED, f"{by} resumed {rollout.title}")
+            _note(change, Event.CLUSTER_ROLLOUT_RESUMED, f"{by} resumed {rollout.title}")
 
-        await self.fleet.change(write)
+        await self.app_state.change(write)
 
     async def leave_out(self, host_id: HostId, by: str) -> None:
         """Take a waiting or failed host out of the active rollout.
@@ -279,15 +279,15 @@ class Rollouts:
         """
 
         def write(change: Change) -> None:
-            node = next((entry for entry in _active(change).turns if entry.host_id == host_id), None)
+            node = next((entry for entry in _active(change).nodes if entry.host_id == host_id), None)
             if node is None or node.done or node.running:
                 raise Conflict("only a host that waits or has failed can be left out")
             rollouts.leave_out(change.db, host_id)
             message = f"{by} left {node.hostname} out of the rollout"
-            _note(change, Event.CLUSTER_RENEWAL_CHANGED, message)
+            _note(change, Event.CLUSTER_ROLLOUT_CHANGED, message)
 
         async with self._starting:
-            await self.fleet.change(write)
+            await self.app_state.change(write)
 
     async def end(self, by: str) -> None:
         """End the active rollout early, and leave out the hosts that wait. The current operation continues.
@@ -301,10 +301,10 @@ class Rollouts:
             rollouts.end(change.db, change.at)
             message = f"{by} ended {rollout.title}; left out: {skipped}"
             schedule.end_run(change.db, RunResult.UNFINISHED, message, change.at)
-            _note(change, Event.CLUSTER_RENEWAL_ENDED, message)
+            _note(change, Event.CLUSTER_ROLLOUT_ENDED, message)
 
         async with self._starting:
-            await self.fleet.change(write)
+            await self.app_state.change(write)
 
     async def serve(self) -> None:
         """Drive the active rollout until cancelled: start its next node, or wait, pause or finish it.
@@ -314,7 +314,7 @@ class Rollouts:
         settling: float | None = None  # when the cluster has to be settled
         pauses = Pauses(CHECK_SECONDS)
         while True:
-            changed = self.fleet.change_signal.next()
+            changed = self.app_state.change_signal.next()
             rollout, seconds, troubles = self.latest, inf, list[rollout_checks.Trouble]()
             match next_step(rollout, now().astimezone()) if rollout is not None else Wait():
                 case Wait(until) if until is not None:
@@ -324,7 +324,7 @@ class Rollouts:
                 case Finish():
                     await self._finish()
                 case Expire():
-                    await self.fleet.change(partial(_expire, self.wait.reason))
+                    await self.app_state.change(partial(_expire, self.wait.reason))
                 case Rebuild(node):
                     # Check again at once: the window may have closed meanwhile, which nothing signals.
                     troubles, seconds = await self._try_to_start(node), 0.0
@@ -349,7 +349,7 @@ class Rollouts:
         self.wait.reason = reason
         if is_new and (rollout := self.latest) is not None:
             message = f"{rollout.title} waits: {reason}"
-            await self.fleet.change(lambda change: _note(change, Event.CLUSTER_RENEWAL_WAITS, message))
+            await self.app_state.change(lambda change: _note(change, Event.CLUSTER_ROLLOUT_WAITS, message))
 
     async def _try_to_start(self, node: RolloutNode) -> list[rollout_checks.Trouble]:
         """Start the node's operation unless the cluster has a new problem. Return the problems to wait for.
@@ -367,19 +367,19 @@ class Rollouts:
             rollout = self.latest
             if rollout is None or next_step(rollout, now().astimezone()) != Rebuild(node):
                 return []
-            unfinished = self.fleet.store.read(lambda db: unfinished_steps.steps(db, node.host_id))
+            unfinished = self.app_state.store.read(lambda db: unfinished_steps.steps(db, node.host_id))
             if worse := rollout_checks.new_troubles(survey, rollout.accepted_troubles, node, unfinished):
                 return worse
-            if away := self.fleet.store.read(lambda db: rollout_checks.old_system_troubles(db, node)):
+            if away := self.app_state.store.read(lambda db: rollout_checks.old_system_troubles(db, node)):
                 return away
-            before = self.fleet.store.read(lambda db: way_back.of(db, node.host_id))
+            before = self.app_state.store.read(lambda db: way_back.of(db, node.host_id))
             try:
                 await self._start_node(node, rollout)
                 return []
             except StoreUnavailable:
                 raise
             except ProvdError as exc:
-                if self.fleet.store.read(lambda db: way_back.of(db, node.host_id)) != before:
+                if self.app_state.store.read(lambda db: way_back.of(db, node.host_id)) != before:
                     return []  # provd has begun a repair during the checks.
                 advice = [check.advice for check in exc.checks] if isinstance(exc, BlockedByChecks) else []
                 problem = " ".join(filter(None, [str(exc), *advice]))
@@ -395,8 +395,8 @@ class Rollouts:
         seconds = inf if rollout.closes_at is None else (rollout.closes_at - now()).total_seconds()
         with trio.move_on_after(max(0.0, seconds)):  # The checks can take minutes.
             if rollout.is_scheduled:
-                self.fleet.store.read(schedule.require_no_failure)
-                rollout = await self.unattended(self.fleet.host(node.host_id), rollout)
+                self.app_state.store.read(schedule.require_no_failure)
+                rollout = await self.unattended(self.app_state.host(node.host_id), rollout)
             await self.starters[rollout.kind].start_node(node.host_id, rollout.started_by, rollout)
 
     async def _finish(self) -> None:
@@ -418,9 +418,9 @@ class Rollouts:
             message = ". ".join([f"{rollout.title} {result}", *due])
             schedule.end_run(change.db, RunResult.DONE, message, change.at)
             level = Level.WARNING if unfinished or due else Level.INFO
-            _note(change, Event.CLUSTER_RENEWAL_DONE, message, level)
+            _note(change, Event.CLUSTER_ROLLOUT_DONE, message, level)
 
-        await self.fleet.change(write)
+        await self.app_state.change(write)
 
     def _in_order(self, survey: Survey, request: Request, kind: Kind) -> Sequence[Host]:
         """Return the hosts of a rollout in their order. The one that runs provd comes last.
@@ -433,9 +433,9 @@ class Rollouts:
         cluster = survey.cluster
         if cluster is None:
             raise Conflict(f"there is no cluster to {kind_words(kind)}")
-        known = [host for host in self.fleet.store.read(hosts.everyone) if cluster.node(host.hostname)]
+        known = [host for host in self.app_state.store.read(hosts.everyone) if cluster.node(host.hostname)]
         if request.hosts is not None:
-            chosen = [self.fleet.host(host_id) for host_id in request.hosts]
+            chosen = [self.app_state.host(host_id) for host_id in request.hosts]
             if others := ", ".join(host.hostname for host in chosen if host not in known):
                 raise Invalid(f"{others}: not in the cluster", "hosts")
         else:
@@ -508,7 +508,7 @@ def _restarts_left(db: Db, rollout: Rollout) -> list[str]:
     return [
         f"{node.hostname} was not rebooted, because provd could stop with it. "
         f"Run `provd host restart {node.hostname}`"
-        for node in rollout.turns
+        for node in rollout.nodes
         if rollout.is_scheduled and rollout.restart_hosts and node.operation is not None
         if not pending.progress(db, node.operation.id).may_restart
         if (report := pending.report_of(db, node.host_id)) is not None

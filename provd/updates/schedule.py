@@ -35,7 +35,7 @@ from provd.provisioning.preflight.run import BlockedByChecks
 from provd.store import operations
 from provd.store.background_jobs.registry import ScheduledJob
 from provd.store.database import Db, now
-from provd.store.host_changes import Change, Fleet
+from provd.store.host_changes import AppState, Change
 from provd.store.monitoring import node_readings
 from provd.store.updates import rollouts
 from provd.store.updates import schedule as stored
@@ -64,7 +64,7 @@ SCHEDULE = BackgroundJob(
 class UpdateScheduler:
     """Keeps the schedule of automatic updates, and starts a rollout in each of its windows."""
 
-    fleet: Fleet
+    app_state: AppState
     rollout_runner: Rollouts
     pending: PendingUpdates
     find_nodes: Callable[[], Awaitable[object]]
@@ -72,8 +72,8 @@ class UpdateScheduler:
 
     def __attrs_post_init__(self) -> None:
         """Register the background job that reports missed windows while there is a schedule."""
-        read = self.fleet.store.read_cached
-        self.fleet.background_jobs.add(
+        read = self.app_state.store.read_cached
+        self.app_state.background_jobs.add(
             ScheduledJob(SCHEDULE, subjects=lambda: [""] if read(stored.get) else [])
         )
 
@@ -108,7 +108,7 @@ class UpdateScheduler:
 
         It starts nothing now: a window that is open is skipped. A suspended schedule stays suspended.
         """
-        schedule = evolve(schedule, timezone=schedule.timezone or self.fleet.store.read(self.zone_name))
+        schedule = evolve(schedule, timezone=schedule.timezone or self.app_state.store.read(self.zone_name))
         if problem := _unknown_zone(schedule):
             raise Conflict(problem)
 
@@ -121,7 +121,7 @@ class UpdateScheduler:
             stored.put(change.db, schedule, skipped=first.name if first.opens_at <= at else "")
             _note_change(change, f"{by} scheduled updates for {schedule}: {schedule.options}")
 
-        await self.fleet.change(write)
+        await self.app_state.change(write)
 
     async def turn_off(self, by: str) -> None:
         """Delete the schedule, if there is one. A run that has started continues."""
@@ -131,7 +131,7 @@ class UpdateScheduler:
                 stored.remove(change.db)
                 _note_change(change, f"{by} turned scheduled updates off")
 
-        await self.fleet.change(write)
+        await self.app_state.change(write)
 
     async def resume(self, by: str) -> None:
         """Resume a suspended schedule by accepting the failed updates.
@@ -145,14 +145,14 @@ class UpdateScheduler:
             stored.accept_failures(change.db)
             _note_change(change, f"{by} resumed scheduled updates, after {why}")
 
-        await self.fleet.change(write)
+        await self.app_state.change(write)
 
     async def serve(self) -> None:
         """Wait for each window of the schedule and start its update, until cancelled."""
         await self._keep_zone()
         while True:
-            changed, seconds = self.fleet.change_signal.next(), float("inf")
-            if (upcoming := self.fleet.store.read(self.upcoming)) is not None:
+            changed, seconds = self.app_state.change_signal.next(), float("inf")
+            if (upcoming := self.app_state.store.read(self.upcoming)) is not None:
                 schedule, opening = upcoming
                 await self._report_missed_window(schedule)
                 seconds = min(POLL_SECONDS, (opening.opens_at - self.clock()).total_seconds())
@@ -167,10 +167,14 @@ class UpdateScheduler:
 
         A missed window counts until a later one has done its work, or no node needs anything.
         """
-        at, record, read = self.clock(), self.fleet.background_jobs.record(SCHEDULE), self.fleet.store.read
+        at, record, read = (
+            self.clock(),
+            self.app_state.background_jobs.record(SCHEDULE),
+            self.app_state.store.read,
+        )
         window = last_closed(schedule, record.gap_since if record else at, at, zone_named(schedule.timezone))
         error = read(partial(_why_missed, window)) if window and not self._are_current(window) else ""
-        await self.fleet.background_jobs.report(SCHEDULE, error=error, began=at)
+        await self.app_state.background_jobs.report(SCHEDULE, error=error, began=at)
 
     def _are_current(self, window: Opening) -> bool:
         """Whether all nodes have reported since the window opened that they have nothing to install.
@@ -178,9 +182,9 @@ class UpdateScheduler:
         Offline nodes do not count: each has an alert of its own, and each window names it. Without any other
         node, the result is false.
         """
-        readings = self.fleet.store.read_cached(node_readings.everyone)
+        readings = self.app_state.store.read_cached(node_readings.everyone)
         off = {name for name, reading in readings.items() if reading.contact is Contact.OFFLINE}
-        reports = [self.pending.last(host) for host in self.pending.members() if host.hostname not in off]
+        reports = [self.pending.last(host) for host in self.pending.nodes() if host.hostname not in off]
         return bool(reports) and all(
             report and report.at >= window.opens_at and is_current(report.updates) for report in reports
         )
@@ -190,14 +194,14 @@ class UpdateScheduler:
 
         So the schedule keeps the times that it has on this machine.
         """
-        schedule = self.fleet.store.read(stored.get)
+        schedule = self.app_state.store.read(stored.get)
         if schedule and schedule.timezone is None and (name := local_zone_name(self.clock())):
 
             def write(change: Change) -> None:
                 stored.set_zone(change.db, name)
                 _note_change(change, f"the schedule of updates keeps the time zone of this machine, {name}")
 
-            await self.fleet.change(write)
+            await self.app_state.change(write)
 
     async def _on_window_open(self, schedule: Schedule, opening: Opening) -> None:
         """Start the update of a window that has opened, unless the clock or the time zone is in doubt.
@@ -207,7 +211,7 @@ class UpdateScheduler:
         """
         if doubt := _unknown_zone(schedule) or await self.rollout_runner.clock_doubt():
             doubted = evolve(opening, name=f"{opening.name} in doubt")
-            if doubted.name not in self.fleet.store.read(stored.used):
+            if doubted.name not in self.app_state.store.read(stored.used):
                 await self._record(schedule, doubted, RunResult.NOT_STARTED, f"{NOT_STARTED}: {doubt}")
             await trio.sleep(POLL_SECONDS)
         elif opening.opens_at <= self.clock() < opening.closes_at:  # The clock may just have been set.
@@ -241,7 +245,7 @@ class UpdateScheduler:
                 event = Event.CLUSTER_SCHEDULE_NOT_STARTED
                 change.note(NewActivity(event=event, message=message, level=Level.WARNING))
 
-        await self.fleet.change(write)
+        await self.app_state.change(write)
 
     def _due_restarts(self) -> str:
         """Return a sentence to append that names the nodes with a due reboot, or an empty text.
@@ -250,7 +254,7 @@ class UpdateScheduler:
         """
         due = [
             host.hostname
-            for host in self.pending.members()
+            for host in self.pending.nodes()
             if (last := self.pending.last(host)) and isinstance(last.updates, Updates)
             if last.updates.restart_due
         ]
@@ -268,7 +272,7 @@ class UpdateScheduler:
             restart_hosts=schedule.restart_hosts,
         )
         await self.find_nodes()
-        if not (nodes := self.pending.members()):
+        if not (nodes := self.pending.nodes()):
             raise Conflict("no node of the cluster is registered as a host")
         cluster = (await self.rollout_runner.survey()).cluster
         offline = {name.lower() for name in cluster.offline} if cluster is not None else set()
@@ -303,7 +307,7 @@ class UpdateScheduler:
                 event = Event.CLUSTER_SCHEDULE_UNFINISHED
                 change.note(NewActivity(event=event, message=left_out, level=Level.WARNING))
 
-        self.fleet.store.read(require_free)
+        self.app_state.store.read(require_free)
         for host in chosen:
             self._refuse_failed_kernel(host)
         request = evolve(request, hosts=tuple(host.id for host in chosen))
@@ -328,7 +332,7 @@ class UpdateScheduler:
         """
         last = self.pending.last(host)
         updates = last.updates if last is not None else None
-        if not is_current(updates) or self.fleet.store.read(lambda db: operations.active_on(db, host.id)):
+        if not is_current(updates) or self.app_state.store.read(lambda db: operations.active_on(db, host.id)):
             return True
         is_due = isinstance(updates, Updates) and bool(updates.restart_due)
         return is_due and (await self.rollout_runner.unattended(host, request)).restart_hosts

@@ -120,7 +120,7 @@ class RestartStarter:
     async def start_node(self, host_id: HostId, by: str, options: RestartRequest | NodeOptions) -> Operation:
         """Check the node, and start the operation that reboots it. Raises `BlockedByChecks`."""
         checked = await self.checks.restart(host_id, _choice(options), unpin=_unpins(options))
-        return await _start(self.operations, Kind.RESTART, checked, by, drain=checked.drains, restart=True)
+        return await _start(self.operations, Kind.REBOOT, checked, by, drain=checked.drains, restart=True)
 
 
 @frozen(eq=False)
@@ -162,7 +162,9 @@ class UpdateStarter:
 
     async def end_maintenance(self, host_id: HostId, by: str) -> Operation:
         """Check the node, and start the operation that returns it to service. Raises `BlockedByChecks`."""
-        return await _start(self.operations, Kind.RETURN, await self.checks.end_maintenance(host_id), by)
+        return await _start(
+            self.operations, Kind.END_MAINTENANCE, await self.checks.end_maintenance(host_id), by
+        )
 
 
 async def _start(
@@ -188,7 +190,7 @@ def options_of(
     checked: CheckedNode, *, drain: bool, restart: bool, is_scheduled: bool = False
 ) -> UpdateOptions:
     return UpdateOptions(
-        member=checked.facts.member,
+        cluster_node=checked.facts.cluster_node,
         drain=drain,
         guests=Guests.chosen(move=True, restart=checked.choice.restart_guests),
         safeguards=Safeguards(ceph=checked.updates.ceph),

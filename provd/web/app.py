@@ -91,7 +91,7 @@ def create_app(parts: Parts) -> QuartTrio:
             allowed_hosts=server.host_headers,
             auth=server.auth,
         ),
-        parts.fleet,
+        parts.app_state,
         AccountLogin(parts.proxmox.connection, parts.store, lambda: parts.config.proxmox.sign_in),
     )
     compression.install(app)
@@ -108,13 +108,13 @@ def create_app(parts: Parts) -> QuartTrio:
             parts.provisioning.callbacks.boot_scripts,
             base_url=lambda: parts.baremetal.boot.base_url(server),
             mac_of=parts.baremetal.boot.neighbours.mac_of,
-            heard=parts.baremetal.boot_policy.heard,
+            on_contact=parts.baremetal.boot_policy.on_contact,
         )
     )
     app.register_blueprint(hosts_api.blueprint(parts))
     app.register_blueprint(operations_api.blueprint(parts))
     app.register_blueprint(
-        boot_progress.blueprint(parts.fleet, parts.baremetal.trail, parts.baremetal.boot.recorder)
+        boot_progress.blueprint(parts.app_state, parts.baremetal.boot_tracker, parts.baremetal.boot.recorder)
     )
     app.register_blueprint(power.blueprint(parts.baremetal.power))
     app.register_blueprint(boot_once.blueprint(parts.baremetal.tool_starter))
@@ -122,7 +122,7 @@ def create_app(parts: Parts) -> QuartTrio:
         parts.server_types,
         parts.store,
         lambda known: navigation.counts(parts, known),
-        parts.fleet.page_signal,
+        parts.app_state.page_signal,
     )
     app.register_blueprint(images.blueprint(parts.baremetal.image_jobs, pages))
     app.register_blueprint(
@@ -132,9 +132,9 @@ def create_app(parts: Parts) -> QuartTrio:
     app.register_blueprint(notifications.blueprint(parts.monitoring.notifier))
     app.register_blueprint(heartbeat.blueprint(parts))
     logins = command_logins.Logins()
-    app.register_blueprint(command_logins.blueprint(parts.fleet, logins))
-    app.register_blueprint(access.blueprint(parts.config, parts.fleet, pages, logins))
-    app.register_blueprint(accounts.blueprint(parts.fleet))
+    app.register_blueprint(command_logins.blueprint(parts.app_state, logins))
+    app.register_blueprint(access.blueprint(parts.config, parts.app_state, pages, logins))
+    app.register_blueprint(accounts.blueprint(parts.app_state))
     app.register_blueprint(database_dump.blueprint(parts.store))
     app.register_blueprint(cluster.blueprint(parts, pages))
     app.register_blueprint(add_page.blueprint(parts, pages))
@@ -182,13 +182,13 @@ def create_app(parts: Parts) -> QuartTrio:
         """
         is_read = request.method in ("GET", "HEAD", "OPTIONS") or "dry_run" in request.args
         if not is_read and response.status_code < HTTPStatus.BAD_REQUEST:
-            parts.fleet.page_signal.notify()
+            parts.app_state.page_signal.notify()
         return response
 
     feed = event_stream.Feed(
         frames_after=lambda last: parts.store.read_cached(frames_after, last),
         bounds=lambda: parts.store.read(activity.bounds),
-        change_signal=parts.fleet.page_signal,
+        change_signal=parts.app_state.page_signal,
         downloads=event_stream.DownloadFeed(
             current=lambda: [
                 boot_progress.progress_view(download) for download in parts.baremetal.downloads.current()

@@ -50,7 +50,7 @@ async def seconds(declared, count, server_type, named):
 
 async def main(directory):
     async with open_parts(example_config(directory, server_types=TYPES), {}) as parts:
-        declared = DeclaredHosts(parts.provisioning.registry, parts.fleet)
+        declared = DeclaredHosts(parts.provisioning.registry, parts.app_state)
         for name, file in FILES.items():
             few, many = await seconds(declared, FEW, *file), await seconds(declared, MANY, *file)
             ratio = (many / MANY) / (few / FEW)

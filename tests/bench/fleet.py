@@ -54,7 +54,7 @@ READERS = 64
 """Open event streams."""
 WAITING = 300
 """Operations that wait for their turn to change the cluster."""
-ARMED, STRANGERS = 10, 1_000
+ARMED, UNKNOWN_CLIENTS = 10, 1_000
 MACHINES = 300
 SLOW_COMMIT = 0.1
 """Seconds, as on a worn SD card."""
@@ -107,7 +107,7 @@ def with_peers(app: QuartTrio, parts: Parts) -> QuartTrio:
 
     @app.post("/api/bench/note")
     async def note() -> Response:
-        await parts.fleet.note(
+        await parts.app_state.note(
             NewActivity(event="bench.note", message="a line of history", host_id=HostId(1))
         )
         return Response(b"", status=204)
@@ -122,7 +122,7 @@ def with_peers(app: QuartTrio, parts: Parts) -> QuartTrio:
                 operations.open_(change.db, host, Kind.REJOIN, "a benchmark", change.at) for host in everyone
             ]
 
-        for operation in await parts.fleet.change(begin):
+        for operation in await parts.app_state.change(begin):
             take = partial(parts.cluster.membership_lock.acquire, operation)
             trio.lowlevel.spawn_system_task(take)
         return Response(b"", status=204)
@@ -300,8 +300,8 @@ async def arm(daemon: Daemon, count: int) -> None:
         assert status == 202, body
 
 
-async def fetch_scripts(daemon: Daemon, strangers: int) -> float:
-    """Seconds until all machines have their boot scripts. `strangers` send requests before them."""
+async def fetch_scripts(daemon: Daemon, outsiders: int) -> float:
+    """Seconds until all machines have their boot scripts. `outsiders` send requests before them."""
     longest = 0.0
 
     async def ask(number: int) -> None:
@@ -315,7 +315,7 @@ async def fetch_scripts(daemon: Daemon, strangers: int) -> float:
 
     await arm(daemon, ARMED)
     async with trio.open_nursery() as nursery:
-        for number in range(1_000_000, 1_000_000 + strangers):
+        for number in range(1_000_000, 1_000_000 + outsiders):
             nursery.start_soon(ask, number)
         await trio.sleep(0.1)
         for number in range(1, ARMED + 1):
@@ -323,14 +323,14 @@ async def fetch_scripts(daemon: Daemon, strangers: int) -> float:
     return longest
 
 
-def among_strangers() -> None:
+def among_unknown_clients() -> None:
     took = []
-    for strangers in (0, STRANGERS):
+    for outsiders in (0, UNKNOWN_CLIENTS):
         with running(ARMED, 1_000, slow=True) as daemon:
-            took.append(trio.run(fetch_scripts, daemon, strangers))
+            took.append(trio.run(fetch_scripts, daemon, outsiders))
     print(
         f"{ARMED} armed machines on a slow disk: {took[0]:.1f} s until they have their scripts, "
-        f"{took[1] / took[0]:.1f} times that while {STRANGERS:,} unknown ones ask"
+        f"{took[1] / took[0]:.1f} times that while {UNKNOWN_CLIENTS:,} unknown ones ask"
     )
 
 
@@ -394,7 +394,7 @@ def main() -> None:
         return
     os.sched_setaffinity(0, {min(1, (os.cpu_count() or 1) - 1)})
     installing()
-    among_strangers()
+    among_unknown_clients()
     waiting(given.rounds)
     events(given.rounds)
     requests(given.rounds)

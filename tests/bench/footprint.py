@@ -130,8 +130,8 @@ async def measure(rounds: int, seconds: float) -> None:
     with tempfile.TemporaryDirectory() as made:
         lab = make_lab(Path(made) / "lab")
         async with trio.open_nursery() as nursery:
-            for member in lab.members(lambda _: None):
-                await nursery.start(member.run_until_off)
+            for node in lab.nodes(lambda _: None):
+                await nursery.start(node.run_until_off)
             for _ in range(rounds):
                 found["provd"].append(await measure_provd(lab, seconds))
                 found["peer"].append(await measure_peer(Path(made), seconds))

@@ -52,7 +52,7 @@ async def fill(world, nodes):
     (world.lab.directory / "server-types.yaml").unlink()
     shutil.rmtree(world.lab.cluster_dir)
     Cluster.create(world.lab.cluster_dir, first_node=None, api_port=world.lab.ports.api)
-    machines = [world.member_machine(number) for number in range(1, nodes + 1)]
+    machines = [world.node_machine(number) for number in range(1, nodes + 1)]
     with world.cluster.edit() as state:
         state.storages += [
             Storage(storage="local", content="backup"),
@@ -76,7 +76,7 @@ async def measure(directory, nodes):
     log, guests = directory / "commands", nodes * GUESTS_PER_NODE
 
     with patch("endtoend.world._before", partial(instrument, log)):
-        async with open_world(directory, members=0) as world:
+        async with open_world(directory, nodes=0) as world:
             await fill(world, nodes)
             for turn in ("first", "second"):
                 log.write_text("")

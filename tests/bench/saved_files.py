@@ -41,14 +41,14 @@ def row(world, title):
 
 
 async def main(directory, archive_mib, small_files):
-    async with open_world(directory, members=2, trusted=True) as world:
+    async with open_world(directory, nodes=2, trusted=True) as world:
         world.configure(lambda document: document["proxmox"].update(snapshots=False))
         world.client.timeout = None
         await world.start(PYTHONUNBUFFERED="1")  # A new program: a fork would have the memory of this one.
-        machine = world.member_machine(3)
-        host = await world.register_member(machine)
+        machine = world.node_machine(3)
+        host = await world.register_node(machine)
         path = f"/api/hosts/{host['id']}"
-        await world.power_on_member(machine)
+        await world.power_on_node(machine)
         await trio.to_thread.run_sync(fill, machine.root / "usr/local/bin", 3, 21)
         await trio.to_thread.run_sync(fill, machine.root / "opt/data", archive_mib // 64, 64)
         for number in range(small_files):

@@ -34,7 +34,7 @@ from deploy.lab.machine.installed_system import InstalledSystem
 from deploy.lab.machine.packages import KERNEL, OFFER, TOOLS, offer_updates
 from endtoend.cluster.test_members import cluster_with
 
-MEMBERS = (2, 3)
+NODES = (2, 3)
 DOWNLOAD_SECONDS = 60
 DELAYS = ("old_certificate", "mixed_certificates", "ring_stall", "quorum_seen", "ha_move", "cert_cache")
 SLEEP = """#!/bin/sh
@@ -149,11 +149,11 @@ async def main(directory, by_step):
         patch.object(InstalledSystem, "environment", property(with_sleep)),
         patch("endtoend.world._before", partial(instrument, log)),
     ):
-        async with cluster_with(directory / "lab", *MEMBERS, members=1) as (world, machines, hosts):
+        async with cluster_with(directory / "lab", *NODES, nodes=1) as (world, machines, hosts):
             with world.cluster.edit() as state:
                 for name in DELAYS:
                     setattr(state.timings, name, 0)
-                for number in MEMBERS:
+                for number in NODES:
                     state.guests += [Guest(vmid=first + number, node=f"pve{number}") for first in (100, 200)]
                     state.ha_resources.append(HaResource(sid=f"vm:{100 + number}", node=f"pve{number}"))
             run = partial(measure, world, log, by_step=by_step)
@@ -166,7 +166,7 @@ async def main(directory, by_step):
 
 async def downloads(directory):
     waited = {}
-    async with cluster_with(directory, 2, 3, 4, 5, 6, members=1) as (world, machines, hosts):
+    async with cluster_with(directory, 2, 3, 4, 5, 6, nodes=1) as (world, machines, hosts):
         for count in (1, 5):
             for machine in machines[:count]:
                 offer_updates(machine.root, TOOLS)

@@ -26,13 +26,13 @@ REMOVED = r"status of 404 .*/hosts/\d+(#\w+)?:"
 
 
 @define(eq=False, slots=False)  # Playwright hangs its own attributes on whose method it calls
-class Witness:
+class BrowserErrors:
     complaints: list[str] = field(factory=list)
     announced: dict[str, bool] = field(factory=dict)
     """Regular expressions, and whether something matched them."""
 
     def watch(self, context: BrowserContext) -> None:
-        context.on("console", self._heard)
+        context.on("console", self._on_message)
         context.on("weberror", self._thrown)
         context.on("requestfailed", self._failed)
 
@@ -76,7 +76,7 @@ class Witness:
         silent = [f"- announced, but never heard: {it}" for it, came in self.announced.items() if not came]
         assert not complaints + silent, "\n".join(["the browser complained:", *complaints, *silent])
 
-    def _heard(self, message: ConsoleMessage) -> None:
+    def _on_message(self, message: ConsoleMessage) -> None:
         if message.type in SERIOUS:
             where = message.location
             self._note(f"{message.type}: {message.text} ({where['url']}:{where['lineNumber'] + 1})")

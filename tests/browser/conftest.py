@@ -9,7 +9,7 @@ import pytest
 from playwright.sync_api import Browser, BrowserContext, Page, expect, sync_playwright
 
 from browser.appearance import SCREENS, Screenshots
-from browser.browser_errors import Witness
+from browser.browser_errors import BrowserErrors
 from browser.chromium import find, launch, sign_in
 from browser.homelab import Homelab, open_homelab
 from timeouts import TIMEOUT
@@ -43,14 +43,14 @@ def lab(tmp_path: Path) -> Iterator[Homelab]:
 
 
 @pytest.fixture
-def witness(chromium: Browser) -> Iterator[Witness]:
+def browser_errors(chromium: Browser) -> Iterator[BrowserErrors]:
     """Watches all browser windows of the test."""
-    witness = Witness()
+    browser_errors = BrowserErrors()
     devtools = chromium.new_browser_cdp_session()
-    witness.watch_shared_workers(devtools)
-    yield witness
+    browser_errors.watch_shared_workers(devtools)
+    yield browser_errors
     devtools.detach()
-    witness.verify()
+    browser_errors.verify()
 
 
 def open_context(
@@ -73,7 +73,7 @@ def open_context(
 
 
 @pytest.fixture
-def visit(chromium: Browser, witness: Witness) -> Iterator[Visit]:
+def visit(chromium: Browser, browser_errors: BrowserErrors) -> Iterator[Visit]:
     """Open a blank page for a lab in a new browser context."""
     with ExitStack() as stack:
 
@@ -81,7 +81,7 @@ def visit(chromium: Browser, witness: Witness) -> Iterator[Visit]:
             context = open_context(chromium, lab, **more)
             for end in (stack, lab.visits):
                 end.callback(context.close)
-            witness.watch(context)
+            browser_errors.watch(context)
             return context.new_page()
 
         yield visit

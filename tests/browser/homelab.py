@@ -107,13 +107,13 @@ class Homelab:
 
 
 @contextmanager
-def open_homelab(directory: Path, *, members: int = 1, trusted: bool = False) -> Iterator[Homelab]:
+def open_homelab(directory: Path, *, nodes: int = 1, trusted: bool = False) -> Iterator[Homelab]:
     """A lab without a running daemon. Errors in its thread are raised at the end."""
     born: Future[tuple[World, trio.lowlevel.TrioToken]] = Future()
     over = trio.Event()
 
     async def live() -> None:
-        async with open_world(directory, members=members, trusted=trusted) as world:
+        async with open_world(directory, nodes=nodes, trusted=trusted) as world:
             born.set_result((world, trio.lowlevel.current_trio_token()))
             await over.wait()
 

@@ -57,9 +57,9 @@ def test_installs_a_mirror_on_the_disks_that_it_names(
     assert wipes(machine) == [1, 1, 0, 0]
 
 
-def test_asks_for_consent_only_to_what_is_untested_here(tmp_path, visit, witness):
-    witness.announce("status of 422")
-    with open_homelab(tmp_path / "lab", members=1, trusted=True) as lab:
+def test_asks_for_consent_only_to_what_is_untested_here(tmp_path, visit, browser_errors):
+    browser_errors.announce("status of 422")
+    with open_homelab(tmp_path / "lab", nodes=1, trusted=True) as lab:
         lab.start()
         _, host = lab.do(inspect_beside_a_qdevice, lab.world)
         page = visit(lab)

@@ -6,7 +6,7 @@ import pytest
 from playwright.sync_api import Browser, Page, expect
 
 from browser.appearance import Screenshots
-from browser.browser_errors import Witness
+from browser.browser_errors import BrowserErrors
 from browser.conftest import Visit, open_context
 from browser.homelab import Homelab, open_homelab
 from browser.pages import choose
@@ -16,7 +16,7 @@ from provd.domain.lifecycle import State
 @pytest.fixture(scope="module")
 def lived_in(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Homelab]:
     """A lab with a host in every group, a discovered machine, and an operation of each outcome."""
-    with open_homelab(tmp_path_factory.mktemp("lived-in") / "lab", members=2, trusted=True) as lab:
+    with open_homelab(tmp_path_factory.mktemp("lived-in") / "lab", nodes=2, trusted=True) as lab:
         lab.start()
         ready, failed, cancelled, working, waiting, registered = map(lab.machine, range(1, 7))
         failed.faults.wrong_host_keys_in_webhook = True
@@ -117,18 +117,18 @@ def window(chromium: Browser, lived_in: Homelab) -> Iterator[Page]:
 
 
 @pytest.mark.parametrize("name", PAGES)
-def test_every_page(window: Page, witness: Witness, screenshots: Screenshots, name: str) -> None:
+def test_every_page(window: Page, browser_errors: BrowserErrors, screenshots: Screenshots, name: str) -> None:
     path, act = PAGES[name]
-    witness.watch(window.context)
+    browser_errors.watch(window.context)
     window.goto(path)
     act(window)
     screenshots.observe(window, name)
 
 
 def test_a_page_that_is_not_there(
-    lived_in: Homelab, visit: Visit, screenshots: Screenshots, witness: Witness
+    lived_in: Homelab, visit: Visit, screenshots: Screenshots, browser_errors: BrowserErrors
 ) -> None:
-    witness.announce("status of 404")
+    browser_errors.announce("status of 404")
     page = visit(lived_in, motion="reduce")
     page.goto("/hosts/999")
     screenshots.observe(page, "missing")

@@ -12,7 +12,7 @@ from provd.monitoring.health.alerts import CHECK_CLUSTER, Alert
 from provd.status import alerts
 
 
-def with_concerns(patch):
+def with_alerts(patch):
     lasting = partial(Alert, name="pinned", action=CHECK_CLUSTER, can_accept=True)
     patch.setattr(
         alerts,
@@ -28,7 +28,7 @@ def with_concerns(patch):
 
 
 def test_an_owner_prepares_to_look_away(tmp_path, monkeypatch, visit, screenshots):
-    patch_daemons(monkeypatch, with_concerns)
+    patch_daemons(monkeypatch, with_alerts)
     with open_homelab(tmp_path / "lab") as lab:
         lab.start()
         page = visit(lab, motion="reduce")

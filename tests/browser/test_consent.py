@@ -8,11 +8,11 @@ from deploy.lab.cluster.state import Guest, ReplicationJob, Storage
 
 
 def test_replication_blocks_until_the_operator_accepts_it(tmp_path, visit):
-    with open_homelab(tmp_path / "lab", members=2, trusted=True) as lab:
+    with open_homelab(tmp_path / "lab", nodes=2, trusted=True) as lab:
         lab.start()
-        machine = lab.world.member_machine(3)
-        host = lab.do(lab.world.register_member, machine)
-        lab.do(lab.world.power_on_member, machine)
+        machine = lab.world.node_machine(3)
+        host = lab.do(lab.world.register_node, machine)
+        lab.do(lab.world.power_on_node, machine)
         with lab.world.cluster.edit() as state:
             state.guests.append(Guest(vmid=100, node="pve1"))
             state.replication.append(ReplicationJob(id="100-0", guest=100, source="pve1", target="pve3"))
@@ -56,12 +56,12 @@ def test_replication_blocks_until_the_operator_accepts_it(tmp_path, visit):
 
 def test_a_whole_cluster_is_confirmed_with_its_name(tmp_path, visit):
     """In a renewal, and when all its members are selected for a rebuild."""
-    with open_homelab(tmp_path / "lab", members=1, trusted=True) as lab:
+    with open_homelab(tmp_path / "lab", nodes=1, trusted=True) as lab:
         lab.start()
         for number in (2, 3, 4):
-            machine = lab.world.member_machine(number)
-            lab.do(lab.world.register_member, machine)
-            lab.do(lab.world.power_on_member, machine)
+            machine = lab.world.node_machine(number)
+            lab.do(lab.world.register_node, machine)
+            lab.do(lab.world.power_on_node, machine)
         lab.call("POST", "/api/cluster")
         with lab.world.cluster.edit() as state:
             del state.nodes["pve1"]  # It is no host.

@@ -28,13 +28,13 @@ def write_to_all(cluster, data):
             contents.write(state, guest.node, *contents.named(guest).values(), f"{guest.name} {data}")
 
 
-def test_a_visitor_lets_a_node_die_and_gets_everything_back(tmp_path, chromium, witness, screenshots):
+def test_a_visitor_lets_a_node_die_and_gets_everything_back(tmp_path, chromium, browser_errors, screenshots):
     with (
         demo.running_demo(tmp_path) as link,
         chromium.new_context(base_url=link, reduced_motion="reduce") as context,
     ):
         context.set_default_timeout(TIMEOUT * 1000)
-        witness.watch(context)
+        browser_errors.watch(context)
         page, cluster = context.new_page(), Cluster.open(tmp_path / "cluster")
 
         def get(path):

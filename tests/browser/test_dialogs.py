@@ -12,13 +12,13 @@ def is_valid(dialog):
     return dialog.locator("form").evaluate("form => form.checkValidity()")
 
 
-def test_a_member_loses_nothing_by_default(tmp_path, visit, witness):
-    witness.announce("status of 422")
-    with open_homelab(tmp_path / "lab", members=2, trusted=True) as lab:
+def test_a_member_loses_nothing_by_default(tmp_path, visit, browser_errors):
+    browser_errors.announce("status of 422")
+    with open_homelab(tmp_path / "lab", nodes=2, trusted=True) as lab:
         lab.start()
-        machine = lab.world.member_machine(3)
-        host = lab.do(lab.world.register_member, machine)
-        lab.do(lab.world.power_on_member, machine)
+        machine = lab.world.node_machine(3)
+        host = lab.do(lab.world.register_node, machine)
+        lab.do(lab.world.power_on_node, machine)
         with lab.world.cluster.edit() as state:
             state.guests += [Guest(vmid=100, node="pve3", name="files", type="lxc")]
         page = visit(lab)
@@ -79,7 +79,7 @@ def test_a_member_loses_nothing_by_default(tmp_path, visit, witness):
         expect(dialog.get_by_label("To erase, type pve3")).to_be_visible()
         page.keyboard.press("Escape")
         choose(page, "Remove…")
-        witness.tolerate(REMOVED)
+        browser_errors.tolerate(REMOVED)
         dialog.get_by_role("button", name="Remove from provd").click()
         page.wait_for_url(f"{lab.url}/")
         assert lab.call("GET", "/api/operations")["operations"] == []

@@ -10,11 +10,11 @@ SLOW = TIMEOUT * 1000
 
 
 def test_a_node_is_rehearsed_and_comes_back_from_a_failed_boot(tmp_path, visit, screenshots):
-    with open_homelab(tmp_path / "lab", members=2, trusted=True) as lab:
+    with open_homelab(tmp_path / "lab", nodes=2, trusted=True) as lab:
         lab.start()
-        machine = lab.world.member_machine(3)
-        host = lab.do(lab.world.register_member, machine)
-        lab.do(lab.world.power_on_member, machine)
+        machine = lab.world.node_machine(3)
+        host = lab.do(lab.world.register_node, machine)
+        lab.do(lab.world.power_on_node, machine)
         lab.call("POST", "/api/cluster")
         page = visit(lab)
         open_page(page, "/hosts/1")

@@ -14,7 +14,7 @@ from deploy.lab.machine.machine import Phase
 from deploy.lab.new_installation import as_new_installation
 
 
-def test_a_new_user_connects_the_cluster_and_adds_a_machine(tmp_path, visit, screenshots, witness):
+def test_a_new_user_connects_the_cluster_and_adds_a_machine(tmp_path, visit, screenshots, browser_errors):
     with open_homelab(tmp_path / "lab") as lab:
         world = lab.world
         as_new_installation(world.lab)
@@ -22,7 +22,7 @@ def test_a_new_user_connects_the_cluster_and_adds_a_machine(tmp_path, visit, scr
         shutil.rmtree(world.database.parent / "images")
         with world.cluster.edit() as state:
             state.tfa = "totp"
-        witness.announce("status of 422")
+        browser_errors.announce("status of 422")
         lab.start()
         disks = tuple(
             Disk(name=f"nvme{n}n1", size=1 << 40, serial=f"S6B0NX{n}", model="Lab SSD") for n in (0, 1)
@@ -56,7 +56,7 @@ def test_a_new_user_connects_the_cluster_and_adds_a_machine(tmp_path, visit, scr
             look=look,
         )
         assert found == ("pve2", world.cluster.fingerprint("pve1"))
-        assert world.member_states() == {"pve1": True, "pve2": True}
+        assert world.node_states() == {"pve1": True, "pve2": True}
         assert (machine.wipes("nvme0n1"), machine.wipes("nvme1n1")) == (0, 1)
 
         open_page(page, "/add")

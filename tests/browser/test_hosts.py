@@ -9,7 +9,7 @@ from browser.homelab import Homelab
 from browser.pages import never_loaded_again, open_page, tile, word
 from provd.domain.lifecycle import State
 
-STRANGER = "02:00:00:00:01:77"
+UNKNOWN_MACHINE = "02:00:00:00:01:77"
 
 
 def shows(page: Page, *names: str) -> None:
@@ -84,8 +84,8 @@ def test_events_do_not_disturb_the_user(lab: Homelab, page: Page) -> None:
         dialog = page.get_by_role("dialog")
         dialog.get_by_label("MAC address").fill("02:00:00")
         dialog.get_by_text("Static address").click()
-        lab.boot(STRANGER)
-        expect(page.locator("#sightings")).to_contain_text(STRANGER)
+        lab.boot(UNKNOWN_MACHINE)
+        expect(page.locator("#sightings")).to_contain_text(UNKNOWN_MACHINE)
         expect(dialog.get_by_label("MAC address")).to_have_value("02:00:00")
         expect(dialog.get_by_label("Gateway")).to_be_visible()
 
@@ -124,9 +124,9 @@ def test_a_discovered_machine_is_ignored_or_registered(lab: Homelab, page: Page)
     """It appears on the open page. Ignoring can be undone. The form has its MAC."""
     open_page(page, "/add")
     with never_loaded_again(page):
-        lab.boot(STRANGER)
+        lab.boot(UNKNOWN_MACHINE)
         section = page.get_by_role("region", name="Discovered machines")
-        expect(section).to_contain_text(STRANGER)
+        expect(section).to_contain_text(UNKNOWN_MACHINE)
         section.get_by_role("button", name="Ignore").click()
         expect(section.get_by_text("1 ignored")).to_be_visible()
         expect(section.get_by_text("1 ignored")).to_be_focused()
@@ -134,12 +134,12 @@ def test_a_discovered_machine_is_ignored_or_registered(lab: Homelab, page: Page)
         section.get_by_role("button", name="Show again").click()
         section.get_by_role("button", name="Register…").click()
         dialog = page.get_by_role("dialog")
-        expect(dialog.get_by_label("MAC address")).to_have_value(STRANGER)
+        expect(dialog.get_by_label("MAC address")).to_have_value(UNKNOWN_MACHINE)
         dialog.get_by_role("button", name="Register").click()
         expect(section).to_be_hidden()
     page.get_by_role("link", name="Open its page").click()
     page.wait_for_url("**/hosts/1")
-    expect(page.get_by_role("main")).to_contain_text(STRANGER)
+    expect(page.get_by_role("main")).to_contain_text(UNKNOWN_MACHINE)
 
 
 def test_the_introduction(lab: Homelab, page: Page) -> None:
@@ -147,7 +147,7 @@ def test_the_introduction(lab: Homelab, page: Page) -> None:
     open_page(page, "/add")
     expect(check(page, "Machines")).to_have_attribute("data-result", "warning")
     with never_loaded_again(page):
-        lab.boot(STRANGER)
+        lab.boot(UNKNOWN_MACHINE)
         expect(check(page, "Machines")).to_contain_text("1 ")
         expect(page.locator("#first-steps").get_by_role("link", name="Connect your cluster")).to_be_visible()
         page.get_by_role("button", name="Register a host").click()

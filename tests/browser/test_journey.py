@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import Page, Route, expect
 
-from browser.browser_errors import REMOVED, Witness
+from browser.browser_errors import REMOVED, BrowserErrors
 from browser.conftest import Visit
 from browser.homelab import Homelab, open_homelab
 from browser.live import compare
@@ -116,7 +116,7 @@ def test_an_operation_is_cancelled(lab: Homelab, page: Page) -> None:
 def test_a_failed_join_is_retried(lab: Homelab, page: Page) -> None:
     """With a button on the host's page, without another installation."""
     for number in (2, 3):
-        lab.world.cluster.add_member(f"pve{number}", f"127.77.0.{number}")
+        lab.world.cluster.add_cluster_node(f"pve{number}", f"127.77.0.{number}")
     lab.world.set_faults(corosync_fails=True)
     machine = lab.machine()
     host = lab.register(machine)
@@ -170,9 +170,11 @@ def test_a_profile_is_applied_again(trusted: Homelab, visit: Visit) -> None:
     expect(page.locator("#leftovers")).to_be_visible()
 
 
-def test_a_host_is_removed_while_its_page_is_open(lab: Homelab, page: Page, witness: Witness) -> None:
+def test_a_host_is_removed_while_its_page_is_open(
+    lab: Homelab, page: Page, browser_errors: BrowserErrors
+) -> None:
     """The page says so and has no buttons, also if it has just asked for its content."""
-    witness.announce(REMOVED)
+    browser_errors.announce(REMOVED)
     host = lab.register(lab.machine())
     open_page(page, "/hosts/1")
     choose(page, "Boot options…")
@@ -221,9 +223,9 @@ def test_a_link_in_a_mail_opens_its_page(lab: Homelab, page: Page) -> None:
     expect(page.get_by_role("heading", name="Doctor")).to_be_visible()
 
 
-def test_a_login_request_is_decided_once(lab: Homelab, page: Page, witness: Witness) -> None:
+def test_a_login_request_is_decided_once(lab: Homelab, page: Page, browser_errors: BrowserErrors) -> None:
     """The page says why another decision fails."""
-    witness.announce("status of 404")
+    browser_errors.announce("status of 404")
     open_page(page, "/access")
     lab.call("POST", "/api/logins", {"name": "anna@laptop"}, expect=201)
     code = page.locator(".login strong").inner_text()
@@ -234,9 +236,9 @@ def test_a_login_request_is_decided_once(lab: Homelab, page: Page, witness: Witn
     expect(page.locator("#told")).not_to_be_empty()
 
 
-def test_a_link_signs_in_once(lab: Homelab, visit: Visit, witness: Witness) -> None:
+def test_a_link_signs_in_once(lab: Homelab, visit: Visit, browser_errors: BrowserErrors) -> None:
     """Pages need the session, until the sign-out."""
-    witness.announce("status of 401")
+    browser_errors.announce("status of 401")
     link = lab.sign_in_link()
     page = visit(lab, signed_in=False)
     page.goto("/")

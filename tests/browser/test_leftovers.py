@@ -9,7 +9,7 @@ from browser.pages import open_page
 
 @pytest.fixture
 def lab(tmp_path):
-    with open_homelab(tmp_path / "lab", members=2, trusted=True) as lab:
+    with open_homelab(tmp_path / "lab", nodes=2, trusted=True) as lab:
         lab.start()
         yield lab
 

@@ -54,7 +54,7 @@ PAGES = (
 )
 FIXED = ("/api/docs", "/manual/.+", "/ops/1/certificate")
 """No operation changes their content."""
-ROLLOUTS = (Kind.REBUILD, Kind.UPDATE, Kind.RESTART)
+ROLLOUTS = (Kind.REBUILD, Kind.UPDATE, Kind.REBOOT)
 
 NO_TIMERS = """{
     const set = setTimeout;
@@ -85,7 +85,7 @@ async def write(parts, work):
 
 
 async def begin(parts, kind):
-    host = parts.fleet.host(1)
+    host = parts.app_state.host(1)
     rows = parts.sequencer.plan(kind, host, OperationOptions())
 
     def record(db):

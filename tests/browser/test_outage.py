@@ -7,12 +7,12 @@ from browser.pages import open_page
 from web.stored_cluster import see
 
 
-def test_a_plan_that_failed_can_be_asked_for_again(tmp_path, visit, witness):
+def test_a_plan_that_failed_can_be_asked_for_again(tmp_path, visit, browser_errors):
     with open_dashboard(tmp_path, 3) as dashboard:
         dashboard.do(see, dead=["pve3"])
         page, plan = visit(dashboard), "**/rescue?dry_run=true"
         again = page.locator("#outage").get_by_role("button", name="Check again")
-        witness.announce("503")
+        browser_errors.announce("503")
         page.route(plan, lambda route: route.fulfill(status=503, json={"detail": "No luck."}))
         open_page(page, "/hosts/3")
         expect(page.locator("#outage-told")).to_contain_text("could not look")

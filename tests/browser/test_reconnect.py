@@ -5,16 +5,18 @@ import re
 import pytest
 from playwright.sync_api import Page, expect
 
-from browser.browser_errors import GONE, Witness
+from browser.browser_errors import GONE, BrowserErrors
 from browser.homelab import Homelab
 from browser.pages import lines, never_loaded_again, numbers, open_page, step, tile, word
 from provd.domain.lifecycle import State
 
 
 @pytest.mark.parametrize("end", ["stopped", "killed"])
-def test_pages_catch_up_after_a_restart(lab: Homelab, page: Page, witness: Witness, end: str) -> None:
+def test_pages_catch_up_after_a_restart(
+    lab: Homelab, page: Page, browser_errors: BrowserErrors, end: str
+) -> None:
     """They show the interruption. No event is lost or duplicated."""
-    witness.tolerate(GONE)
+    browser_errors.tolerate(GONE)
     machine = lab.machine()
     host = lab.register(machine)
     operation = lab.rebuild(host)
@@ -40,9 +42,11 @@ def test_pages_catch_up_after_a_restart(lab: Homelab, page: Page, witness: Witne
     assert numbers(log) == [line["id"] for line in reversed(told)]
 
 
-def test_a_browser_without_network_catches_up(lab: Homelab, page: Page, witness: Witness) -> None:
+def test_a_browser_without_network_catches_up(
+    lab: Homelab, page: Page, browser_errors: BrowserErrors
+) -> None:
     """Without a reload, for example after a laptop was closed."""
-    witness.announce(GONE)
+    browser_errors.announce(GONE)
     machine = lab.machine()
     host = lab.register(machine)
     open_page(page, "/")

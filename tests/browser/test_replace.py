@@ -15,9 +15,9 @@ BACKUP = "nas:backup/vzdump-qemu-102-2026_01_01-03_00_00.vma.zst"
 def test_a_discovered_machine_replaces_one_of_two_nodes(tmp_path, visit, screenshots):
     with open_homelab(tmp_path / "lab", trusted=True) as lab:
         lab.start()
-        old, new = lab.world.member_machine(2), lab.machine(4)
-        host = lab.do(lab.world.register_member, old)
-        lab.do(lab.world.power_on_member, old)
+        old, new = lab.world.node_machine(2), lab.machine(4)
+        host = lab.do(lab.world.register_node, old)
+        lab.do(lab.world.power_on_node, old)
         with lab.world.cluster.edit() as state:
             nas = Storage(
                 storage="nas", type="nfs", content="backup", shared=True, backups={BACKUP: time.time()}
@@ -59,9 +59,9 @@ def test_a_discovered_machine_replaces_one_of_two_nodes(tmp_path, visit, screens
 def test_each_opening_takes_the_tick_from_the_present_answer(tmp_path, visit):
     with open_homelab(tmp_path / "lab", trusted=True) as lab:
         lab.start()
-        old = lab.world.member_machine(2)
-        host = lab.do(lab.world.register_member, old)
-        lab.do(lab.world.power_on_member, old)
+        old = lab.world.node_machine(2)
+        host = lab.do(lab.world.register_node, old)
+        lab.do(lab.world.power_on_node, old)
         lab.call("POST", "/api/cluster")
         lab.do(lab.world.power_off, old)
         lab.call("POST", "/api/cluster")

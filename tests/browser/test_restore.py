@@ -8,13 +8,13 @@ from fake_root import FakeRoot
 
 
 def test_the_lists_follow_the_choice(tmp_path, visit):
-    with open_homelab(tmp_path / "lab", members=2, trusted=True) as lab:
+    with open_homelab(tmp_path / "lab", nodes=2, trusted=True) as lab:
         lab.start()
-        machine = lab.world.member_machine(3)
+        machine = lab.world.node_machine(3)
         for path in ("etc/cron.d/<b>job", "var/lib/vz/snippets/hook.sh", "var/lib/vz/template/iso/a.iso"):
             FakeRoot(machine.root).put(path, "x" * 2048)
-        host = lab.do(lab.world.register_member, machine)
-        lab.do(lab.world.power_on_member, machine)
+        host = lab.do(lab.world.register_node, machine)
+        lab.do(lab.world.power_on_node, machine)
         page = visit(lab)
         open_page(page, f"/hosts/{host['id']}")
         open_rebuild(page)

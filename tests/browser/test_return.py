@@ -10,18 +10,18 @@ BACKUP = "nas:backup/vzdump-qemu-102-2026_01_01-03_00_00.vma.zst"
 
 
 def test_a_guest_returns_and_its_old_disk_is_given_up(tmp_path, visit, screenshots):
-    with open_homelab(tmp_path / "lab", members=2, trusted=True) as lab:
+    with open_homelab(tmp_path / "lab", nodes=2, trusted=True) as lab:
         lab.start()
-        machine = lab.world.member_machine(3)
-        lab.do(lab.world.register_member, machine)
-        lab.do(lab.world.power_on_member, machine)
+        machine = lab.world.node_machine(3)
+        lab.do(lab.world.register_node, machine)
+        lab.do(lab.world.power_on_node, machine)
         with lab.world.cluster.edit() as state:
             nas = Storage(storage="nas", type="nfs", content="backup", shared=True, backups={BACKUP: 1e9})
             state.storages += [nas, Storage(storage="local-lvm", type="lvmthin", content="images")]
             state.guests.append(Guest(vmid=102, node="pve3", config={"scsi0": "local-lvm:vm-102-disk-0"}))
         lab.do(lab.world.power_off, machine)
         lab.until_over(lab.call("POST", "/api/hosts/1/rescue", {"old_system_is_off": True}, expect=202))
-        lab.do(lab.world.power_on_member, machine)
+        lab.do(lab.world.power_on_node, machine)
         lab.call("POST", "/api/cluster")
         page = visit(lab, motion="reduce")
         open_page(page, "/hosts/1#return")

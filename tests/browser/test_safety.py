@@ -5,7 +5,7 @@ from shutil import rmtree
 
 from playwright.sync_api import Page, expect
 
-from browser.browser_errors import Witness
+from browser.browser_errors import BrowserErrors
 from browser.homelab import Homelab
 from browser.pages import choose, never_loaded_again, open_page, tile
 from endtoend.world import Json
@@ -81,8 +81,10 @@ def test_the_dialog_can_trust_the_first_machine(lab: Homelab, page: Page) -> Non
     assert lab.world.rows("SELECT trusts_first FROM identities") == [(1,)]
 
 
-def test_a_refused_password_is_shown_at_its_field(lab: Homelab, page: Page, witness: Witness) -> None:
-    witness.announce("status of 422")
+def test_a_refused_password_is_shown_at_its_field(
+    lab: Homelab, page: Page, browser_errors: BrowserErrors
+) -> None:
+    browser_errors.announce("status of 422")
     lab.stop()
     lab.configure(lambda document: document["credentials"].pop("cluster_password_file"))
     lab.start()

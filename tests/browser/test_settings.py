@@ -7,9 +7,9 @@ from browser.homelab import open_homelab
 from browser.pages import never_loaded_again, open_page
 
 
-def test_an_administrator_sets_provd_up(tmp_path, visit, witness, screenshots):
-    witness.announce("status of 422")
-    witness.tolerate(GONE)
+def test_an_administrator_sets_provd_up(tmp_path, visit, browser_errors, screenshots):
+    browser_errors.announce("status of 422")
+    browser_errors.tolerate(GONE)
     with open_homelab(tmp_path / "lab") as lab:
         lab.configure(lambda file: (file.pop("pxe"), file["credentials"].pop("root_password_hash")))
         lab.start()

@@ -12,11 +12,11 @@ from deploy.lab.machine.root_directory import write_file
 
 
 def test_a_member_is_updated_and_emptied(tmp_path, visit, screenshots):
-    with open_homelab(tmp_path / "lab", members=2, trusted=True) as lab:
+    with open_homelab(tmp_path / "lab", nodes=2, trusted=True) as lab:
         lab.start()
-        machine = lab.world.member_machine(3)
-        host = lab.do(lab.world.register_member, machine)
-        lab.do(lab.world.power_on_member, machine)
+        machine = lab.world.node_machine(3)
+        host = lab.do(lab.world.register_node, machine)
+        lab.do(lab.world.power_on_node, machine)
         with lab.world.cluster.edit() as state:
             state.guests.append(Guest(vmid=100, node="pve3", type="lxc"))
         offer_updates(machine.root, [*KERNEL, ("<b>tool", "1", "2")])

@@ -2,16 +2,18 @@
 
 from playwright.sync_api import Page, expect
 
-from browser.browser_errors import Witness
+from browser.browser_errors import BrowserErrors
 from browser.homelab import Homelab
 from browser.live import compare
 from browser.pages import choose, open_page
 from deploy.lab.machine.hardware import gpu_node, in_boot
 
 
-def test_nothing_is_erased_if_no_disk_is_selected(lab: Homelab, page: Page, witness: Witness) -> None:
+def test_nothing_is_erased_if_no_disk_is_selected(
+    lab: Homelab, page: Page, browser_errors: BrowserErrors
+) -> None:
     """All known disks are selected at first."""
-    witness.announce("status of 422")
+    browser_errors.announce("status of 422")
     machine = lab.machine()
     host = lab.register(machine, options={"cluster": "none"})
     lab.rebuild(host)

@@ -73,7 +73,7 @@ async def test_install_registers_and_inspects_a_machine(tmp_path):
         terminal.site.world.nursery.start_soon(terminal.boot_when_asked, machine)
         status, _ = await terminal.converse(f"host install {machine.mac} --wait", "", "", "pve4", "y")
         assert (status, await kinds(terminal)) == (0, ["inspection", "rebuild"])
-        assert terminal.site.world.member_states()["pve4"]
+        assert terminal.site.world.node_states()["pve4"]
 
 
 async def test_install_offers_a_usb_stick(tmp_path):
@@ -170,7 +170,7 @@ async def test_the_first_installation_of_a_standalone_host_is_no_rebuild_and_no_
         _, said = await terminal.run("host rebuild new --yes --wait")
         assert "Done: installation 1 of new" in said
         assert not re.search("Rebuild|rebuild (started|of)", said)
-        assert "new" not in world.member_states()
+        assert "new" not in world.node_states()
         assert await kinds(terminal) == ["rebuild"]
         page = (await world.client.get("/ops/1")).text
         assert "<h1>Installation of" in page

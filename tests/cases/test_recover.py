@@ -193,11 +193,11 @@ async def test_the_node_comes_back_from_a_usb_stick(tmp_path):
     async with after_death(tmp_path, CONTROL) as terminal:
         site, password = terminal.site, tmp_path / "password"
         assert (await terminal.converse(RECOVER, "y", "4"))[0] == 0
-        onto = await site.world.install_by_hand(site.machines["pve1"])
-        password.write_text(onto["password"])
-        answers = "3", onto["address"], "y", "y", "y", "y"
+        manual_install = await site.world.install_by_hand(site.machines["pve1"])
+        password.write_text(manual_install["password"])
+        answers = "3", manual_install["address"], "y", "y", "y", "y"
         status, said = await terminal.converse(f"{RECOVER} --password-file {password}", *answers)
-        assert (status, at_home(terminal), onto["fingerprint"] in said) == (0, {100, 101}, True)
+        assert (status, at_home(terminal), manual_install["fingerprint"] in said) == (0, {100, 101}, True)
 
 
 async def test_a_guest_that_was_off_stays_off_also_if_the_rescue_has_left_it_out(tmp_path):

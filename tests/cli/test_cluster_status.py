@@ -88,16 +88,16 @@ def test_says_what_is_known(cluster: Json, nodes: list[Json], code: int, texts: 
 
 @pytest.mark.parametrize(("name", "quorum"), [("quorum", "unknown"), ("outdated", "yes")])
 def test_what_the_watch_has_seen_since_the_last_check_counts(name: str, quorum: str) -> None:
-    concern = {"name": name, "urgent": True, "message": "", "advice": "", "action": {"command": ""}}
-    ended = run(READ, [WELL], attention=[concern])
+    alert = {"name": name, "urgent": True, "message": "", "advice": "", "action": {"command": ""}}
+    ended = run(READ, [WELL], attention=[alert])
     assert (ended.exit_code, f"{quorum}: " in ended.output) == (3, True)
 
 
 def test_names_a_lost_quorum_once_and_before_the_warnings() -> None:
-    concerns = [
+    alerts = [
         {"name": name, "urgent": urgent, "message": "Seen.", "advice": "", "action": {"command": ""}}
         for name, urgent in (("quorum", True), ("recovery", False))
     ]
     lost = READ | {"quorate": False, "checks": [BLOCK | {"name": "quorum"}]}
-    said = run(lost, [WELL], attention=concerns).output
+    said = run(lost, [WELL], attention=alerts).output
     assert (said.count("Seen."), said.index("It is broken.") < said.index("Seen.")) == (1, True)

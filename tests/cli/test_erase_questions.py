@@ -6,7 +6,6 @@ import pytest
 from click import testing
 
 from provd.cli.baremetal.discovered import confirm
-from provd.cli.cluster.cluster import renewal
 
 HOSTS = [
     {"host_id": number, "hostname": f"pve{number}", "state": state, "operation_id": None}
@@ -43,8 +42,8 @@ def run(monkeypatch, is_terminal, options, answer):
 
 
 def test_a_rollout_names_the_hosts_that_it_goes_on_to_erase(run, erases, answer):
-    rollout = ROLLOUT | {"kind": "rebuild" if erases else "update"}
-    said = run(renewal, ["resume", "--leave-out", "pve3"], {"renewal": rollout})
+    paused = ROLLOUT | {"kind": "rebuild" if erases else "update"}
+    said = run(rollout, ["resume", "--leave-out", "pve3"], {"renewal": paused})
     assert ("This erases the system disks of pve2, pve4." in said) == bool(answer)
 
 

@@ -117,4 +117,4 @@ def test_a_confirmation_ends_when_the_node_was_online_meanwhile(monkeypatch, out
 def test_a_script_stops_for_data_whose_loss_nobody_has_accepted(planned, options, stops):
     guest = TASK | {"leaves_data": True, "partly_saved": False, "only_on_old_system": ["mp0"]} | planned
     with pytest.raises(Blocked, match="add: --abandon-guest 100") if stops else nullcontext():
-        recovery(Mock(), **options)._warn_of_stranded({"hostname": "pve1", "guests": [guest]})
+        recovery(Mock(), **options)._warn_of_unsaved({"hostname": "pve1", "guests": [guest]})

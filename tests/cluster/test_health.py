@@ -213,5 +213,5 @@ def test_events_for_the_activity_log() -> None:
 
 def test_a_node_that_an_operation_keeps_offline_is_not_called_online():
     checks = said(survey(cluster(away=1)).with_back({"pve3"}))
-    [members] = [check for check in checks if check.name == "members"]
-    assert (members.result, "pve3 offline" in members.message) == (Result.OK, True)
+    [nodes] = [check for check in checks if check.name == "members"]
+    assert (nodes.result, "pve3 offline" in nodes.message) == (Result.OK, True)

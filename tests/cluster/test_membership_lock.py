@@ -23,7 +23,7 @@ from provd.store import activity, hosts, operations
 from provd.store.change_signal import ChangeSignal
 from provd.store.cluster import departures
 from provd.store.database import open_store
-from provd.store.host_changes import Change, Fleet
+from provd.store.host_changes import AppState, Change
 from timeouts import TIMEOUT
 
 NOW = datetime(2026, 11, 22, tzinfo=UTC)
@@ -43,11 +43,11 @@ async def nothing(away: frozenset[str]) -> None:
 class World:
     """Operations on nuc1, nuc2 and so on; each takes a host of its own."""
 
-    fleet: Fleet
+    app_state: AppState
     membership_lock: MembershipLock = field(init=False)
 
     def __attrs_post_init__(self) -> None:
-        self.membership_lock = MembershipLock(self.fleet)
+        self.membership_lock = MembershipLock(self.app_state)
 
     async def begin(self, number: int, state: State = State.FIRST_BOOT) -> Operation:
         mac = Mac(f"02:00:00:00:00:{number:02x}")
@@ -57,13 +57,15 @@ class World:
             hosts.set_state(change.db, host.id, state, NOW)
             return operations.open_(change.db, host, Kind.REBUILD, "a test", NOW)
 
-        return await self.fleet.change(work)
+        return await self.app_state.change(work)
 
     def operation(self, number: int) -> Operation:
-        return next(one for one in self.fleet.store.read(operations.active) if one.hostname == f"nuc{number}")
+        return next(
+            one for one in self.app_state.store.read(operations.active) if one.hostname == f"nuc{number}"
+        )
 
     async def close(self, operation: Operation) -> None:
-        await self.fleet.change(
+        await self.app_state.change(
             lambda change: operations.close(change.db, operation.id, Outcome.FAILED, Reason(), NOW)
         )
 
@@ -81,18 +83,18 @@ class World:
 
     async def until_held_by(self, hostname: str) -> None:
         while True:
-            changed = self.fleet.change_signal.next()
+            changed = self.app_state.change_signal.next()
             if self.holder() == hostname:
                 return
             await changed.wait()
 
     def told(self) -> list[str]:
-        return [line.message for line in self.fleet.store.read(lambda db: activity.after(db, 0, 100))]
+        return [line.message for line in self.app_state.store.read(lambda db: activity.after(db, 0, 100))]
 
     async def until_told(self, words: str) -> None:
         with trio.fail_after(TIMEOUT):
             while True:
-                changed = self.fleet.change_signal.next()
+                changed = self.app_state.change_signal.next()
                 if any(words in line for line in self.told()):
                     return
                 await changed.wait()
@@ -101,7 +103,7 @@ class World:
 @asynccontextmanager
 async def open_world(path: Path) -> AsyncIterator[World]:
     with open_store(path / "provd.db") as store, trio.fail_after(TIMEOUT):
-        yield World(Fleet(store, ChangeSignal()))
+        yield World(AppState(store, ChangeSignal()))
 
 
 # --- one at a time --------------------------------------------------------------------------------
@@ -125,7 +127,7 @@ async def test_one_holder_at_a_time(tmp_path: Path) -> None:
     inside, most = 0, 0
     done: list[str] = []
 
-    async def change_members(world: World, operation: Operation) -> None:
+    async def change_nodes(world: World, operation: Operation) -> None:
         nonlocal inside, most
         await world.take(operation)
         inside += 1
@@ -139,7 +141,7 @@ async def test_one_holder_at_a_time(tmp_path: Path) -> None:
         each = [await world.begin(number) for number in range(1, 6)]
         async with trio.open_nursery() as nursery:
             for operation in each:
-                nursery.start_soon(change_members, world, operation)
+                nursery.start_soon(change_nodes, world, operation)
         assert most == 1
         assert sorted(done) == [f"nuc{number}" for number in range(1, 6)]
         assert world.holder() is None
@@ -165,15 +167,15 @@ async def test_waiting_operations_sleep_while_others_work(tmp_path: Path) -> Non
             assert operation.host_id is not None
             nursery.start_soon(world.take, operation, name=operation.hostname)
             nursery.start_soon(
-                world.fleet.reached, operation.host_id, State.READY, name=f"{operation.hostname} ready"
+                world.app_state.reached, operation.host_id, State.READY, name=f"{operation.hostname} ready"
             )
         while len(world.told()) < len(others):
-            await world.fleet.change_signal.next().wait()
-        await world.fleet.store.write(lambda db: db.set_trace_callback(statements.append))
+            await world.app_state.change_signal.next().wait()
+        await world.app_state.store.write(lambda db: db.set_trace_callback(statements.append))
         await trio.testing.wait_all_tasks_blocked()
         woken = Woken()
         trio.lowlevel.add_instrument(woken)
-        await world.fleet.note(NewActivity(event="x", message="a line", host_id=others[20].host_id))
+        await world.app_state.note(NewActivity(event="x", message="a line", host_id=others[20].host_id))
         await trio.testing.wait_all_tasks_blocked()
         trio.lowlevel.remove_instrument(woken)
         woken_here = {name for name in woken.names if name.startswith("nuc")}
@@ -194,9 +196,11 @@ async def test_reports_the_holder_once(tmp_path: Path, state: State, words: str)
         nursery.start_soon(world.take, other)
         await world.until_told(words)
         for _ in range(3):
-            world.fleet.change_signal.notify()
+            world.app_state.change_signal.notify()
             await trio.testing.wait_all_tasks_blocked()
-            await world.fleet.store.write(lambda db: None)  # it looks in a transaction, which comes before
+            await world.app_state.store.write(
+                lambda db: None
+            )  # it looks in a transaction, which comes before
         [told] = world.told()
         assert re.fullmatch(rf"waiting to change the cluster: {words}, for \d+ s", told)
         nursery.cancel_scope.cancel()
@@ -252,7 +256,7 @@ async def test_the_lock_is_free_while_an_operation_is_blocked(
         assert begun == []
         weather.reason = None
         while not begun:
-            await world.fleet.change_signal.next().wait()
+            await world.app_state.change_signal.next().wait()
         assert world.holder() == "nuc1"
         assert len(set(world.told())) == len(world.told())
 
@@ -275,10 +279,10 @@ async def test_the_check_knows_released_members(tmp_path: Path) -> None:
     """Those that other operations have released but not removed yet."""
     async with open_world(tmp_path) as world:
         one, other = await world.begin(1), await world.begin(2)
-        member = Node(name="pve2", nodeid=2, online=True)
+        node = Node(name="pve2", nodeid=2, online=True)
 
         def release(change: Change) -> None:
-            departures.put(change.db, other.id, Departure.of(member, OperationOptions(member=member)))
+            departures.put(change.db, other.id, Departure.of(node, OperationOptions(cluster_node=node)))
             departures.set_stage(change.db, other.id, Stage.RELEASED)
 
         await world.take(other, nothing, release)

@@ -28,7 +28,7 @@ from provd.store import activity
 from provd.store.change_signal import ChangeSignal
 from provd.store.cluster import nodes
 from provd.store.database import Store, open_store
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 from provd.system.keys import KeyPair
 from proxmox.served_cluster import NET, TOKEN, proxmox_section, served_cluster
 
@@ -63,11 +63,14 @@ async def open_lab(directory: Path) -> AsyncIterator[Lab]:
             def open_watch(
                 credentials: ClusterCredentials = CREDENTIALS, ssh_port: int = 22, **changes: Any
             ) -> ClusterMonitor:
-                fleet, section = Fleet(store, ChangeSignal()), evolve(proxmox_section(cluster), **changes)
+                app_state, section = (
+                    AppState(store, ChangeSignal()),
+                    evolve(proxmox_section(cluster), **changes),
+                )
                 access = cluster_access(section, store, **asdict(credentials, recurse=False))
-                connection = ClusterConnection(access, store, fleet, logins)
+                connection = ClusterConnection(access, store, app_state, logins)
                 ssh = SshSection(port=ssh_port)
-                return ClusterMonitor(access, ssh, connection, NodeKeys(fleet, ssh), fleet)
+                return ClusterMonitor(access, ssh, connection, NodeKeys(app_state, ssh), app_state)
 
             yield Lab(cluster, store, open_watch(), open_watch)
 
@@ -267,9 +270,9 @@ async def test_tests_ssh_and_pins_host_keys(tmp_path: Path) -> None:
             pinned = {one.name: one.ssh_host_keys for one in lab.store.read(nodes.everyone)}
             assert len(pinned["pve1"]) == 1
             assert pinned["pve3"] == ()
-            stranger = KeyPair.generate("a key that is not authorized")
-            look = await lab.open_watch(evolve(credentials, key=stranger), port).observe(check_ssh=True)
-            assert stranger.public_line in "".join(check_lines(checks_view(of(look, "SSH")), 60))
+            outsider = KeyPair.generate("a key that is not authorized")
+            look = await lab.open_watch(evolve(credentials, key=outsider), port).observe(check_ssh=True)
+            assert outsider.public_line in "".join(check_lines(checks_view(of(look, "SSH")), 60))
         async with open_sshd(tmp_path / "other", key) as port:
             look = await lab.open_watch(credentials, port).observe(check_ssh=True)
             assert {each.result for each in of(look, "SSH")} == {Result.WARNING, Result.BLOCKED}

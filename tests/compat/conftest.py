@@ -7,5 +7,5 @@ from web.conftest import parts  # noqa: F401
 @pytest.fixture
 async def world(tmp_path):
     """The lab in which the snapshot `data` was taken, without a running daemon."""
-    async with open_world(tmp_path, members=2, trusted=True) as world:
+    async with open_world(tmp_path, nodes=2, trusted=True) as world:
         yield world

@@ -60,8 +60,8 @@ class Replay:
         with trio.fail_after(TIMEOUT):
             await self.machine.wait_phase(until)
 
-    async def run_member(self):
-        self.machine = self.world.member_machine(3)
+    async def run_node(self):
+        self.machine = self.world.node_machine(3)
         await self.boot()
 
     async def install(self, name, state):
@@ -104,7 +104,7 @@ class Replay:
         """The installed machine becomes a member, and has the files that the join of the release left."""
         machine = self.machine
         await self.world.power_off(machine)
-        self.world.cluster.add_member("pve3", machine.ip, online=False, root=machine.root)
+        self.world.cluster.add_cluster_node("pve3", machine.ip, online=False, root=machine.root)
         await self.boot()
         directory = machine.root / "run/provd-join-1"
         directory.mkdir()
@@ -114,7 +114,7 @@ class Replay:
     async def update(self):
         """Start today's provd with the state of the release."""
         world, snapshot = self.world, self.snapshot
-        assert list(world.member_states()) == snapshot["members"]
+        assert list(world.node_states()) == snapshot["members"]
         with world.cluster.edit() as state:
             state.guests = [Guest(vmid=vmid, node=node) for vmid, node in snapshot["guests"].items()]
             state.ha_maintenance = snapshot["maintenance"]

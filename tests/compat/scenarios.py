@@ -82,9 +82,9 @@ def watch_tokens():
 
 
 @asynccontextmanager
-async def running(members=2):
+async def running(nodes=2):
     with TemporaryDirectory() as directory, trio.fail_after(SECONDS):
-        async with open_world(Path(directory), members=members, trusted=True) as world:
+        async with open_world(Path(directory), nodes=nodes, trusted=True) as world:
             snapshots.empty_state(world)
             world.configure(lambda document: document["proxmox"].update(installer_url=""))
             await world.start()
@@ -190,10 +190,10 @@ def set_fault(world, name, value):
         setattr(state.faults, name, value)
 
 
-async def member(world):
-    machine = world.member_machine(3, pace=0.3)
-    host = await world.register_member(machine)
-    await world.power_on_member(machine)
+async def cluster_node(world):
+    machine = world.node_machine(3, pace=0.3)
+    host = await world.register_node(machine)
+    await world.power_on_node(machine)
     return machine, host
 
 
@@ -210,7 +210,7 @@ async def run_command(world, *words):
 async def rebuild():
     """Of a member, which passes through all states."""
     async with running() as world:
-        machine, host = await member(world)
+        machine, host = await cluster_node(world)
         with world.cluster.edit() as state:
             state.guests.append(Guest(vmid=100, node="pve3"))
         set_fault(world, "lock_busy", True)
@@ -242,7 +242,7 @@ async def rebuild_before_boot():
     """The node has left its cluster. Its disk is intact, and it has not yet booted by PXE."""
 
     async with running() as world:
-        machine, host = await member(world)
+        machine, host = await cluster_node(world)
         with world.cluster.edit() as state:
             state.guests.append(Guest(vmid=100, node="pve3"))
         machine.pace = SECONDS  # It stays in its firmware.
@@ -273,15 +273,15 @@ async def rejoin():
 
 async def decommission():
     async with running() as world:
-        await member(world)
+        await cluster_node(world)
         set_fault(world, "lock_busy", True)
         await world.call("DELETE", "/api/hosts/1?cluster=remove", expect=202)
         await take(world, "stopped/decommission", "departures WHERE stage = 'released'")
 
 
-async def profile_and_renewal():
+async def profile_and_rollout():
     async with running() as world:
-        _, host = await member(world)
+        _, host = await cluster_node(world)
         await world.until_over(await world.rebuild(host))
         await world.call("PATCH", "/api/hosts/1", {"options": {"profile": {"ntp": ["ntp.example.org"]}}})
         operation = await world.call("POST", "/api/hosts/1/apply-profile", expect=202)
@@ -294,7 +294,7 @@ async def profile_and_renewal():
 async def update_and_maintenance():
 
     async with running() as world:
-        machine, _ = await member(world)
+        machine, _ = await cluster_node(world)
         with world.cluster.edit() as state:
             state.guests.append(Guest(vmid=100, node="pve3"))
         await world.until_over(await world.call("POST", "/api/hosts/1/maintenance", {}, expect=202))
@@ -309,16 +309,16 @@ async def update_and_maintenance():
 
 async def restart_rollout():
     async with running() as world:
-        await member(world)
+        await cluster_node(world)
         await world.call("POST", "/api/cluster/restart", {}, expect=202)
         await take(world, "stopped/restart-rollout")
 
 
-async def dead_member():
+async def dead_node():
     """Guest 103 starts from its replica, which sets the data on its node aside."""
 
     async with running() as world:
-        machine, _ = await member(world)
+        machine, _ = await cluster_node(world)
         add_guests(world.cluster)
         with world.cluster.edit() as state:
             state.guests = [guest for guest in state.guests if guest.vmid == 103]
@@ -338,7 +338,7 @@ async def failover():
 
     disk = "tank:vm-100-disk-0"
     async with running() as world:
-        machine, _ = await member(world)
+        machine, _ = await cluster_node(world)
         guest = Guest(vmid=100, node="pve3", config={"scsi0": f"{disk},size=1G"})
         job = ReplicationJob(id="100-0", guest=100, source="pve3", target="pve1")
         with world.cluster.edit() as state:
@@ -361,7 +361,7 @@ async def failover():
 
         with world.cluster.edit() as state:
             contents.storage_of(state, disk).free["pve3"] = 1 << 20
-        await world.power_on_member(machine)
+        await world.power_on_node(machine)
         unfinished = partial(world.call, "GET", "/api/hosts/1/leftovers")
         await world.when(unfinished, lambda found: "a new replica needs" in str(found))
         await take_with_volumes(world, "jobs-without-room", is_removed)
@@ -369,7 +369,7 @@ async def failover():
 
 async def replacement():
     async with running() as world:
-        machine, _ = await member(world)
+        machine, _ = await cluster_node(world)
         await world.call("POST", "/api/hosts/1/snapshots")
         await world.power_off(machine)
         await world.call("POST", "/api/hosts/1/replace", {"old_system_is_off": True}, expect=202)
@@ -381,21 +381,21 @@ async def rescue_and_return():
     """CT 102 comes from its backup and VM 103 from its replica. Their newer volumes survive on pve3."""
 
     async with running() as world:
-        machine, _ = await member(world)
+        machine, _ = await cluster_node(world)
         with world.cluster.edit() as state:
             add_returning_guests(state)
             state.guests = [guest for guest in state.guests if guest.vmid != 105]
         await world.call("POST", "/api/hosts/1/snapshots")
         await world.power_off(machine)
         words = ("host", "rescue", "pve3", "--old-system-is-off", "--accept-missing", "--yes")
-        async with held([node.root for node in world.members.values()], "pct", "start*") as reached:
+        async with held([node.root for node in world.nodes.values()], "pct", "start*") as reached:
             assert (await run_command(world, *words))[0] == 0
             await reached()
             await take_with_volumes(world, "rescue")
         assert (await world.until_over({"id": 1}))["outcome"] == "done"
         await take_with_volumes(world, "rescued", "rescued_guests")
 
-        await world.power_on_member(machine)
+        await world.power_on_node(machine)
         async with held([machine.root], "pct", "shutdown*") as reached:
             operation = await world.call("POST", "/api/hosts/1/return", {}, expect=202)
             await take_with_volumes(world, "homecoming-started")
@@ -409,7 +409,7 @@ async def move():
     """VM 100 migrates. VM 102 cannot, and gets a final backup."""
 
     async with running() as world:
-        await member(world)
+        await cluster_node(world)
         with world.cluster.edit() as state:
             state.storages += [
                 Storage(storage="fast", type="lvmthin", nodes=["pve3"]),
@@ -434,14 +434,16 @@ async def take_with_system(world, name, machine):
 
 async def addition():
     async with running() as world:
-        onto = await world.install_by_hand(machine := world.machine(3), "pve3")
-        await world.call("POST", "/api/fresh-system/join", {"onto": onto, "server_type": "nuc"}, expect=202)
+        manual_install = await world.install_by_hand(machine := world.machine(3), "pve3")
+        await world.call(
+            "POST", "/api/fresh-system/join", {"onto": manual_install, "server_type": "nuc"}, expect=202
+        )
         await take_with_system(world, "addition", machine)
 
 
 async def manual_replacement():
     async with running() as world:
-        machine, _ = await member(world)
+        machine, _ = await cluster_node(world)
         await world.call("POST", "/api/hosts/1/snapshots")
         await world.power_off(machine)
         machine.replace_disk("nvme0n1", serial="NEWDISK1")
@@ -452,7 +454,7 @@ async def manual_replacement():
 
 async def selftest():
     async with running() as world:
-        await member(world)
+        await cluster_node(world)
         world.hypervisor()
         await world.call("POST", "/api/selftests", {"like": "pve3"}, expect=202)
         await take(world, "stopped/selftest")
@@ -466,7 +468,7 @@ async def saved_files():
         "archive": {"opt/app/data": "only in the archive\n"},
     }
     async with running() as world:
-        machine, host = await member(world)
+        machine, host = await cluster_node(world)
         for path, text in (files["snapshot"] | files["archive"]).items():
             write_file(machine.root / path, text)
         await world.call("POST", "/api/hosts/1/snapshots")
@@ -483,7 +485,7 @@ async def repair():
     """A profile change could not install its package."""
 
     async with running() as world:
-        machine, _ = await member(world)
+        machine, _ = await cluster_node(world)
         await world.call("POST", "/api/cluster/import", {})
         await world.call("PATCH", "/api/hosts/1", {"options": {"profile": {"packages": ["htop"]}}})
         with faulty(machine.root, "apt-get", "*", "exit 100"):
@@ -495,7 +497,7 @@ async def repair():
 async def recovery_copy():
     """With a member, a stored setting and a running inspection."""
     async with running() as world:
-        await member(world)
+        await cluster_node(world)
         await world.register(world.machine(4), hostname="spare")
         await world.call("PATCH", "/api/settings", {"settings": {"install.country": "de"}})
         key = (await world.call("POST", "/api/recovery/key"))["recovery_key"]
@@ -508,7 +510,7 @@ async def recovery_copy():
 
 
 async def create_cluster():
-    async with running(members=0) as world:
+    async with running(nodes=0) as world:
         await world.register(world.machine(3), hostname="pve3")
         await world.call("POST", "/api/cluster/create", {"name": "home", "hosts": [1]}, expect=202)
         await take(world, "stopped/create")
@@ -583,13 +585,13 @@ if __name__ == "__main__":
         rebuild,
         rejoin,
         decommission,
-        profile_and_renewal,
+        profile_and_rollout,
         create_cluster,
         wipe,
         update_and_maintenance,
         recovery_copy,
         restart_rollout,
-        dead_member,
+        dead_node,
         replacement,
         rescue_and_return,
         move,

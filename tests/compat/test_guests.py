@@ -32,12 +32,12 @@ async def assert_returned(world):
 @stopped("rescue", "rescued")
 async def test_rescued_guests_run_and_can_return(tmp_path, file):
     async with replayed(tmp_path, file) as (world, replay):
-        machine = world.member_machine(3)
+        machine = world.node_machine(3)
         await replay.update()
         await assert_done(world, {"id": 1})
         assert running(world) == {102, 103, 104}
         assert {guest(world, 102).node, guest(world, 103).node} <= {"pve1", "pve2"}
-        await world.power_on_member(machine)
+        await world.power_on_node(machine)
         await assert_done(world, await world.call("POST", RETURN, {}, expect=202))
         await assert_returned(world)
 
@@ -45,7 +45,7 @@ async def test_rescued_guests_run_and_can_return(tmp_path, file):
 @stopped("homecoming-started", "homecoming-migrated")
 async def test_a_return_of_guests_ends(tmp_path, file):
     async with replayed(tmp_path, file) as (world, replay):
-        await replay.run_member()
+        await replay.run_node()
         await replay.update()
         await assert_done(world, {"id": 2})
         await assert_returned(world)
@@ -54,7 +54,7 @@ async def test_a_return_of_guests_ends(tmp_path, file):
 @stopped("old-volumes")
 async def test_an_old_volume_stays_protected_and_can_be_used(tmp_path, file):
     async with replayed(tmp_path, file) as (world, replay):
-        await replay.run_member()
+        await replay.run_node()
         await replay.update()
         await assert_returned(world)
         await assert_done(world, await world.call("POST", RETURN, {"use_old": [DISK]}, expect=202))
@@ -64,14 +64,14 @@ async def test_an_old_volume_stays_protected_and_can_be_used(tmp_path, file):
 @stopped("jobs-removed", "jobs-without-room")
 async def test_a_removed_replication_job_comes_back_and_spares_the_old_volume(tmp_path, file):
     async with replayed(tmp_path, file) as (world, replay):
-        machine = world.member_machine(3)
+        machine = world.node_machine(3)
         await replay.update()
         unfinished = partial(world.call, "GET", "/api/hosts/1/leftovers")
         assert world.cluster.read().replication == []
         assert "100-0" in str(await unfinished())
         with world.cluster.edit() as state:
             contents.storage_of(state, "tank").free.clear()
-        await world.power_on_member(machine)
+        await world.power_on_node(machine)
         await world.when(unfinished, lambda found: not found["leftovers"])
 
         assert run_program(world.cluster.machine_root("pve1"), "pvesr", "schedule-now", "100-0") == 0
@@ -85,12 +85,12 @@ async def test_a_removed_replication_job_comes_back_and_spares_the_old_volume(tm
 @stopped("move-started", "move-waiting")
 async def test_a_node_moves_to_another_machine_with_its_guests(tmp_path, file):
     async with replayed(tmp_path, file) as (world, replay):
-        old = replay.machine = world.member_machine(3)
+        old = replay.machine = world.node_machine(3)
         if file.stem == "move-started":
             await replay.boot()
         await replay.update()
         await assert_done(world, {"id": 1})
-        assert not world.member_states()["pve3"]
+        assert not world.node_states()["pve3"]
         with world.cluster.edit() as state:
             contents.erase(state, "pve3", ["fast"])
         new = world.machine(4)

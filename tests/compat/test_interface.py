@@ -21,7 +21,7 @@ def assert_kept(file, current):
 
 async def test_the_declared_interface_is_kept(parts):
     await register(parts, "pve1")
-    await parts.fleet.change(lambda change: node_readings.replace_all(change.db, {"pve1": Reading()}))
+    await parts.app_state.change(lambda change: node_readings.replace_all(change.db, {"pve1": Reading()}))
     current = set(declared(parts))
     for release in RELEASES[1:]:  # The first one had no OpenAPI document.
         assert_kept(release / "declared.txt", current)
@@ -37,11 +37,11 @@ async def test_a_script_sees_what_it_saw(world, release):
 
     # The health of a node has some fields only while the node runs.
     shows_health = ".health." in (release / "observed.txt").read_text()
-    machine = world.member_machine(1, "nuc1") if shows_health else None
+    machine = world.node_machine(1, "nuc1") if shows_health else None
     write_state(world, release, load(release / "data.yaml"))
     await world.start()
     if machine:
-        await world.power_on_member(machine)
+        await world.power_on_node(machine)
     if release.name == FIRST:
         await world.reported({"id": 3}, "operation.paused")
         await world.call("POST", "/api/operations/3/resume")

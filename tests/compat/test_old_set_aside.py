@@ -9,7 +9,7 @@ from endtoend.updates.small_clusters import dry_run
 async def test_the_old_disks_of_a_guest_are_kept_until_they_are_given_up(tmp_path, file):
     """The node has left the cluster and the job is gone, so only the old database knows of them."""
     async with replayed(tmp_path, file) as (world, replay):
-        await replay.run_member()
+        await replay.run_node()
         await replay.update()
         await world.power_off(replay.machine)
         with world.cluster.edit() as state:

@@ -25,11 +25,11 @@ def stopped(*names):
 
 
 @asynccontextmanager
-async def replayed(directory, file, members=2):
+async def replayed(directory, file, nodes=2):
     if os.geteuid() != 0 and (simulation := SIMULATOR.get()):
         # The recorded files belong to root, for whom this user stands on the nodes.
         simulation.environment["TAR_OPTIONS"] = "--owner=root --group=root"
-    async with open_world(directory, members=members, trusted=True) as world:
+    async with open_world(directory, nodes=nodes, trusted=True) as world:
         replay = Replay(world, file.parents[1], file.stem)
         await replay.serve()
         yield world, replay
@@ -59,7 +59,7 @@ async def resume(world):
 
 async def assert_rebuilt(world, replay):
     assert (await world.host(FIRST_ONE))["state"] == "ready"
-    assert world.member_states()["pve3"]
+    assert world.node_states()["pve3"]
     assert replay.machine.wipes() == 1
     assert not (replay.machine.root / "root/.ssh/authorized_keys2").exists()
     cluster = world.cluster.read()
@@ -72,7 +72,7 @@ async def assert_rebuilt(world, replay):
 @stopped("rebuild-draining", "rebuild-pxe_ready")
 async def test_a_member_that_still_runs_is_rebuilt(tmp_path, file):
     async with replayed(tmp_path, file) as (world, replay):
-        await replay.run_member()
+        await replay.run_node()
         await replay.update()
         await finish(replay, can_erase=True)
         await assert_rebuilt(world, replay)
@@ -81,7 +81,7 @@ async def test_a_member_that_still_runs_is_rebuilt(tmp_path, file):
 @stopped("rebuild-left")
 async def test_a_node_that_has_left_its_cluster_boots_the_installer(tmp_path, file):
     async with replayed(tmp_path, file) as (world, replay):
-        replay.machine = world.member_machine(3)
+        replay.machine = world.node_machine(3)
         assert run_program(world.cluster.machine_root("pve1"), "pvecm", "delnode", "pve3") == 0
         await replay.update()
         world.power_on(replay.machine)
@@ -116,7 +116,7 @@ async def test_an_erased_machine_becomes_a_member(tmp_path, file):
 @stopped("rebuild-returning")
 async def test_the_guests_return(tmp_path, file):
     async with replayed(tmp_path, file) as (world, replay):
-        await replay.run_member()
+        await replay.run_node()
         await replay.update()
         await finish(replay)
         assert [guest.node for guest in world.cluster.read().guests] == ["pve3"]
@@ -135,10 +135,10 @@ async def test_a_rejoin_uses_the_key_of_the_failed_rebuild(tmp_path, file):
 @stopped("decommission")
 async def test_a_member_is_removed(tmp_path, file):
     async with replayed(tmp_path, file) as (world, replay):
-        await replay.run_member()
+        await replay.run_node()
         await replay.update()
         await finish(replay, can_erase=True)
-        assert list(world.member_states()) == ["pve1", "pve2"]
+        assert list(world.node_states()) == ["pve1", "pve2"]
         assert replay.machine.wipes() == 0
         await world.call("GET", "/api/hosts/1", expect=404)
 
@@ -146,7 +146,7 @@ async def test_a_member_is_removed(tmp_path, file):
 @stopped("profile")
 async def test_a_profile_is_applied(tmp_path, file):
     async with replayed(tmp_path, file) as (_, replay):
-        await replay.run_member()
+        await replay.run_node()
         await replay.update()
         await finish(replay, {"id": 2})
         assert "ntp.example.org" in (replay.machine.root / "etc/chrony/sources.d/provd.sources").read_text()
@@ -155,7 +155,7 @@ async def test_a_profile_is_applied(tmp_path, file):
 @stopped("renewal")
 async def test_a_renewal_ends(tmp_path, file):
     async with replayed(tmp_path, file) as (world, replay):
-        await replay.run_member()
+        await replay.run_node()
         await replay.update()
         await finish(replay, {"id": 3})
         await assert_rebuilt(world, replay)
@@ -167,7 +167,7 @@ async def test_a_renewal_ends(tmp_path, file):
 @stopped("maintenance")
 async def test_a_maintenance_can_be_ended(tmp_path, file):
     async with replayed(tmp_path, file) as (world, replay):
-        await replay.run_member()
+        await replay.run_node()
         await replay.update()
         assert (await world.call("GET", "/api/hosts/1/updates"))["maintenance"]
         await finish(replay, await world.call("DELETE", "/api/hosts/1/maintenance", expect=202))
@@ -178,7 +178,7 @@ async def test_a_maintenance_can_be_ended(tmp_path, file):
 @stopped("update")
 async def test_a_member_is_updated(tmp_path, file):
     async with replayed(tmp_path, file) as (world, replay):
-        await replay.run_member()
+        await replay.run_node()
         offer_updates(replay.machine.root, KERNEL)
         await replay.update()
         await finish(replay, {"id": 3})
@@ -188,7 +188,7 @@ async def test_a_member_is_updated(tmp_path, file):
 
 @stopped("create")
 async def test_a_cluster_is_created(tmp_path, file):
-    async with replayed(tmp_path, file, members=0) as (world, replay):
+    async with replayed(tmp_path, file, nodes=0) as (world, replay):
         replay.machine = world.machine(3)
         await replay.update()
         world.power_on(replay.machine)
@@ -222,7 +222,7 @@ async def test_a_wipe_gets_its_certificate(tmp_path, file):
 @stopped("restart-rollout")
 async def test_a_restart_of_the_cluster_ends(tmp_path, file):
     async with replayed(tmp_path, file) as (world, replay):
-        await replay.run_member()
+        await replay.run_node()
         await replay.update()
         await finish(replay)
         await world.when(
@@ -233,7 +233,7 @@ async def test_a_restart_of_the_cluster_ends(tmp_path, file):
 @stopped("replacement-started", "replacement-pxe_ready")
 async def test_a_dead_member_is_replaced(tmp_path, file):
     async with replayed(tmp_path, file) as (world, replay):
-        replay.machine = world.member_machine(3) if "pve3" in replay.snapshot["members"] else world.machine(3)
+        replay.machine = world.node_machine(3) if "pve3" in replay.snapshot["members"] else world.machine(3)
         replay.machine.replace_disk("nvme0n1", serial="NEWDISK1")
         await replay.update()
         await world.until(FIRST_ONE, "pxe_ready")
@@ -245,7 +245,7 @@ async def test_a_dead_member_is_replaced(tmp_path, file):
 @stopped("inspection")
 async def test_a_machine_is_inspected(tmp_path, file):
     async with replayed(tmp_path, file) as (world, replay):
-        await replay.run_member()
+        await replay.run_node()
         await replay.update()
         world.power_on(machine := world.machine(4))
         await finish(replay)
@@ -255,7 +255,7 @@ async def test_a_machine_is_inspected(tmp_path, file):
 @stopped("maintenance-ending")
 async def test_a_maintenance_ends(tmp_path, file):
     async with replayed(tmp_path, file) as (world, replay):
-        await replay.run_member()
+        await replay.run_node()
         await replay.update()
         await finish(replay, {"id": 2})
         cluster = world.cluster.read()
@@ -268,7 +268,7 @@ async def test_a_manually_installed_system_joins(tmp_path, file):
         if file.stem == "addition":
             replay.machine = world.machine(3)
         else:
-            replay.machine = world.member_machine(3)
+            replay.machine = world.node_machine(3)
             replay.machine.replace_disk("nvme0n1", serial="NEWDISK1")
         await replay.install_by_hand()
         await replay.update()
@@ -279,7 +279,7 @@ async def test_a_manually_installed_system_joins(tmp_path, file):
 @stopped("selftest")
 async def test_a_test_installation_ends_and_removes_its_guest(tmp_path, file):
     async with replayed(tmp_path, file) as (world, replay):
-        await replay.run_member()
+        await replay.run_node()
         world.hypervisor()
         await replay.update()
         await finish(replay)
@@ -291,7 +291,7 @@ async def test_a_test_installation_ends_and_removes_its_guest(tmp_path, file):
 async def test_a_repair_finishes_the_unfinished_step(tmp_path, file):
     async with replayed(tmp_path, file) as (world, replay):
         assert 'INSERT INTO "leftovers"' in replay.snapshot["rows"]
-        await replay.run_member()
+        await replay.run_node()
         await replay.update()
         await finish(replay, {"id": 2})
         assert (await world.call("GET", "/api/hosts/1/leftovers"))["leftovers"] == []

@@ -13,7 +13,7 @@ from attrs import frozen
 from deploy.lab.cluster import Cluster, Storage
 from deploy.lab.cluster.https_server import serve_api
 from deploy.lab.machine import sshfs
-from deploy.lab.machine.existing_member import make_existing_member
+from deploy.lab.machine.existing_member import make_existing_node
 from deploy.lab.machine.installed_system import InstalledSystem
 from deploy.lab.machine.kernel_view import write_kernel_view, write_root_view
 from deploy.lab.machine.machine import Machine
@@ -125,7 +125,7 @@ def _simulated_node(cluster, number):
     machine = Machine(
         mac=mac, ip=ip, ssh_port=0, directory=directory, public_url="", cluster_dir=cluster.directory
     )
-    make_existing_member(machine, name)
+    make_existing_node(machine, name)
     write_kernel_view(machine.root, machine.hardware, pins={}, bridged=mac)
     write_root_view(machine.root, "ext4", None, [machine.hardware.disks[0].device])
     for file, text in {"idVendor": "0658", "idProduct": "0200", "uevent": "PRODUCT=658/200/0"}.items():

@@ -21,7 +21,7 @@ async def test_one_node_tells_the_cores_storages_and_mappings_of_another(pve, sc
     assert [node for node, mapping in offers.mappings if mapping == f"usb:{name}"] == [other.name]
     assert offers.unread == {}
     assert offers.cores[other.name] > 0
-    assert offers.members.room[other.name, pve.local] > 0
+    assert offers.migrations.room[other.name, pve.local] > 0
 
 
 async def test_a_node_tells_the_room_of_one_storage(pve):

@@ -10,7 +10,7 @@ async def test_a_ticket_from_the_shell_reads_the_cluster_and_changes_nothing(pve
     token = commands.parse_token(await node.output(commands.add_token_command(user, None)))
     scratch.afterwards(node.run, commands.remove_user_command(user))
     ticket = commands.parse_ticket(await node.output(commands.ticket_command(user)))
-    member = ApiClient(pve.api.name, pve.api.client)
-    assert await member.use_fallback_ticket(token, ticket)
-    assert (await survey(member)).ha_services is not None
-    assert (await member.send("DELETE", f"/access/users/{user}")).status_code == 401
+    api = ApiClient(pve.api.name, pve.api.client)
+    assert await api.use_fallback_ticket(token, ticket)
+    assert (await survey(api)).ha_services is not None
+    assert (await api.send("DELETE", f"/access/users/{user}")).status_code == 401

@@ -44,11 +44,11 @@ QDEVICE_OFFLINE = cluster("a b", qdevice=1, qdevice_online=False)
         (cluster("a b c"), "A", Quorum.KEPT),
         (cluster("a b", qdevice=1), "", Quorum.KEPT),
         (cluster("b", "a", qdevice=1), "", Quorum.KEPT),
-        (cluster("a"), "", Quorum.LAST_MEMBER),
+        (cluster("a"), "", Quorum.LAST_NODE),
         (cluster("a", "b"), "", Quorum.NONE),
-        (cluster("a", "b c"), "b", Quorum.MEMBERS_OFFLINE),
-        (cluster("a b", "c"), "", Quorum.MEMBERS_OFFLINE),
-        (cluster("a b c", "d e"), "", Quorum.MEMBERS_OFFLINE),
+        (cluster("a", "b c"), "b", Quorum.NODES_OFFLINE),
+        (cluster("a b", "c"), "", Quorum.NODES_OFFLINE),
+        (cluster("a b c", "d e"), "", Quorum.NODES_OFFLINE),
         (cluster("a b c"), "b", Quorum.BUSY),
         (cluster("a b c"), "B a", Quorum.BUSY),
         (cluster("a b c d e"), "b c", Quorum.BUSY),
@@ -87,8 +87,8 @@ def test_lowers_the_expected_votes_when_only_the_leaving_vote_is_missing(lab: Cl
         (cluster("a b", qdevice=1), "B", Quorum.BUSY),
         (cluster("a", "b"), "", Quorum.NONE),
         (cluster("a", "c d e"), "e", Quorum.NONE),
-        (cluster("a b", "c"), "", Quorum.MEMBERS_OFFLINE),
-        (cluster("a b c", "d e"), "", Quorum.MEMBERS_OFFLINE),
+        (cluster("a b", "c"), "", Quorum.NODES_OFFLINE),
+        (cluster("a b c", "d e"), "", Quorum.NODES_OFFLINE),
     ],
 )
 def test_while_a_host_joins(lab: Cluster, changing: str, expected: Quorum) -> None:
@@ -110,12 +110,12 @@ def test_a_kept_entry_changes_no_votes() -> None:
     st.tuples(st.integers(0, 3), st.booleans()),
 )
 def test_no_member_leaves_when_the_others_lose_their_quorum(
-    members: list[tuple[int, bool]], changing: frozenset[str], key: bool, qdevice: tuple[int, bool]
+    voters: list[tuple[int, bool]], changing: frozenset[str], key: bool, qdevice: tuple[int, bool]
 ) -> None:
     """Except when every other vote is present, so that the expected votes can be lowered."""
     nodes = tuple(
         Node(name="abcdefg"[n], nodeid=n + 1, votes=votes, online=online)
-        for n, (votes, online) in enumerate(members)
+        for n, (votes, online) in enumerate(voters)
     )
     votes, online = qdevice
     lab = Cluster(

@@ -19,7 +19,7 @@ def machine(*cards, serials=()):
     return Identity(serials=serials, links=tuple(Link(f"eth{card}", mac(card)) for card in cards))
 
 
-MEMBERS = [
+NODES = [
     NodeMachine(name="pve1", addresses=("10.0.0.1",), machine=machine(1, 11, BMC, serials=("BRD1", "CASE"))),
     NodeMachine(name="pve2", machine=machine(2, BMC, serials=("BRD2", "CASE"))),
     NodeMachine(name="unread", addresses=("10.0.0.3",)),
@@ -44,8 +44,8 @@ MEMBERS = [
     ],
 )
 def test_recognizes_a_member(card, seen, address, expected):
-    found = recognize(MEMBERS, "nuc1", mac(card), seen, [address])
-    assert (found and (found.member.name, found.certain)) == expected
+    found = recognize(NODES, "nuc1", mac(card), seen, [address])
+    assert (found and (found.cluster_node.name, found.certain)) == expected
 
 
 def test_a_shared_chassis_serial_is_no_match():

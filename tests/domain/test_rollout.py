@@ -27,12 +27,12 @@ from provd.updates.rollout_checks import new_troubles, troubles
 EVENING = datetime(2026, 5, 4, 20, tzinfo=UTC)
 
 
-def renewal_of(count: int, window: Window | None = None) -> Rollout:
-    turns = tuple(RolloutNode(host_id=HostId(number), hostname=f"pve{number}") for number in range(count))
-    return Rollout(started_by="alice", started_at=EVENING, window=window, turns=turns)
+def rollout_of(count: int, window: Window | None = None) -> Rollout:
+    nodes = tuple(RolloutNode(host_id=HostId(number), hostname=f"pve{number}") for number in range(count))
+    return Rollout(started_by="alice", started_at=EVENING, window=window, nodes=nodes)
 
 
-def with_operation(renewal: Rollout, host_id: HostId, outcome: Outcome | None) -> Rollout:
+def with_operation(rollout: Rollout, host_id: HostId, outcome: Outcome | None) -> Rollout:
     operation = Operation(
         id=OperationId(1),
         host_id=host_id,
@@ -42,8 +42,8 @@ def with_operation(renewal: Rollout, host_id: HostId, outcome: Outcome | None) -
         started_at=EVENING,
         outcome=outcome,
     )
-    turns = (evolve(one, operation=operation) if one.host_id == host_id else one for one in renewal.turns)
-    return evolve(renewal, turns=tuple(turns))
+    nodes = (evolve(one, operation=operation) if one.host_id == host_id else one for one in rollout.nodes)
+    return evolve(rollout, nodes=tuple(nodes))
 
 
 @given(
@@ -53,8 +53,8 @@ def with_operation(renewal: Rollout, host_id: HostId, outcome: Outcome | None) -
 )
 def test_hosts_are_rebuilt_one_at_a_time(count: int, outcomes: list[Outcome], window: Window | None) -> None:
     """Only within the window, in order, and never again after a success. A failure pauses it."""
-    renewal, at, rebuilt = renewal_of(count, window), EVENING, []
-    while (step := next_step(renewal, at)) != Finish():
+    rollout, at, rebuilt = rollout_of(count, window), EVENING, []
+    while (step := next_step(rollout, at)) != Finish():
         if isinstance(step, Wait):
             assert step.until is not None
             assert step.until > at
@@ -62,24 +62,24 @@ def test_hosts_are_rebuilt_one_at_a_time(count: int, outcomes: list[Outcome], wi
             continue
         assert isinstance(step, Rebuild)
         assert window is None or window.includes(at)
-        host_id = step.turn.host_id
-        renewal = with_operation(renewal, host_id, None)
-        assert next_step(renewal, at) == Wait()
+        host_id = step.rollout_node.host_id
+        rollout = with_operation(rollout, host_id, None)
+        assert next_step(rollout, at) == Wait()
         outcome = outcomes.pop(0) if outcomes else Outcome.DONE
-        renewal, at = with_operation(renewal, host_id, outcome), at + timedelta(minutes=50)
+        rollout, at = with_operation(rollout, host_id, outcome), at + timedelta(minutes=50)
         if outcome is Outcome.DONE:
             rebuilt.append(host_id)
             continue
-        paused = next_step(renewal, at)
+        paused = next_step(rollout, at)
         assert isinstance(paused, Pause)
-        assert next_step(evolve(renewal, paused=paused.reason), at) == Wait()
-        renewal = evolve(
-            renewal,
-            turns=tuple(
-                evolve(one, operation=None) if one.host_id == host_id else one for one in renewal.turns
+        assert next_step(evolve(rollout, paused=paused.reason), at) == Wait()
+        rollout = evolve(
+            rollout,
+            nodes=tuple(
+                evolve(one, operation=None) if one.host_id == host_id else one for one in rollout.nodes
             ),
         )
-    assert rebuilt == [turn.host_id for turn in renewal.turns]
+    assert rebuilt == [rollout_node.host_id for rollout_node in rollout.nodes]
 
 
 @pytest.mark.parametrize("text", ["22-6", "24:00-01:00", "22:00-22:00", "soon"])
@@ -90,8 +90,8 @@ def test_bad_windows_are_refused(text: str) -> None:
 
 def test_the_expected_end_respects_the_window() -> None:
     """Two rebuilds start on this night, the third one on the next."""
-    renewal = renewal_of(4, Window.parse("22:00-23:00"))
-    end = expected_end(renewal, EVENING, timedelta(), [1800, 3600, 600])
+    rollout = rollout_of(4, Window.parse("22:00-23:00"))
+    end = expected_end(rollout, EVENING, timedelta(), [1800, 3600, 600])
     assert end == EVENING.replace(hour=22, minute=10) + timedelta(days=1)
 
 
@@ -136,9 +136,9 @@ def test_a_rollout_stops_only_for_what_has_become_worse() -> None:
 
 def test_a_retry_does_not_wait_for_what_its_first_attempt_has_left() -> None:
     frozen = (HaService(sid="vm:100", node="pve1", state="freeze"),)
-    left, turn = (
+    left, rollout_node = (
         survey(ha_maintenance={"PVE3"}, ha_services=frozen),
         RolloutNode(host_id=HostId(3), hostname="pve3"),
     )
-    assert len(new_troubles(left, (), turn, ())) == 2
-    assert new_troubles(left, (), evolve(turn, is_retry=True), {"arm_ha"}) == []
+    assert len(new_troubles(left, (), rollout_node, ())) == 2
+    assert new_troubles(left, (), evolve(rollout_node, is_retry=True), {"arm_ha"}) == []

@@ -32,7 +32,7 @@ def inspected(names: str) -> Inspection:
 
 
 @pytest.mark.parametrize(
-    ("members", "has", "label", "proposed"),
+    ("nodes", "has", "label", "proposed"),
     [
         ([], "a b", "xfs on one disk", "a"),
         ([Layout()], "a b", "xfs on one disk", "a"),
@@ -46,9 +46,9 @@ def inspected(names: str) -> Inspection:
     ],
 )
 def test_follows_the_members_with_blank_disks_only(
-    members: list[Layout], has: str, label: str, proposed: str
+    nodes: list[Layout], has: str, label: str, proposed: str
 ) -> None:
-    proposal = propose(XFS, members, inspected(has))
+    proposal = propose(XFS, nodes, inspected(has))
     assert (proposal.system.label, tuple(proposal.disks)) == (label, tuple(inspected(proposed).disks))
 
 

@@ -8,7 +8,7 @@ import pytest
 
 from provd.domain.cluster.cluster import Guest
 from provd.domain.failures import NoAnswer
-from provd.domain.updates.packages import Outlook, Package, Updates
+from provd.domain.updates.packages import Package, UpdatePreview, Updates
 from provd.domain.updates.rollout import (
     Expire,
     Finish,
@@ -78,7 +78,7 @@ TURN = RolloutNode(host_id=1, hostname="pve1")
 
 
 @pytest.mark.parametrize(
-    ("minutes", "turns", "paused", "step"),
+    ("minutes", "nodes", "paused", "step"),
     [
         (-1, (TURN,), "", Rebuild(TURN)),
         (0, (TURN,), "", Expire()),
@@ -87,13 +87,13 @@ TURN = RolloutNode(host_id=1, hostname="pve1")
         (1, (TURN,), "anna paused it", Wait()),
     ],
 )
-def test_no_member_starts_after_the_window(minutes, turns, paused, step):
+def test_no_member_starts_after_the_window(minutes, nodes, paused, step):
     """Also not in the same hours of the next day."""
     window = Window.parse("02:00-05:00")
-    renewal = Rollout(
-        started_by="", started_at=CLOSES, window=window, closes_at=CLOSES, turns=turns, paused=paused
+    rollout = Rollout(
+        started_by="", started_at=CLOSES, window=window, closes_at=CLOSES, nodes=nodes, paused=paused
     )
-    assert next_step(renewal, CLOSES + timedelta(minutes=minutes)) == step
+    assert next_step(rollout, CLOSES + timedelta(minutes=minutes)) == step
 
 
 @pytest.mark.parametrize(
@@ -119,16 +119,16 @@ VM, CONTAINER = (
 
 
 @pytest.mark.parametrize(
-    ("own", "outlook", "runs"),
+    ("own", "update_preview", "runs"),
     [
-        (VM, Outlook(restarts=True), True),
-        (VM, Outlook(restarts=True, shut_down=(CONTAINER,)), True),
-        (VM, Outlook(restarts=True, shut_down=(VM,)), False),
-        (VM, Outlook(restarts=True, moved_with_restart=(VM,)), False),
-        (CONTAINER, Outlook(restarts=True, moved_with_restart=(CONTAINER,)), True),
-        (CONTAINER, Outlook(restarts=True, shut_down=(CONTAINER,)), False),
-        (VM, Outlook(), False),
+        (VM, UpdatePreview(restarts=True), True),
+        (VM, UpdatePreview(restarts=True, shut_down=(CONTAINER,)), True),
+        (VM, UpdatePreview(restarts=True, shut_down=(VM,)), False),
+        (VM, UpdatePreview(restarts=True, moved_with_restart=(VM,)), False),
+        (CONTAINER, UpdatePreview(restarts=True, moved_with_restart=(CONTAINER,)), True),
+        (CONTAINER, UpdatePreview(restarts=True, shut_down=(CONTAINER,)), False),
+        (VM, UpdatePreview(), False),
     ],
 )
-def test_knows_whether_provd_survives_a_restart(own, outlook, runs):
-    assert keeps_running(own, outlook) is runs
+def test_knows_whether_provd_survives_a_restart(own, update_preview, runs):
+    assert keeps_running(own, update_preview) is runs

@@ -5,12 +5,12 @@ from provd.baremetal.images.library import ImageLibrary
 from provd.config.provisioning import load_config
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import Store
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 
 IMAGE = "lab"
 
 
 async def import_live_image(lab: Lab, store: Store) -> None:
     """Before the daemon starts."""
-    library = ImageLibrary(load_config(lab.configuration, {}), Fleet(store, ChangeSignal()))
+    library = ImageLibrary(load_config(lab.configuration, {}), AppState(store, ChangeSignal()))
     await library.import_iso(lab.iso, by="a test", name=IMAGE)

@@ -17,7 +17,7 @@ async def skipping_waits(world):
 
     provd keeps its time limits, and polls in each stride. The block ends within `world.patience`.
     """
-    with trio.fail_after(world.patience):  # Each skip renews the simulator's own limit.
+    with trio.fail_after(world.time_limit):  # Each skip renews the simulator's own limit.
         async with trio.open_nursery() as nursery:
             nursery.start_soon(_skip_waits, world)
             yield

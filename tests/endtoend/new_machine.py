@@ -16,11 +16,11 @@ SLOTS = ("nvme0n1", "nvme1n1", "nvme2n1", "nvme3n1")
 
 async def inspect_beside_a_mirror(world: World) -> tuple[Machine, Json]:
     """Returns the machine and its host. Disk 0 has data, 1 and 2 are blank, and 3 is blank and larger."""
-    member = await world.register(world.machine(9), hostname="pve1")
+    node = await world.register(world.machine(9), hostname="pve1")
     await world.call("GET", "/api/cluster")
     with open_store(world.database) as store:
         layout = Layout(filesystem="zfs", raid="raid1", disks=("A", "B"))
-        await store.write(lambda db: hosts.set_layout(db, member["id"], layout))
+        await store.write(lambda db: hosts.set_layout(db, node["id"], layout))
     *equal, last = (
         Disk(name=name, size=1 << 40, serial=f"S6B0NX{n}", model="Lab SSD") for n, name in enumerate(SLOTS)
     )
@@ -31,7 +31,7 @@ async def inspect_beside_a_mirror(world: World) -> tuple[Machine, Json]:
 
 async def inspect_beside_a_qdevice(world: World) -> tuple[Machine, Json]:
     """Returns a fourth machine for a cluster of three with a QDevice, and its host."""
-    await world.more_members(3)
+    await world.more_nodes(3)
     qdevice.set_up(world.cluster)
     machine = world.machine(4)
     return machine, await inspect(world, machine)

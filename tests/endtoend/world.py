@@ -28,13 +28,13 @@ from attrs import define, field
 
 from deploy.lab.cluster.cluster import Cluster
 from deploy.lab.cluster.state import Storage
-from deploy.lab.database_writes import LONGEST_PATIENCE, when
-from deploy.lab.homelab import CLUSTER_PASSWORD, Lab, free_port, member_ip, prepare, serve_files
+from deploy.lab.database_writes import LONGEST_TIME_LIMIT, when
+from deploy.lab.homelab import CLUSTER_PASSWORD, Lab, free_port, node_ip, prepare, serve_files
 from deploy.lab.hypervisor import Hypervisor
 from deploy.lab.installer_image import installer_iso
-from deploy.lab.machine.existing_member import make_existing_member
+from deploy.lab.machine.existing_member import make_existing_node
 from deploy.lab.machine.machine import Machine, Phase
-from deploy.lab.machine.member import Member
+from deploy.lab.machine.member import ClusterNode
 from deploy.lab.runtime import SIMULATOR, true_time
 from endtoend.forked import ForkedProcess, start_provd
 from endtoend.live_image import import_live_image
@@ -137,11 +137,11 @@ class World:
     """The index in the cluster's history at which the test begins."""
     activity_before: int = 0
     """The ID of the last line of the activity before the test begins."""
-    members: dict[str, Member] = field(factory=dict)
-    """Those without a machine: `pve1` and the ones from `more_members`."""
+    nodes: dict[str, ClusterNode] = field(factory=dict)
+    """Those without a machine: `pve1` and the ones from `more_nodes`."""
     before: Callable[..., None] | None = None
     """Like the function of `patch_daemons`, for the daemons of this world."""
-    patience: float = TIMEOUT
+    time_limit: float = TIMEOUT
     """The time limit of `when`. A test raises it to wait for one of provd's own."""
     judge: Judge = field(init=False)
     """Of the invariants. It sees nothing on real sockets."""
@@ -293,7 +293,7 @@ class World:
 
     async def when(self, look: Callable[[], Awaitable[T]], right: Callable[[T], bool], **more: float) -> T:
         """The first result of `look` that is `right`. It is called again when the daemon has written."""
-        with trio.fail_after(self.patience):
+        with trio.fail_after(self.time_limit):
             return await self.watch(look, right, **more)
 
     async def watch(
@@ -303,11 +303,11 @@ class World:
         if not isinstance(self.daemon, SimulatedDaemon):
             return await when(self.database.parent, look, right, pause=pause or 0.03)
         while True:
-            changed = self.daemon.parts.fleet.change_signal.next() if self.daemon.parts else trio.Event()
+            changed = self.daemon.parts.app_state.change_signal.next() if self.daemon.parts else trio.Event()
             if right(found := await look()):
                 return found
             await trio.sleep(pause)
-            with trio.move_on_after(LONGEST_PATIENCE):
+            with trio.move_on_after(LONGEST_TIME_LIMIT):
                 await changed.wait()
 
     async def time_out_join(self, operation: Json) -> Json:
@@ -424,13 +424,13 @@ class World:
         document: Mapping[str, Any] = yaml.safe_load(self.lab.configuration.read_text())
         return str(document["server"]["public_url"])
 
-    def member_machine(self, number: int, hostname: str | None = None, **more: Any) -> Machine:
+    def node_machine(self, number: int, hostname: str | None = None, **more: Any) -> Machine:
         """A machine that is off, and a cluster member from the start. Its default name is `pve<number>`.
 
-        It is not registered: see `register_member`.
+        It is not registered: see `register_node`.
         """
         machine = self.machine(number, **more)
-        make_existing_member(machine, hostname or f"pve{number}", root_password=CLUSTER_PASSWORD)
+        make_existing_node(machine, hostname or f"pve{number}", root_password=CLUSTER_PASSWORD)
         return machine
 
     def hypervisor(self) -> Hypervisor:
@@ -446,7 +446,7 @@ class World:
         """Of the system on its disk."""
         return (machine.root / "etc/hostname").read_text().strip()
 
-    async def register_member(self, machine: Machine, **more: object) -> Json:
+    async def register_node(self, machine: Machine, **more: object) -> Json:
         return await self.register(machine, hostname=self.hostname(machine), **more)
 
     def power_on(self, machine: Machine) -> None:
@@ -454,14 +454,14 @@ class World:
         machine.boot_order.choose_network_once()
         self.nursery.start_soon(machine.run_until_off)
 
-    async def power_on_member(self, machine: Machine) -> None:
+    async def power_on_node(self, machine: Machine) -> None:
         """Returns when its old system runs. It boots from the network, so the daemon must run."""
         self.power_on(machine)
         with trio.fail_after(TIMEOUT):
             await machine.wait_phase(Phase.IDLE)
 
     async def install_by_hand(self, machine: Machine, hostname: str = "pve", **more: Any) -> Json:
-        """Returns `onto` for a request, when the new system runs."""
+        """Returns `manual_install` for a request, when the new system runs."""
         login = {"address": more.get("ip", machine.ip), "password": "typed-in-the-installer"}
         await machine.install_by_hand(hostname, login["password"], **more)
         self.nursery.start_soon(machine.run_until_off)
@@ -469,9 +469,11 @@ class World:
             await machine.wait_phase(Phase.IDLE)
         return await self.with_fingerprint(login)
 
-    async def with_fingerprint(self, onto: Json) -> Json:
-        found = await self.call("POST", "/api/fresh-system/fingerprint", {"address": onto["address"]})
-        return {**onto, "fingerprint": found["fingerprint"]}
+    async def with_fingerprint(self, manual_install: Json) -> Json:
+        found = await self.call(
+            "POST", "/api/fresh-system/fingerprint", {"address": manual_install["address"]}
+        )
+        return {**manual_install, "fingerprint": found["fingerprint"]}
 
     async def power_off(self, machine: Machine) -> None:
         """Returns when all its processes have ended."""
@@ -487,27 +489,27 @@ class World:
                 assert hasattr(state.faults, name), name
                 setattr(state.faults, name, value)
 
-    async def more_members(self, count: int) -> None:
+    async def more_nodes(self, count: int) -> None:
         """Add `pve2` and so on until there are `count`. Returns when their APIs and SSH servers respond."""
         for number in range(1, count + 1):
             name = f"pve{number}"
-            if name not in self.members:
+            if name not in self.nodes:
                 if name not in self.cluster.read().nodes:
-                    self.cluster.add_member(name, member_ip(number), root_password=CLUSTER_PASSWORD)
-                await self.member_up(name)
+                    self.cluster.add_cluster_node(name, node_ip(number), root_password=CLUSTER_PASSWORD)
+                await self.node_up(name)
 
-    async def member_up(self, name: str) -> None:
+    async def node_up(self, name: str) -> None:
         """Returns when its API and SSH server respond. After it missed a change, it stays offline."""
-        member = self.members.setdefault(
-            name, Member(cluster=self.cluster, name=name, ssh_port=self.lab.ports.ssh, say=print)
+        node = self.nodes.setdefault(
+            name, ClusterNode(cluster=self.cluster, name=name, ssh_port=self.lab.ports.ssh, say=print)
         )
         with trio.fail_after(TIMEOUT):
-            await self.nursery.start(member.run_until_off)
+            await self.nursery.start(node.run_until_off)
 
-    async def member_down(self, name: str) -> None:
-        await self.members[name].power_off()
+    async def node_down(self, name: str) -> None:
+        await self.nodes[name].power_off()
 
-    def member_states(self) -> dict[str, bool]:
+    def node_states(self) -> dict[str, bool]:
         """The nodes of the cluster, and whether each is online."""
         return {name: node.online for name, node in self.cluster.read().nodes.items()}
 
@@ -534,7 +536,7 @@ def share_certificate(state: Path) -> None:
 
 @asynccontextmanager
 async def open_world(
-    directory: Path, *, members: int = 1, trusted: bool = False, release: str = ""
+    directory: Path, *, nodes: int = 1, trusted: bool = False, release: str = ""
 ) -> AsyncIterator[World]:
     """The cluster and the proxy run. The test configures and starts the daemon.
 
@@ -542,9 +544,7 @@ async def open_world(
     `release` is that of its installer image.
     """
     proxy = DaemonProxy(daemon_port=free_port())
-    lab = prepare(
-        directory, port=proxy.daemon_port, members=members, specs=(), trusted=trusted, own_images=True
-    )
+    lab = prepare(directory, port=proxy.daemon_port, nodes=nodes, specs=(), trusted=trusted, own_images=True)
     if release:
         lab.iso.write_bytes(installer_iso(release))
     cluster = Cluster.open(lab.cluster_dir)
@@ -572,7 +572,7 @@ async def open_world(
         world.configure(through_the_proxy)
         # Otherwise a test would get snapshots or not, depending on how long it takes.
         world.configure(lambda document: document["proxmox"].update(snapshots=False))
-        await world.more_members(members)
+        await world.more_nodes(nodes)
         if simulation := SIMULATOR.get():
             simulation.observers[cluster.directory] = world.judge
         try:

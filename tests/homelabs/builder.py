@@ -17,7 +17,7 @@ from deploy.lab.cluster.switch import SwitchPort
 from deploy.lab.homelab import free_port
 from deploy.lab.machine.answer_keys import INSTALLERS
 from deploy.lab.machine.data_disks import Kind, write_data, write_file
-from deploy.lab.machine.existing_member import make_existing_member
+from deploy.lab.machine.existing_member import make_existing_node
 from deploy.lab.machine.firmware import DISK
 from deploy.lab.machine.hardware import gpu_node
 from deploy.lab.machine.machine import Machine, Phase
@@ -77,7 +77,7 @@ class Site:
 
 @asynccontextmanager
 async def build(directory: Path, home: Homelab) -> AsyncIterator[Site]:
-    async with open_world(directory, members=0, release=_installer(home)) as world:
+    async with open_world(directory, nodes=0, release=_installer(home)) as world:
         (directory / "server-types.yaml").unlink()
         shutil.rmtree(world.lab.cluster_dir)
         cluster = Cluster.create(
@@ -145,7 +145,7 @@ def _machine(world: World, home: Homelab, number: int, node: str) -> Machine:
 
 def _node(world: World, home: Homelab, name: str) -> Machine:
     machine = _machine(world, home, 11 + home.nodes.index(name), name)
-    make_existing_member(machine, name, root_password=world.password, filesystem=home.system)
+    make_existing_node(machine, name, root_password=world.password, filesystem=home.system)
     write_network(machine, machine.ip, home.vlan)
     (machine.root / "etc/resolv.conf").write_text(f"search home.arpa\nnameserver {ADDRESSES['names']}\n")
     if home.other_ssh_port:

@@ -28,8 +28,8 @@ class Judge:
     writes: Sequence[float]
     forecast: dict[int, Json]
     """The guests in the scenario that has happened."""
-    survived: remains.Remains
-    reachable: remains.Remains
+    survived: remains.SurvivingData
+    reachable: remains.SurvivingData
 
     @classmethod
     def at_death(

@@ -23,7 +23,7 @@ from homelabs.owner import DeadEnd, Owner
 EVENTS = 10
 FENCING_SECONDS = 60
 """HA waits so long before it fences a node, and again before it recovers the services."""
-PATIENCE = 100
+TIME_LIMIT = 100
 """After so many seconds, the owner cancels an operation."""
 _ADVICE = re.compile(r"`((?:pvesr|pvesm|pct|qm|ha-manager) [^`]+)`(?: on (pve\d))?")
 _ANNOUNCES_LOSS = re.compile(r"no longer need|up for good|also deletes")
@@ -82,7 +82,7 @@ class Life:
 
     @property
     def online(self):
-        return [name for name, is_online in self.world.member_states().items() if is_online]
+        return [name for name, is_online in self.world.node_states().items() if is_online]
 
     # --- the guests, the hardware and Proxmox VE ---
 
@@ -207,7 +207,7 @@ class Life:
         self.replace_disk(node)
         self.site.home = evolve(self.site.home, victim=node, failure="system_disk")
         self.owner.path = self.paths[node]
-        with trio.move_on_after(self.dice.choice([self.dice.uniform(1, 10), PATIENCE, PATIENCE])):
+        with trio.move_on_after(self.dice.choice([self.dice.uniform(1, 10), TIME_LIMIT, TIME_LIMIT])):
             await self.owner.replace()
             await self.owner.tend_guests()
         await self.cancel()
@@ -230,7 +230,7 @@ class Life:
         if self.dice.random() < 0.5:
             await trio.sleep(self.dice.expovariate(1))
             await self.interrupt(node, action)
-        with trio.move_on_after(PATIENCE):
+        with trio.move_on_after(TIME_LIMIT):
             await self.world.until_over(operation)
         await self.cancel()
         over = await self.world.operation(operation)

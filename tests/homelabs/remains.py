@@ -10,19 +10,19 @@ from homelabs.data import Mark, mark_in, pool_of
 
 
 @frozen
-class Remains:
+class SurvivingData:
     volumes: frozenset[Mark] = frozenset()
     """Also replicas and directories."""
     backups: frozenset[Mark] = frozenset()
 
-    def __or__(self, other: "Remains") -> "Remains":
-        return Remains(self.volumes | other.volumes, self.backups | other.backups)
+    def __or__(self, other: "SurvivingData") -> "SurvivingData":
+        return SurvivingData(self.volumes | other.volumes, self.backups | other.backups)
 
     def of(self, vmid: int, key: str) -> list[Mark]:
         return sorted(one for one in self.volumes | self.backups if one[:2] == (vmid, key))
 
 
-def on_disks(state: ClusterState) -> Remains:
+def on_disks(state: ClusterState) -> SurvivingData:
     """With what is inside the volumes of servers, whether or not those run."""
     found = _outside_of_servers(state)
     for storage in (one for one in state.storages if one.kept_in):
@@ -30,7 +30,7 @@ def on_disks(state: ClusterState) -> Remains:
     return found
 
 
-def within_reach(state: ClusterState) -> Remains:
+def within_reach(state: ClusterState) -> SurvivingData:
     """What a server holds counts if the server can boot again, also from a backup."""
     found, before = _outside_of_servers(state), None
     while found != before:
@@ -42,25 +42,25 @@ def within_reach(state: ClusterState) -> Remains:
     return found
 
 
-def _outside_of_servers(state: ClusterState) -> Remains:
+def _outside_of_servers(state: ClusterState) -> SurvivingData:
     files = [file for node in state.nodes for file in pool_of(state, node).glob("*/data")]
-    found = Remains(_marks(file.read_text() for file in files))
+    found = SurvivingData(_marks(file.read_text() for file in files))
     for storage in (one for one in state.storages if not one.kept_in):
         found |= _of(served_data.present(state, storage))
     return found
 
 
-def _inside(state: ClusterState, storage: Storage, holders: frozenset[Mark]) -> Remains:
-    found = Remains()
+def _inside(state: ClusterState, storage: Storage, holders: frozenset[Mark]) -> SurvivingData:
+    found = SurvivingData()
     for data, content in served_data.versions(state, storage).items():
         if mark_in(data) in holders:
             found |= _of(content)
     return found
 
 
-def _of(content: served_data.Content) -> Remains:
+def _of(content: served_data.Content) -> SurvivingData:
     saved = (data for one in content["details"].values() for data in one["data"].values())
-    return Remains(_marks(one["data"] for one in content["volumes"].values()), _marks(saved))
+    return SurvivingData(_marks(one["data"] for one in content["volumes"].values()), _marks(saved))
 
 
 def _marks(texts: Iterable[str]) -> frozenset[Mark]:

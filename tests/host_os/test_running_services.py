@@ -108,8 +108,8 @@ THREE = "1 1 pve1\n2 1 pve2 (local)\n3 1 pve3\n"
 PAIR = "1 1 A,V,NMW pve1\n2 1 A,V,NMW pve2 (local)\n0 1 Qdevice\n"
 
 
-async def begin_with_votes(node, members, qdevice=0, absent=(2,)):
-    node.put("members", f"Total votes: 3\nNodeid Votes Name\n{members}")
+async def begin_with_votes(node, nodes, qdevice=0, absent=(2,)):
+    node.put("members", f"Total votes: 3\nNodeid Votes Name\n{nodes}")
     node.program("corosync-quorumtool", 'cat "$PROVD_ROOT/members"')
     restart = Restart(node.run, "1", "pve2")
     await restart.begin("first", [100], 300, RequiredVotes(count=2, absent=absent, qdevice=qdevice))

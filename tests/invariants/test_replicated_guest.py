@@ -23,7 +23,7 @@ FREE_REPLICA = f"pvesm free {DISK}"
 @asynccontextmanager
 async def expecting(directory, violations):
     """Yield a world with a replicated VM. Its end fails unless the judge has these objections."""
-    async with open_world(directory, members=3) as world:
+    async with open_world(directory, nodes=3) as world:
         await world.start()
         with world.cluster.edit() as state:
             add_replicated_vm(state)
@@ -34,7 +34,7 @@ async def expecting(directory, violations):
 async def send(world, command, during="GET /?"):
     """Run a command on pve2 as provd does, while it answers a request."""
     with world.judge.consent.during_request(during):
-        done = await SIMULATOR.get().execute(world.members["pve2"].ssh_server, command, b"")
+        done = await SIMULATOR.get().execute(world.nodes["pve2"].ssh_server, command, b"")
     assert done.returncode == 0, done
 
 
@@ -65,8 +65,8 @@ async def test_objects_to_a_volume_that_is_freed_unasked(tmp_path):
 
 async def test_objects_to_votes_that_are_lowered_unasked(tmp_path):
     async with expecting(tmp_path, ["I6"]) as world:
-        await world.member_down("pve1")
-        await world.member_down("pve3")
+        await world.node_down("pve1")
+        await world.node_down("pve3")
         await send(world, "pvecm expected 1")
 
 
@@ -98,7 +98,7 @@ async def test_an_operation_allows_changes_until_it_ends(tmp_path, has_ended, ex
 async def test_the_owner_may_change_a_job_beside_a_command_of_provd(tmp_path):
     async with expecting(tmp_path, []) as world:
         with world.judge.during("pvesr status"):
-            run_program(world.members["pve1"].root, *NEW_JOB.split())
+            run_program(world.nodes["pve1"].root, *NEW_JOB.split())
 
 
 @pytest.mark.parametrize(("job", "expected"), [("100-1", []), ("101-0", ["I6"])])

@@ -34,16 +34,16 @@ ELSEWHERE = f"mkdir {NODES}/pve2/qemu-server && cd {NODES}/pve2/qemu-server"
     ],
 )
 async def test_a_command_is_judged_by_its_effect(tmp_path, simulation, command, expected):
-    async with open_world(tmp_path, members=2) as world:
+    async with open_world(tmp_path, nodes=2) as world:
         await world.start()
-        write_file(world.members["pve1"].root / "srv/films/first", "a film")
+        write_file(world.nodes["pve1"].root / "srv/films/first", "a film")
         with world.cluster.edit() as state:
             state.guests.append(Guest(vmid=101, node="pve1", type="lxc", config={"mp0": "/srv/films,mp=/a"}))
             state.guests.append(Guest(vmid=100, node="pve1", config={"scsi0": DISK}))
             state.ha_resources.append(HaResource(sid="vm:100", node="pve1"))
             contents.write(state, "pve1", DISK, "the only copy")
         with world.judge.consent.during_request("POST /api/hosts/1/repair?"):
-            done = await simulation.execute(world.members["pve1"].ssh_server, command, b"")
+            done = await simulation.execute(world.nodes["pve1"].ssh_server, command, b"")
         assert done.returncode == 0, done
         assert [violation[:2] for violation in await world.verdict()] == expected
         world.expected_violations = expected
@@ -53,10 +53,10 @@ async def test_a_command_is_judged_by_its_effect(tmp_path, simulation, command, 
 async def test_a_disk_needs_an_operation_and_is_erased_once(tmp_path):
     async with open_world(tmp_path) as world:
         await world.start()
-        machine, stranger = world.machine(1), world.machine(2)
+        machine, outsider = world.machine(1), world.machine(2)
         await world.whole_rebuild(machine)
         assert await world.verdict() == []
-        for victim in (machine, stranger):
+        for victim in (machine, outsider):
             world.judge.before_erasure(victim, victim.hardware.disks[0])
         twice, unordered = await world.verdict()
         assert ("twice" in twice, "no operation" in unordered) == (True, True)
@@ -75,6 +75,6 @@ async def test_a_node_stays_listed_until_its_answer_file(tmp_path, simulation):
         world = node.world
         await hanging(node)
         assert await world.verdict() == []
-        await simulation.execute(world.members["pve1"].ssh_server, "pvecm delnode pve3", b"")
+        await simulation.execute(world.nodes["pve1"].ssh_server, "pvecm delnode pve3", b"")
         assert "I7" in [violation[:2] for violation in await world.verdict()]
         world.expected_violations = ["I7"]

@@ -16,7 +16,7 @@ from endtoend.command import Ended
 from timeouts import TIMEOUT
 
 PASSWORD = "correct horse"
-MEMBER = "127.77.0.1"
+NODE = "127.77.0.1"
 NEWCOMER = "127.77.0.5"
 EPHEMERAL = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIEphemeral provd-ephemeral"
 
@@ -29,7 +29,7 @@ class Lab:
     newcomer: Path
 
     @property
-    def member(self) -> Path:
+    def cluster_node(self) -> Path:
         root = self.cluster.machine_root("pve1")
         assert root is not None
         return root
@@ -59,19 +59,19 @@ class Lab:
         machine = Machine(self.newcomer)
         own = machine.read()
         done = [
-            await self.run(self.member, "pvecm", "addnode", own.hostname, "--link0", own.ip, *options),
+            await self.run(self.cluster_node, "pvecm", "addnode", own.hostname, "--link0", own.ip, *options),
             await self.run(self.newcomer, "systemctl", "stop", "pve-cluster"),
         ]
         shutil.rmtree(machine.database)
         for file in ("authkey", "corosync.conf"):
-            shutil.copy(self.member / "etc/corosync" / file, self.newcomer / "etc/corosync" / file)
+            shutil.copy(self.cluster_node / "etc/corosync" / file, self.newcomer / "etc/corosync" / file)
         done.append(await self.run(self.newcomer, "systemctl", "start", "corosync", "pve-cluster"))
         done.append(await self.run(self.newcomer, "pvecm", "updatecerts", "--force"))
         assert not any(ended.status for ended in done), done
 
     @asynccontextmanager
     async def root_session(
-        self, ip: str = MEMBER, password: str = PASSWORD
+        self, ip: str = NODE, password: str = PASSWORD
     ) -> AsyncIterator[httpx.AsyncClient]:
         """A client with root@pam's ticket."""
         async with self.client(ip) as client:
@@ -81,7 +81,7 @@ class Lab:
             client.headers["CSRFPreventionToken"] = login["CSRFPreventionToken"]
             yield client
 
-    def client(self, ip: str = MEMBER, token: str | None = None) -> httpx.AsyncClient:
+    def client(self, ip: str = NODE, token: str | None = None) -> httpx.AsyncClient:
         port = self.cluster.read().api_port
         headers = {"Authorization": f"PVEAPIToken={token}"} if token else {}
         return httpx.AsyncClient(
@@ -110,7 +110,7 @@ async def eventually(happened: Callable[[], bool]) -> None:
 @asynccontextmanager
 async def open_lab(directory: Path, **options: Any) -> AsyncIterator[Lab]:
     """A cluster with pve1, whose API runs, and a standalone machine pve5."""
-    cluster = Cluster.create(directory / "cluster", ip=MEMBER, root_password=PASSWORD, **options)
+    cluster = Cluster.create(directory / "cluster", ip=NODE, root_password=PASSWORD, **options)
     async with trio.open_nursery() as nursery:
         await nursery.start(serve_api, cluster, "pve1")
         lab = Lab(directory, cluster, nursery, directory / "pve5")

@@ -9,30 +9,30 @@ from attrs import define
 
 from deploy.lab.cluster import Cluster, ssh_keys
 from deploy.lab.homelab import free_port
-from deploy.lab.machine.member import Member
+from deploy.lab.machine.member import ClusterNode
 from endtoend.command import Ended
 from lab.cluster_lab import PASSWORD
 from timeouts import TIMEOUT
 
 
 @define
-class Members:
-    """`members` are pve1 and so on, at 127.77.0.1 and so on."""
+class ClusterNodes:
+    """`nodes` are pve1 and so on, at 127.77.0.1 and so on."""
 
     cluster: Cluster
-    members: dict[str, Member]
+    nodes: dict[str, ClusterNode]
     key: Path
     nursery: trio.Nursery
 
     async def ssh(self, who: str, command: str, *, key: Path | None = None) -> Ended:
         """Run a command on the member `who`, or on whatever has that address."""
-        known = self.members.get(who)
+        known = self.nodes.get(who)
         port = self.cluster.read().ssh_port
         return await ssh(known.ip if known else who, port, key or self.key, command)
 
     async def up(self, name: str) -> None:
         with trio.fail_after(TIMEOUT):
-            await self.nursery.start(self.members[name].run_until_off)
+            await self.nursery.start(self.nodes[name].run_until_off)
 
     def online(self) -> dict[str, bool]:
         return {name: node.online for name, node in self.cluster.read().nodes.items()}
@@ -53,18 +53,19 @@ async def ssh(ip: str, port: int, key: Path, command: str) -> Ended:
 
 
 @asynccontextmanager
-async def open_members(directory: Path, count: int, *, profile: str = "pve91") -> AsyncIterator[Members]:
+async def open_nodes(directory: Path, count: int, *, profile: str = "pve91") -> AsyncIterator[ClusterNodes]:
     cluster = Cluster.create(directory / "cluster", ip="127.77.0.1", root_password=PASSWORD, profile=profile)
     for number in range(2, count + 1):
-        cluster.add_member(f"pve{number}", f"127.77.0.{number}", root_password=PASSWORD)
+        cluster.add_cluster_node(f"pve{number}", f"127.77.0.{number}", root_password=PASSWORD)
     cluster.authorize(ssh_keys.make_key(directory / "operator", "operator"))
     port = free_port()
-    members = {
-        name: Member(cluster=cluster, name=name, ssh_port=port, say=print) for name in cluster.read().nodes
+    nodes = {
+        name: ClusterNode(cluster=cluster, name=name, ssh_port=port, say=print)
+        for name in cluster.read().nodes
     }
     async with trio.open_nursery() as nursery:
-        lab = Members(cluster, members, directory / "operator", nursery)
-        for name in members:
+        lab = ClusterNodes(cluster, nodes, directory / "operator", nursery)
+        for name in nodes:
             await lab.up(name)
         yield lab
         nursery.cancel_scope.cancel(reason="the test is over")

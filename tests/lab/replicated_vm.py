@@ -16,7 +16,7 @@ def add_replicated_vm(state, gibibytes=200):
 def replicated_cluster(directory, **options):
     cluster = Cluster.create(directory, first_node=None, **options)
     for number in (1, 2, 3):
-        cluster.add_member(f"pve{number}", f"127.0.0.{number}")
+        cluster.add_cluster_node(f"pve{number}", f"127.0.0.{number}")
     with cluster.edit() as state:
         add_replicated_vm(state)
     return cluster

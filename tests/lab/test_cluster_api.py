@@ -19,7 +19,7 @@ from deploy.lab.cluster import ClusterState, Guest, HaResource, ReplicationJob, 
 from deploy.lab.cluster.https_server import parameters_in, serve_api
 from deploy.lab.cluster.served_certificate import fingerprint_of
 from deploy.lab.cluster.tickets import ApiError
-from lab.cluster_lab import MEMBER, NEWCOMER, PASSWORD, Lab, open_lab
+from lab.cluster_lab import NEWCOMER, NODE, PASSWORD, Lab, open_lab
 
 AUDITOR = "provd@pve!audit"
 SECRET = "6650a1b2-0000-4000-8000-000000000001"
@@ -204,7 +204,7 @@ async def test_error_bodies(tmp_path: Path, profile: str, has_message: bool) -> 
 async def test_paths_outside_the_api(lab: Lab) -> None:
     """404 outside /api2/json."""
     async with lab.client() as client:
-        answer = await client.get(f"https://{MEMBER}:{lab.cluster.read().api_port}/other")
+        answer = await client.get(f"https://{NODE}:{lab.cluster.read().api_port}/other")
         assert (answer.status_code, answer.reason_phrase) == (501, "no such uri")
 
 
@@ -316,7 +316,7 @@ async def test_guests_are_filtered(lab: Lab) -> None:
 
 async def test_cluster_status(lab: Lab) -> None:
     """One entry for the cluster and one per node. Booleans are integers. Nodes never seen have no address."""
-    lab.cluster.add_member("pve2", "127.77.0.2", online=False)
+    lab.cluster.add_cluster_node("pve2", "127.77.0.2", online=False)
     with lab.cluster.edit() as state:
         state.nodes["pve2"].seen = False
     cluster, *nodes = await data(lab, "/cluster/status")
@@ -328,7 +328,7 @@ async def test_cluster_status(lab: Lab) -> None:
             "id": "node/pve1",
             "name": "pve1",
             "nodeid": 1,
-            "ip": MEMBER,
+            "ip": NODE,
             "local": 1,
             "online": 1,
             "level": "",
@@ -348,7 +348,7 @@ async def test_cluster_status(lab: Lab) -> None:
 async def test_configuration(lab: Lab) -> None:
     """Values from corosync.conf are strings."""
     assert await data(lab, "/cluster/config/nodes") == [
-        {"node": "pve1", "name": "pve1", "nodeid": "1", "quorum_votes": "1", "ring0_addr": MEMBER}
+        {"node": "pve1", "name": "pve1", "nodeid": "1", "quorum_votes": "1", "ring0_addr": NODE}
     ]
     assert await data(lab, "/cluster/config/totem") == {
         "cluster_name": "lab",
@@ -379,15 +379,15 @@ async def test_join_information(lab: Lab) -> None:
             "name": "pve1",
             "nodeid": "1",
             "quorum_votes": "1",
-            "ring0_addr": MEMBER,
-            "pve_addr": MEMBER,
+            "ring0_addr": NODE,
+            "pve_addr": NODE,
             "pve_fp": lab.cluster.fingerprint("pve1"),
         }
     ]
     assert len(info["config_digest"]) == 40
     answer = await get(lab, "/cluster/config/join?node=x")
     assert (answer.status_code, answer.reason_phrase) == (500, "unknown node 'x'")
-    assert (await lab.run(lab.member, "pvecm", "addnode", "pve5", "--link0", NEWCOMER)).status == 0
+    assert (await lab.run(lab.cluster_node, "pvecm", "addnode", "pve5", "--link0", NEWCOMER)).status == 0
     answer = await get(lab, "/cluster/config/join")
     assert (answer.status_code, answer.reason_phrase) == (
         500,
@@ -399,7 +399,7 @@ async def test_a_node_without_a_cluster(tmp_path: Path) -> None:
     """One status entry, an empty list of nodes, and 424. It can create a cluster."""
     async with open_lab(tmp_path, name=None) as lab:
         add_tokens(lab)
-        alone = {"type": "node", "id": "node/pve1", "name": "pve1", "ip": MEMBER, "local": 1}
+        alone = {"type": "node", "id": "node/pve1", "name": "pve1", "ip": NODE, "local": 1}
         assert await data(lab, "/cluster/status") == [{**alone, "nodeid": 0, "online": 1, "level": ""}]
         assert await data(lab, "/cluster/config/nodes") == []
         answer = await get(lab, "/cluster/config/join")
@@ -407,7 +407,7 @@ async def test_a_node_without_a_cluster(tmp_path: Path) -> None:
             424,
             "node is not in a cluster, no join info available!",
         )
-        status = await lab.run(lab.member, "pvecm", "status")
+        status = await lab.run(lab.cluster_node, "pvecm", "status")
         assert (status.out, status.status) == ("", 2)
         async with lab.root_session() as client:
             upid = (await client.post("/cluster/config", data={"clustername": "new"})).json()["data"]
@@ -452,7 +452,7 @@ async def test_add_and_delete(lab: Lab) -> None:
             {"link0": NEWCOMER, "link1": NEWCOMER},
             "corosync: link 1 specified for new node doesn't exist in cluster config",
         ),
-        ({"link0": MEMBER}, f"corosync: address '{MEMBER}' already used on link ring0_addr by node 'pve1'"),
+        ({"link0": NODE}, f"corosync: address '{NODE}' already used on link ring0_addr by node 'pve1'"),
     ],
 )
 async def test_rejected_additions(lab: Lab, parameters: dict[str, Any], reason: str) -> None:
@@ -497,12 +497,12 @@ async def test_certificates(lab: Lab) -> None:
     assert custom["issuer"] != files["pve-root-ca.pem"]["subject"]
     assert custom["fingerprint"] == lab.cluster.fingerprint("pve1")
     assert len(custom["fingerprint"]) == 95
-    assert {MEMBER, "pve1"} <= set(custom["san"])
+    assert {NODE, "pve1"} <= set(custom["san"])
 
 
 async def test_proxied_calls(lab: Lab) -> None:
     """Requests about another node can fail in the proxy: offline, deleted, or an unknown certificate."""
-    lab.cluster.add_member("pve2", "127.77.0.2")
+    lab.cluster.add_cluster_node("pve2", "127.77.0.2")
     path = "/nodes/pve2/certificates/info"
     assert len(await data(lab, path)) == 2
 

@@ -123,8 +123,8 @@ async def test_storages(lab: Lab) -> None:
 
 async def test_releases(lab: Lab) -> None:
     """Each online node reports its release."""
-    lab.cluster.add_member("pve2", "127.77.0.2")
-    lab.cluster.add_member("pve3", "127.77.0.3", online=False)
+    lab.cluster.add_cluster_node("pve2", "127.77.0.2")
+    lab.cluster.add_cluster_node("pve3", "127.77.0.3", online=False)
     with lab.cluster.edit() as state:
         state.nodes["pve2"].profile = "pve84"
     assert (await get(lab, "/version"))["version"] == "9.1.4"
@@ -148,7 +148,7 @@ async def test_a_certificate_that_ends_soon(lab: Lab) -> None:
 
 async def test_history(lab: Lab) -> None:
     """Changes of members, votes and quorum, for example a join or a crash, have one line each."""
-    lab.cluster.add_member("pve2", "127.77.0.2")
+    lab.cluster.add_cluster_node("pve2", "127.77.0.2")
     await lab.join()
     with lab.cluster.edit() as state:
         state.nodes["pve2"].online = False

@@ -21,7 +21,7 @@ from deploy.lab.cluster.machine import CALL_PROGRAM
 from deploy.lab.cluster.options import Usage, parse
 from deploy.lab.cluster.program_server import program_server
 from deploy.lab.cluster.state import Guest, HaResource
-from lab.cluster_lab import MEMBER, NEWCOMER, PASSWORD, Lab, open_lab
+from lab.cluster_lab import NEWCOMER, NODE, PASSWORD, Lab, open_lab
 from timeouts import TIMEOUT
 
 ADD = "pvecm addnode <node> [OPTIONS]\n"
@@ -108,12 +108,12 @@ async def test_programs_end(lab: Lab, power_failure: bool) -> None:
         state.faults.peer_no_quorum = True
         state.timings.quorum_wait = 3600
     async with trio.open_nursery() as nursery:
-        program = [lab.member / "usr/local/bin/pvecm", "updatecerts"]
+        program = [lab.cluster_node / "usr/local/bin/pvecm", "updatecerts"]
         process = await nursery.start(partial(trio.run_process, program, stdout=PIPE, check=False))
         with trio.fail_after(TIMEOUT):
             assert (await process.stdout.receive_some()).startswith(b"waiting for pmxcfs")
             if power_failure:
-                stop_daemons(lab.member)
+                stop_daemons(lab.cluster_node)
             else:
                 process.kill()
             assert await process.stdout.receive_some() == b""
@@ -140,32 +140,34 @@ async def test_an_ended_program_does_not_go_on_in_its_worker(lab, tmp_path, powe
                 with pytest.raises(BrokenPipeError):
                     os.write(writer.fileno(), b"{")
     assert process.returncode != 0
-    assert (await lab.run(lab.member, "pvecm", "apiver")).out == "1\n"
+    assert (await lab.run(lab.cluster_node, "pvecm", "apiver")).out == "1\n"
 
 
 async def test_a_crash_is_printed_whole_and_does_not_affect_the_next_program(lab):
     words = ["", "ä" * 20_000, ""]
-    ended = await lab.run(lab.member, "ceph-volume", *words)
+    ended = await lab.run(lab.cluster_node, "ceph-volume", *words)
     assert (ended.status, ended.out) == (1, "")
     assert ended.err.endswith(f"not simulated: {words}\n")
-    ended = await lab.run(lab.member, "pvecm", "apiver")
+    ended = await lab.run(lab.cluster_node, "pvecm", "apiver")
     assert (ended.out, ended.err, ended.status) == ("1\n", "", 0)
 
 
 async def test_program_of_a_lab_that_0_6_0_has_saved(lab):
-    call = shlex.join([sys.executable, "-IS", str(CALL_PROGRAM.with_suffix(".py")), "ended", str(lab.member)])
-    (lab.member / "usr/local/bin/pvecm").write_text(f'#!/bin/sh\nexec {call} pvecm "$@"\n')
-    ended = await lab.run(lab.member, "pvecm", "apiver")
+    call = shlex.join(
+        [sys.executable, "-IS", str(CALL_PROGRAM.with_suffix(".py")), "ended", str(lab.cluster_node)]
+    )
+    (lab.cluster_node / "usr/local/bin/pvecm").write_text(f'#!/bin/sh\nexec {call} pvecm "$@"\n')
+    ended = await lab.run(lab.cluster_node, "pvecm", "apiver")
     assert (ended.out, ended.status) == ("1\n", 0)
 
 
 async def test_program_of_an_old_lab(lab: Lab) -> None:
     """It also runs if the lab that installed it has ended."""
-    program = lab.member / "usr/local/bin/pvecm"
+    program = lab.cluster_node / "usr/local/bin/pvecm"
     program.write_text(program.read_text().replace(program_server().address, "ended"))
-    ended = await lab.run(lab.member, "pvecm", "apiver")
+    ended = await lab.run(lab.cluster_node, "pvecm", "apiver")
     assert (ended.out, ended.err, ended.status) == ("1\n", "", 0)
-    assert (await lab.run(lab.member, "pvecm", "addnode")).status == 255
+    assert (await lab.run(lab.cluster_node, "pvecm", "addnode")).status == 255
 
 
 # --- tables -----------------------------------------------------------------------------------------
@@ -205,14 +207,14 @@ Membership information
 
 async def test_status_of_a_member(lab: Lab) -> None:
     """The table has the exact columns. Offline nodes are missing."""
-    lab.cluster.add_member("pve2", "127.77.0.2", online=False)
-    lab.cluster.add_member("pve3", "127.77.0.3")
-    ended = await lab.run(lab.member, "pvecm", "status")
+    lab.cluster.add_cluster_node("pve2", "127.77.0.2", online=False)
+    lab.cluster.add_cluster_node("pve3", "127.77.0.3")
+    ended = await lab.run(lab.cluster_node, "pvecm", "status")
     assert re.sub(r"(Date: +).*", r"\1DATE", ended.out) == STATUS
     assert (ended.err, ended.status) == ("", 0)
-    ended = await lab.run(lab.member, "pvecm", "nodes")
+    ended = await lab.run(lab.cluster_node, "pvecm", "nodes")
     assert ended.out.endswith("         1          1 pve1 (local)\n         3          1 pve3\n")
-    ended = await lab.run(lab.member, "corosync-cfgtool", "-s")
+    ended = await lab.run(lab.cluster_node, "corosync-cfgtool", "-s")
     assert ended.out == (
         "Local node ID 1, transport knet\nLINK ID 0 udp\n\taddr\t= 127.77.0.1\n\tstatus:\n"
         "\t\tnodeid:          1:\tlocalhost\n\t\tnodeid:          2:\tdisconnected\n"
@@ -228,8 +230,8 @@ async def test_status_without_cluster_and_without_quorum(lab: Lab) -> None:
         "Error: Corosync config '/etc/pve/corosync.conf' does not exist - is this node part of a cluster?\n",
         2,
     )
-    lab.cluster.add_member("pve2", "127.77.0.2", online=False)
-    blocked = await lab.run(lab.member, "pvecm", "status")
+    lab.cluster.add_cluster_node("pve2", "127.77.0.2", online=False)
+    blocked = await lab.run(lab.cluster_node, "pvecm", "status")
     assert blocked.status == 2
     assert "Quorate:          No\n" in blocked.out
     assert "Quorum:           2 Activity blocked\nFlags:            \n" in blocked.out
@@ -240,7 +242,7 @@ async def test_status_with_qdevice(lab: Lab) -> None:
     with lab.cluster.edit() as state:
         state.qdevice = {"Model": "Net", "State": "Connected"}
         state.expected_votes = state.configured_votes
-    out = (await lab.run(lab.member, "pvecm", "status")).out
+    out = (await lab.run(lab.cluster_node, "pvecm", "status")).out
     assert "Flags:            Quorate Qdevice \n" in out
     assert "    Nodeid      Votes    Qdevice Name\n" in out
     assert "0x00000001          1    A,V,NMW 127.77.0.1 (local)\n" in out
@@ -249,12 +251,12 @@ async def test_status_with_qdevice(lab: Lab) -> None:
 
 async def test_corosync_stopped(lab: Lab) -> None:
     """Exit status 1. Data from the file is still shown."""
-    await lab.run(lab.member, "systemctl", "stop", "corosync")
-    ended = await lab.run(lab.member, "pvecm", "status")
+    await lab.run(lab.cluster_node, "systemctl", "stop", "corosync")
+    ended = await lab.run(lab.cluster_node, "pvecm", "status")
     assert ended.out.startswith("Cluster information\n")
     assert "Quorum information" not in ended.out
     assert (ended.err, ended.status) == ("Cannot initialize CMAP service\n", 1)
-    assert (await lab.run(lab.member, "corosync-quorumtool", "-l")).status == 1
+    assert (await lab.run(lab.cluster_node, "corosync-quorumtool", "-l")).status == 1
 
 
 async def test_systemctl(lab: Lab) -> None:
@@ -281,20 +283,20 @@ async def test_systemctl(lab: Lab) -> None:
 )
 async def test_delnode_errors(lab: Lab, victim: str, err: str) -> None:
     """A member deletes neither itself nor an unknown node."""
-    ended = await lab.run(lab.member, "pvecm", "delnode", victim)
+    ended = await lab.run(lab.cluster_node, "pvecm", "delnode", victim)
     assert (ended.out, ended.err, ended.status) == ("", err, 255)
 
 
 async def test_delnode(lab: Lab) -> None:
     """Works for an offline node, also by address. Its directory is kept."""
-    lab.cluster.add_member("pve2", "127.77.0.2")
-    lab.cluster.add_member("pve3", "127.77.0.3", online=False)
-    lab.cluster.add_member("pve4", "127.77.0.4")
-    offline = await lab.run(lab.member, "pvecm", "delnode", "pve3")
+    lab.cluster.add_cluster_node("pve2", "127.77.0.2")
+    lab.cluster.add_cluster_node("pve3", "127.77.0.3", online=False)
+    lab.cluster.add_cluster_node("pve4", "127.77.0.4")
+    offline = await lab.run(lab.cluster_node, "pvecm", "delnode", "pve3")
     assert (offline.out, offline.status) == ("Killing node 3\n", 0)
     assert offline.err == "Could not kill node (error = CS_ERR_NOT_EXIST)\n"
     root = lab.cluster.machine_root("pve2")
-    online = await lab.run(lab.member, "pvecm", "delnode", "127.77.0.2")
+    online = await lab.run(lab.cluster_node, "pvecm", "delnode", "127.77.0.2")
     assert (online.out, online.err, online.status) == ("Killing node 2\n", "", 0)
     assert root is not None
     assert not Machine(root).read().corosync
@@ -310,68 +312,70 @@ async def test_delnode_without_quorum_and_expected(lab: Lab) -> None:
     """
     with lab.cluster.edit() as state:
         state.timings.quorum_seen = 3600.0
-    lab.cluster.add_member("pve2", "127.77.0.2", online=False)
-    ended = await lab.run(lab.member, "pvecm", "delnode", "pve2")
+    lab.cluster.add_cluster_node("pve2", "127.77.0.2", online=False)
+    ended = await lab.run(lab.cluster_node, "pvecm", "delnode", "pve2")
     assert (ended.err, ended.status) == ("cluster not ready - no quorum?\n", 255)
-    ended = await lab.run(lab.member, "pvecm", "expected", "0")
+    ended = await lab.run(lab.cluster_node, "pvecm", "expected", "0")
     assert (ended.err, ended.status) == ("Unable to set expected votes: CS_ERR_INVALID_PARAM\n", 1)
-    ended = await lab.run(lab.member, "pvecm", "expected", "1")
+    ended = await lab.run(lab.cluster_node, "pvecm", "expected", "1")
     assert (ended.out, ended.err, ended.status) == ("", "", 0)
-    assert (await lab.run(lab.member, "pvecm", "delnode", "pve2")).err == "cluster not ready - no quorum?\n"
+    assert (
+        await lab.run(lab.cluster_node, "pvecm", "delnode", "pve2")
+    ).err == "cluster not ready - no quorum?\n"
     with lab.cluster.edit() as state:
         state.timings.quorum_seen = 0
-    assert (await lab.run(lab.member, "pvecm", "delnode", "pve2")).status == 0
+    assert (await lab.run(lab.cluster_node, "pvecm", "delnode", "pve2")).status == 0
 
 
 async def test_delnode_of_the_other_one_while_it_runs(lab: Lab) -> None:
     """In a cluster of two this costs the quorum, fails, and leaves a lock until it expires."""
-    lab.cluster.add_member("pve2", "127.77.0.2")
-    ended = await lab.run(lab.member, "pvecm", "expected", "1")
+    lab.cluster.add_cluster_node("pve2", "127.77.0.2")
+    ended = await lab.run(lab.cluster_node, "pvecm", "expected", "1")
     assert (ended.err, ended.status) == ("Unable to set expected votes: CS_ERR_INVALID_PARAM\n", 1)
-    ended = await lab.run(lab.member, "pvecm", "delnode", "pve2")
+    ended = await lab.run(lab.cluster_node, "pvecm", "delnode", "pve2")
     assert ended.out == "Killing node 2\n"
     assert re.fullmatch(
         r"unable to open file '/etc/pve/corosync\.conf\.new\.tmp\.\d+' - Permission denied\n", ended.err
     )
     state = lab.cluster.read()
     assert (state.quorate, list(state.nodes)) == (False, ["pve1", "pve2"])
-    assert (await lab.run(lab.member, "pvecm", "expected", "1")).status == 0
+    assert (await lab.run(lab.cluster_node, "pvecm", "expected", "1")).status == 0
     with lab.cluster.edit() as state:
         state.timings.quorum_seen = 0
-    assert "got lock request timeout" in (await lab.run(lab.member, "pvecm", "delnode", "pve2")).err
+    assert "got lock request timeout" in (await lab.run(lab.cluster_node, "pvecm", "delnode", "pve2")).err
     with lab.cluster.edit() as state:
         state.lock_held_until = 0
-    assert (await lab.run(lab.member, "pvecm", "delnode", "pve2")).status == 0
+    assert (await lab.run(lab.cluster_node, "pvecm", "delnode", "pve2")).status == 0
 
 
 async def test_delnode_of_one_of_two_dead_nodes_ends_the_quorum_and_leaves_a_lock(lab: Lab) -> None:
     with lab.cluster.edit() as state:
         state.timings.quorum_seen = 0
     for number in (2, 3):
-        lab.cluster.add_member(f"pve{number}", f"127.77.0.{number}", online=False)
-    await lab.run(lab.member, "pvecm", "expected", "1")
-    assert (await lab.run(lab.member, "pvecm", "delnode", "pve2")).status == 0
+        lab.cluster.add_cluster_node(f"pve{number}", f"127.77.0.{number}", online=False)
+    await lab.run(lab.cluster_node, "pvecm", "expected", "1")
+    assert (await lab.run(lab.cluster_node, "pvecm", "delnode", "pve2")).status == 0
     assert not lab.cluster.read().quorate
-    await lab.run(lab.member, "pvecm", "expected", "1")
-    assert "got lock request timeout" in (await lab.run(lab.member, "pvecm", "delnode", "pve3")).err
+    await lab.run(lab.cluster_node, "pvecm", "expected", "1")
+    assert "got lock request timeout" in (await lab.run(lab.cluster_node, "pvecm", "delnode", "pve3")).err
 
 
 async def test_an_unreachable_qdevice_stays_expected(lab: Lab) -> None:
-    lab.cluster.add_member("pve2", "127.77.0.2", online=False)
+    lab.cluster.add_cluster_node("pve2", "127.77.0.2", online=False)
     with lab.cluster.edit() as state:
         state.qdevice = {"State": "Connecting"}
         state.expected_votes = state.configured_votes
-    assert (await lab.run(lab.member, "pvecm", "expected", "1")).status == 0
+    assert (await lab.run(lab.cluster_node, "pvecm", "expected", "1")).status == 0
     assert (lab.cluster.read().expected_votes, lab.cluster.read().quorate) == (2, False)
 
 
 async def test_a_regained_quorum_is_seen_late(lab: Lab) -> None:
     """After `pvecm expected`, /cluster/status is wrong for two minutes. The HA status is not."""
-    lab.cluster.add_member("pve2", "127.77.0.2", online=False)
+    lab.cluster.add_cluster_node("pve2", "127.77.0.2", online=False)
     with lab.cluster.edit() as state:
         state.timings.quorum_seen = 0
-    assert (await lab.run(lab.member, "pvecm", "expected", "1")).status == 0
-    assert "Quorate:          Yes\n" in (await lab.run(lab.member, "pvecm", "status")).out
+    assert (await lab.run(lab.cluster_node, "pvecm", "expected", "1")).status == 0
+    assert "Quorate:          Yes\n" in (await lab.run(lab.cluster_node, "pvecm", "status")).out
     async with lab.root_session() as client:
 
         async def told(path: str, kind: str) -> list[int]:
@@ -387,10 +391,10 @@ async def test_a_regained_quorum_is_seen_late(lab: Lab) -> None:
 
 async def test_delnode_lock_busy(lab: Lab) -> None:
     """It prints that it waits for the lock, then fails."""
-    lab.cluster.add_member("pve2", "127.77.0.2")
+    lab.cluster.add_cluster_node("pve2", "127.77.0.2")
     with lab.cluster.edit() as state:
         state.faults.lock_busy = True
-    ended = await lab.run(lab.member, "pvecm", "delnode", "pve2")
+    ended = await lab.run(lab.cluster_node, "pvecm", "delnode", "pve2")
     assert ended.err == (
         "trying to acquire cfs lock 'file-corosync_conf' ...\n"
         "cfs-lock 'file-corosync_conf' error: got lock request timeout\n"
@@ -401,25 +405,25 @@ async def test_delnode_lock_busy(lab: Lab) -> None:
 async def test_addnode(lab: Lab) -> None:
     """The member's side of a join by SSH prints only whether it reuses an old name."""
     words = ("pvecm", "addnode", "pve5", "--link0", NEWCOMER, "--apiversion", "1")
-    ended = await lab.run(lab.member, *words)
+    ended = await lab.run(lab.cluster_node, *words)
     assert (ended.out, ended.err, ended.status) == ("", "", 0)
     with lab.cluster.edit() as state:
         state.nodes["pve5"].online = True
-    ended = await lab.run(lab.member, *words)
+    ended = await lab.run(lab.cluster_node, *words)
     assert (ended.err, ended.status) == ("can't add existing node 'pve5'\n", 255)
-    ended = await lab.run(lab.member, *words, "--force", "1")
+    ended = await lab.run(lab.cluster_node, *words, "--force", "1")
     assert ended.out == "forcing overwrite of configured node 'pve5'\n"
 
 
 async def test_updatecerts(lab: Lab) -> None:
     """It prints its steps. Without quorum it waits, then fails."""
-    ended = await lab.run(lab.member, "pvecm", "updatecert", "--force")
+    ended = await lab.run(lab.cluster_node, "pvecm", "updatecert", "--force")
     assert ended.out == (
         "(re)generate node files\ngenerate new node certificate\nmerge authorized SSH keys\n"
     )
     with lab.cluster.edit() as state:
         state.faults.peer_no_quorum = True
-    ended = await lab.run(lab.member, "pvecm", "updatecerts")
+    ended = await lab.run(lab.cluster_node, "pvecm", "updatecerts")
     assert ended.out.startswith("waiting for pmxcfs mount to appear and get quorate...\n")
     assert ended.err.startswith("got timeout when trying to ensure cluster certificates")
     assert ended.status == 255
@@ -443,7 +447,7 @@ async def test_reinstalled_machine(lab: Lab) -> None:
 
 def test_cluster_is_shared_by_its_directory(tmp_path: Path) -> None:
     """Two handles see the same cluster. Changes to a copy, or in a block that raises, are discarded."""
-    cluster = Cluster.create(tmp_path / "c", ip=MEMBER, root_password=PASSWORD)
+    cluster = Cluster.create(tmp_path / "c", ip=NODE, root_password=PASSWORD)
     cluster.read().faults.lock_busy = True
     with suppress(ZeroDivisionError), cluster.edit() as state:
         state.faults.lock_busy = bool(1 / 0)
@@ -457,9 +461,9 @@ def test_cluster_is_shared_by_its_directory(tmp_path: Path) -> None:
 
 def test_member_root(tmp_path: Path) -> None:
     """A quorate member has the files of the cluster and passes Proxmox's own quorum test."""
-    cluster = Cluster.create(tmp_path / "c", ip=MEMBER)
+    cluster = Cluster.create(tmp_path / "c", ip=NODE)
     root = tmp_path / "m"
-    install_pve_tools(root, cluster_dir=cluster.directory, hostname="pve1", ip=MEMBER, joined=True)
+    install_pve_tools(root, cluster_dir=cluster.directory, hostname="pve1", ip=NODE, joined=True)
     assert (root / "etc/pve/local").is_symlink()
     assert (root / "etc/pve/local").lstat().st_mode & 0o200
     assert (root / "etc/pve/local/pve-ssl.pem").read_bytes() == (
@@ -468,7 +472,7 @@ def test_member_root(tmp_path: Path) -> None:
 
 
 async def test_startall_starts_a_service_of_ha_only_if_it_is_named(lab: Lab) -> None:
-    machine = Machine(lab.member)
+    machine = Machine(lab.cluster_node)
     node = machine.read().hostname
     with lab.cluster.edit() as state:
         state.guests.append(Guest(vmid=100, node=node, status="stopped", config={"onboot": "1"}))

@@ -14,7 +14,7 @@ from deploy.lab.demo import owner, requirements
 from deploy.lab.homelab import free_port, prepare
 from deploy.lab.machine import sshd
 from deploy.lab.machine.root_directory import write_file
-from deploy.lab.machines import ALL_MEMBERS
+from deploy.lab.machines import ALL_NODES
 from deploy.lab.operator import wait_for_rebuilds
 from deploy.lab.progress import CannotStart
 from timeouts import TIMEOUT
@@ -55,7 +55,7 @@ def test_stops_at_a_port_in_use_and_leaves_nothing(tmp_path):
 
 
 def test_a_resumed_lab_needs_its_own_ports(tmp_path):
-    port = prepare(tmp_path, port=free_port(), members=0, specs=()).ports.files
+    port = prepare(tmp_path, port=free_port(), nodes=0, specs=()).ports.files
     with socket.create_server(("127.0.0.1", port)), pytest.raises(CannotStart, match=f"port {port}"):
         requirements.check_ports(tmp_path, free_port())
 
@@ -132,7 +132,7 @@ async def test_shows_why_a_plan_is_blocked_and_gives_up(autojump_clock, capsys):
 
 
 async def test_only_a_resumed_lab_starts_with_an_offline_node(tmp_path, autojump_clock):
-    lab = prepare(tmp_path, port=free_port(), members=0, specs=ALL_MEMBERS)
+    lab = prepare(tmp_path, port=free_port(), nodes=0, specs=ALL_NODES)
     async with client_for(lambda _: httpx.Response(200)) as client:
         await owner.settle_in(lab, client, dead=False, is_resumed=True)
         with pytest.raises(CannotStart, match=r"pve3.* not online"):

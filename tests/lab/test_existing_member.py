@@ -10,10 +10,10 @@ import trio
 from attrs import define
 
 from deploy.lab.cluster import Machine as PveRoot
-from deploy.lab.machine.existing_member import make_existing_member
+from deploy.lab.machine.existing_member import make_existing_node
 from deploy.lab.machine.machine import Machine, Phase
 from lab.cluster_lab import PASSWORD, Lab, eventually
-from lab.member_lab import Members, open_members
+from lab.member_lab import ClusterNodes, open_nodes
 from lab.scripted_daemon import ANSWER, ScriptedDaemon, scripted_daemon
 from timeouts import TIMEOUT
 
@@ -24,12 +24,12 @@ PVE3_OFF = ALL_ON | {"pve3": False}
 
 @define
 class Scene:
-    members: Members
+    nodes: ClusterNodes
     machine: Machine
     daemon: ScriptedDaemon
 
     def press(self) -> None:
-        self.members.nursery.start_soon(self.machine.run_until_off)
+        self.nodes.nursery.start_soon(self.machine.run_until_off)
 
     async def idle(self) -> None:
         with trio.fail_after(TIMEOUT):
@@ -44,21 +44,21 @@ class Scene:
 @asynccontextmanager
 async def open_scene(directory: Path) -> AsyncIterator[Scene]:
     """Two running members, pve3 which is off, and a daemon that boots machines from their local disk."""
-    async with scripted_daemon() as daemon, open_members(directory, 2) as members:
+    async with scripted_daemon() as daemon, open_nodes(directory, 2) as nodes:
         daemon.armed = False
         daemon.answer = ANSWER.replace("nuc1.lab.example", "pve3.lab.example")
         daemon.keys = [(directory / "operator.pub").read_text().strip()]
         machine = Machine(
             mac="02:00:00:00:00:13",
             ip=IP,
-            ssh_port=members.cluster.read().ssh_port,
+            ssh_port=nodes.cluster.read().ssh_port,
             directory=directory / "machine",
             public_url=daemon.url,
-            cluster_dir=members.cluster.directory,
+            cluster_dir=nodes.cluster.directory,
             on_event=print,
         )
-        make_existing_member(machine, "pve3", root_password=PASSWORD)
-        yield Scene(members, machine, daemon)
+        make_existing_node(machine, "pve3", root_password=PASSWORD)
+        yield Scene(nodes, machine, daemon)
         machine.power_off()
 
 
@@ -70,35 +70,33 @@ async def scene(tmp_path: Path) -> AsyncIterator[Scene]:
 
 async def test_it_is_a_member_when_it_runs(scene: Scene) -> None:
     """Offline while it is off. Its disk is never erased."""
-    assert scene.members.online() == PVE3_OFF
+    assert scene.nodes.online() == PVE3_OFF
     scene.press()
     await scene.idle()
-    assert scene.members.online() == ALL_ON
-    seen = await scene.members.ssh(IP, "pvecm status; cat $PROVD_ROOT/etc/pve/local/host.fw; hostname")
+    assert scene.nodes.online() == ALL_ON
+    seen = await scene.nodes.ssh(IP, "pvecm status; cat $PROVD_ROOT/etc/pve/local/host.fw; hostname")
     assert seen.status == 0
     assert "Quorate:          Yes\n" in seen.out
     assert f"0x00000003          1 {IP} (local)\n" in seen.out
     assert seen.out.endswith("pve3\n")
-    assert (await scene.members.ssh("pve1", "pvecm nodes | grep -c pve")).out == "3\n"
-    api = Lab(
-        scene.members.cluster.directory, scene.members.cluster, scene.members.nursery, scene.machine.root
-    )
+    assert (await scene.nodes.ssh("pve1", "pvecm nodes | grep -c pve")).out == "3\n"
+    api = Lab(scene.nodes.cluster.directory, scene.nodes.cluster, scene.nodes.nursery, scene.machine.root)
     async with api.root_session(IP, PASSWORD) as session:
         assert (await session.get("/cluster/status")).is_success
     assert scene.machine.wipes() == 0
     await scene.off()
-    assert scene.members.online() == PVE3_OFF
+    assert scene.nodes.online() == PVE3_OFF
     scene.press()
     await scene.idle()
-    assert scene.members.online() == ALL_ON
+    assert scene.nodes.online() == ALL_ON
 
 
 async def test_removed_and_booted_again(scene: Scene) -> None:
     """Its old system finds a cluster that has changed."""
-    assert (await scene.members.ssh("pve1", "pvecm delnode pve3")).status == 0
+    assert (await scene.nodes.ssh("pve1", "pvecm delnode pve3")).status == 0
     scene.press()
     await scene.idle()
-    assert list(scene.members.online()) == ["pve1", "pve2"]
+    assert list(scene.nodes.online()) == ["pve1", "pve2"]
     assert PveRoot(scene.machine.root).read().failed_units == ["corosync"]
 
 
@@ -111,13 +109,13 @@ async def test_disarmed_over_ssh_and_restarted(scene: Scene) -> None:
         "systemctl disable --now pve-ha-lrm pve-ha-crm corosync pve-cluster;"
         " rm -f $PROVD_ROOT/etc/corosync/corosync.conf $PROVD_ROOT/etc/corosync/authkey; systemctl reboot"
     )
-    await scene.members.ssh(IP, script)
+    await scene.nodes.ssh(IP, script)
     with trio.fail_after(TIMEOUT):
         await scene.machine.wait_phase(Phase.FIRMWARE)
     await scene.idle()
     assert scene.machine.boots == boots + 1
-    assert scene.members.online() == PVE3_OFF
-    assert (await scene.members.ssh(IP, "true")).status == 255
+    assert scene.nodes.online() == PVE3_OFF
+    assert (await scene.nodes.ssh(IP, "true")).status == 255
 
 
 @pytest.mark.parametrize("forced", [False, True])
@@ -125,28 +123,28 @@ async def test_a_whole_rebuild_by_hand(scene: Scene, forced: bool) -> None:
     """From network boot to a member again: removed before, or joined with --force."""
     scene.press()
     await scene.idle()
-    cluster = scene.members.cluster
+    cluster = scene.nodes.cluster
     old_key = (scene.machine.root / "etc/ssh/ssh_host_ed25519_key.pub").read_text()
     before = cluster.read()
     scene.daemon.armed = True
-    await scene.members.ssh(IP, "reboot")
+    await scene.nodes.ssh(IP, "reboot")
     with trio.fail_after(TIMEOUT):
         await scene.machine.wait_phase(Phase.INSTALLER)
-    assert scene.members.online() == PVE3_OFF
+    assert scene.nodes.online() == PVE3_OFF
     if not forced:
-        assert (await scene.members.ssh("pve1", "pvecm delnode pve3")).status == 0
+        assert (await scene.nodes.ssh("pve1", "pvecm delnode pve3")).status == 0
     await scene.idle()
     assert scene.machine.wipes() == 1
     assert (scene.machine.root / "etc/ssh/ssh_host_ed25519_key.pub").read_text() != old_key
     root = PveRoot(scene.machine.root)
     assert (root.read().joined, root.read().corosync) == (False, False)
-    assert scene.members.online() == (PVE3_OFF if forced else {"pve1": True, "pve2": True})
+    assert scene.nodes.online() == (PVE3_OFF if forced else {"pve1": True, "pve2": True})
     # Its system is a new one and in no cluster, though the cluster may list its name.
-    alone = await scene.members.ssh(IP, "pvecm status")
+    alone = await scene.nodes.ssh(IP, "pvecm status")
     assert "does not exist - is this node part of a cluster?" in alone.err
-    lab = Lab(cluster.directory, cluster, scene.members.nursery, scene.machine.root)
+    lab = Lab(cluster.directory, cluster, scene.nodes.nursery, scene.machine.root)
     await lab.join(*(["--force", "1"] if forced else []))
-    assert scene.members.online() == ALL_ON
+    assert scene.nodes.online() == ALL_ON
     after = cluster.read()
     assert after.nodes["pve3"].nodeid == before.nodes["pve3"].nodeid
     assert after.config_version == before.config_version + (1 if forced else 2)
@@ -156,13 +154,13 @@ async def test_a_whole_rebuild_by_hand(scene: Scene, forced: bool) -> None:
     scene.daemon.armed = False
     scene.press()
     await scene.idle()
-    assert scene.members.online() == ALL_ON
+    assert scene.nodes.online() == ALL_ON
 
 
 async def test_its_host_key(scene: Scene) -> None:
     """It is the one in the cluster's known hosts."""
     rsa = (scene.machine.root / "etc/ssh/ssh_host_rsa_key.pub").read_text().split()[1]
-    assert rsa in (scene.members.cluster.pve / "nodes/pve3/ssh_known_hosts").read_text()
+    assert rsa in (scene.nodes.cluster.pve / "nodes/pve3/ssh_known_hosts").read_text()
     scene.press()
     await scene.idle()
     scanned = await trio.run_process(

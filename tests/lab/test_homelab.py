@@ -23,7 +23,7 @@ from lab.scripted_daemon import scripted_daemon
 from tiers import needs
 from timeouts import TIMEOUT
 
-FIRST, SECOND, THIRD, MEMBER = (spec.mac for spec in MACHINES)
+FIRST, SECOND, THIRD, NODE = (spec.mac for spec in MACHINES)
 
 
 def processes_of(directory: Path) -> list[str]:
@@ -87,7 +87,7 @@ def test_the_cluster_of_the_lab(tmp_path: Path) -> None:
 
 def test_a_lab_without_token_and_key(tmp_path: Path) -> None:
     """The daemon has only the password, and the cluster one node."""
-    made = prepare(tmp_path / "lab", port=18080, members=1, specs=(), trusted=False)
+    made = prepare(tmp_path / "lab", port=18080, nodes=1, specs=(), trusted=False)
     credentials = yaml.safe_load(made.configuration.read_text())["credentials"]
     assert set(credentials) == {"root_password_hash", "cluster_password_file"}
     assert list(Cluster.open(made.cluster_dir).read().nodes) == ["pve1"]
@@ -112,7 +112,7 @@ async def test_waits_until_every_idle_machine_can_be_installed(monkeypatch: pyte
     hosts = [
         {"id": 1, "mac": FIRST, "operation_id": 7},
         {"id": 2, "mac": SECOND, "operation_id": None},
-        {"id": 3, "mac": MEMBER.upper(), "operation_id": None},
+        {"id": 3, "mac": NODE.upper(), "operation_id": None},
     ]
     registered = iter(range(1, 4))
     verdicts = {2: ["blocked", "blocked", "warning"]}
@@ -200,7 +200,7 @@ async def test_a_running_lab(tmp_path: Path) -> None:
                 daemon.armed = False
                 await daemon.wait_for("/api/hosts", 4)
                 await daemon.wait_for(f"/ipxe/{THIRD.replace(':', '-')}")
-                assert set(daemon.hosts) == {FIRST, SECOND, MEMBER}
+                assert set(daemon.hosts) == {FIRST, SECOND, NODE}
                 registered = [one.json for one in daemon.of("/api/hosts")[:3]]
                 assert [one["server_type"] for one in registered] == ["nuc", "gpu-node", "nuc"]
                 assert [one.get("hostname") for one in registered] == [None, None, "pve3"]

@@ -389,14 +389,14 @@ async def test_a_member_comes_and_goes_with_its_power(
                 assert (await ssh(machine, key, "true")).returncode == 255  # the key did not come along
                 machine.power_off()
         assert not online()
-        for armed, member in ((False, True), (True, False)):
+        for armed, node in ((False, True), (True, False)):
             daemon.armed = armed
             machine.boot_order.choose_network_once()
             with trio.fail_after(TIMEOUT):
                 async with trio.open_nursery() as power:
                     power.start_soon(machine.run_until_off)
                     await machine.wait_phase(Phase.IDLE)
-                    assert online() is member
+                    assert online() is node
                     machine.power_off()
         nursery.cancel_scope.cancel()
 

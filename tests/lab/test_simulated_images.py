@@ -33,7 +33,7 @@ def test_other_programs_can_read_the_iso(tmp_path: Path) -> None:
 async def test_erases_disks_and_tests_the_hardware(tmp_path: Path) -> None:
     """Without Debian's packages for the live system, and without a hand on a power button."""
     lab = homelab.prepare(
-        tmp_path / "lab", port=homelab.free_port(), members=0, specs=BARE[:1], own_images=True
+        tmp_path / "lab", port=homelab.free_port(), nodes=0, specs=BARE[:1], own_images=True
     )
     environ = {"PATH": f"{lab.programs}:{os.environ['PATH']}", "PROVD_API_TOKEN": TOKEN}
     environ["RUNTIME_DIRECTORY"] = str(tmp_path / "run")

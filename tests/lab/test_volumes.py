@@ -4,7 +4,7 @@ from pathlib import Path
 
 from deploy.lab.cluster import Cluster, Storage, contents
 from deploy.lab.machine.data_disks import Kind, write_data
-from deploy.lab.machine.existing_member import make_existing_member
+from deploy.lab.machine.existing_member import make_existing_node
 from deploy.lab.machine.hardware import gpu_node
 from deploy.lab.machine.machine import Machine
 
@@ -20,7 +20,7 @@ def test_a_disk_takes_its_volumes_along(tmp_path: Path) -> None:
         cluster_dir=cluster.directory,
         hardware=gpu_node(mac, ip),
     )
-    make_existing_member(machine, "pve1")
+    make_existing_node(machine, "pve1")
     write_data(machine, "sda", Kind.ZFS, "tank")
     volumes = [
         (node, f"{name}:vm-100-disk-0")

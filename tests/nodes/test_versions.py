@@ -52,7 +52,7 @@ async def match(parts, node, monkeypatch):
             keys=SimpleNamespace(expiry=lambda _: now() + key_lasts),
         )
         context = OnNode(
-            fleet=parts.fleet, operation=operation, password=None, services=services, machine=node
+            app_state=parts.app_state, operation=operation, password=None, services=services, machine=node
         )
         return await match_versions.MATCH_VERSIONS.do(context)
 

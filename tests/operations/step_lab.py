@@ -11,8 +11,7 @@ from fake_root import FakeRoot
 from provd.baremetal.progress.deadlines import HostDeadlines
 from provd.domain.lifecycle import State
 from provd.operations.context import Context
-from provd.store import activity, operations
-from provd.store import unfinished_steps as leftovers
+from provd.store import activity, operations, unfinished_steps
 from web.page_lab import host_in
 
 
@@ -40,10 +39,12 @@ class OnDirectory(Context):
         return self
 
     def log(self):
-        return "\n".join(one.message for one in self.fleet.store.read(lambda db: activity.latest(db, 100)))
+        return "\n".join(
+            one.message for one in self.app_state.store.read(lambda db: activity.latest(db, 100))
+        )
 
-    def leftovers(self):
-        found = self.fleet.store.read(lambda db: leftovers.of(db, self.host_id))
+    def unfinished(self):
+        found = self.app_state.store.read(lambda db: unfinished_steps.of(db, self.host_id))
         return {one.step: one.message for one in found}
 
 
@@ -56,4 +57,4 @@ async def context_on(parts, machine):
         keys=SimpleNamespace(expiry=lambda _: None, ssh=lambda _: None),
     )
     operation = parts.store.read(lambda db: operations.active_on(db, host.id))
-    return OnDirectory(fleet=parts.fleet, operation=operation, services=services, machine=machine)
+    return OnDirectory(app_state=parts.app_state, operation=operation, services=services, machine=machine)

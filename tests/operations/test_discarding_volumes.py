@@ -15,7 +15,6 @@ from provd.domain.recovery.failback import OldVolume, RescuedGuest
 from provd.operation_registry import REGISTRY
 from provd.operations.unfinished import dismiss
 from provd.provisioning.callbacks.disk_reports import _lost_copies
-from provd.recovery.failback.choices import discard
 from provd.recovery.replace.checks import copies
 from provd.recovery.replace.facts import ReplacementFacts
 from provd.store import hosts, operations, unfinished_steps
@@ -29,7 +28,7 @@ TANK = Disk(device="/dev/sdb", serial="TANK01", contents=(Content(ZFS, "tank"),)
 
 
 async def test_a_running_operation_keeps_the_settings_that_it_will_restore(parts):
-    def give_up(change):
+    def choose(change):
         db = change.db
         one = hosts.register(db, "pve3", Mac("02:00:00:00:00:03"), "compute", HostOptions(), change.at)
         unfinished_steps.list_paused_replication(db, one.id, 103, [], "It is set aside.")
@@ -38,7 +37,7 @@ async def test_a_running_operation_keeps_the_settings_that_it_will_restore(parts
         dismiss(REGISTRY, change, one.id, unfinished_steps.paused_replication_step(103), "a test")
         return unfinished_steps.of(db, one.id), config_backup.pinned(db, one.id) is not None
 
-    assert await parts.fleet.change(give_up) == ([], True)
+    assert await parts.app_state.change(choose) == ([], True)
 
 
 def test_the_refusal_of_a_disk_names_each_copy():
@@ -65,7 +64,7 @@ def test_only_a_stable_name_shows_that_a_disk_is_not_the_one_with_the_copy(monke
     ],
 )
 async def test_a_job_may_only_overwrite_what_the_owner_has_meant(parts, protected, word, may_overwrite):
-    def give_up(change):
+    def choose(change):
         db = change.db
         home = hosts.register(db, "pve3", Mac("02:00:00:00:00:03"), "compute", HostOptions(), change.at)
         unfinished_steps.list_paused_replication(db, home.id, 100, [], "It is paused.")
@@ -74,8 +73,8 @@ async def test_a_job_may_only_overwrite_what_the_owner_has_meant(parts, protecte
             OldVolume(key=f"scsi{number}", name=f"tank:vm-100-disk-{number}", is_protected=is_protected)
             for number, is_protected in enumerate(protected)
         ]
-        failback.put_spares(db, home.id, guest.spares(volumes))
+        failback.put_unused_volumes(db, home.id, guest.unused_volumes(volumes))
         discard(change, home.id, [word], "a test")
         return ("pve3", 100) in discarded_old_data.everyone(db)
 
-    assert await parts.fleet.change(give_up) == may_overwrite
+    assert await parts.app_state.change(choose) == may_overwrite

@@ -21,7 +21,7 @@ from provd.operations.runner import Operations, open_operations
 from provd.store import activity, hosts, operations
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import open_store
-from provd.store.host_changes import Change, Fleet
+from provd.store.host_changes import AppState, Change
 from timeouts import TIMEOUT
 
 NOW = datetime(2026, 11, 22, tzinfo=UTC)
@@ -74,22 +74,22 @@ class CleanUp:
 
 @define(eq=False)
 class World:
-    fleet: Fleet
+    app_state: AppState
     host: Host
     clean_up: CleanUp = field(factory=CleanUp)
 
     def operations(self, workflow: ScriptedWorkflow) -> AbstractAsyncContextManager[Operations]:
         workflow.undo, workflow.on_failure = self.clean_up.run, self.clean_up.on_failure
-        return open_operations(self.fleet, workflow)
+        return open_operations(self.app_state, workflow)
 
     def state(self) -> State:
-        return self.fleet.host(self.host.id).state
+        return self.app_state.host(self.host.id).state
 
     def operation(self, known: Operation) -> Operation:
-        return self.fleet.store.read(lambda db: operations.get(db, known.id))
+        return self.app_state.store.read(lambda db: operations.get(db, known.id))
 
     def locks(self) -> int:
-        return len(self.fleet.store.read(operations.locks))
+        return len(self.app_state.store.read(operations.locks))
 
 
 @asynccontextmanager
@@ -99,13 +99,13 @@ async def open_world(path: Path) -> AsyncIterator[World]:
         if not store.read(lambda db: hosts.find_by_mac(db, [mac])):
             await store.write(lambda db: hosts.register(db, "nuc1", mac, "nuc", HostOptions(), NOW))
         (host,) = store.read(lambda db: hosts.find_by_mac(db, [mac]))
-        yield World(Fleet(store, ChangeSignal()), host)
+        yield World(AppState(store, ChangeSignal()), host)
 
 
 async def over(world: World, operation: Operation) -> Operation:
     with trio.fail_after(TIMEOUT):
         while True:
-            changed = world.fleet.change_signal.next()
+            changed = world.app_state.change_signal.next()
             if not (now := world.operation(operation)).active:
                 return now
             await changed.wait()
@@ -269,14 +269,14 @@ async def test_a_resumed_workflow_runs_from_the_top(tmp_path: Path) -> None:
             await workflow.begun.wait()
             await runner.pause("a reason")
             assert world.operation(operation).paused == "a reason"
-            assert world.fleet.boots(world.fleet.host(world.host.id)) is Boots.LOCAL_DISK
+            assert world.app_state.boots(world.app_state.host(world.host.id)) is Boots.LOCAL_DISK
     async with open_world(tmp_path) as world:
         workflow = ScriptedWorkflow(at_once)
         async with world.operations(workflow) as runner:
             runner.resume()
             await trio.testing.wait_all_tasks_blocked()
             assert not workflow.begun.is_set()
-            assert world.fleet.boots(world.fleet.host(world.host.id)) is Boots.LOCAL_DISK
+            assert world.app_state.boots(world.app_state.host(world.host.id)) is Boots.LOCAL_DISK
             await runner.resume_paused(operation.id, "somebody")
             assert (await over(world, operation)).outcome is Outcome.DONE
 
@@ -298,10 +298,10 @@ async def test_a_pause_holds_before_it_is_saved(tmp_path: Path) -> None:
     async with open_world(tmp_path) as world, world.operations(ScriptedWorkflow(forever)) as runner:
         operation = await runner.start(world.host.id, Kind.REBUILD, "a test")
         async with trio.open_nursery() as nursery:
-            with locked(world.fleet.store.path):
+            with locked(world.app_state.store.path):
                 nursery.start_soon(runner.pause, "a reason")
                 await trio.testing.wait_all_tasks_blocked()
-                assert world.fleet.boots(world.fleet.host(world.host.id)) is Boots.LOCAL_DISK
+                assert world.app_state.boots(world.app_state.host(world.host.id)) is Boots.LOCAL_DISK
                 assert not world.operation(operation).paused
         assert world.operation(operation).paused
 
@@ -326,16 +326,16 @@ async def test_an_operation_ends_when_its_result_is_saved(tmp_path: Path) -> Non
         workflow = ScriptedWorkflow(forever)
         async with world.operations(workflow) as runner:
             operation = await runner.start(world.host.id, Kind.REBUILD, "a test")
-            with locked(world.fleet.store.path):
+            with locked(world.app_state.store.path):
                 for _ in range(2):
                     with pytest.raises(StoreUnavailable, match=r"not saved yet: .* database is locked"):
                         await runner.cancel(operation.id, "somebody")
                 assert world.operation(operation).active
-                assert world.fleet.boots(world.fleet.host(world.host.id)) is Boots.LOCAL_DISK
+                assert world.app_state.boots(world.app_state.host(world.host.id)) is Boots.LOCAL_DISK
             assert (await over(world, operation)).outcome is Outcome.CANCELLED
             assert (world.state(), world.locks(), world.clean_up.runs) == (State.FAILED, 0, 1)
             await runner.start(world.host.id, Kind.REBUILD, "a test")
-            assert world.fleet.boots(world.fleet.host(world.host.id)) is Boots.INSTALLER
+            assert world.app_state.boots(world.app_state.host(world.host.id)) is Boots.INSTALLER
 
 
 @pytest.mark.usefixtures("short_delays")
@@ -347,7 +347,7 @@ async def test_the_last_write_is_repeated(tmp_path: Path, outcome: Outcome) -> N
 
             async def lock() -> None:
                 await trio.lowlevel.checkpoint()
-                stack.enter_context(locked(world.fleet.store.path))
+                stack.enter_context(locked(world.app_state.store.path))
 
             async def end(_: Operation) -> None:
                 if outcome is Outcome.FAILED:
@@ -358,7 +358,7 @@ async def test_the_last_write_is_repeated(tmp_path: Path, outcome: Outcome) -> N
             async with world.operations(ScriptedWorkflow(end)) as runner:
                 operation = await runner.start(world.host.id, Kind.REBUILD, "a test")
                 with trio.fail_after(TIMEOUT):
-                    while not world.fleet.store.trouble:
+                    while not world.app_state.store.trouble:
                         await trio.sleep(0.01)
                 with pytest.raises(StoreUnavailable, match="not saved yet"):
                     await runner.cancel(operation.id, "somebody")
@@ -373,7 +373,7 @@ async def test_a_restart_resumes_an_operation_without_a_saved_result(tmp_path: P
         with ExitStack() as stack:
             async with world.operations(ScriptedWorkflow(forever)) as runner:
                 operation = await runner.start(world.host.id, Kind.REBUILD, "a test")
-                stack.enter_context(locked(world.fleet.store.path))
+                stack.enter_context(locked(world.app_state.store.path))
                 with pytest.raises(StoreUnavailable):
                     await runner.cancel(operation.id, "somebody")
         assert world.operation(operation).active
@@ -424,7 +424,7 @@ async def test_a_cancellation_survives_a_restart(
             await cleaning.wait()
         nursery.cancel_scope.cancel()
     async with open_world(tmp_path) as world:
-        assert world.fleet.boots(world.fleet.host(world.host.id)) is Boots.LOCAL_DISK
+        assert world.app_state.boots(world.app_state.host(world.host.id)) is Boots.LOCAL_DISK
         workflow = ScriptedWorkflow(forever)
         async with world.operations(workflow) as running:
             running.resume()
@@ -437,7 +437,7 @@ async def test_an_operation_that_is_ready_cannot_fail(tmp_path: Path) -> None:
     """A cancellation of its last steps is only mentioned."""
 
     async def finish(operation: Operation) -> None:
-        await world.fleet.store.write(
+        await world.app_state.store.write(
             lambda db: operations.decide(db, operation, Outcome.DONE, Reason("it works"))
         )
         ready.set()
@@ -461,9 +461,9 @@ async def test_a_workflow_runs_again_when_the_database_is_back(tmp_path: Path) -
     async def write_something(_: Operation) -> None:
         nonlocal tries
         tries += 1
-        with locked(world.fleet.store.path) if tries < 3 else nullcontext():
+        with locked(world.app_state.store.path) if tries < 3 else nullcontext():
             async with trio.open_nursery() as nursery:
-                nursery.start_soon(world.fleet.change, lambda change: None)
+                nursery.start_soon(world.app_state.change, lambda change: None)
 
     async with open_world(tmp_path) as world:
         workflow = ScriptedWorkflow(write_something)
@@ -479,10 +479,12 @@ async def test_a_delayed_activity_row_keeps_its_operation(tmp_path: Path) -> Non
         workflow = ScriptedWorkflow(forever)
         async with world.operations(workflow) as runner:
             operation = await runner.start(world.host.id, Kind.REBUILD, "a test")
-            world.fleet.note_soon(NewActivity(event="late", message="it was refused", host_id=world.host.id))
+            world.app_state.note_soon(
+                NewActivity(event="late", message="it was refused", host_id=world.host.id)
+            )
             await runner.cancel(operation.id, "somebody")
-        assert await world.fleet.write_pending()
-        lines = world.fleet.store.read(lambda db: activity.latest(db, 10, operation_id=operation.id))
+        assert await world.app_state.write_pending()
+        lines = world.app_state.store.read(lambda db: activity.latest(db, 10, operation_id=operation.id))
         assert [line.event for line in lines][:2] == ["late", "operation.cancelled"]
         assert lines[0].at <= lines[1].at
 
@@ -516,25 +518,25 @@ async def test_a_cancelled_request_leaves_no_orphan(tmp_path: Path) -> None:
         async with world.operations(workflow) as runner:
             with trio.move_on_after(0.001):
                 await runner.start(world.host.id, Kind.REBUILD, "a browser that hangs up")
-            left = world.fleet.store.read(operations.active)
+            left = world.app_state.store.read(operations.active)
             for operation in left:
                 assert (await over(world, operation)).outcome is Outcome.DONE
-        assert world.fleet.store.read(operations.active) == []
+        assert world.app_state.store.read(operations.active) == []
 
 
 async def test_state_and_activity_row_are_written_together(tmp_path: Path) -> None:
     """If a change raises, neither is written and no reader is notified."""
     async with open_world(tmp_path) as world:
-        changed = world.fleet.change_signal.next()
+        changed = world.app_state.change_signal.next()
 
         def half(change: Change) -> None:
             change.fact(world.host.id, Fact.REBUILD_STARTED, "begun")
             raise LookupError
 
         with pytest.raises(LookupError):
-            await world.fleet.change(half)
+            await world.app_state.change(half)
         assert world.state() is State.REGISTERED
-        assert world.fleet.store.read(lambda db: activity.latest(db, 10)) == []
+        assert world.app_state.store.read(lambda db: activity.latest(db, 10)) == []
         assert not changed.is_set()
 
 
@@ -555,7 +557,7 @@ async def test_a_bug_in_the_end_of_an_operation_does_not_end_the_daemon(
     async with open_world(tmp_path) as world:
         workflow = ScriptedWorkflow(fail)
         workflow.undo, workflow.on_failure = fail, on_failure
-        async with open_operations(world.fleet, workflow) as running:
+        async with open_operations(world.app_state, workflow) as running:
             ended = await over(world, await running.start(world.host.id, Kind.REBUILD, "ann"))
         assert (ended.outcome, world.locks()) == (Outcome.FAILED, 0)
-        assert list(world.fleet.failed_tasks) == ["the clean-up of rebuild 1", "the end of rebuild 1"]
+        assert list(world.app_state.failed_tasks) == ["the clean-up of rebuild 1", "the end of rebuild 1"]

@@ -64,7 +64,7 @@ async def advised_command(world, operation):
 async def test_both_accept_a_rebuilt_node_after_the_advised_command(tmp_path):
     home = tmp_path / "home"
     ping = f"{PING} --limit nuc1 -e ansible_user={getuser()}"
-    async with open_world(tmp_path / "lab", members=2, trusted=True) as world:
+    async with open_world(tmp_path / "lab", nodes=2, trusted=True) as world:
         run = set_up_home(home, world)
         world.cluster.authorize(make_key(home / "key", "owner"))
         await world.start()

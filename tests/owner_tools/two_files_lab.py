@@ -14,7 +14,7 @@ from deploy.lab.cluster.cluster import Cluster
 from deploy.lab.homelab import CLUSTER_IP, CLUSTER_PASSWORD, serve_files
 from deploy.lab.machine.hardware import Nic
 from deploy.lab.machine.machine import Machine, Phase
-from deploy.lab.machine.member import Member
+from deploy.lab.machine.member import ClusterNode
 from endtoend.inventory import Inventory
 
 PROVD = "http://192.168.1.100:8080"
@@ -38,7 +38,9 @@ async def main(directory, cards):
     )
     with trio.open_signal_receiver(signal.SIGUSR1) as presses:
         async with Inventory(9000).up(), trio.open_nursery() as nursery:
-            await nursery.start(Member(cluster=cluster, name="pve1", ssh_port=22, say=print).run_until_off)
+            await nursery.start(
+                ClusterNode(cluster=cluster, name="pve1", ssh_port=22, say=print).run_until_off
+            )
             await nursery.start(serve_files, directory, MIRROR_PORT)
             print("the lab runs")
             async for _ in presses:

@@ -13,7 +13,7 @@ from deploy.lab.cluster import Cluster
 from deploy.lab.cluster.state import Token
 from example_config import cluster_access
 from lab.cluster_lab import PASSWORD as ROOT
-from lab.member_lab import Members, open_members
+from lab.member_lab import ClusterNodes, open_nodes
 from provd.config.provisioning import ProxmoxSection, SshSection
 from provd.domain.activity import Activity
 from provd.domain.text.secrets import Secret
@@ -25,7 +25,7 @@ from provd.proxmox.ssh.host_keys import NodeKeys
 from provd.store import activity
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import Store, open_store
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 from provd.system.keys import KeyPair
 from timeouts import TIMEOUT
 
@@ -49,13 +49,13 @@ class Lab:
 
     admin: ClusterAdmin
     connection: ClusterConnection
-    members: Members
+    nodes: ClusterNodes
     store: Store
-    fleet: Fleet
+    app_state: AppState
 
     @property
     def cluster(self) -> Cluster:
-        return self.members.cluster
+        return self.nodes.cluster
 
     def activity(self) -> list[Activity]:
         return self.store.read(lambda db: activity.after(db, 0, 100))
@@ -64,42 +64,42 @@ class Lab:
         return [line.message for line in self.activity()]
 
     async def off(self, name: str) -> None:
-        await self.members.members[name].power_off()
+        await self.nodes.nodes[name].power_off()
 
     def calls(self, name: str) -> list[str]:
         """Replaces programs of the member `name` by ones that only record their calls."""
-        log = self.members.members[name].root / "var/log/programs.log"
+        log = self.nodes.nodes[name].root / "var/log/programs.log"
         return log.read_text().splitlines() if log.exists() else []
 
     def admin_with(self, key: KeyPair | None) -> ClusterAdmin:
         ssh = SshSection(user=getpass.getuser(), port=self.cluster.read().ssh_port)
         access = cluster_access(self.connection.section, self.store, token=READS, key=key)
-        return ClusterAdmin(self.connection, NodeKeys(self.fleet, ssh), ssh, access)
+        return ClusterAdmin(self.connection, NodeKeys(self.app_state, ssh), ssh, access)
 
 
 @asynccontextmanager
 async def open_admin(directory: Path, size: int = 3) -> AsyncIterator[Lab]:
     """All members run, and the connection knows them."""
     with open_store(directory / "provd.db") as store, trio.fail_after(TIMEOUT):
-        async with open_members(directory, size) as members, ApiLogins() as logins:
-            cluster = members.cluster
+        async with open_nodes(directory, size) as nodes, ApiLogins() as logins:
+            cluster = nodes.cluster
             with cluster.edit() as state:
                 state.timings.auth_delay = 0
                 state.tokens[READS.name] = Token(
                     secret=READS.secret.reveal(), privs={"/": ["Sys.Audit", "VM.Audit"]}
                 )
-            fleet = Fleet(store, ChangeSignal())
+            app_state = AppState(store, ChangeSignal())
             section = ProxmoxSection(
-                existing_node=ip_address(members.members["pve1"].ip),
+                existing_node=ip_address(nodes.nodes["pve1"].ip),
                 join_fingerprint=cluster.fingerprint("pve1"),
                 api_port=cluster.read().api_port,
             )
             key = KeyPair.generate("provd's own")
             access = cluster_access(section, store, token=READS, key=key)
-            connection = ClusterConnection(access, store, fleet, logins)
+            connection = ClusterConnection(access, store, app_state, logins)
             cluster.authorize(key.public_line)
             ssh = SshSection(user=getpass.getuser(), port=cluster.read().ssh_port)
-            admin = ClusterAdmin(connection, NodeKeys(fleet, ssh), ssh, access)
+            admin = ClusterAdmin(connection, NodeKeys(app_state, ssh), ssh, access)
             await admin.cluster(None, avoid="nobody")
             async with connection.ssh_logins.keep():
-                yield Lab(admin, connection, members, store, fleet)
+                yield Lab(admin, connection, nodes, store, app_state)

@@ -28,7 +28,7 @@ async def served_cluster(
     """`pve1` at 127.78.3.1 and so on. `privileges` are those of `TOKEN`."""
     cluster = Cluster.create(directory / "cluster", ip=f"{NET}.1", root_password=PASSWORD.reveal(), **options)
     for number in range(2, size + 1):
-        cluster.add_member(f"pve{number}", f"{NET}.{number}", root_password=PASSWORD.reveal())
+        cluster.add_cluster_node(f"pve{number}", f"{NET}.{number}", root_password=PASSWORD.reveal())
     with cluster.edit() as state:
         state.timings.auth_delay = 0
         state.tokens[TOKEN.name] = Token(secret=TOKEN.secret.reveal(), privs={"/": list(privileges)})

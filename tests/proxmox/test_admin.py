@@ -15,7 +15,7 @@ from provd.domain.text.secrets import Secret
 from provd.proxmox.admin import LOGIN_SECONDS, CleanedUp, ClusterAdmin
 from provd.proxmox.api.client import CertificateChanged, LoginRefused
 from provd.store import hosts
-from provd.store.cluster import nodes as members
+from provd.store.cluster import nodes as stored_nodes
 from provd.store.database import Db, now
 from provd.system.keys import KeyPair
 from proxmox.admin_lab import KILL_OWN_SSHD, PASSWORD, Lab, open_admin
@@ -91,9 +91,9 @@ async def test_the_only_node_lists_its_own_ha_services(tmp_path):
 async def test_reads_a_file_of_any_member(lab: Lab) -> None:
     """Also one that is larger than the output of a command may be."""
     content = bytes(range(256)) * 5000
-    for member in lab.members.members.values():
-        (member.root / "usr/lib/shim").mkdir(parents=True, exist_ok=True)
-        (member.root / "usr/lib/shim/shimx64.efi.signed").write_bytes(content)
+    for node in lab.nodes.nodes.values():
+        (node.root / "usr/lib/shim").mkdir(parents=True, exist_ok=True)
+        (node.root / "usr/lib/shim/shimx64.efi.signed").write_bytes(content)
     assert await lab.admin.read_file("/usr/lib/shim/shimx64.efi.signed") == content
     with pytest.raises(ClusterFailed, match="no such file"):
         await lab.admin.read_file("/usr/lib/shim/other")
@@ -101,10 +101,10 @@ async def test_reads_a_file_of_any_member(lab: Lab) -> None:
 
 async def test_compares_certificates(lab: Lab) -> None:
     """The one that a member serves with the one that other members know."""
-    address = ip_address(lab.members.members["pve3"].ip)
+    address = ip_address(lab.nodes.nodes["pve3"].ip)
     await lab.admin.compare_certificate("pve3", address, PASSWORD)
     with pytest.raises(CertificateChanged) as caught:
-        await lab.admin.compare_certificate("pve3", ip_address(lab.members.members["pve2"].ip), PASSWORD)
+        await lab.admin.compare_certificate("pve3", ip_address(lab.nodes.nodes["pve2"].ip), PASSWORD)
     assert caught.value.expected == lab.cluster.fingerprint("pve3")
     assert caught.value.actual == lab.cluster.fingerprint("pve2")
     with pytest.raises(ClusterFailed, match="does not know the certificate of pve9"):
@@ -127,11 +127,11 @@ async def test_removes_a_node_and_cleans_up(lab: Lab, password: Secret | None) -
 
     tidied = await lab.admin.clean_up("pve3", "17")
     assert tidied.guests == ()
-    assert (lab.members.members[tidied.member].root / tidied.copy.lstrip("/")).stat().st_size > 0
+    assert (lab.nodes.nodes[tidied.cluster_node].root / tidied.copy.lstrip("/")).stat().st_size > 0
     assert not (lab.cluster.pve / "nodes/pve3").exists()
     names = [line.split()[-1] for line in lab.cluster.authorized_keys() if line.startswith("ssh-rsa")]
     assert sorted(names) == ["root@pve1", "root@pve2"]
-    assert await lab.admin.clean_up("pve3", "17") == CleanedUp(member=tidied.member)
+    assert await lab.admin.clean_up("pve3", "17") == CleanedUp(cluster_node=tidied.cluster_node)
 
     with pytest.raises(ClusterFailed, match="not a known host"):
         await lab.admin.remove_node("pve3", password)
@@ -221,12 +221,12 @@ async def test_skips_offline_members(lab: Lab) -> None:
     with pytest.raises(ClusterFailed) as caught:
         await lab.admin.expect_votes(2, avoid=third)
     for name in (first, second):
-        assert f"{lab.members.members[name].ip}:" in str(caught.value)
-    assert lab.members.members[third].ip not in str(caught.value)
+        assert f"{lab.nodes.nodes[name].ip}:" in str(caught.value)
+    assert lab.nodes.nodes[third].ip not in str(caught.value)
 
 
 async def test_skips_a_member_that_hangs(simulation, lab: Lab) -> None:
-    lab.members.members[lab.connection.remembered()[0].name].ssh_server.pause(True)
+    lab.nodes.nodes[lab.connection.remembered()[0].name].ssh_server.pause(True)
     await lab.off(lab.connection.remembered()[1].name)
     await lab.admin.expect_votes(2, avoid="nobody")
     assert lab.cluster.read().expected_votes == 2
@@ -242,10 +242,10 @@ async def test_a_key_that_all_members_reject(lab: Lab) -> None:
 @needs("sshd")
 async def test_a_lost_connection_raises_cluster_failed(lab: Lab) -> None:
     """So that callers try again."""
-    member = lab.connection.remembered()[0].name
-    pvecm = lab.members.members[member].root / "usr/local/bin/pvecm"
+    node = lab.connection.remembered()[0].name
+    pvecm = lab.nodes.nodes[node].root / "usr/local/bin/pvecm"
     pvecm.write_text(KILL_OWN_SSHD)
-    with pytest.raises(ClusterFailed, match=f"SSH to .*{lab.members.members[member].ip}"):
+    with pytest.raises(ClusterFailed, match=f"SSH to .*{lab.nodes.nodes[node].ip}"):
         await lab.admin.expect_votes(3, avoid="nobody")
 
 
@@ -280,10 +280,10 @@ async def test_rejects_another_host_key(lab: Lab) -> None:
     async with lab.admin.open_node("pve1"):
         pass
     [before] = pinned(lab)["pve1"]
-    root = lab.members.members["pve1"].root
+    root = lab.nodes.nodes["pve1"].root
     await lab.off("pve1")
     ssh_keys.make_host_keys(root / "etc/ssh", "root@pve1")
-    await lab.members.up("pve1")
+    await lab.nodes.up("pve1")
 
     await lab.admin.expect_votes(3, avoid="nobody")
     await lab.off("pve2")
@@ -296,7 +296,7 @@ async def test_rejects_another_host_key(lab: Lab) -> None:
     assert sentence.count("SHA256:") >= 2
     assert "provd cluster forget pve1" in sentence
 
-    await lab.store.write(lambda db: members.pin_host_keys(db, "pve1", []))
+    await lab.store.write(lambda db: stored_nodes.pin_host_keys(db, "pve1", []))
     await lab.admin.expect_votes(1, avoid="nobody")
     assert lab.cluster.read().expected_votes == 1
 
@@ -304,14 +304,14 @@ async def test_rejects_another_host_key(lab: Lab) -> None:
 async def test_uses_the_host_keys_reported_by_the_installer(lab: Lab) -> None:
     """They replace keys that were pinned before the installation."""
     stale = KeyPair.generate("from before").public_line
-    root = lab.members.members["pve2"].root
+    root = lab.nodes.nodes["pve2"].root
     own = (root / "etc/ssh/ssh_host_ed25519_key.pub").read_text().strip()
 
     def install(db: Db) -> None:
         host = hosts.register(db, "PVE2", Mac("02:00:00:00:00:02"), "nuc", HostOptions(), now())
-        hosts.set_address(db, host.id, ip_address(lab.members.members["pve2"].ip), "dmi-2")
+        hosts.set_address(db, host.id, ip_address(lab.nodes.nodes["pve2"].ip), "dmi-2")
         hosts.set_host_keys(db, host.id, (own,))
-        members.pin_host_keys(db, "pve2", [stale])
+        stored_nodes.pin_host_keys(db, "pve2", [stale])
 
     await lab.store.write(install)
     async with lab.admin.open_node("pve2"):

@@ -26,7 +26,7 @@ from provd.store.change_signal import ChangeSignal
 from provd.store.cluster import created_cluster, nodes
 from provd.store.cluster.created_cluster import CreatedCluster
 from provd.store.database import Store, now, open_store
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 from provd.system.keys import KeyPair, Seal
 from proxmox.served_cluster import NET, PASSWORD, TOKEN, proxmox_section, served_cluster
 
@@ -41,8 +41,8 @@ class Lab:
     open_link: Callable[..., ClusterConnection]
 
     async def served_by(self, *, avoid: tuple[str, ...] = ()) -> str:
-        member = await self.connection.api_client(PASSWORD, avoid=avoid)
-        return member.node_name
+        node = await self.connection.api_client(PASSWORD, avoid=avoid)
+        return node.node_name
 
     def remembered(self) -> dict[str, tuple[str, str]]:
         return {one.name: (one.address, one.fingerprint) for one in self.connection.remembered()}
@@ -64,7 +64,7 @@ async def open_lab(directory: Path, size: int = 3) -> AsyncIterator[Lab]:
                 access = cluster_access(section, store, token=token, password=password)
                 logins = ApiLogins()
                 stack.push_async_exit(logins)
-                return ClusterConnection(access, store, Fleet(store, ChangeSignal()), logins)
+                return ClusterConnection(access, store, AppState(store, ChangeSignal()), logins)
 
             yield Lab(cluster, store, open_link(), open_link)
 
@@ -146,8 +146,8 @@ async def test_skips_a_member_that_hangs(simulation, tmp_path: Path) -> None:
 
         await nursery.start(partial(trio.serve_tcp, hang, lab.cluster.read().api_port, host=f"{NET}.9"))
         connection = lab.open_link(existing_node=ip_address(f"{NET}.9"))
-        member = await connection.api_client(PASSWORD)
-        assert member.node_name == "pve1"  # under the address that was remembered
+        node = await connection.api_client(PASSWORD)
+        assert node.node_name == "pve1"  # under the address that was remembered
         assert asked.is_set()
         nursery.cancel_scope.cancel()
 
@@ -157,8 +157,8 @@ async def test_falls_back_to_a_member_without_quorum(tmp_path: Path) -> None:
     async with open_lab(tmp_path, size=1) as lab:
         with lab.cluster.edit() as state:
             state.faults.peer_no_quorum = True
-        member = await lab.connection.api_client(PASSWORD)
-        assert not (await member.status()).quorate
+        node = await lab.connection.api_client(PASSWORD)
+        assert not (await node.status()).quorate
 
 
 async def test_without_a_cluster(tmp_path: Path) -> None:
@@ -224,22 +224,22 @@ async def test_uses_the_token_where_the_password_is_refused(tmp_path: Path) -> N
         both = lab.open_link(token=TOKEN, password=PASSWORD)
         with lab.cluster.edit() as state:
             state.nodes["pve1"].root_password = "another"
-        member = await both.api_client()
-        assert (member.node_name, member.is_root) == ("pve2", True)
+        node = await both.api_client()
+        assert (node.node_name, node.is_root) == ("pve2", True)
         with lab.cluster.edit() as state:
             state.nodes["pve2"].root_password = "another"
         both = lab.open_link(token=TOKEN, password=PASSWORD)
-        member = await both.api_client()
-        assert (member.node_name, member.is_root) == ("pve1", False)
+        node = await both.api_client()
+        assert (node.node_name, node.is_root) == ("pve1", False)
 
 
 async def test_reads_with_the_token(tmp_path: Path) -> None:
     """Without a password. Requests that need root fail with their status."""
     async with open_lab(tmp_path) as lab:
-        member = await lab.open_link(TOKEN).api_client()
-        assert (await member.status()).quorate
+        node = await lab.open_link(TOKEN).api_client()
+        assert (await node.status()).quorate
         with pytest.raises(ClusterFailed, match="403"):
-            await member.delete_node("pve3")
+            await node.delete_node("pve3")
     assert "pve3" in lab.cluster.read().nodes
 
 
@@ -268,29 +268,29 @@ async def test_tries_the_password_on_every_member(tmp_path: Path) -> None:
 async def test_removes_a_member(tmp_path: Path) -> None:
     """With root's password, via any other member. It is forgotten afterwards."""
     async with open_lab(tmp_path) as lab:
-        member = await lab.connection.api_client(PASSWORD, avoid=["pve3"])
-        await member.delete_node("pve3")
+        node = await lab.connection.api_client(PASSWORD, avoid=["pve3"])
+        await node.delete_node("pve3")
         assert "pve3" not in lab.cluster.read().nodes
         await lab.served_by()
         assert sorted(lab.remembered()) == ["pve1", "pve2"]
 
 
-async def refused(member: ApiClient, name: str) -> str:
+async def refused(api: ApiClient, name: str) -> str:
     with pytest.raises(ClusterFailed) as caught:
-        await member.delete_node(name)
+        await api.delete_node(name)
     return str(caught.value)
 
 
 async def test_cannot_remove_a_member(tmp_path: Path) -> None:
     """Itself, an unknown one, or any without quorum. The error has the message of the member."""
     async with open_lab(tmp_path) as lab:
-        member = await lab.connection.api_client(PASSWORD)
-        assert "Cannot delete myself" in await refused(member, "pve1")
-        assert "not a known host" in await refused(member, "pve9")
-        assert "answered 501" in await refused(member, "../pve2")
+        node = await lab.connection.api_client(PASSWORD)
+        assert "Cannot delete myself" in await refused(node, "pve1")
+        assert "not a known host" in await refused(node, "pve9")
+        assert "answered 501" in await refused(node, "../pve2")
         with lab.cluster.edit() as state:
             state.faults.peer_no_quorum = True
-        assert "no quorum" in await refused(member, "pve3")
+        assert "no quorum" in await refused(node, "pve3")
         assert sorted(lab.cluster.read().nodes) == ["pve1", "pve2", "pve3"]
 
 
@@ -423,8 +423,8 @@ async def test_keeps_pinned_host_keys(tmp_path: Path) -> None:
 async def test_another_cluster_is_configured(tmp_path: Path) -> None:
     """Members of the old cluster are not used, and are forgotten after the first connection."""
     async with open_lab(tmp_path / "new", size=2) as lab:
-        stranger = nodes.KnownNode(name="pve2", address="127.78.9.9", fingerprint=WRONG, seen_at=now())
-        await lab.store.write(lambda db: nodes.remember(db, [stranger, evolve(stranger, name="old")]))
+        outsider = nodes.KnownNode(name="pve2", address="127.78.9.9", fingerprint=WRONG, seen_at=now())
+        await lab.store.write(lambda db: nodes.remember(db, [outsider, evolve(outsider, name="old")]))
         await lab.store.write(lambda db: nodes.pin_host_keys(db, "pve2", ["ssh-ed25519 AAAA"]))
         assert lab.connection.remembered() == ()
         await lab.served_by()
@@ -436,8 +436,8 @@ async def test_the_configured_member_was_removed(tmp_path: Path) -> None:
     """Other members are used. This happens in the middle of its rebuild."""
     async with open_lab(tmp_path) as lab:
         await lab.served_by()
-        member = await lab.connection.api_client(PASSWORD, avoid=["pve1"])
-        await member.delete_node("pve1")
+        node = await lab.connection.api_client(PASSWORD, avoid=["pve1"])
+        await node.delete_node("pve1")
         for _ in range(2):
             assert await lab.served_by(avoid=("pve1",)) in ("pve2", "pve3")
         assert await lab.served_by() in ("pve2", "pve3")

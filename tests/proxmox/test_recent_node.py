@@ -21,8 +21,8 @@ async def lab(tmp_path, simulation):
 
 
 async def reader(lab, **more):
-    member, _ = await lab.connection.reader(PASSWORD, **more)
-    return member.node_name
+    node, _ = await lab.connection.reader(PASSWORD, **more)
+    return node.node_name
 
 
 async def test_one_request_confirms_the_quorum_and_lists_the_present_services(lab):

@@ -22,9 +22,9 @@ class Traffic:
 def counting():
     traffic = Traffic()
 
-    async def send(member, method, path, *more, real=ApiClient.send):
+    async def send(node, method, path, *more, real=ApiClient.send):
         traffic.requests[path] += 1
-        return await real(member, method, path, *more)
+        return await real(node, method, path, *more)
 
     def connect(address, *more, real=admin.connect):
         traffic.logins[address] += 1

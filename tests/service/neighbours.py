@@ -18,13 +18,13 @@ from attrs import frozen
 from deploy.lab import homelab
 from deploy.lab.cluster.cluster import Cluster
 from deploy.lab.machine.machine import Phase
-from deploy.lab.machines import ALL_MEMBERS
+from deploy.lab.machines import ALL_NODES
 from timeouts import TIMEOUT
 
 PORTS = homelab.Ports(daemon=8080, images=8081, api=8006, ssh=22, files=80)
 MIRROR = "http://127.0.0.1/iso"
-PC = next(spec for spec in ALL_MEMBERS if not spec.register)
-MEMBERS = tuple(spec for spec in ALL_MEMBERS if spec.hostname)
+PC = next(spec for spec in ALL_NODES if not spec.register)
+NODES = tuple(spec for spec in ALL_NODES if spec.hostname)
 
 
 @frozen
@@ -65,17 +65,17 @@ def neighbours(leader: int, directory: Path) -> Iterator[Neighbours]:
 
 async def run(directory: Path) -> None:
     with patch.object(homelab, "_free_ports", return_value=PORTS):
-        lab = homelab.prepare(directory, port=PORTS.daemon, members=0, specs=(PC, *MEMBERS), trusted=False)
-    pc, *members = (
+        lab = homelab.prepare(directory, port=PORTS.daemon, nodes=0, specs=(PC, *NODES), trusted=False)
+    pc, *nodes = (
         lab.machine(spec, pace=0, say=lambda line: print(line, file=sys.stderr)) for spec in lab.specs
     )
     async with trio.open_nursery() as nursery:
         await nursery.start(homelab.serve_files, directory / "files", PORTS.files)
-        for member in members:
-            nursery.start_soon(member.run_until_off)
+        for node in nodes:
+            nursery.start_soon(node.run_until_off)
         with trio.fail_after(TIMEOUT):
-            for member in members:
-                await member.wait_phase(Phase.IDLE)
+            for node in nodes:
+                await node.wait_phase(Phase.IDLE)
         print("running", flush=True)
         async with trio.lowlevel.FdStream(os.dup(0)) as lines:
             while await lines.receive_some(1):

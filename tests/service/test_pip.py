@@ -8,7 +8,7 @@ from pathlib import Path
 from deploy.lab.homelab import CLUSTER_IP, CLUSTER_PASSWORD
 from service.container import CHECKOUT, CHECKOUT_INSIDE, LINK, Container, container, needs_containers, run
 from service.first_node import add_first_node, needs_chromium
-from service.neighbours import MEMBERS, MIRROR, neighbours
+from service.neighbours import MIRROR, NODES, neighbours
 
 pytestmark = needs_containers
 
@@ -28,7 +28,7 @@ def test_from_a_wheel_to_a_rebuilt_member_with_commands(tmp_path: Path, compiled
         neighbours(machine.leader, tmp_path / "lab") as others,
     ):
         (machine.root / "srv/password").write_text(CLUSTER_PASSWORD)
-        password, member = "--password-file /srv/password", MEMBERS[0]
+        password, member = "--password-file /srv/password", NODES[0]
         for command in (
             "settings confirm-network --yes",
             f"settings set proxmox.iso_mirror {MIRROR}",

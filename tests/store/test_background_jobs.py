@@ -16,7 +16,7 @@ from provd.store.background_jobs.registry import ScheduledJob
 from provd.store.background_jobs.scheduler import run_background_jobs
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import connect, migrate, migrations, now, open_store, timestamp
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 
 MINUTE, HOUR, DAY = timedelta(minutes=1), timedelta(hours=1), timedelta(days=1)
 DAILY = BackgroundJob(name="daily", done="worked", every=DAY, overdue_after=2 * DAY)
@@ -29,14 +29,14 @@ def store(tmp_path, clock):
 
 
 def start(store, job=DAILY, **more):
-    fleet = Fleet(store, ChangeSignal())
-    fleet.background_jobs.add(ScheduledJob(job, **more))
-    return fleet
+    app_state = AppState(store, ChangeSignal())
+    app_state.background_jobs.add(ScheduledJob(job, **more))
+    return app_state
 
 
-async def verdict(fleet):
-    [one] = fleet.background_jobs.statuses()
-    await fleet.background_jobs.save()
+async def verdict(app_state):
+    [one] = app_state.background_jobs.statuses()
+    await app_state.background_jobs.save()
     return one.verdict
 
 
@@ -45,9 +45,7 @@ async def verdict(fleet):
 )
 def test_work_is_due_after_its_interval_and_sooner_after_a_failure(ago, failures, left):
     at = now()
-    assert (
-        due_in(DAILY, Record(owed_since=at, tried_at=at - ago * HOUR, failures=failures), at) == left * HOUR
-    )
+    assert due_in(DAILY, Record(due_since=at, tried_at=at - ago * HOUR, failures=failures), at) == left * HOUR
 
 
 @pytest.mark.parametrize("has_succeeded", [True, False])
@@ -67,28 +65,31 @@ async def test_a_long_stop_gets_one_chance_that_restarts_do_not_renew(store, clo
 
 
 async def test_a_success_in_the_future_is_due_and_hides_no_gap(store, clock):
-    fleet = start(store)
-    await fleet.background_jobs.report(DAILY)
+    app_state = start(store)
+    await app_state.background_jobs.report(DAILY)
     clock.start += DAY
-    await fleet.background_jobs.report(DAILY, error="no route")
+    await app_state.background_jobs.report(DAILY, error="no route")
     clock.start -= 42 * DAY
-    assert await verdict(fleet) is JobVerdict.ON_TIME
-    assert not due_in(DAILY, fleet.background_jobs.record(DAILY), now())
+    assert await verdict(app_state) is JobVerdict.ON_TIME
+    assert not due_in(DAILY, app_state.background_jobs.record(DAILY), now())
     clock.start += DAY
-    assert await verdict(fleet) is JobVerdict.CATCHING_UP
+    assert await verdict(app_state) is JobVerdict.CATCHING_UP
 
 
 async def test_a_clock_that_is_set_back_during_an_attempt_makes_no_gap(store, clock, nursery):
     async def work(_):
         clock.start -= 300 * DAY
-        fleet.background_jobs.statuses()
+        app_state.background_jobs.statuses()
         return "no route"
 
-    fleet = start(store, work=work, at_start=True)
-    await fleet.background_jobs.report(DAILY)
-    nursery.start_soon(run_background_jobs, fleet)
+    app_state = start(store, work=work, at_start=True)
+    await app_state.background_jobs.report(DAILY)
+    nursery.start_soon(run_background_jobs, app_state)
     await clock.run(MINUTE / 2)
-    assert (await verdict(fleet), fleet.background_jobs.record(DAILY).failures) == (JobVerdict.ON_TIME, 1)
+    assert (await verdict(app_state), app_state.background_jobs.record(DAILY).failures) == (
+        JobVerdict.ON_TIME,
+        1,
+    )
 
 
 async def test_an_excuse_renews_only_a_chance_that_was_not_used(store, clock):
@@ -96,7 +97,7 @@ async def test_an_excuse_renews_only_a_chance_that_was_not_used(store, clock):
     clock.start += 7 * DAY
     await verdict(start(store))
     for expected in (JobVerdict.CATCHING_UP, JobVerdict.OVERDUE):
-        assert await verdict(start(store, deferral=lambda _: "it is off")) is JobVerdict.EXCUSED
+        assert await verdict(start(store, deferral=lambda _: "it is off")) is JobVerdict.DEFERRED
         clock.start += DAY
         assert await verdict(start(store)) is expected
         await start(store).background_jobs.report(DAILY, error="no route")
@@ -113,12 +114,12 @@ async def test_a_subject_that_hangs_delays_only_itself_and_one_that_is_gone_is_f
             with trio.CancelScope(shield=True):  # As a thread does.
                 await released.wait()
 
-    fleet = start(store, work=work, subjects=lambda: subjects, at_once=1)
-    nursery.start_soon(run_background_jobs, fleet)
+    app_state = start(store, work=work, subjects=lambda: subjects, at_once=1)
+    nursery.start_soon(run_background_jobs, app_state)
     try:
         await clock.run(60 * HOUR, 120)
         assert sorted(tried) == ["nas", "pve1", "pve1", "pve1"]
-        assert [one.verdict for one in fleet.background_jobs.statuses()] == [
+        assert [one.verdict for one in app_state.background_jobs.statuses()] == [
             JobVerdict.OVERDUE,
             JobVerdict.ON_TIME,
         ]
@@ -133,12 +134,12 @@ async def test_frequent_work_is_saved_hourly_and_also_counts_without_a_database(
     store, clock, nursery, monkeypatch
 ):
     often, saved = evolve(DAILY, every=MINUTE, overdue_after=5 * MINUTE), set()
-    fleet = start(store, often)
-    await fleet.background_jobs.report(often)
-    nursery.start_soon(run_background_jobs, fleet)
+    app_state = start(store, often)
+    await app_state.background_jobs.report(often)
+    nursery.start_soon(run_background_jobs, app_state)
     for _ in range(90):
         await clock.run(MINUTE)
-        await fleet.background_jobs.report(often)
+        await app_state.background_jobs.report(often)
         saved.add(store.read(records.everything)["daily", ""])
     assert len(saved) == 2
 
@@ -148,10 +149,10 @@ async def test_frequent_work_is_saved_hourly_and_also_counts_without_a_database(
     with monkeypatch.context() as patch:
         patch.setattr(store, "write", refuse)
         await clock.run(DAY)
-        await fleet.background_jobs.report(often)
-        assert await verdict(fleet) is JobVerdict.ON_TIME
+        await app_state.background_jobs.report(often)
+        assert await verdict(app_state) is JobVerdict.ON_TIME
     await clock.run(MINUTE)
-    assert store.read(records.everything)["daily", ""] == fleet.background_jobs.record(often)
+    assert store.read(records.everything)["daily", ""] == app_state.background_jobs.record(often)
 
 
 @pytest.mark.parametrize(
@@ -173,6 +174,6 @@ def test_the_attempts_of_schema_60_are_kept(tmp_path, report, error):
         migrate(db, migrations())
         found = records.everything(db)
     assert found["snapshots", "pve1"] == Record(
-        owed_since=at - DAY, tried_at=at, succeeded_at=at - DAY, failures=2, error="off"
+        due_since=at - DAY, tried_at=at, succeeded_at=at - DAY, failures=2, error="off"
     )
-    assert found["updates", "pve1"] == Record(owed_since=at).after_attempt(at, error)
+    assert found["updates", "pve1"] == Record(due_since=at).after_attempt(at, error)

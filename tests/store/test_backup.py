@@ -17,7 +17,7 @@ from provd.store.admin import auth
 from provd.store.backup import back_up
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import Store, migrate, migrations, now, open_store, schema_version
-from provd.store.host_changes import Change, Fleet
+from provd.store.host_changes import AppState, Change
 from provd.store.restore import KEPT, restore
 
 
@@ -31,7 +31,7 @@ async def arm(store: Store) -> Host:
         change.offer_installer(host.id, change.at + timedelta(hours=1), "a test")
         return hosts.get(change.db, host.id)
 
-    return await Fleet(store, ChangeSignal()).change(write)
+    return await AppState(store, ChangeSignal()).change(write)
 
 
 def save(store: Store, target: Path) -> None:

@@ -17,7 +17,7 @@ from provd.store.database import Db
 
 NOW = datetime(2026, 11, 22, 12, 0, 0, tzinfo=UTC)
 PVE3 = Node(name="pve3", nodeid=7, votes=2, online=True)
-DEPARTURE = Departure.of(PVE3, OperationOptions(member=PVE3, drain=True))
+DEPARTURE = Departure.of(PVE3, OperationOptions(cluster_node=PVE3, drain=True))
 
 
 def begin(db: Db, number: int, kind: Kind = Kind.REBUILD) -> Operation:

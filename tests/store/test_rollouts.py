@@ -12,10 +12,10 @@ from provd.store.database import migrations, now, statements
 from provd.store.updates import rollouts
 
 
-def renew_first(db, *, members=2, network=Outcome.DONE, kind=Kind.REBUILD):
+def renew_first(db, *, nodes=2, network=Outcome.DONE, kind=Kind.REBUILD):
     known = [
         hosts.register(db, f"pve{n}", Mac(f"02:00:00:00:00:0{n}"), "nuc", HostOptions(), now())
-        for n in range(1, members + 1)
+        for n in range(1, nodes + 1)
     ]
     rollouts.start(
         db,
@@ -40,7 +40,7 @@ def step(db):
 def test_continues_after_a_repair(db):
     renew_first(db, network=Outcome.FAILED)
     unfinished_steps.resolve(db, 1, "network")
-    assert step(db).turn.hostname == "pve2"
+    assert step(db).rollout_node.hostname == "pve2"
 
 
 @pytest.mark.parametrize("kind", [Kind.REBUILD, Kind.PROFILE])
@@ -50,7 +50,7 @@ def test_pauses_and_resumes_with_the_next_member(db, kind, outcome):
     assert "pve1 is done, but these steps failed: network." in step(db).reason
     rollouts.pause(db, step(db))
     rollouts.resume(db)
-    assert step(db).turn.hostname == "pve2"
+    assert step(db).rollout_node.hostname == "pve2"
 
 
 def test_continues_if_all_steps_succeeded(db):
@@ -66,7 +66,7 @@ def test_the_end_of_another_pause_accepts_no_failure(db):
 
 
 def test_is_not_complete_after_a_failure_on_the_last_member(db):
-    renew_first(db, members=1, network=Outcome.FAILED)
+    renew_first(db, nodes=1, network=Outcome.FAILED)
     rollouts.pause(db, step(db))
     rollouts.resume(db)
     assert step(db) == Finish()
@@ -108,9 +108,9 @@ def attempt(db, kind, outcome, *done):
 def test_an_archive_counts_only_if_the_node_has_not_worked_on(db):
     renew_first(db)
     attempt(db, Kind.REBUILD, Outcome.CANCELLED, "archive")
-    assert not rollouts.latest(db).turns[0].is_archived
+    assert not rollouts.latest(db).nodes[0].is_archived
     attempt(db, Kind.REBUILD, Outcome.CANCELLED, "archive", "release")
-    assert rollouts.latest(db).turns[0].is_archived
+    assert rollouts.latest(db).nodes[0].is_archived
 
 
 def test_cancelled_attempts_stay_unverified_until_the_owner_has_seen_a_result(db):

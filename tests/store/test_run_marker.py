@@ -102,7 +102,7 @@ async def test_saves_each_change_and_reports_a_clock_jump(
     store: Store, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, nursery: trio.Nursery
 ) -> None:
     """A rolled-back VM notices at the next synchronization of its clock."""
-    signal, heard = ChangeSignal(), trio.Event()
+    signal, seen = ChangeSignal(), trio.Event()
     reasons: list[str] = []
     seconds = run_marker.boot_seconds()
     monkeypatch.setattr(run_marker, "boot_seconds", lambda: seconds)
@@ -110,7 +110,7 @@ async def test_saves_each_change_and_reports_a_clock_jump(
     async def doubt(reason: str) -> None:
         await trio.lowlevel.checkpoint()
         reasons.append(reason)
-        heard.set()
+        seen.set()
 
     marker = RunMarker(tmp_path / "run", store)
     nursery.start_soon(marker.serve, signal, doubt)
@@ -124,7 +124,7 @@ async def test_saves_each_change_and_reports_a_clock_jump(
     seconds -= 3600
     signal.notify()
     with trio.fail_after(TIMEOUT):
-        await heard.wait()
+        await seen.wait()
     assert reasons == ["the clock of provd's machine jumped by 60 min"]
 
 

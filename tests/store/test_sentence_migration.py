@@ -40,7 +40,7 @@ def db():
 
 
 @pytest.mark.parametrize(
-    ("message", "owed"),
+    ("message", "unfinished_work"),
     [
         ("These guests still have to start: 100.", ["100"]),
         ("These guests still have to start: 101, 666, 1000.", ["101", "666", "1000"]),
@@ -48,11 +48,11 @@ def db():
         ("", []),
     ],
 )
-def test_guests_that_have_to_start(db, message, owed):
+def test_guests_that_have_to_start(db, message, unfinished_work):
     insert(db, "leftovers", host_id=1, step="start_guests", message=message, failure="Guest 7 failed: 8, 9.")
     before = unfinished_steps.of(db, 1)
     migrate(db, migrations())
-    assert unfinished_steps.unfinished_guests(db, 1, "start_guests") == owed
+    assert unfinished_steps.unfinished_guests(db, 1, "start_guests") == unfinished_work
     assert unfinished_steps.of(db, 1) == before
 
 

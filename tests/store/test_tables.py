@@ -171,8 +171,8 @@ def test_a_wrong_clock_does_not_delete_the_history(db: Db) -> None:
 
 def sighted(db: Db, mac: Mac, address: str, via: str, at: datetime, firmware: str = "") -> bool:
     """Returns whether the machine is new."""
-    heard = Sighting(mac=mac, address=address, via=via, first_seen=at, last_seen=at, firmware=firmware)
-    return hosts.note_sightings(db, [heard]) == [heard]
+    seen = Sighting(mac=mac, address=address, via=via, first_seen=at, last_seen=at, firmware=firmware)
+    return hosts.note_sightings(db, [seen]) == [seen]
 
 
 def test_an_ignored_machine_stays_ignored(db: Db) -> None:

@@ -29,7 +29,7 @@ from provd.system.ssh import AuthRefused, Completed, Session, connect, learn_hos
 from timeouts import TIMEOUT
 
 SSHD = shutil.which("sshd", path="/usr/sbin:/usr/local/sbin:" + os.environ.get("PATH", ""))
-STRANGER = KeyPair.generate("somebody else").public_line
+UNKNOWN_MACHINE = KeyPair.generate("somebody else").public_line
 
 
 @frozen
@@ -268,7 +268,7 @@ async def test_either_pinned_key_is_enough(sshd: Sshd) -> None:
     for line in sshd.host_keys:
         async with sshd.connect(host_keys=("", line + "\n")) as session:
             assert (await session.run("true")).exit_status == 0
-    async with sshd.connect(host_keys=(STRANGER, *sshd.host_keys)) as session:
+    async with sshd.connect(host_keys=(UNKNOWN_MACHINE, *sshd.host_keys)) as session:
         assert (await session.run("true")).exit_status == 0
 
 
@@ -276,9 +276,9 @@ async def test_sends_no_credentials_to_another_host(sshd: Sshd) -> None:
     """The error has both fingerprints."""
     offset = len(sshd.log.read_text())
     with pytest.raises(HostKeyMismatch) as caught:
-        async with sshd.connect(host_keys=(STRANGER,)):
+        async with sshd.connect(host_keys=(UNKNOWN_MACHINE,)):
             raise AssertionError("not reached")
-    for line in (STRANGER, sshd.host_keys[0]):
+    for line in (UNKNOWN_MACHINE, sshd.host_keys[0]):
         shown = await trio.run_process(
             ["ssh-keygen", "-l", "-f", "-"], stdin=line.encode(), capture_stdout=True
         )
@@ -322,7 +322,7 @@ async def test_reports_a_rejected_key(sshd: Sshd) -> None:
 async def test_connection_refused() -> None:
     """With a short message."""
     with pytest.raises(SshFailed, match=r"^SSH to root@127\.0\.0\.1:\d+: Connection refused$"):
-        async with connect("127.0.0.1", free_port(), "root", KeyPair.generate("x"), [STRANGER]):
+        async with connect("127.0.0.1", free_port(), "root", KeyPair.generate("x"), [UNKNOWN_MACHINE]):
             raise AssertionError("not reached")
 
 
@@ -369,7 +369,7 @@ async def test_cancelling_a_silent_peer(sends: tuple[bytes, ...], workers_releas
 
                 @nursery.start_soon
                 async def wait() -> None:
-                    async with connect("127.0.0.1", port, "root", KeyPair.generate("x"), [STRANGER]):
+                    async with connect("127.0.0.1", port, "root", KeyPair.generate("x"), [UNKNOWN_MACHINE]):
                         raise AssertionError("not reached")
 
                 await sent.wait()
@@ -424,7 +424,7 @@ async def test_invalid_data_raises_only_ssh_failed(data: bytes, after_banner: bo
         listeners = await nursery.start(trio.serve_tcp, serve, 0)
         port = listeners[0].socket.getsockname()[1]
         with trio.fail_after(TIMEOUT), pytest.raises(SshFailed):
-            async with connect("127.0.0.1", port, "root", KeyPair.generate("x"), [STRANGER]):
+            async with connect("127.0.0.1", port, "root", KeyPair.generate("x"), [UNKNOWN_MACHINE]):
                 raise AssertionError("not reached")
         nursery.cancel_scope.cancel()
 

@@ -81,7 +81,7 @@ async def test_a_pinned_node_is_not_up_to_date(parts):
 
 
 @pytest.mark.parametrize(
-    ("changes", "count", "is_concern"),
+    ("changes", "count", "is_alert"),
     [
         ({}, 5, True),
         ({"space": (Space("/usr", "1", 80 << 30), Space("/boot", "1", 80 << 30))}, 5, False),
@@ -94,8 +94,8 @@ async def test_a_pinned_node_is_not_up_to_date(parts):
         ({"next_kernel": "6.8.12-1-pve", "kernel_pinned": True}, 0, False),
     ],
 )
-def test_a_node_that_never_restarts_gets_early_advice(changes, count, is_concern):
+def test_a_node_that_never_restarts_gets_early_advice(changes, count, is_alert):
     installed = tuple(Kernel(f"6.8.12-{number}-pve", ("package",)) for number in range(1, 9))
     found = Updates(kernel="6.8.12-1-pve", next_kernel="6.8.12-8-pve", kernels=installed)
     found = evolve(found, **{"space": (Space("/usr", "1", 8 << 30),), **changes})
-    assert (len(found.old_kernels), any(old_kernel_alerts(GOOD.host, found))) == (count, is_concern)
+    assert (len(found.old_kernels), any(old_kernel_alerts(GOOD.host, found))) == (count, is_alert)

@@ -18,7 +18,7 @@ async def test_one_consent_does_not_stand_for_another(monkeypatch, given):
     monkeypatch.setattr(rollout_checks, "troubles", lambda _: ())
     service = AsyncMock()
     service.check.return_value = []
-    service.fleet.change.side_effect = lambda write: write(Mock())
+    service.app_state.change.side_effect = lambda write: write(Mock())
     request = Mock(**{consent: consent == given for consent in CONSENTS})
     await Rollouts.start(service, request, "root", Kind.REBUILD)
     assert [consent for consent in CONSENTS if rollouts.start.call_args.kwargs[consent]] == [given]

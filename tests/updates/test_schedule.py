@@ -20,14 +20,14 @@ from provd.domain.health import Contact, Reading
 from provd.domain.hosts import HostOptions, Mac
 from provd.domain.notifications import TOPICS
 from provd.domain.operations import Kind, Outcome
-from provd.domain.updates.packages import Outlook, Package, UpdateReport, Updates
+from provd.domain.updates.packages import Package, UpdatePreview, UpdateReport, Updates
 from provd.domain.updates.rollout import Window
 from provd.domain.updates.schedule import Schedule, Weekday
 from provd.monitoring.notifications import pending_updates
 from provd.provisioning.preflight.run import PreflightReport
 from provd.store import activity, hosts, operations
 from provd.store.change_signal import ChangeSignal
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 from provd.store.monitoring import node_readings
 from provd.store.updates import history, pending
 from provd.store.updates import schedule as stored
@@ -46,16 +46,16 @@ class Lab:
     """The real scheduler, renewer and database. It stands in for the members and their updates."""
 
     def __init__(self, store):
-        self.store, self.fleet = store, Fleet(store, ChangeSignal())
+        self.store, self.app_state = store, AppState(store, ChangeSignal())
         self.hosts = []
-        self.found, self.checks, self.outlook, self.outcome = CURL, (), Outlook(), Outcome.DONE
+        self.found, self.checks, self.update_preview, self.outcome = CURL, (), UpdatePreview(), Outcome.DONE
         self.check_seconds, self.update_seconds, self.clock_error = 0, 600, 0
         self.offline, self.doubt = (), ""
         self.started = []
         """Host names, with whether they may restart."""
         self.own_guest = SimpleNamespace(last=None)
         self.rollout_runner = rollout.Rollouts(
-            fleet=self.fleet,
+            app_state=self.app_state,
             starters={Kind.UPDATE: self},
             passwords=SimpleNamespace(must_be_entered=False),
             protection=Protection(self.own_guest),
@@ -64,7 +64,7 @@ class Lab:
             clock_doubt=self.clock_doubt,
         )
         self.scheduler = UpdateScheduler(
-            fleet=self.fleet,
+            app_state=self.app_state,
             rollout_runner=self.rollout_runner,
             pending=self,
             find_nodes=self.survey,
@@ -84,7 +84,7 @@ class Lab:
     def check_kernel(self, name, found, *, unattended):
         return []
 
-    def members(self):
+    def nodes(self):
         return self.hosts
 
     def last(self, host):
@@ -96,16 +96,20 @@ class Lab:
 
     async def check_node(self, host_id, options):
         await trio.sleep(self.check_seconds)
-        host = self.fleet.host(host_id)
+        host = self.app_state.host(host_id)
         report = PreflightReport(
-            host_id=host_id, hostname=host.hostname, at=self.now(), checks=self.checks, outlook=self.outlook
+            host_id=host_id,
+            hostname=host.hostname,
+            at=self.now(),
+            checks=self.checks,
+            update_preview=self.update_preview,
         )
         return report, SimpleNamespace(host=host, restoration=SimpleNamespace(unarchived=None))
 
     async def start_node(self, host_id, by, options):
         report, facts = await self.check_node(host_id, options)
         report.raise_if_blocked()
-        operation = await self.fleet.change(
+        operation = await self.app_state.change(
             lambda it: operations.open_(it.db, facts.host, Kind.UPDATE, by, it.at)
         )
         self.started.append((report.hostname, options.restart_hosts))
@@ -113,7 +117,7 @@ class Lab:
 
     async def update(self, operation):
         await trio.sleep(self.update_seconds)
-        await self.fleet.change(
+        await self.app_state.change(
             lambda it: operations.close(it.db, operation.id, self.outcome, Reason(), it.at)
         )
 
@@ -131,7 +135,7 @@ class Lab:
             await trio.sleep_until(seconds)
 
     async def announce(self):
-        await pending_updates.serve(self.fleet, self.members, self.now)
+        await pending_updates.serve(self.app_state, self.nodes, self.now)
 
     @property
     def result(self):
@@ -182,12 +186,12 @@ async def test_runs_once_in_each_window(lab, autojump_clock):
 
 async def test_a_restart_that_fails_beside_a_run_ends_it(lab, autojump_clock):
     def fail(change):
-        operation = operations.open_(change.db, lab.hosts[1], Kind.RESTART, "anna", change.at)
+        operation = operations.open_(change.db, lab.hosts[1], Kind.REBOOT, "anna", change.at)
         operations.close(change.db, operation.id, Outcome.FAILED, Reason(), change.at)
 
     async with lab.running():
         await trio.sleep_until(2 * HOUR + 60)
-        await lab.fleet.change(fail)
+        await lab.app_state.change(fail)
         await trio.sleep_until(DAY)
     assert (lab.started, lab.result) == ([("pve1", True)], "failed")
     assert "reboot 2 of pve2 failed. Not updated: pve2" in lab.notified[-1]
@@ -224,7 +228,7 @@ async def test_a_clock_that_goes_wrong_during_a_run_starts_no_further_node(lab, 
 @pytest.mark.parametrize("cause", ["provd was off", "a check blocks"])
 async def test_a_missed_window_is_overdue_until_it_is_made_up_for(lab, autojump_clock, cause, remedy):
     def gap():
-        return lab.now() - lab.fleet.background_jobs.record(schedule.SCHEDULE).gap_since
+        return lab.now() - lab.app_state.background_jobs.record(schedule.SCHEDULE).gap_since
 
     await lab.run_until(HOUR)
     if cause == "provd was off":
@@ -246,7 +250,7 @@ async def test_a_spare_that_is_off_does_not_make_the_schedule_overdue(lab, autoj
     await lab.store.write(lambda db: node_readings.replace_all(db, readings))
     await lab.run_until(8 * HOUR)
     assert "pve1" in lab.notified[-1]
-    assert lab.fleet.background_jobs.record(schedule.SCHEDULE).error == ""
+    assert lab.app_state.background_jobs.record(schedule.SCHEDULE).error == ""
 
 
 @pytest.fixture
@@ -294,7 +298,9 @@ async def test_does_not_start_if_it_is_turned_off_during_the_checks(lab, autojum
     lab.check_seconds = 60
     async with lab.running():
         await trio.sleep_until(2 * HOUR + 30)
-        await (lab.scheduler.turn_off("anna") if how == "turned off" else lab.fleet.change(forget_cluster))
+        await (
+            lab.scheduler.turn_off("anna") if how == "turned off" else lab.app_state.change(forget_cluster)
+        )
         await trio.sleep_until(2 * WEEK)
     assert (lab.started, lab.notified) == ([], [])
 
@@ -386,7 +392,7 @@ async def test_a_pause_by_an_operator_stays_a_pause(lab, autojump_clock, resumed
 @pytest.mark.parametrize("is_shut_down", [True, False])
 async def test_does_not_shut_down_the_guest_that_runs_provd(lab, autojump_clock, is_shut_down):
     own = lab.own_guest.last = Guest(vmid=100, kind="qemu", node="pve1", name="provd", status="running")
-    lab.outlook = Outlook(restarts=True, shut_down=(own,) * is_shut_down)
+    lab.update_preview = UpdatePreview(restarts=True, shut_down=(own,) * is_shut_down)
     await lab.run_until(DAY)
     assert lab.started == [("pve2", True), ("pve1", not is_shut_down)]
 
@@ -426,7 +432,7 @@ async def test_a_spare_node_that_stays_off_does_not_prevent_the_others(lab, auto
     await lab.run_until(DAY)
     assert (lab.started, lab.result) == ([("pve2", True)], "done")
     assert any("get no updates: pve1" in line for line in lab.notified)
-    [run] = lab.fleet.store.read(history.history).runs
+    [run] = lab.app_state.store.read(history.history).runs
     assert (run.state, run.reason) == ("unfinished", "pve1 was offline")
 
 

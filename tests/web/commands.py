@@ -16,7 +16,7 @@ from provd.web.http import auth, server
 
 @asynccontextmanager
 async def open_commands(parts: Parts) -> AsyncIterator[Callable[..., Awaitable[Result]]]:
-    token = await auth.create_token(parts.fleet, "commands", by="a test")
+    token = await auth.create_token(parts.app_state, "commands", by="a test")
     async with trio.open_nursery() as nursery:
         [(_, port)] = await nursery.start(server.serve, create_app(parts), [server.listen("127.0.0.1:0")])
         client = Client.at(f"http://127.0.0.1:{port}", token.reveal(), "")

@@ -94,16 +94,18 @@ async def host_in(
             )
         return hosts.get(change.db, host.id)
 
-    return await parts.fleet.change(lead)
+    return await parts.app_state.change(lead)
 
 
-def snapshot_of(*members: str) -> ClusterReport:
+def report_of(*cluster_nodes: str) -> ClusterReport:
     """The last check of a healthy cluster, in which only its members are known."""
     at = datetime(2026, 3, 1, 12, tzinfo=UTC)
-    nodes = tuple(Node(name=name, nodeid=number, online=True) for number, name in enumerate(members, start=1))
+    nodes = tuple(
+        Node(name=name, nodeid=number, online=True) for number, name in enumerate(cluster_nodes, start=1)
+    )
     survey = Survey(
         at=at,
-        asked=f"{members[0]} (127.0.0.1)",
+        asked=f"{cluster_nodes[0]} (127.0.0.1)",
         release="9.1.4",
         cluster=Cluster(name="lab", version=1, quorate=True, nodes=nodes),
         guests=None,
@@ -125,12 +127,12 @@ def active(parts: Parts) -> list[Operation]:
 
 
 async def note(parts: Parts, message: str, host: Host, level: Level = Level.INFO) -> None:
-    await parts.fleet.note(NewActivity(event="x", message=message, level=level, host_id=host.id))
+    await parts.app_state.note(NewActivity(event="x", message=message, level=level, host_id=host.id))
 
 
 async def sighted(parts: Parts, mac: Mac, address: str, via: str, firmware: str = "") -> None:
-    parts.baremetal.trail.discovered_machines.sighted(mac, address, via, firmware)
-    assert await parts.baremetal.trail.discovered_machines.write()
+    parts.baremetal.boot_tracker.discovered_machines.sighted(mac, address, via, firmware)
+    assert await parts.baremetal.boot_tracker.discovered_machines.write()
 
 
 app_of = lru_cache(maxsize=1)(create_app)

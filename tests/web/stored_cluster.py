@@ -32,7 +32,7 @@ from provd.store.monitoring.node_history import Presence, Span
 from provd.store.recovery import forecast
 from provd.store.updates import pending
 from provd.wiring import open_parts
-from web.page_lab import HASH, TYPES, register, snapshot_of
+from web.page_lab import HASH, TYPES, register, report_of
 from web.recovery import made_up
 
 CONFIG = """
@@ -90,11 +90,11 @@ async def see(parts: Parts, guests: Sequence[Guest] | None = None, *, dead: Sequ
         evolve(one, name="", status="unknown") if one.node in dead else one
         for one in (guests_of(len(names)) if guests is None else guests)
     )
-    snapshot, at = snapshot_of(*names), now()
-    cluster = evolve(snapshot.survey.cluster, name="homelab").with_off(dead)
+    report, at = report_of(*names), now()
+    cluster = evolve(report.survey.cluster, name="homelab").with_off(dead)
     releases = dict.fromkeys(names, "9.1.4")
-    survey = evolve(snapshot.survey, at=at, cluster=cluster, guests=listed, releases=releases, replication=())
-    parts.monitoring.cluster_monitor.last = evolve(snapshot, at=at, survey=survey, settled=survey)
+    survey = evolve(report.survey, at=at, cluster=cluster, guests=listed, releases=releases, replication=())
+    parts.monitoring.cluster_monitor.last = evolve(report, at=at, survey=survey, settled=survey)
     before = parts.store.read(node_readings.everyone)
     readings = {
         name: Reading(
@@ -115,7 +115,7 @@ async def see(parts: Parts, guests: Sequence[Guest] | None = None, *, dead: Sequ
         known_guests.remember(change.db, known_guests.after(change.db, listed))
         change.note(NewActivity(event=Event.NODE_SEEN, message="provd has looked at the nodes."))
 
-    await parts.fleet.change(write)
+    await parts.app_state.change(write)
 
 
 async def add_nodes(
@@ -135,7 +135,7 @@ async def add_nodes(
                 report = UpdateReport(at=change.at - timedelta(days_ago), updates=answer)
                 pending.put_report(db, host.id, report)
 
-    await parts.fleet.change(write)
+    await parts.app_state.change(write)
     return registered
 
 
@@ -154,7 +154,7 @@ async def _fill(parts: Parts, nodes: int) -> None:
                 operations.close(db, update.id, Outcome.DONE, UNEXPLAINED, at + timedelta(minutes=7))
         forecast.replace_all(db, [_forecast(one.hostname, guests_of(nodes)) for one in registered])
 
-    await parts.fleet.change(write)
+    await parts.app_state.change(write)
     await see(parts)
 
 

@@ -62,16 +62,16 @@ async def test_ids_in_paths_have_ascii_digits(tmp_path: Path) -> None:
 async def test_the_token_from_the_environment_ends_with_its_variable(parts: Parts) -> None:
     """After a restart without the variable, or with another token, the old one is refused."""
     old, new = ({"PROVD_API_TOKEN": letter * 40} for letter in "ab")
-    authenticator = Authenticator(parts.fleet, auth=True)
+    authenticator = Authenticator(parts.app_state, auth=True)
 
     async def accepted() -> list[bool]:
         headers = [f"Bearer {environ['PROVD_API_TOKEN']}" for environ in (old, new)]
         return [await authenticator.authenticate(header, None) is not None for header in headers]
 
     for environ, expected in ((old, [True, False]), ({}, [False, False]), (old, [True, False])):
-        await accept_environment_token(parts.fleet, environ)
+        await accept_environment_token(parts.app_state, environ)
         assert await accepted() == expected
-    await accept_environment_token(parts.fleet, new)
+    await accept_environment_token(parts.app_state, new)
     assert await accepted() == [False, True]
 
 

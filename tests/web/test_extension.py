@@ -58,7 +58,7 @@ async def test_only_an_operator_lets_the_node_die(tmp_path, mailbox):
         client = client_of(parts)
         assert (await client.post(DIE)).status_code == 401
         for role, status, wish in ((Role.VIEW, 403, ""), (Role.OPERATE, 200, "die")):
-            token = await auth.create_token(parts.fleet, role, by="test", role=role)
+            token = await auth.create_token(parts.app_state, role, by="test", role=role)
             headers = {"Authorization": f"Bearer {token.reveal()}"}
             page = await (await client.get("/", headers=headers)).get_data(as_text=True)
             assert "&lt;evil" in page

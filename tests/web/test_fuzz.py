@@ -20,7 +20,7 @@ from provd.domain.errors import MachineRefused
 from provd.domain.text.untrusted_json import parse_json
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import open_store
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 from provd.web.http import errors as http_errors
 from provd.web.http import request_security
 from provd.web.http.events import Feed, event_response, parse_event_id
@@ -37,10 +37,10 @@ AT_ONCE = 40
 # --- the process under fire ---
 
 
-def make_app(fleet: Fleet) -> QuartTrio:
+def make_app(app_state: AppState) -> QuartTrio:
     app = QuartTrio("fuzzed", static_folder=None)
     http_errors.install(app)
-    request_security.install(app, SecurityConfig(public_url="http://provd.lan:8080", auth=False), fleet)
+    request_security.install(app, SecurityConfig(public_url="http://provd.lan:8080", auth=False), app_state)
     feed = Feed(frames_after=lambda last: None, bounds=lambda: (1, 0), change_signal=ChangeSignal())
 
     @app.get("/healthz")
@@ -80,7 +80,7 @@ async def main(database: Path) -> None:
     with open_store(database) as store, trio.open_signal_receiver(signal.SIGTERM) as signals:
         async with trio.open_nursery() as nursery:
             [address] = await nursery.start(
-                serve, make_app(Fleet(store, ChangeSignal())), [listen("127.0.0.1:0")]
+                serve, make_app(AppState(store, ChangeSignal())), [listen("127.0.0.1:0")]
             )
             sys.stdout.write(f"{address[1]}\n")
             sys.stdout.flush()
@@ -176,7 +176,7 @@ async def attack(port: int, dice: random.Random) -> None:
     """One connection with several requests, sent at once or in two parts, and closed in one of four ways."""
     data = b"".join(mutate(dice) for _ in range(REQUESTS_EACH))
     cut = dice.randrange(len(data) + 1) if dice.random() < 0.3 else len(data)
-    leave, patience = dice.randrange(4), dice.choice((0, 0.002, 0.02))
+    leave, time_limit = dice.randrange(4), dice.choice((0, 0.002, 0.02))
     stream = await trio.open_tcp_stream("127.0.0.1", port)
     async with stream:
         try:
@@ -186,7 +186,7 @@ async def attack(port: int, dice: random.Random) -> None:
                 await stream.send_all(data[cut:])
             if leave == 0:
                 await stream.send_eof()
-            with trio.move_on_after(patience):
+            with trio.move_on_after(time_limit):
                 while await stream.receive_some(65536):
                     pass
         except trio.BrokenResourceError:
@@ -197,15 +197,15 @@ async def attack(port: int, dice: random.Random) -> None:
 
 async def pid_behind(port: int) -> int | None:
     """The pid of the server process, or None if it has no free connection."""
-    heard = b""
+    seen = b""
     async with await trio.open_tcp_stream("127.0.0.1", port) as stream:
         try:
             await stream.send_all(b"GET /healthz HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n")
             while data := await stream.receive_some(4096):
-                heard += data
+                seen += data
         except trio.BrokenResourceError:
             return None
-    head, _, pid = heard.rpartition(b"\r\n\r\n")
+    head, _, pid = seen.rpartition(b"\r\n\r\n")
     return int(pid) if head.startswith(b"HTTP/1.1 200") else None
 
 

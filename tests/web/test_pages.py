@@ -67,7 +67,7 @@ async def test_shows_the_user_and_a_sign_out_button(tmp_path: Path) -> None:
     config = load_config(config_in(tmp_path, auth="on"), {"STATE_DIRECTORY": str(tmp_path / "state")})
     async with open_parts(config, {}) as parts:
         assert (await get(parts, "/")).headers["Location"] == "/sign-in"
-        token = await auth.create_token(parts.fleet, "me", by="a test")
+        token = await auth.create_token(parts.app_state, "me", by="a test")
         response = await get(parts, "/", Authorization=f"Bearer {token.reveal()}")
         page = Page(await response.get_data(as_text=True))
         assert "token me" in page.text
@@ -119,7 +119,7 @@ async def test_all_text_is_escaped(parts: Parts) -> None:
         db.execute("UPDATE operations SET evidence = ?, advice = ?", (json.dumps([EVIL]), json.dumps([EVIL])))
         db.execute("UPDATE activity SET hostname = ?", (EVIL,))
 
-    await parts.fleet.change(poison)
+    await parts.app_state.change(poison)
     parts.server_types.problem = EVIL
     assert "evil" in [tag for tag, _ in Page(EVIL.partition("</script>")[0] + "</evil>").elements]
     for path in ("/", "/add", "/?show=%22%3E%3Cevil%3E", "/hosts/1", "/hosts/2", "/ops/1", "/ops/2"):

@@ -68,7 +68,7 @@ class World:
 
     def untouched(self, host: Host) -> bool:
         started = self.parts.store.read(operations.active)
-        return not started and self.parts.fleet.host(host.id).state is State.REGISTERED
+        return not started and self.parts.app_state.host(host.id).state is State.REGISTERED
 
     def told(self, event: str) -> list[Activity]:
         return [
@@ -76,8 +76,8 @@ class World:
         ]
 
     async def register(self, name: str, options: HostOptions | None = None, number: int = 3) -> Host:
-        member = self.cluster.read().nodes.get(name)
-        mac = Mac.parse(default_mac(member.nodeid) if member else f"52:54:00:00:00:{number:02}")
+        node = self.cluster.read().nodes.get(name)
+        mac = Mac.parse(default_mac(node.nodeid) if node else f"52:54:00:00:00:{number:02}")
         return await self.parts.provisioning.registry.register(
             HostDefinition(mac=mac, server_type="compute", hostname=name, options=options or HostOptions()),
             "a test",
@@ -85,11 +85,11 @@ class World:
 
 
 @asynccontextmanager
-async def world(directory: Path, members: int = 3, *, standing: bool = True) -> AsyncIterator[World]:
+async def world(directory: Path, nodes: int = 3, *, standing: bool = True) -> AsyncIterator[World]:
     (directory / "password").write_text(PASSWORD.reveal())
     (directory / "password").chmod(0o600)
     (directory / "server-types.yaml").write_text(TYPES)
-    async with served_cluster(directory, members) as cluster:
+    async with served_cluster(directory, nodes) as cluster:
         text = CONFIG.format(
             net=NET,
             pin=cluster.fingerprint("pve1"),
@@ -156,7 +156,7 @@ async def test_a_member_with_guests_is_not_rebuilt(lab: World) -> None:
 
 async def test_some_checks_cannot_be_overridden(tmp_path: Path) -> None:
     """For example for the last member of a cluster."""
-    async with world(tmp_path, members=1) as lab:
+    async with world(tmp_path, nodes=1) as lab:
         host = await lab.register("pve1")
         view = await lab.observe(host)
         assert (view["verdict"], view["overridable"]) == ("blocked", False)
@@ -252,7 +252,7 @@ async def test_the_retry_of_a_first_installation_is_no_rebuild(lab: World) -> No
     host = await lab.register("pve9")
     _, started = await lab.rebuild(host)
     await lab.post(f"/api/operations/{started['id']}/cancel", {})
-    assert lab.parts.fleet.host(host.id).state is State.FAILED
+    assert lab.parts.app_state.host(host.id).state is State.FAILED
     assert (await lab.observe(host))["first_installation"]
 
 
@@ -321,11 +321,11 @@ async def test_a_member_that_hangs_times_out(lab: World, monkeypatch: pytest.Mon
 
 async def test_quorum_lost_during_a_join_is_a_warning(tmp_path: Path) -> None:
     """Otherwise it blocks the rebuild without override."""
-    async with world(tmp_path, members=1) as lab:
+    async with world(tmp_path, nodes=1) as lab:
         joining, host = await lab.register("pve8"), await lab.register("pve9", number=9)
         status, started = await lab.rebuild(joining)
         assert status == 202
-        lab.cluster.add_member("pve8", f"{NET}.8", online=False)
+        lab.cluster.add_cluster_node("pve8", f"{NET}.8", online=False)
         assert not lab.cluster.read().quorate
         assert of(await lab.observe(host), "joining")["result"] == "blocked"
         assert await lab.parts.store.write(lambda db: departures.acquire_lock(db, started["id"], now()))
@@ -336,7 +336,7 @@ async def test_quorum_lost_during_a_join_is_a_warning(tmp_path: Path) -> None:
 
 async def test_a_dry_run_says_that_provd_changes_no_machine(parts):
     host = await register(parts, "pve1")
-    parts.fleet.authority = SimpleNamespace(refusal="it has an older state")
+    parts.app_state.authority = SimpleNamespace(refusal="it has an older state")
     for kind in ("rebuild", "update", "restart", "replace"):
         response = (
             await create_app(parts).test_client().post(f"/api/hosts/{host.id}/{kind}?dry_run=true", json={})

@@ -44,7 +44,7 @@ async def parts(parts: Parts) -> Parts:
     """With a host in each state, and more activity rows than any list shows."""
     for number, state in enumerate(State, start=1):
         await host_in(parts, state, f"pve{number}", number)
-    await parts.fleet.change(lambda change: add_history(change, 1000))
+    await parts.app_state.change(lambda change: add_history(change, 1000))
     return parts
 
 
@@ -107,7 +107,7 @@ async def test_other_hosts_do_not_slow_down_requests(parts: Parts) -> None:
             hosts.register(change.db, f"other{number}", mac, "compute", HostOptions(), change.at)
 
     before = await count_steps(parts)
-    await parts.fleet.change(add_hosts)
+    await parts.app_state.change(add_hosts)
     after = await count_steps(parts)
     assert {path for path in PATHS if after[path] > before[path] + 1000} == {"/", "/api/hosts"}
 
@@ -138,7 +138,7 @@ async def test_an_event_is_encoded_once_for_all_clients(
         async with trio.open_nursery() as nursery:
             for _ in range(5):
                 await nursery.start(read_line)
-            await parts.fleet.note(NewActivity(event="x", message="a line"))
+            await parts.app_state.note(NewActivity(event="x", message="a line"))
     assert len(encoded) == 1
 
 
@@ -148,7 +148,7 @@ async def test_old_rows_do_not_slow_down_requests(parts: Parts) -> None:
     Only the page of an operation counts its lines, with six steps each.
     """
     before = await count_steps(parts)
-    await parts.fleet.change(lambda change: add_history(change, 3000))
+    await parts.app_state.change(lambda change: add_history(change, 3000))
     after = await count_steps(parts)
     after["/ops/1"] -= 6 * 3000
     assert {path: after[path] for path in PATHS if after[path] > 1.5 * before[path] + 1000} == {}

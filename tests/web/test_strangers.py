@@ -56,7 +56,7 @@ class Lan:
         assert b"proxmox-start-auto-installer" in script
         status, answer = await self.ask("POST", "/api/boot/answer", system("9.1"), address="127.0.0.2")
         assert status == 200, answer
-        token = await create_token(self.parts.fleet, "laptop", by="a test")
+        token = await create_token(self.parts.app_state, "laptop", by="a test")
         header = f"Authorization: Bearer {token.reveal()}"
         status, host = await self.ask("GET", f"/api/hosts/{self.host.id}", b"", header)
         assert (status, json.loads(host)["state"]) == (200, State.INSTALLING)
@@ -127,15 +127,15 @@ async def test_many_requests_do_not_stop_a_rebuild(lan: Lan, attack: tuple[str, 
     assert statuses[:50].count(429) == 0
     assert 429 in statuses
     await lan.the_rebuild_continues()
-    await lan.parts.baremetal.trail.discovered_machines.write()
-    assert await lan.parts.fleet.write_pending()
+    await lan.parts.baremetal.boot_tracker.discovered_machines.write()
+    assert await lan.parts.app_state.write_pending()
     assert len(lan.parts.store.read(lambda db: activity.after(db, 0, 100))) < 25
 
 
 async def test_forged_dhcp_requests_do_not_stop_a_network_boot(lan: Lan) -> None:
     """The real machine is still offered iPXE."""
     for _ in range(100):
-        lan.parts.baremetal.boot_policy.heard(
+        lan.parts.baremetal.boot_policy.on_contact(
             BootContact(mac=MAC, hop=Hop.DISCOVER, message="asked for a boot server")
         )
     assert not lan.parts.baremetal.boot_policy.policy(MAC).looping

@@ -22,7 +22,7 @@ COMMANDS = {
 
 
 @asynccontextmanager
-async def troubled_duty(job, how, home, node):
+async def troubled_job(job, how, home, node):
     node.troubles[COMMANDS[job]] = how
     yield Gap(job, node.name)
     node.troubles.clear()
@@ -51,7 +51,7 @@ async def unfinished_step(home, node):
         unfinished_steps.put(change.db, host_id, COMPARE.name, "a restored file differs")
         config_backup.pin(change.db, host_id, config_backup.latest(change.db, host_id).id)
 
-    await home.parts.fleet.change(leave)
+    await home.parts.app_state.change(leave)
     yield None
     await home.call("DELETE", f"/api/hosts/{host_id}/leftovers/{COMPARE.name}")
 
@@ -79,6 +79,6 @@ async def working_nas(home):
 
 
 OF_NODES = {one.__name__: one for one in (unfinished_step, dead_node, failing_repository)} | {
-    f"{job}_{how}": partial(troubled_duty, job, how) for job in COMMANDS for how in ("hangs", "fails")
+    f"{job}_{how}": partial(troubled_job, job, how) for job in COMMANDS for how in ("hangs", "fails")
 }
 OF_THE_NAS = (hanging_nas, unmounted_nas, working_nas)

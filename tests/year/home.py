@@ -14,7 +14,7 @@ import yaml
 from deploy.lab import homelab
 from deploy.lab.machine.firmware import DISK
 from deploy.lab.machine.machine import Phase
-from deploy.lab.machines import ALL_MEMBERS
+from deploy.lab.machines import ALL_NODES
 from provd.host_os.config_backup import trees
 from provd.host_os.config_backup.tar import Entry
 from provd.store import operations
@@ -57,8 +57,8 @@ class Node:
 
 class Home:
     def __init__(self, directory, simulation, patch, nursery):
-        specs = sorted((one for one in ALL_MEMBERS if one.hostname), key=lambda one: one.hostname)
-        self.lab = homelab.prepare(directory, port=homelab.free_port(), members=0, specs=tuple(specs))
+        specs = sorted((one for one in ALL_NODES if one.hostname), key=lambda one: one.hostname)
+        self.lab = homelab.prepare(directory, port=homelab.free_port(), nodes=0, specs=tuple(specs))
         self.state_dir, self.runtime_dir = directory / "state", directory / "run"
         self.clock, self.nas = Clock(simulation), Nas(directory, patch)
         self.target = Target(self.clock)
@@ -138,7 +138,7 @@ class Home:
         if self.parts is None:
             return False
         active = self.parts.store.read_cached(operations.active)
-        return any(not one.paused for one in active) or self.parts.admin.self_backup.handover.is_owed
+        return any(not one.paused for one in active) or self.parts.admin.self_backup.handover.is_due
 
     async def request(self, method, path, body=None):
         headers = {"authorization": f"Bearer {TOKEN}"}
@@ -158,7 +158,7 @@ class Home:
 
     async def archive(self, node, path, content):
         """Leave an archive as a rebuild does."""
-        host = self.parts.fleet.host(self.host_ids[node.name])
+        host = self.parts.app_state.host(self.host_ids[node.name])
         rebuild, files = SimpleNamespace(id=0, started_at=now()), [(path[1:], Entry(content), [content])]
         with archives.open_archives(self.parts.config.paths.archives) as store:
             tree = await trio.to_thread.run_sync(trees.write, Writer(store, self.parts.seal), files)

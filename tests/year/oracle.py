@@ -41,8 +41,8 @@ class Gap(NamedTuple):
     subject: str = ""
 
     def is_told_by(self, notification):
-        concern = notification["concern"] or {}
-        names = {notification["event"], concern.get("name"), concern.get("id")}
+        alert = notification["concern"] or {}
+        names = {notification["event"], alert.get("name"), alert.get("id")}
         return is_alarm(notification) and names & ALARMS[self.kind] and self.subject in notification["text"]
 
 

@@ -67,7 +67,7 @@ class Cluster:
         replace_file(cluster.pve / "priv" / "authkey.key", secrets.token_bytes(32), 0o600)
         replace_file(cluster.pve / "priv" / "authorized_keys", b"", 0o600)
         if first_node is not None:
-            cluster.add_member(first_node, ip, root_password=root_password)
+            cluster.add_cluster_node(first_node, ip, root_password=root_password)
         return cluster
 
     @classmethod
@@ -143,7 +143,7 @@ class Cluster:
             if observer:
                 observer.after_edit(state, CAUSE.get())
 
-    def add_member(
+    def add_cluster_node(
         self,
         name: str,
         ip: str,
@@ -230,7 +230,7 @@ class Cluster:
         if state.name is not None:
             content = corosync_conf(state).encode()
             replace_file(self.pve / "corosync.conf", content)
-            replace_file(self.pve / ".members", _member_list(state).encode())
+            replace_file(self.pve / ".members", _node_list(state).encode())
             for name, node in state.nodes.items():
                 if node.root is not None:
                     machine = Machine(Path(node.root))
@@ -261,7 +261,7 @@ def _load_shared(document: bytes) -> ClusterState:
     return ClusterState.load(json.loads(document))
 
 
-def _member_list(state: ClusterState) -> str:
+def _node_list(state: ClusterState) -> str:
     """Return the `nodelist` of /etc/pve/.members, as a node with quorum sees it."""
     rows = ",\n".join(
         f'  "{name}": {{ "id": {node.nodeid}, "online": {int(node.online)} }}'

@@ -28,7 +28,7 @@ from deploy.lab.cluster.cluster import Cluster
 from deploy.lab.cluster.locked_file import read_file
 from deploy.lab.cluster.machine import Machine
 from deploy.lab.cluster.network import management_address
-from deploy.lab.cluster.request import PMXCFS_DOWN, View, fail_parameters, view_of_member
+from deploy.lab.cluster.request import PMXCFS_DOWN, View, fail_parameters, view_of_node
 from deploy.lab.cluster.routes import answer
 from deploy.lab.cluster.state import ClusterNode, ClusterState
 from deploy.lab.cluster.tickets import ApiError
@@ -113,14 +113,14 @@ class Server:
             return Machine(self._root).read().ip
         return management_address(self._cluster.glance().nodes[self._node])
 
-    def is_member(self) -> bool:
+    def is_node(self) -> bool:
         """Whether it has ever joined. It may have been removed since."""
         return self._root is None or Machine(self._root).read().joined
 
     def is_down(self) -> bool:
         if self._root is not None and "pveproxy" in Machine(self._root).read().stopped_units:
             return True
-        if not self.is_member():
+        if not self.is_node():
             return False
         state = self._cluster.glance()
         node = state.nodes.get(self._node)
@@ -131,8 +131,8 @@ class Server:
     def view(self) -> View:
         """Raises `ApiError` while the node has no /etc/pve."""
         state = self._cluster.read()
-        if self.is_member():
-            return view_of_member(self._cluster, state, self._node, self._root)
+        if self.is_node():
+            return view_of_node(self._cluster, state, self._node, self._root)
         assert self._root is not None  # otherwise it is a member
         machine = Machine(self._root)
         own = machine.read()
@@ -238,7 +238,7 @@ class Server:
     def drops_packets_of(self, peer: str) -> bool:
         state = self._cluster.glance()
         node = state.nodes.get(self._node)
-        return self.is_member() and node is not None and node.firewalled and peer not in state.management
+        return self.is_node() and node is not None and node.firewalled and peer not in state.management
 
     async def _serve_http(self, stream: trio.SSLStream[trio.SocketStream]) -> None:
         http = h11.Connection(h11.SERVER)

@@ -210,7 +210,7 @@ def install_pve_tools(
     write_document(machine.document, asdict(state))
     install_image(machine.root, cluster_dir.resolve())
     if joined:
-        _install_member(machine, cluster_dir.resolve())
+        _install_node(machine, cluster_dir.resolve())
     else:
         _install_stand_alone(machine, hostname, ip)
     for name in PROGRAMS:
@@ -253,7 +253,7 @@ def _install_stand_alone(machine: Machine, hostname: str, ip: str) -> None:
     (machine.pve / "local").symlink_to(Path("nodes") / hostname)
 
 
-def _install_member(machine: Machine, cluster_dir: Path) -> None:
+def _install_node(machine: Machine, cluster_dir: Path) -> None:
     shutil.copyfile(cluster_dir / "authkey", machine.path("/etc/corosync/authkey"))
     corosync_conf = cluster_dir / "pve" / "corosync.conf"
     if corosync_conf.exists():

@@ -115,7 +115,7 @@ def management_address(node: ClusterNode) -> str:
     return node.ring0_addr
 
 
-def reaches_members(machine: Machine, state: ClusterState) -> bool:
+def reaches_nodes(machine: Machine, state: ClusterState) -> bool:
     """Whether one of its corosync links works. All networks are /24, and only management is routed."""
     own = machine.read()
     for number, text in state.nodes[own.hostname].links.items():

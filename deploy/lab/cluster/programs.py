@@ -12,7 +12,7 @@ from deploy.lab.cluster.machine import Machine
 from deploy.lab.cluster.network import getent, ifreload, ip
 from deploy.lab.cluster.pveum import pveum, ticket_script
 from deploy.lab.cluster.replication import pvesr
-from deploy.lab.cluster.services import cluster_of, meet_members, pmxcfs
+from deploy.lab.cluster.services import cluster_of, meet_nodes, pmxcfs
 from deploy.lab.cluster.status import Partition, links, membership, quorum_information
 from deploy.lab.cluster.systemctl import systemctl
 from deploy.lab.cluster.zfs import zfs
@@ -31,7 +31,7 @@ def main(root: Path, program: str, *words: str) -> int:
 
 def quorumtool(machine: Machine, words: list[str]) -> int:
     """`-s` prints the status, and `-v` sets votes. All other options print the list of members."""
-    meet_members(machine)  # A newcomer may have got no connection until now.
+    meet_nodes(machine)  # A newcomer may have got no connection until now.
     if not machine.read().corosync:
         sys.stderr.write("Cannot initialize CMAP service\n")
         return 1

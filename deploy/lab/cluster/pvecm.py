@@ -27,7 +27,7 @@ from deploy.lab.cluster.services import (
     cluster_of,
     create_cluster,
     kill_node,
-    meet_members,
+    meet_nodes,
     remove_node,
     revive_standalone_node,
     stop_corosync,
@@ -68,7 +68,7 @@ def apiver(machine: Machine, cluster: Cluster, call: Call) -> int:
 def show_status(machine: Machine, cluster: Cluster, call: Call) -> int:
     if not (machine.pve / "corosync.conf").exists():
         return _die(NO_CONFIG, 2)  # ENOENT
-    meet_members(machine)  # a newcomer may have got no connection until now
+    meet_nodes(machine)  # a newcomer may have got no connection until now
     state = cluster.read()
     partition = Partition(state, machine.read().hostname)
     sys.stdout.write(cluster_information(state))

@@ -5,7 +5,7 @@ import re
 
 from deploy.lab.cluster.guest_command import Refused
 from deploy.lab.cluster.machine import Machine
-from deploy.lab.cluster.request import Request, view_of_member
+from deploy.lab.cluster.request import Request, view_of_node
 from deploy.lab.cluster.routes import find_route
 from deploy.lab.cluster.services import cluster_of
 from deploy.lab.cluster.tickets import EVERYTHING, ROOT, ApiError, Caller
@@ -29,7 +29,7 @@ def get(machine: Machine, words: list[str]) -> int:
     del options["output-format"]
     cluster = cluster_of(machine)
     try:
-        view = view_of_member(cluster, cluster.read(), machine.read().hostname, machine.root)
+        view = view_of_node(cluster, cluster.read(), machine.read().hostname, machine.root)
         caller = Caller(ROOT, {"/": list(EVERYTHING)})
         request = Request(view=view, caller=caller, parameters=options, arguments=arguments.groupdict())
         print(json.dumps(entry.answer(request)))

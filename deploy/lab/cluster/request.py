@@ -36,7 +36,7 @@ class View:
             raise ApiError(500, PMXCFS_DOWN) from exc
 
 
-def view_of_member(cluster: Cluster, state: ClusterState, name: str, root: Path | None) -> View:
+def view_of_node(cluster: Cluster, state: ClusterState, name: str, root: Path | None) -> View:
     """Only online members see the others. A removed node does not know it (pmxcfs)."""
     node = state.nodes.get(name)
     root = root or (Path(node.root) if node and node.root else None)

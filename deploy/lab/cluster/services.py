@@ -18,7 +18,7 @@ from deploy.lab.cluster.guest_files import path_of
 from deploy.lab.cluster.locked_file import exclusive, replace_file
 from deploy.lab.cluster.machine import CLUSTER_ID, Machine
 from deploy.lab.cluster.membership import Refused, config_version_of, delete_node
-from deploy.lab.cluster.network import reaches_members, resolve
+from deploy.lab.cluster.network import reaches_nodes, resolve
 from deploy.lab.cluster.state import ClusterNode, ClusterState
 from deploy.lab.runtime import true_time
 
@@ -123,10 +123,10 @@ def start_corosync(machine: Machine) -> bool:
         own.corosync = True
         own.failed_units = [unit for unit in own.failed_units if unit != "corosync"]
     machine.path(NEVER_MET_COROSYNC).unlink(missing_ok=True)
-    return meet_members(machine)
+    return meet_nodes(machine)
 
 
-def meet_members(machine: Machine) -> bool:
+def meet_nodes(machine: Machine) -> bool:
     """Come online if key and configuration match those of the other members.
 
     With another config_version corosync exits (corosync, exec/cmap.c) and this returns False. With another
@@ -141,7 +141,7 @@ def meet_members(machine: Machine) -> bool:
         if own.hostname in state.faults.cut_off:
             return True
         is_newcomer = node is not None and node.root is None
-        if is_newcomer and (state.faults.udp_blocked or not reaches_members(machine, state)):
+        if is_newcomer and (state.faults.udp_blocked or not reaches_nodes(machine, state)):
             return True
         if is_newcomer and state.faults.config_bump_between:  # by another change
             state.faults.config_bump_between = False

@@ -16,10 +16,10 @@ class Partition:
 
     @property
     def nodes(self) -> dict[str, ClusterNode]:
-        members = self.state.nodes
-        if self.me not in members or not members[self.me].online:
-            return {self.me: members[self.me]} if self.me in members else {}
-        return {name: node for name, node in members.items() if node.online}
+        nodes = self.state.nodes
+        if self.me not in nodes or not nodes[self.me].online:
+            return {self.me: nodes[self.me]} if self.me in nodes else {}
+        return {name: node for name, node in nodes.items() if node.online}
 
     @property
     def votes(self) -> int:

@@ -11,7 +11,7 @@ from deploy.lab.machine.programs import install_programs
 from deploy.lab.machine.root_directory import build_root
 
 
-def make_existing_member(
+def make_existing_node(
     machine: Machine, hostname: str, *, root_password: str = "secret", filesystem: str = "ext4"
 ) -> None:
     """Write the system of an existing member to the disk of a machine that is off.
@@ -21,7 +21,7 @@ def make_existing_member(
     assert machine.hardware is not None
     order = check_document(_answer(machine, hostname, filesystem), machine.release, machine.hardware)
     build_root(machine.root, order, leaked=(), first_boot=None, release=machine.release)
-    Cluster.open(machine.cluster_dir).add_member(
+    Cluster.open(machine.cluster_dir).add_cluster_node(
         hostname, machine.ip, root_password=root_password, online=False, root=machine.root
     )
     shadow.write(machine.root, shadow.hashed(root_password))

@@ -27,8 +27,8 @@ def _say_nothing(line: str) -> None:
 
 
 @define(kw_only=True, eq=False)
-class Member:
-    """The member `name` of `cluster`, created by `add_member`. Its SSH server uses `ssh_port`."""
+class ClusterNode:
+    """The member `name` of `cluster`, created by `add_cluster_node`. Its SSH server uses `ssh_port`."""
 
     cluster: Cluster
     name: str

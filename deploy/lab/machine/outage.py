@@ -5,10 +5,10 @@ import socket
 from deploy.lab.cluster import services
 from deploy.lab.cluster.machine import Machine as PveRoot
 from deploy.lab.machine.machine import Machine
-from deploy.lab.machine.member import Member
+from deploy.lab.machine.member import ClusterNode
 
 
-async def cut_off(node: Machine | Member) -> None:
+async def cut_off(node: Machine | ClusterNode) -> None:
     """Disconnect the node until `reconnect` or its next boot. HA does not reset it."""
     assert node.ssh_server is not None
     system = PveRoot(node.root)
@@ -22,10 +22,10 @@ async def cut_off(node: Machine | Member) -> None:
     node.ssh_server.drop_sessions()
 
 
-async def reconnect(node: Machine | Member) -> None:
+async def reconnect(node: Machine | ClusterNode) -> None:
     assert node.ssh_server is not None
     system = PveRoot(node.root)
     with services.cluster_of(system).edit() as state:
         state.faults.cut_off.remove(system.read().hostname)
-    services.meet_members(system)
+    services.meet_nodes(system)
     await node.ssh_server.listen([(system.read().ip, node.ssh_port)])

@@ -15,7 +15,7 @@ from attrs import frozen
 
 from deploy.lab.machine.errors import InstallerRefused
 
-PATIENCE_SECONDS = 60
+TIME_LIMIT_SECONDS = 60
 _REDIRECTS_AT_MOST = 10
 
 
@@ -43,10 +43,10 @@ async def request(
     """Send one request. A 302 is followed with GET, 307 and 308 fail (measured with 9.2.7; 301 and 303
     assumed).
 
-    The body is truncated to `at_most` bytes. Raises `InstallerRefused`, also after `PATIENCE_SECONDS`.
+    The body is truncated to `at_most` bytes. Raises `InstallerRefused`, also after `TIME_LIMIT_SECONDS`.
     """
     try:
-        with trio.fail_after(PATIENCE_SECONDS):
+        with trio.fail_after(TIME_LIMIT_SECONDS):
             for _ in range(_REDIRECTS_AT_MOST):
                 reply, location = await _once(
                     method, url, source_ip, body, headers or {}, fingerprint, at_most

@@ -79,10 +79,10 @@ async def one_rebuild(vm_lab: VmLab, firmware: Firmware) -> int:
     await machine.power_on()
     async with trio.open_nursery() as nursery:
         nursery.start_soon(follow, vm_lab, host)
-        with trio.move_on_after(DEADLINE_SECONDS) as patience:
+        with trio.move_on_after(DEADLINE_SECONDS) as time_limit:
             operation = await vm_lab.until_over(operation)
         nursery.cancel_scope.cancel(reason="over")
-    if patience.cancelled_caught:
+    if time_limit.cancelled_caught:
         say(f"not ready after {DEADLINE_SECONDS / 60:.0f} minutes. Last console output:")
     elif operation["outcome"] == "done":
         say(f"{host['hostname']} is ready")

@@ -23,7 +23,7 @@ from attrs import field, frozen
 SUBNET = "10.77.0.0/24"
 ROUTER = "10.77.0.1"
 SERVER = "10.77.0.2"
-MEMBER = "10.77.0.10"
+NODE = "10.77.0.10"
 ROUTER6 = "fd00:77::1"
 """An IPv6 router without a boot server. Without any router, each start of iPXE waits for 16 seconds."""
 LEASES = ("10.77.0.100", "10.77.0.199")
@@ -86,7 +86,7 @@ def open_lan() -> Iterator[Lan]:
     try:
         lan.add_namespace(lan.lan)
         ip("-n", lan.lan, "link", "add", "br0", "type", "bridge", "forward_delay", "0", "stp_state", "0")
-        for address in (ROUTER, MEMBER):
+        for address in (ROUTER, NODE):
             ip("-n", lan.lan, "address", "add", f"{address}/24", "brd", "+", "dev", "br0")
         ip("-n", lan.lan, "address", "add", f"{ROUTER6}/64", "dev", "br0", "nodad")
         ip("-n", lan.lan, "link", "set", "br0", "up")

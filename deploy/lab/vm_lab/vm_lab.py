@@ -26,7 +26,7 @@ from deploy.lab.vm_guest.iso import build_iso
 from deploy.lab.vm_guest.kernel_arguments import KERNEL_ARGUMENTS
 from deploy.lab.vm_guest.packages import NEWER_DEBIAN, default_cache
 from deploy.lab.vm_lab import processes
-from deploy.lab.vm_lab.lan import INTERFACE, LEASES, MEMBER, ROUTER6, SERVER, SUBNET, Lan, open_lan
+from deploy.lab.vm_lab.lan import INTERFACE, LEASES, NODE, ROUTER6, SERVER, SUBNET, Lan, open_lan
 from deploy.lab.vm_lab.machine import Firmware, VirtualMachine
 from provd.domain.activity import Event
 
@@ -201,9 +201,9 @@ async def open_vm_lab(
             processes.started(lan.inside(lan.lan, dnsmasq(directory)), directory / "dnsmasq.log")
         )
         if clustered:
-            member = [sys.executable, "-m", "deploy.lab.vm_lab.member", str(cluster.directory)]
+            node = [sys.executable, "-m", "deploy.lab.vm_lab.member", str(cluster.directory)]
             await stack.enter_async_context(
-                processes.started(lan.inside(lan.lan, member), directory / "cluster.log")
+                processes.started(lan.inside(lan.lan, node), directory / "cluster.log")
             )
         await stack.enter_async_context(_gate(lan, directory, port))
         client = await stack.enter_async_context(
@@ -276,7 +276,7 @@ def _prepare(directory: Path, configure: Callable[[Json], None], *, clustered: b
         cluster = Cluster.open(directory / "cluster")
     elif clustered:
         cluster = Cluster.create(
-            directory / "cluster", ip=MEMBER, api_port=API_PORT, root_password=CLUSTER_PASSWORD
+            directory / "cluster", ip=NODE, api_port=API_PORT, root_password=CLUSTER_PASSWORD
         )
     else:
         cluster = Cluster.create_empty(directory / "cluster", api_port=API_PORT)
@@ -285,7 +285,7 @@ def _prepare(directory: Path, configure: Callable[[Json], None], *, clustered: b
     if clustered:
         password = directory / "cluster-password"
         _write_private(password, CLUSTER_PASSWORD + "\n")
-        document["proxmox"] |= {"existing_node": MEMBER, "join_fingerprint": cluster.fingerprint("pve1")}
+        document["proxmox"] |= {"existing_node": NODE, "join_fingerprint": cluster.fingerprint("pve1")}
         document["credentials"]["cluster_password_file"] = str(password)
     configure(document)
     _write_private(directory / "provisioning.yaml", yaml.safe_dump(document, sort_keys=False))

@@ -19,7 +19,7 @@ async def check_power(power: PowerControl) -> Iterable[Check]:
     """
     drivers = [
         (host, driver)
-        for host in power.fleet.store.read(hosts.everyone)
+        for host in power.app_state.store.read(hosts.everyone)
         for driver in power.drivers(host)
         if not isinstance(driver, WakeOnLan)
     ]

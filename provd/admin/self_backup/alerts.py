@@ -42,12 +42,12 @@ def backup_alerts(recovery: SelfBackup) -> Iterator[Finding]:
     if copies.lockout.is_locked_out:  # It has an event of its own.
         yield from (_alert(check), Unseen(name=NAME))
     elif state.is_outdated:
-        alert = _alert(check, "outdated", Event.CONCERN_BEGAN)
+        alert = _alert(check, "outdated", Event.ALERT_BEGAN)
         yield from (evolve(alert, is_urgent=True, grace=timedelta()), Unseen(name=NAME))
     else:
         gaps = list(_gaps(recovery)) if copies.key is not None and (has_cluster or state.directory) else []
         if has_cluster and not any(isinstance(gap, Alert) and gap.check == check for gap in gaps):
-            yield evolve(_alert(check, event=Event.CONCERN_BEGAN), grace=LONG_GRACE)
+            yield evolve(_alert(check, event=Event.ALERT_BEGAN), grace=LONG_GRACE)
         yield from gaps
 
 
@@ -65,7 +65,7 @@ def _gaps(recovery: SelfBackup) -> Iterator[Finding]:
         lasting = failing - {
             place.name for place in places if place.kind is DestinationKind.DIRECTORY and is_recent(place, at)
         }
-        yield evolve(_alert(check, "failing", Event.CONCERN_BEGAN if lasting else None), facts=lasting)
+        yield evolve(_alert(check, "failing", Event.ALERT_BEGAN if lasting else None), facts=lasting)
 
 
 def _alert(check: Check, subject: str = "", event: Event | None = None) -> Alert:

@@ -26,7 +26,7 @@ from provd.proxmox.credentials.own_token import create_token
 from provd.store import operations
 from provd.store.admin import self_backup
 from provd.store.cluster.nodes import KnownNode
-from provd.store.host_changes import Change, Fleet
+from provd.store.host_changes import AppState, Change
 from provd.store.retry import retry_delay
 from provd.system.keys import KeyPair, Seal
 
@@ -71,19 +71,19 @@ class Handover:
     admin: ClusterAdmin
     verifier: Verifier
     seal: Seal
-    fleet: Fleet
+    app_state: AppState
     problem: str = field(init=False, default="")
     """Why the last attempt has failed."""
 
     @property
-    def is_owed(self) -> bool:
+    def is_due(self) -> bool:
         """Whether the former provd's credentials still have to be removed from the cluster."""
-        return self.fleet.store.read_cached(self_backup.state).sealed_former is not None
+        return self.app_state.store.read_cached(self_backup.state).sealed_former is not None
 
     async def serve(self) -> None:
         """Retry the handover, with growing pauses, until the former provd is locked out."""
         failures = 0
-        while self.is_owed:
+        while self.is_due:
             try:
                 with trio.fail_after(SECONDS):
                     await self._hand_over()
@@ -95,9 +95,9 @@ class Handover:
         """Get new credentials if needed, remove those of the former provd, verify that they are refused, and
         record that. Raises `ClusterFailed`, for example without quorum.
         """
-        former = Former.open(self.fleet.store.read(self_backup.state).sealed_former, self.seal)
+        former = Former.open(self.app_state.store.read(self_backup.state).sealed_former, self.seal)
         reached = await self.connection.reach()
-        api, status = reached.member, reached.status
+        api, status = reached.api, reached.status
         if not status.is_of_cluster or not status.quorate:
             raise ClusterFailed("the cluster has no quorum, so it is read-only")
         online = {node.name for node in status.nodes if node.online}
@@ -118,7 +118,7 @@ class Handover:
             message = f"the cluster refuses the former provd. Removed and verified: {', '.join(removed)}"
             change.note(NewActivity(event=Event.RECOVERY_TAKEN_OVER, message=message))
 
-        await self.fleet.change(save, deletes_secrets=True)
+        await self.app_state.change(save, deletes_secrets=True)
 
     async def _get_own_access(self, node: KnownNode) -> None:
         """Create a new SSH key and API token for provd through this node, and save them once both have
@@ -127,7 +127,7 @@ class Handover:
         Raises `ClusterFailed` while an operation runs. The next attempt replaces those of an interrupted one.
         """
         if running := [
-            operation for operation in self.fleet.store.read(operations.active) if not operation.paused
+            operation for operation in self.app_state.store.read(operations.active) if not operation.paused
         ]:
             raise ClusterFailed(
                 f"{running[0].noun} {running[0].id} of {running[0].hostname} has to end first"
@@ -151,7 +151,7 @@ class Handover:
             message = f"provd has its own SSH key, and the API token {token.name}"
             change.note(NewActivity(event=Event.CLUSTER_TOKEN_RENEWED, message=message))
 
-        await self.fleet.change(save, deletes_secrets=True)
+        await self.app_state.change(save, deletes_secrets=True)
 
     async def _lock_out(self, former: Former, node: KnownNode) -> list[str]:
         """Remove the keys, tokens and users of other provds from the cluster, and return their names.

@@ -16,7 +16,7 @@ from provd.proxmox.connection import ClusterConnection
 from provd.proxmox.credentials.api_token import ApiToken
 from provd.store.cluster import departures
 from provd.store.cluster.nodes import KnownNode
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 from provd.system.http_client import open_client
 from provd.system.keys import KeyPair
 
@@ -53,7 +53,7 @@ class Lockout:
     connection: ClusterConnection
     monitor: ClusterMonitor
     verifier: Verifier
-    fleet: Fleet
+    app_state: AppState
     _refused: object = field(init=False, default=None)
     """The credentials that were refused last."""
 
@@ -68,7 +68,7 @@ class Lockout:
         """
         seen = None
         while True:
-            changed = self.fleet.change_signal.next()
+            changed = self.app_state.change_signal.next()
             if (last := self.monitor.last) is not None and last is not seen:
                 seen = last
                 cluster = last.survey.cluster if last.survey is not None else None
@@ -92,7 +92,7 @@ class Lockout:
             self._refused = known if is_refused else None
             if self.is_locked_out and not was_known:
                 message = f"{MESSAGE} {ADVICE} The token was {known.token.name}"
-                await self.fleet.note_once(
+                await self.app_state.note_once(
                     NewActivity(event=Event.RECOVERY_LOCKED_OUT, message=message, level=Level.ERROR)
                 )
         return self.is_locked_out
@@ -103,20 +103,20 @@ class Lockout:
 
         A node that provd is installing is not asked: it does not have the credentials yet.
         """
-        gone, verdicts = self.fleet.store.read(departures.gone), set[LoginVerdict]()
+        gone, verdicts = self.app_state.store.read(departures.gone), set[LoginVerdict]()
         nodes = [node for node in self.connection.remembered() if node.name.lower() not in gone]
         undecided = trio.Event()
 
-        async def ask(member: KnownNode) -> None:
+        async def ask(cluster_node: KnownNode) -> None:
             """Add one node's verdict, giving the first node a head start.
 
             Cancel the others once one accepts.
             """
-            if member is not nodes[0]:
+            if cluster_node is not nodes[0]:
                 with trio.move_on_after(HEAD_START):
                     await undecided.wait()
             with suppress(OutsideFailed):
-                verdicts.add(await self.ask(member, token, key))
+                verdicts.add(await self.ask(cluster_node, token, key))
             if LoginVerdict.ACCEPTED in verdicts:
                 nursery.cancel_scope.cancel(reason="one node is enough")
             undecided.set()
@@ -127,15 +127,15 @@ class Lockout:
                     nursery.start_soon(ask, node)
         return verdicts
 
-    async def ask(self, member: KnownNode, token: ApiToken, key: KeyPair) -> LoginVerdict:
+    async def ask(self, node: KnownNode, token: ApiToken, key: KeyPair) -> LoginVerdict:
         """Try the API token on a node and, if it is refused, the SSH key.
 
         Raises `OutsideFailed` if the node does not tell.
         """
-        async with open_client(fingerprint=member.fingerprint) as client:
+        async with open_client(fingerprint=node.fingerprint) as client:
             with suppress(LoginRefused):
-                api = ApiClient.at(member.address, self.verifier.api_port, client)
+                api = ApiClient.at(node.address, self.verifier.api_port, client)
                 await api.use_token(token)
                 status = await api.status()
                 return LoginVerdict.ACCEPTED if status.name and status.quorate else LoginVerdict.NO_QUORUM
-        return LoginVerdict.ACCEPTED if await self.verifier.accepts_key(member, key) else LoginVerdict.REFUSED
+        return LoginVerdict.ACCEPTED if await self.verifier.accepts_key(node, key) else LoginVerdict.REFUSED

@@ -40,13 +40,13 @@ class SelfBackup:
         """Create and connect the parts for backups, the search for other provds, the restore and the
         handover.
         """
-        access, connection, fleet = contents.access, connector.connection, connector.fleet
+        access, connection, app_state = contents.access, connector.connection, connector.app_state
         copies = BackupWriter(
             contents=contents,
             connection=connection,
             admin=admin,
-            lockout=Lockout(access, connection, monitor, connector.verifier, fleet),
-            fleet=fleet,
+            lockout=Lockout(access, connection, monitor, connector.verifier, app_state),
+            app_state=app_state,
         )
         return cls(
             copies=copies,
@@ -58,7 +58,7 @@ class SelfBackup:
                 admin=admin,
                 verifier=connector.verifier,
                 seal=contents.seal,
-                fleet=fleet,
+                app_state=app_state,
             ),
         )
 
@@ -80,7 +80,7 @@ class SelfBackup:
         if state.is_outdated:
             message = f"{outdated_message(state)}. provd changes no machine until you decide."
             return blocked(NAME, message, advice=OUTDATED_ADVICE)
-        if self.handover.is_owed:
+        if self.handover.is_due:
             return warning(
                 NAME,
                 "The former provd can still log in to the cluster.",

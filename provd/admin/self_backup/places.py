@@ -25,7 +25,7 @@ class LocalBackup:
 
 def record_nodes(
     copy: LocalBackup | None,
-    members: Sequence[str],
+    nodes: Sequence[str],
     survey: BackupSurvey,
     holders: Collection[str],
     problems: Mapping[str, str],
@@ -37,7 +37,7 @@ def record_nodes(
     `copy` is None if the backup could not be written.
     """
     known = {place.name: place for place in self_backup.places(change.db)}
-    before = {name: known.get(name) or Place(name=name, kind=DestinationKind.NODE) for name in members}
+    before = {name: known.get(name) or Place(name=name, kind=DestinationKind.NODE) for name in nodes}
     self_backup.forget_places(change.db, DestinationKind.NODE)
     for name, place in before.items():
         place = evolve(place, problem=problems.get(name, ""), is_offline=False)

@@ -143,7 +143,7 @@ class Restorer:
                 if login.status.quorate:
                     await self.connector.connect(login, by)
                 else:
-                    name, contact = login.status.name or "", login.member(now())
+                    name, contact = login.status.name or "", login.cluster_node(now())
                     if request.uploaded:
                         return _Found(cluster=name, contact=contact)
                     sources = await sources_without_quorum(login, key, self.contents.config.ssh)
@@ -159,7 +159,7 @@ class Restorer:
             except ClusterFailed:
                 if not state.is_outdated:  # Its API token may be outdated too, and SSH is enough.
                     raise
-        sources = BackupSources(self.copies.admin.open_node, self.copies.members, state.directory)
+        sources = BackupSources(self.copies.admin.open_node, self.copies.nodes, state.directory)
         return _Found(sources=sources, cluster=access.cluster_name)
 
     async def _choose(self, found: _Found, key: CopyKey, work: Path, by: str) -> UnpackedBackup:

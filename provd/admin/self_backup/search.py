@@ -62,7 +62,7 @@ class Search:
             return bool(await self._foreign_copies(session)), await find_other_credentials(session, own)
 
         own = self.access.credentials
-        found, problems = await nodes.on_each(self.copies.admin.open_node, self.copies.members, read)
+        found, problems = await nodes.on_each(self.copies.admin.open_node, self.copies.nodes, read)
         if not found:
             raise ClusterFailed("; ".join(problems.values()) or "provd has no cluster: connect one first")
         holders = tuple(name for name, (has_copies, _) in found.items() if has_copies)
@@ -77,7 +77,7 @@ class Search:
                 message = f"another provd has {', '.join(things)}. Recover or remove it on the page Recovery"
                 change.note(NewActivity(event=Event.RECOVERY_FOUND, message=message, level=Level.WARNING))
 
-        await self.copies.fleet.change(save)
+        await self.copies.app_state.change(save)
 
     async def remove(self, by: str, *, with_copies: bool) -> Mapping[str, str]:
         """Remove the access of other provds, and with `with_copies` their backups.
@@ -92,12 +92,12 @@ class Search:
             if with_copies:
                 await nodes.remove_copies(session, await self._foreign_copies(session))
 
-        done, problems = await nodes.on_each(self.copies.admin.open_node, self.copies.members, remove, 180.0)
+        done, problems = await nodes.on_each(self.copies.admin.open_node, self.copies.nodes, remove, 180.0)
         if not done:
             raise ClusterFailed("; ".join(problems.values()) or "provd has no cluster: connect one first")
         message = f"{by} removed the access of other provds"
         message += f", and their backups on {', '.join(done)}" if with_copies else ""
-        await self.copies.fleet.note(NewActivity(event=Event.RECOVERY_CHANGED, message=message))
+        await self.copies.app_state.note(NewActivity(event=Event.RECOVERY_CHANGED, message=message))
         await self.observe()
         return problems
 

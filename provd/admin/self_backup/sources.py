@@ -38,7 +38,7 @@ class BackupSources:
     """The nodes and the directory from which a backup can be fetched."""
 
     open_node: nodes.OpenNode
-    members: Sequence[str]
+    nodes: Sequence[str]
     share: str = ""
     """The backup directory, or an empty text if there is none."""
 
@@ -87,7 +87,7 @@ class BackupSources:
         """Return the size of each backup file by place and name, and the error of each place that could not
         be listed.
         """
-        listed, problems = await nodes.on_each(self.open_node, self.members, nodes.list_copies)
+        listed, problems = await nodes.on_each(self.open_node, self.nodes, nodes.list_copies)
         if self.share:
             try:
                 listed[self.share] = await directory.list_copies(Path(self.share), directory.FIRST_SECONDS)

@@ -39,7 +39,7 @@ from provd.store.admin import self_backup
 from provd.store.admin.self_backup import BackupState, DestinationKind, Place
 from provd.store.background_jobs.registry import ScheduledJob
 from provd.store.database import now
-from provd.store.host_changes import Change, Fleet
+from provd.store.host_changes import AppState, Change
 from provd.store.monitoring import node_readings
 from provd.system.own_machine import is_own
 from provd.system.ssh import Session
@@ -77,7 +77,7 @@ class BackupWriter:
     connection: ClusterConnection
     admin: ClusterAdmin
     lockout: Lockout
-    fleet: Fleet
+    app_state: AppState
     lock: trio.Lock = field(init=False, factory=trio.Lock)
     """Serializes backups and restores.
 
@@ -96,16 +96,16 @@ class BackupWriter:
     def __attrs_post_init__(self) -> None:
         """Register the background jobs that save backups on the nodes and in the directory."""
         assign = partial(ScheduledJob, pause=PAUSE_SECONDS, at_start=True)
-        self.fleet.background_jobs.add(
+        self.app_state.background_jobs.add(
             assign(
                 COPIES,
                 self._serve_nodes,
-                subjects=lambda: [""] if self.key and (self.members or self.state.directory) else [],
+                subjects=lambda: [""] if self.key and (self.nodes or self.state.directory) else [],
                 deferral=self._deferral,
                 is_wanted=self._is_wanted,
             )
         )
-        self.fleet.background_jobs.add(
+        self.app_state.background_jobs.add(
             assign(
                 COPY_DIRECTORY,
                 partial(self._serve_directory, seconds=directory.SECONDS),
@@ -118,7 +118,7 @@ class BackupWriter:
     @property
     def state(self) -> BackupState:
         """The stored settings and status of provd's backups."""
-        return self.fleet.store.read_cached(self_backup.state)
+        return self.app_state.store.read_cached(self_backup.state)
 
     @property
     def key(self) -> CopyKey | None:
@@ -136,17 +136,17 @@ class BackupWriter:
     @property
     def history(self) -> BackupHistory:
         """The record of the backups that this state of provd knows."""
-        return self.fleet.store.read_cached(BackupHistory.read, self.owner)
+        return self.app_state.store.read_cached(BackupHistory.read, self.owner)
 
     @property
     def _online(self) -> frozenset[str]:
         """The nodes that count as online: all except those whose last reading says otherwise."""
-        readings = self.fleet.store.read_cached(node_readings.everyone)
+        readings = self.app_state.store.read_cached(node_readings.everyone)
         away = {name for name, reading in readings.items() if reading.contact is not Contact.ONLINE}
-        return frozenset(name for name in self.members if name.lower() not in away)
+        return frozenset(name for name in self.nodes if name.lower() not in away)
 
     @property
-    def members(self) -> list[str]:
+    def nodes(self) -> list[str]:
         """The sorted names of the nodes that the cluster listed last."""
         return sorted(node.name for node in self.connection.known.listed_last())
 
@@ -158,9 +158,9 @@ class BackupWriter:
         The node on which provd's own guest runs does not count as another machine; it may have moved since
         the last backup.
         """
-        places = self.fleet.store.read_cached(self_backup.places)
-        members, guest = self.members, self.connection.own_guest.last
-        readings = self.fleet.store.read_cached(node_readings.everyone)
+        places = self.app_state.store.read_cached(self_backup.places)
+        nodes, guest = self.nodes, self.connection.own_guest.last
+        readings = self.app_state.store.read_cached(node_readings.everyone)
         away = {
             name for name, reading in readings.items() if reading.contact in (Contact.OFFLINE, Contact.SILENT)
         }
@@ -168,7 +168,7 @@ class BackupWriter:
         return [
             evolve(place, is_elsewhere=False) if guest is not None and guest.node == place.name else place
             for place in places
-            if place.kind is not DestinationKind.NODE or place.name in members
+            if place.kind is not DestinationKind.NODE or place.name in nodes
         ]
 
     @property
@@ -195,7 +195,7 @@ class BackupWriter:
 
         async with self.lock:
             if key != self.key:
-                await self.fleet.change(write, deletes_secrets=True)
+                await self.app_state.change(write, deletes_secrets=True)
                 self._drop_latest()
         await self._make_everywhere()
         if self.lockout.is_locked_out:
@@ -214,7 +214,7 @@ class BackupWriter:
             _note(change, f"{by} kept this state of provd, and discarded the newer backups", Level.WARNING)
 
         async with self.lock:
-            await self.fleet.change(write)
+            await self.app_state.change(write)
         await self._make_everywhere()
 
     async def decline(self, by: str) -> Mapping[str, str]:
@@ -233,8 +233,8 @@ class BackupWriter:
             await nodes.remove_copies(session, self.history.own(await nodes.list_copies(session), node))
 
         async with self.lock:
-            holders = self.members if self.state.named_at is not None else []  # Also with a former key.
-            await self.fleet.change(write, deletes_secrets=True)
+            holders = self.nodes if self.state.named_at is not None else []  # Also with a former key.
+            await self.app_state.change(write, deletes_secrets=True)
             self._drop_latest()
             work = {node: partial(remove, node) for node in holders}
             return (await nodes.on_named(self.admin.open_node, work, nodes.BRIEF_SECONDS))[1]
@@ -257,7 +257,7 @@ class BackupWriter:
             self_backup.forget_places(change.db, DestinationKind.DIRECTORY)
             _note(change, f"{by} set the directory for backups of provd to {path or 'none'}")
 
-        await self.fleet.change(write)
+        await self.app_state.change(write)
         if path:
             await self._make_everywhere()
 
@@ -284,7 +284,7 @@ class BackupWriter:
             return sizes
 
         online, elsewhere = await self._survey(survey_seconds)
-        names = [] if self.lockout.is_locked_out else [node for node in self.members if node in online]
+        names = [] if self.lockout.is_locked_out else [node for node in self.nodes if node in online]
         async with trio.open_nursery() as nursery:
             if self.state.directory:
                 nursery.start_soon(in_directory, self.state.directory)
@@ -318,7 +318,7 @@ class BackupWriter:
 
         owner, files = self.owner, {place: names}
         if self.history.newer(files).get(place) not in (None, self.state.newer.get(place)):
-            await self.fleet.change(write)
+            await self.app_state.change(write)
 
     # --- making backups ---
 
@@ -356,14 +356,14 @@ class BackupWriter:
                 if self._refusal():
                     return
                 self._offered = self._latest
-                await self.fleet.background_jobs.report(COPIES, error=error)
+                await self.app_state.background_jobs.report(COPIES, error=error)
                 if path := self.state.directory:
                     waiting.relative_deadline = directory_seconds
                     error = await self._serve_directory(path, seconds=directory.FIRST_SECONDS)
-                    await self.fleet.background_jobs.report(COPY_DIRECTORY, path, error=error)
+                    await self.app_state.background_jobs.report(COPY_DIRECTORY, path, error=error)
             except trio.Cancelled:
                 self._tried = self._offered = None  # The background jobs finish it.
-                self.fleet.change_signal.notify()
+                self.app_state.change_signal.notify()
                 raise
 
     def _refusal(self) -> str:
@@ -421,7 +421,7 @@ class BackupWriter:
         """Return a marker that changes whenever a new backup is needed: with an important event, a YAML file,
         or an outdated state.
         """
-        mark = f"{self.fleet.store.read_cached(self_backup.newest, IMPORTANT)} {self.contents.version}"
+        mark = f"{self.app_state.store.read_cached(self_backup.newest, IMPORTANT)} {self.contents.version}"
         return f"{mark} outdated" if self.state.is_outdated else mark
 
     def _next_time(self) -> datetime:
@@ -444,7 +444,7 @@ class BackupWriter:
         Its name is recorded first, so that the state in the backup knows it.
         """
         key, name = self._require_key(), file_name(self._next_time(), self.owner)
-        await self.fleet.store.write(lambda db: remember(db, [(name, ANYWHERE)]))
+        await self.app_state.store.write(lambda db: remember(db, [(name, ANYWHERE)]))
         with TemporaryDirectory(dir=self._work) as work:
             await self.contents.write(Path(work, name), key, now())
             await trio.Path(folder).mkdir(exist_ok=True)
@@ -487,14 +487,14 @@ class BackupWriter:
     @property
     def _stored_places(self) -> list[Place]:
         """The places of backups as the database has them, without the corrections of `places`."""
-        return self.fleet.store.read_cached(self_backup.places)
+        return self.app_state.store.read_cached(self_backup.places)
 
     async def _distribute(self, survey: BackupSurvey, mark: str) -> Mapping[str, str]:
         """Send the latest backup to the nodes, writing one first if there is none, and record the result.
 
         Return the errors by place.
         """
-        copy, members = self._latest, self.members
+        copy, nodes = self._latest, self.nodes
         try:
             if copy is None:
                 self._drop_latest()
@@ -507,7 +507,7 @@ class BackupWriter:
             present = [place.name for place in self._stored_places if not place.problem]
             holders, problems = await spread(self.admin.open_node, copy.file, survey, self.history, present)
 
-        await self.fleet.change(partial(record_nodes, copy, members, survey, holders, problems))
+        await self.app_state.change(partial(record_nodes, copy, nodes, survey, holders, problems))
         self._latest = copy
         return problems
 
@@ -528,7 +528,7 @@ class BackupWriter:
             problem = str(exc)
 
         if new or problem:
-            await self.fleet.change(partial(record_directory, path, new, problem))
+            await self.app_state.change(partial(record_directory, path, new, problem))
         return problem
 
     async def _put_in_directory(self, path: str, names: Collection[str]) -> Place | None:
@@ -568,7 +568,7 @@ class BackupWriter:
             return set(), set()
         with suppress(ClusterFailed), trio.move_on_after(seconds):
             reached = await self.connection.reach()
-            api, listed = reached.member, reached.status.nodes
+            api, listed = reached.api, reached.status.nodes
             await self.connection.own_guest.update(api, await read_guests(api))
             guest = self.connection.own_guest.last
             others = {node.name for node in listed if node.ip is not None and not is_own(node.ip)}
@@ -576,7 +576,7 @@ class BackupWriter:
                 others.clear()
             return {node.name for node in listed if node.online}, others - {guest.node if guest else ""}
         await self.lockout.observe()
-        return set(self.members), set()
+        return set(self.nodes), set()
 
     # --- a file for the owner ---
 
@@ -604,7 +604,7 @@ class BackupWriter:
                 NewActivity(event=Event.RECOVERY_COPIED, message=f"{by} downloaded a backup of provd")
             )
 
-        await self.fleet.change(write)
+        await self.app_state.change(write)
 
 
 def _note(change: Change, message: str, level: Level = Level.INFO) -> None:

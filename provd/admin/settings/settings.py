@@ -28,7 +28,7 @@ from provd.store import hosts, operations
 from provd.store.admin import accounts, settings
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import Db
-from provd.store.host_changes import Change, Fleet
+from provd.store.host_changes import AppState, Change
 from provd.system.keys import Seal
 from provd.system.password_hash import hash_password
 
@@ -52,7 +52,7 @@ class Settings:
         self,
         config: Config,
         server_types: ServerTypes,
-        fleet: Fleet,
+        app_state: AppState,
         seal: Seal,
         notifier: Notifier,
         environ: Mapping[str, str],
@@ -61,13 +61,13 @@ class Settings:
         self.changed = ChangeSignal()
         self._config = config
         self._server_types = server_types
-        self._fleet = fleet
+        self._app_state = app_state
         self._seal = seal
         self._notifier = notifier
         self._lock = trio.Lock()
         self._is_urgent = False
         usable, invalid = self.layers.usable(
-            sealing.open_settings(fleet.store.read(settings.everything), seal)
+            sealing.open_settings(app_state.store.read(settings.everything), seal)
         )
         self.stored: Values = usable
         """The valid stored settings, with their secrets."""
@@ -127,7 +127,7 @@ class Settings:
                 message = f"{by} changed the settings: {', '.join(saved)}"
                 change.note(NewActivity(event=Event.SETTINGS_CHANGED, message=message))
 
-            await self._fleet.change(write, deletes_secrets=True)
+            await self._app_state.change(write, deletes_secrets=True)
             self.invalid = {key: reason for key, reason in self.invalid.items() if key not in changes}
             self._apply(stored, config, types)
             await self.end_account_sessions()
@@ -136,7 +136,7 @@ class Settings:
         """Sign out all Proxmox VE accounts if the sign-in with accounts is off. Their roles stay."""
         if not self._config.proxmox.sign_in:
             with trio.fail_after(WRITE_SECONDS, shield=True):
-                await self._fleet.change(lambda change: accounts.sign_out(change.db))
+                await self._app_state.change(lambda change: accounts.sign_out(change.db))
 
     async def propose(self, values: Values, *, by: str) -> None:
         """Save those of the values whose keys neither a file nor an administrator has set.

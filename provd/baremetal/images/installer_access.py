@@ -36,7 +36,7 @@ from provd.domain.text.secrets import Secret
 from provd.store import hosts, images, operations
 from provd.store.baremetal import inspections, wipes
 from provd.store.database import Db, now
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 from provd.store.images import Image
 from provd.system.keys import Seal
 
@@ -65,7 +65,7 @@ class InstallerAccess:
     def __init__(
         self,
         config: Config,
-        fleet: Fleet,
+        app_state: AppState,
         seal: Seal,
         mode_file: Callable[[Image, Secret], bytes],
         live_system: LiveSystem = NO_LIVE_SYSTEM,
@@ -75,7 +75,7 @@ class InstallerAccess:
         self._public_url = config.server.public_url
         self.live_system = live_system
         self._directory = config.paths.images_dir
-        self._fleet = fleet
+        self._app_state = app_state
         self._mode_file = mode_file
         self._seal = seal
         self.stuck_live_systems: set[OperationId] = set()
@@ -87,7 +87,7 @@ class InstallerAccess:
 
         It is always the same for one operation.
         """
-        image = self._fleet.store.read(lambda db: _image_of(db, operation.id))
+        image = self._app_state.store.read(lambda db: _image_of(db, operation.id))
         content_id = _content_id(image) if image is not None else "none"
         return f"{self._url}/{self._token(operation.id)}-{content_id}"
 
@@ -115,7 +115,7 @@ class InstallerAccess:
 
     def boot_mode_of(self, operation: Operation) -> BootMode:
         """Return how the operation's image boots at first: live system, installer with relay, or plain."""
-        return self.boot_mode(self._fleet.store.read(lambda db: _image_of(db, operation.id)))
+        return self.boot_mode(self._app_state.store.read(lambda db: _image_of(db, operation.id)))
 
     def find_live_image(self, db: Db) -> Image | None:
         """Return an image that can start the live system, preferably the default one, or None."""
@@ -139,11 +139,11 @@ class InstallerAccess:
             operation = operations.active_on(db, host.id)
             return operation if operation is not None and self._offered_task(db, operation) else None
 
-        return self._fleet.store.read(find)
+        return self._app_state.store.read(find)
 
     def _offered_task(self, db: Db, operation: Operation) -> str:
         """Return the live system task that the operation offers its host now: `wipe`, `inspect`, or empty."""
-        if self._fleet.withholds(operation.host_id):
+        if self._app_state.withholds(operation.host_id):
             return ""
         offers = {"wipe": wipes.find(db, operation.id), "inspect": inspections.find(db, operation.id)}
         return next(
@@ -175,7 +175,7 @@ class InstallerAccess:
         operation_id = self._verify_token(token)
         if operation_id is None:
             return None
-        offer = self._fleet.store.read(lambda db: self._offer(db, operation_id))
+        offer = self._app_state.store.read(lambda db: self._offer(db, operation_id))
         # A wrong id could put this image into a cache in place of another one.
         if offer is None or content_id != _content_id(offer.image):
             return None
@@ -193,7 +193,7 @@ class InstallerAccess:
 
         Always True before PVE 9.2, whose installer sends no token, and if the operation has no image.
         """
-        image = self._fleet.store.read(lambda db: _image_of(db, operation.id))
+        image = self._app_state.store.read(lambda db: _image_of(db, operation.id))
         if image is None or version_of(installer_of(image)) < TOKEN_SINCE:
             return True
         expected = f"Bearer {self._answer_token(operation.id).reveal()}"
@@ -208,7 +208,7 @@ class InstallerAccess:
                 return None
             host = hosts.get(db, operation.host_id)
             task = self._offered_task(db, operation)
-            if self._fleet.boots(host) is not Boots.INSTALLER and not task:
+            if self._app_state.boots(host) is not Boots.INSTALLER and not task:
                 return None
             return _Offer(operation, host, images.get(db, image_id), task)
         except NotFound:

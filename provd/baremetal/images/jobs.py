@@ -29,7 +29,7 @@ from provd.domain.errors import BadImage, Conflict, Invalid, NotFound, ProvdErro
 from provd.store.background import keep_running, reporting_errors
 from provd.store.background_jobs.registry import ScheduledJob
 from provd.store.database import now
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 from provd.store.images import Image
 
 log = logging.getLogger("provd.images")
@@ -294,7 +294,7 @@ class ImageJobs:
                 log.exception("job %d failed because of a bug", job.id)
                 state, detail, error = JobState.FAILED, f"internal error ({type(exc).__name__})", exc
             with (
-                reporting_errors(self.library.fleet, "the clean-up after an image job"),
+                reporting_errors(self.library.app_state, "the clean-up after an image job"),
                 trio.move_on_after(FINISH_SECONDS, shield=True),
             ):
                 await self._report(job, state, detail)
@@ -307,7 +307,7 @@ class ImageJobs:
         """Report a failure or cancellation. The library reports successes itself."""
         if state is JobState.DONE:
             return
-        await self.library.fleet.note(
+        await self.library.app_state.note(
             NewActivity(
                 event=Event(f"image.{job.kind}_{state}"),
                 message=f"{job.kind} of {job.subject} {state}: {detail}",
@@ -321,9 +321,9 @@ async def no_clean_up(_: Exception | None) -> None:
 
 
 @asynccontextmanager
-async def open_image_jobs(config: Config, fleet: Fleet) -> AsyncIterator[ImageJobs]:
+async def open_image_jobs(config: Config, app_state: AppState) -> AsyncIterator[ImageJobs]:
     """Open the library and run its jobs. Closing cancels them."""
-    library = ImageLibrary(config, fleet)
+    library = ImageLibrary(config, app_state)
     uploads = Uploads(library.directory)
     await library.clean_up()
     await uploads.load()
@@ -336,10 +336,12 @@ async def open_image_jobs(config: Config, fleet: Fleet) -> AsyncIterator[ImageJo
         jobs = ImageJobs(library, uploads, nursery)
         jobs.resume(unfinished)
         nursery.start_soon(
-            keep_running, fleet, "the search for missing drivers", partial(_add_drivers, library)
+            keep_running, app_state, "the search for missing drivers", partial(_add_drivers, library)
         )
         # The start has just cleaned up, and the first import should not have to wait.
-        fleet.background_jobs.add(ScheduledJob(CLEAN_UP, lambda _: _clean_up(library, fetcher), pause=600))
+        app_state.background_jobs.add(
+            ScheduledJob(CLEAN_UP, lambda _: _clean_up(library, fetcher), pause=600)
+        )
         yield jobs
         nursery.cancel_scope.cancel(reason="provd stops")
 

@@ -30,7 +30,7 @@ from provd.domain.text.wording import size
 from provd.store import images
 from provd.store.baremetal import boot_once
 from provd.store.database import now
-from provd.store.host_changes import Change, Fleet
+from provd.store.host_changes import AppState, Change
 from provd.store.images import Image, NewImage
 
 T = TypeVar("T")
@@ -40,9 +40,9 @@ BUSY_THREADS = 2
 
 
 class ImageLibrary:
-    def __init__(self, config: Config, fleet: Fleet) -> None:
+    def __init__(self, config: Config, app_state: AppState) -> None:
         self.directory = config.paths.images_dir
-        self.fleet = fleet
+        self.app_state = app_state
         self.files = ImageFiles(self.directory)
         self.tools = Tools(self.directory)
         self._threads = trio.CapacityLimiter(BUSY_THREADS)
@@ -51,15 +51,15 @@ class ImageLibrary:
 
     def everything(self) -> Sequence[Image]:
         """Return all images in the database."""
-        return self.fleet.store.read(images.everything)
+        return self.app_state.store.read(images.everything)
 
     def named(self, name: str) -> Image:
         """Return the image with this name. Raises `NotFound`."""
-        return self.fleet.store.read(lambda db: images.named(db, name))
+        return self.app_state.store.read(lambda db: images.named(db, name))
 
     def default(self) -> Image | None:
         """Return the default image for new installations, or None."""
-        return self.fleet.store.read(images.default)
+        return self.app_state.store.read(images.default)
 
     def intact(self, sha256: str, name: str | None) -> Image | None:
         """Return an image from the ISO with this checksum that has all its files, or None.
@@ -180,7 +180,7 @@ class ImageLibrary:
         tool = await self._in_thread(
             lambda: self.tools.add(source, final, expected, progress_callback(progress))
         )
-        await self.fleet.note(
+        await self.app_state.note(
             NewActivity(
                 event=Event.IMAGE_IMPORTED, message=f"{by} imported the tool {final} ({size(tool.size)})"
             )
@@ -189,12 +189,14 @@ class ImageLibrary:
 
     async def remove_tool(self, name: str, by: str) -> None:
         """Delete a tool, and log who did. Raises `Conflict` if a host is set to boot it, and `NotFound`."""
-        for boot in self.fleet.store.read(boot_once.everything):
+        for boot in self.app_state.store.read(boot_once.everything):
             if name in (boot.program, boot.initrd) and boot.is_offered(now()):
-                host = self.fleet.host(boot.host_id)
+                host = self.app_state.host(boot.host_id)
                 raise Conflict(f"{host.hostname} boots {name} at its next PXE boot. Cancel that first")
         await self._in_thread(lambda: self.tools.remove(name))
-        await self.fleet.note(NewActivity(event=Event.IMAGE_REMOVED, message=f"{by} removed the tool {name}"))
+        await self.app_state.note(
+            NewActivity(event=Event.IMAGE_REMOVED, message=f"{by} removed the tool {name}")
+        )
 
     async def verify(self, name: str, by: str, progress: ImportProgress | None = None) -> Image:
         """Check all files of an image. Raises `BadImage` if they have changed since the import."""
@@ -205,7 +207,7 @@ class ImageLibrary:
             self.files.verify(image.name, image.prepared_sha256, image.mode_offset, tick)
 
         await self._in_thread(work)
-        await self.fleet.note(
+        await self.app_state.note(
             NewActivity(event=Event.IMAGE_VERIFIED, message=f"{name} verified by {by}: no damage found")
         )
         return image
@@ -222,7 +224,7 @@ class ImageLibrary:
                 )
             return images.get(change.db, image.id)
 
-        return await self.fleet.change(choose)
+        return await self.app_state.change(choose)
 
     async def remove(self, name: str, by: str) -> None:
         """Delete an image from the database and the disk.
@@ -234,7 +236,7 @@ class ImageLibrary:
             images.remove(change.db, images.named(change.db, name).id)
             change.note(NewActivity(event=Event.IMAGE_REMOVED, message=f"{by} removed the image {name}"))
 
-        await self.fleet.change(forget)
+        await self.app_state.change(forget)
         await self._in_thread(lambda: self.files.discard(self.files.of(name)))
 
     async def clean_up(self) -> None:
@@ -278,7 +280,7 @@ class ImageLibrary:
 
         # A stop of provd cannot prevent this: an upload, which was moved into the image, would be lost.
         with trio.CancelScope(shield=True):
-            await self.fleet.change(enter)
+            await self.app_state.change(enter)
         return self.named(new.name)
 
     def _is_intact(self, image: Image) -> bool:

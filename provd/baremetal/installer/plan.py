@@ -54,7 +54,7 @@ def make_plan(config: Config, server_type: ServerType, host: Host) -> InstallPla
         management_nic=server_type.management_nic,
         management_mac=host.needs.management_mac if host.options.address else None,
         address=host.options.address,
-        was_member=host.layout is not None,
+        was_node=host.layout is not None,
         root_password_hash=password_hash,
         reboot_on_error=not host.is_test,
         root_ssh_keys=config.credentials.root_ssh_keys,

@@ -28,7 +28,7 @@ from provd.domain.hosts import Host, HostId
 from provd.domain.lifecycle import State
 from provd.store import hosts
 from provd.store.baremetal import power, wipes
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 
 POWER_SECONDS = 8.0
 """Time limit for the power driver of the host."""
@@ -56,7 +56,7 @@ CUTS_POWER = frozenset({PowerAction.OFF, PowerAction.RESET})
 
 @frozen(eq=False)
 class PowerControl:
-    fleet: Fleet
+    app_state: AppState
     server_types: ServerTypes
     passwords: PowerPasswords
     find_lan: Callable[[], Lan | None]
@@ -80,14 +80,14 @@ class PowerControl:
         Raises `PowerFailed` if all fail. Raises `Conflict` if there is no driver, or if the action would cut
         the power during an installation or erasure.
         """
-        host = self.fleet.host(host_id)
+        host = self.app_state.host(host_id)
         if action in CUTS_POWER and host.state is State.INSTALLING:
             raise Conflict(
                 f"the installer is writing to the disks of {host.hostname}. Cancel the rebuild first"
             )
-        if action in CUTS_POWER and self.fleet.store.read(lambda db: wipes.is_erasing(db, host.id)):
+        if action in CUTS_POWER and self.app_state.store.read(lambda db: wipes.is_erasing(db, host.id)):
             raise Conflict(f"the disks of {host.hostname} are being erased. Cancel the erasure first")
-        await self.fleet.authority.require()
+        await self.app_state.authority.require()
         failures = []
         for driver in self.drivers(host):
             try:
@@ -107,9 +107,9 @@ class PowerControl:
 
     async def trust_certificates(self, host_id: HostId, by: str) -> None:
         """Forget the pinned certificates of the host's drivers. The next connection pins the current ones."""
-        host = self.fleet.host(host_id)
+        host = self.app_state.host(host_id)
         urls = [driver.server for driver in self.drivers(host) if driver.server is not None]
-        await self.fleet.store.write(lambda db: [power.unpin(db, origin_of(url)) for url in urls])
+        await self.app_state.store.write(lambda db: [power.unpin(db, origin_of(url)) for url in urls])
         await self.note(host, f"{by} trusts the current certificates of its power drivers")
 
     async def perform(self, host: Host, driver: PowerDriver, action: PowerAction) -> None:
@@ -126,7 +126,7 @@ class PowerControl:
         Raises `PowerFailed`, also if there is no answer or another provd has superseded this one.
         """
         try:
-            await self.fleet.authority.require()
+            await self.app_state.authority.require()
         except Superseded as exc:
             raise PowerFailed(str(exc)) from exc
         with deadline(driver, steps=3 if action is PowerAction.RESET else 1):  # It may be off, wait and on.
@@ -164,7 +164,7 @@ class PowerControl:
         self, host: Host, message: str, level: Level = Level.INFO, event: Event = Event.HOST_POWER
     ) -> None:
         """Write a message about the host to the activity log."""
-        await self.fleet.note(NewActivity(event=event, message=message, level=level, host_id=host.id))
+        await self.app_state.note(NewActivity(event=event, message=message, level=level, host_id=host.id))
 
     def _open(self, host: Host, settings: PowerDriver) -> Driver:
         """Create the power driver for these settings, with its password.
@@ -174,13 +174,13 @@ class PowerControl:
         """
         if isinstance(settings, WakeOnLan):
             return WakeOnLanDriver(mac=host.mac, lan=self.find_lan())
-        for other in self.fleet.store.read(hosts.everyone):
+        for other in self.app_state.store.read(hosts.everyone):
             if other.id != host.id and settings in self.drivers(other):
                 raise PowerFailed(
                     f"{settings.name} is set for {other.hostname} too, so provd cannot know which machine it"
                     " controls. Use {hostname} in the settings of a server type, or set `power` for each host"
                 )
-        store, password = self.fleet.store, self.passwords.find(self.fleet.store, host, settings)
+        store, password = self.app_state.store, self.passwords.find(self.app_state.store, host, settings)
         from provd.baremetal.power.open_driver import open_driver  # few hosts have one
 
         return open_driver(settings, password, store)

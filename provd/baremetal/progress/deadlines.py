@@ -20,7 +20,7 @@ from provd.domain.text.wording import duration
 from provd.store import operations
 from provd.store.baremetal import disk_selections
 from provd.store.database import now
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 
 
 @define(eq=False, kw_only=True)
@@ -37,17 +37,17 @@ class RunningWait:
 class HostDeadlines:
     """Limits how long a host may stay in each state, as its server type or else the configuration says."""
 
-    def __init__(self, config: Config, server_types: ServerTypes, fleet: Fleet) -> None:
+    def __init__(self, config: Config, server_types: ServerTypes, app_state: AppState) -> None:
         self._config = config
         self._server_types = server_types
-        self._fleet = fleet
+        self._app_state = app_state
         self._started_at = now()
         self._running: set[RunningWait] = set()
 
     async def wait_while(self, host_id: HostId, state: State) -> None:
         """Wait until the host leaves `state`. Raises `DeadlinePassed` if that takes too long."""
         with self.deadline(host_id, state):
-            await self._fleet.reached(host_id, MILESTONES[state].next)
+            await self._app_state.reached(host_id, MILESTONES[state].next)
 
     @contextmanager
     def deadline(self, host_id: HostId, state: State) -> Iterator[None]:
@@ -66,7 +66,7 @@ class HostDeadlines:
             self._running.discard(running)
         if running.scope.cancelled_caught:
             milestone = MILESTONES[state]
-            host = self._fleet.host(host_id)
+            host = self._app_state.host(host_id)
             end, advice = host.armed_until, [self.advice(host, state)]
             if end is not None and end <= now():
                 raise DeadlinePassed(
@@ -101,7 +101,7 @@ class HostDeadlines:
 
         The earlier of the two counts.
         """
-        host = self._fleet.host(running.host_id)
+        host = self._app_state.host(running.host_id)
         running.seconds = self.seconds_allowed(host, running.state) or math.inf
         running.scope.deadline = running.began + running.seconds
         if host.armed_until is not None:
@@ -127,9 +127,9 @@ class HostDeadlines:
             return None
         seconds = self._configured(host, state)
         if state is State.PXE_BOOTED:
-            operation = self._fleet.store.read(lambda db: operations.active_on(db, host.id))
+            operation = self._app_state.store.read(lambda db: operations.active_on(db, host.id))
             seconds += operation.test_seconds if operation is not None else 0
-            selection = self._fleet.store.read(lambda db: disk_selections.of_host(db, host.id))
+            selection = self._app_state.store.read(lambda db: disk_selections.of_host(db, host.id))
             seconds += DECISION_SECONDS if selection is not None and selection.asked else 0
         return seconds
 

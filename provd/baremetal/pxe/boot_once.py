@@ -21,18 +21,18 @@ from provd.domain.hosts import Host, HostId, LocalBoot
 from provd.store import hosts, operations
 from provd.store.baremetal import boot_once
 from provd.store.database import now
-from provd.store.host_changes import Change, Fleet
+from provd.store.host_changes import AppState, Change
 
 
 @frozen(eq=False)
 class ToolStarter:
-    fleet: Fleet
+    app_state: AppState
     tool_access: ToolAccess
     power: PowerControl
 
     def find(self, host_id: HostId) -> BootOnce | None:
         """Return the tool that the host is set to boot at its next PXE boot, or None."""
-        boot = self.fleet.store.read(lambda db: boot_once.find(db, host_id))
+        boot = self.app_state.store.read(lambda db: boot_once.find(db, host_id))
         return boot if boot is not None and boot.is_offered(now()) else None
 
     async def set(
@@ -48,7 +48,7 @@ class ToolStarter:
         if initrd is not None:
             self.tool_access.tools.get(initrd, ToolKind.INITRD)
 
-        await self.fleet.authority.require()
+        await self.app_state.authority.require()
 
         def save(change: Change) -> BootOnce:
             host = hosts.get(change.db, host_id)
@@ -68,7 +68,7 @@ class ToolStarter:
             change.note(NewActivity(event=Event.HOST_BOOT_ONCE, message=message, host_id=host_id))
             return boot
 
-        return await self.fleet.change(save)
+        return await self.app_state.change(save)
 
     async def cancel(self, host_id: HostId, by: str) -> None:
         """Cancel the tool that is set for the host's next PXE boot. Raises `NotFound` if none is set."""
@@ -81,7 +81,7 @@ class ToolStarter:
             message = f"{by} cancelled {boot.program} for the next PXE boot"
             change.note(NewActivity(event=Event.HOST_BOOT_ONCE, message=message, host_id=host_id))
 
-        await self.fleet.change(forget)
+        await self.app_state.change(forget)
 
     async def switch_on(self, host_id: HostId, by: str) -> str:
         """Select PXE boot and switch the machine on. Never resets one that runs.
@@ -101,7 +101,7 @@ class ToolStarter:
 
         It marks the boot as started, so only the first request gets the script.
         """
-        if self.find(host.id) is None or self.fleet.withholds(host.id):
+        if self.find(host.id) is None or self.app_state.withholds(host.id):
             return None
 
         def start(change: Change) -> BootOnce | None:
@@ -114,7 +114,7 @@ class ToolStarter:
             change.note(NewActivity(event=Event.HOST_BOOT_ONCE, message=message, host_id=host.id))
             return boot
 
-        boot = await self.fleet.change(start)
+        boot = await self.app_state.change(start)
         if boot is None:
             return None
         return tool_script(

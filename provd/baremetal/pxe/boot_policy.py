@@ -35,5 +35,5 @@ class BootPolicy(Protocol):
     def policy(self, mac: Mac) -> Policy:
         """Return what the machine with this MAC may boot from the network."""
 
-    def heard(self, contact: BootContact) -> None:
+    def on_contact(self, contact: BootContact) -> None:
         """Record a contact from a machine. Repeated contacts are merged."""

@@ -1,6 +1,6 @@
 """Tracks how far the PXE boot of each machine is, and warns when the next step is missing.
 
-Anyone on the LAN can send packets at any rate. So `heard` only updates bounded data in memory, and other
+Anyone on the LAN can send packets at any rate. So `seen` only updates bounded data in memory, and other
 tasks write the activity log. A repeated step is logged once. Steps beyond a limit are only counted, and the
 count is logged.
 
@@ -29,7 +29,7 @@ from provd.store import hosts, operations
 from provd.store.baremetal import disk_selections
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import now
-from provd.store.host_changes import MESSAGE_LIMIT, Fleet
+from provd.store.host_changes import MESSAGE_LIMIT, AppState
 from provd.system.rate_limit import RateLimit
 
 log = logging.getLogger("provd.trail")
@@ -131,34 +131,36 @@ class BootingMachine:
     contacts: deque[TimedContact] = Factory(lambda: deque(maxlen=CONTACTS))
     last: TimedContact | None = None
     address: str = ""
-    heard_at: float = -math.inf
+    last_contact_at: float = -math.inf
     logged_at: float = -math.inf
     watch: Watch | None = None
     live_operation: OperationId | None = None
     live_boots: int = 0
     """How often it has loaded the live system for `live_operation`."""
 
-    def note(self, heard: TimedContact, at: float) -> bool:
+    def note(self, seen: TimedContact, at: float) -> bool:
         """Record a boot step of this machine, and return whether to log it: False for a recent repetition.
 
         An early step after a later one or after a long pause begins a new boot. `at` is Trio's clock.
         """
-        hop = heard.contact.hop
-        if hop in FIRST_HOPS and (at - self.heard_at > NEW_BOOT_SECONDS or self._is_before_latest(hop)):
+        hop = seen.contact.hop
+        if hop in FIRST_HOPS and (
+            at - self.last_contact_at > NEW_BOOT_SECONDS or self._is_before_latest(hop)
+        ):
             self.boot, self.watch = Boot(), None
-        same = self.boot.latest is hop and self.last is not None and self.last.contact == heard.contact
+        same = self.boot.latest is hop and self.last is not None and self.last.contact == seen.contact
         repeated = same and at - self.logged_at < REPEATED_SECONDS
-        before = self.boot.stations.get(hop, BootStep(message="", first=heard.at, last=heard.at, times=0))
+        before = self.boot.stations.get(hop, BootStep(message="", first=seen.at, last=seen.at, times=0))
         self.boot.stations[hop] = evolve(
-            before, message=heard.contact.message, last=heard.at, times=before.times + 1
+            before, message=seen.contact.message, last=seen.at, times=before.times + 1
         )
-        self.boot.latest, self.last, self.heard_at = hop, heard, at
-        self.address = heard.contact.address or self.address
-        if heard.contact.firmware and (hop is not Hop.IPXE or not self.boot.firmware):
-            self.boot.firmware = heard.contact.firmware
+        self.boot.latest, self.last, self.last_contact_at = hop, seen, at
+        self.address = seen.contact.address or self.address
+        if seen.contact.firmware and (hop is not Hop.IPXE or not self.boot.firmware):
+            self.boot.firmware = seen.contact.firmware
         if not repeated:
             self.logged_at = at
-            self.contacts.append(heard)
+            self.contacts.append(seen)
         return not repeated
 
     def _is_before_latest(self, hop: Hop) -> bool:
@@ -166,15 +168,15 @@ class BootingMachine:
         return self.boot.latest is not None and ORDER[hop] < ORDER[self.boot.latest]
 
 
-class BootTrail:
+class BootTracker:
     """Tracks the PXE boot of all machines.
 
-    Call `heard` for each step of a machine, and run `serve` in one task.
+    Call `seen` for each step of a machine, and run `serve` in one task.
     """
 
     def __init__(
         self,
-        fleet: Fleet,
+        app_state: AppState,
         *,
         public_url: str,
         installer_url: str,
@@ -194,8 +196,8 @@ class BootTrail:
             Hop.ANSWER,
         )
         """The steps of a network installation that provd must see."""
-        self.discovered_machines = DiscoveredMachines(fleet)
-        self._fleet = fleet
+        self.discovered_machines = DiscoveredMachines(app_state)
+        self._app_state = app_state
         self._public_url = public_url
         self._installer_url = installer_url
         self._own_images = own_images
@@ -211,7 +213,7 @@ class BootTrail:
         self.lost = 0
         """Steps that were not logged because there were too many."""
 
-    def heard(self, contact: BootContact) -> None:
+    def on_contact(self, contact: BootContact) -> None:
         """Record a step of a machine. Never blocks, and uses bounded memory."""
         with suppress(StoreUnavailable):  # the machine gets its answer anyway
             self._record_step(contact)
@@ -223,11 +225,11 @@ class BootTrail:
         are only counted.
         """
         contact = evolve(contact, message=one_line(contact.message, MESSAGE_LIMIT))
-        at, heard = trio.current_time(), TimedContact(contact=contact, at=now())
+        at, seen = trio.current_time(), TimedContact(contact=contact, at=now())
         host = self._host_of(contact.mac)
         machine = self._machine(contact.mac, registered=host is not None)
-        is_new = machine.note(heard, at)
-        self._expect(machine, host, heard, at)
+        is_new = machine.note(seen, at)
+        self._expect(machine, host, seen, at)
         if (
             host is not None
             and contact.hop is Hop.LIVE_SYSTEM
@@ -245,7 +247,7 @@ class BootTrail:
             )
         elif is_new and host is not None and contact.hop not in REPORTED_ELSEWHERE:
             if self._lines.allows(contact.mac):
-                self._fleet.note_soon(
+                self._app_state.note_soon(
                     NewActivity(event=Event(f"boot.{contact.hop}"), message=contact.message, host_id=host.id)
                 )
             else:
@@ -280,14 +282,14 @@ class BootTrail:
     def has_contacted(self, mac: Mac, since: float) -> bool:
         """Whether the machine took a boot step after `since`, on Trio's clock."""
         machine = self._machines.get(mac)
-        return machine is not None and machine.heard_at > since
+        return machine is not None and machine.last_contact_at > since
 
     async def wait_for_contact(self, mac: Mac, since: float) -> None:
         """Wait until the machine has taken a boot step after `since`, on Trio's clock."""
         while not self.has_contacted(mac, since):
             await self._work.next().wait()
 
-    def trail_of(self, mac: Mac) -> list[TimedContact]:
+    def contacts_of(self, mac: Mac) -> list[TimedContact]:
         """Return the logged boot steps of a machine, registered or not, oldest first."""
         machine = self._machines.get(mac)
         return list(machine.contacts) if machine else []
@@ -313,7 +315,7 @@ class BootTrail:
 
     def _host_of(self, mac: Mac) -> Host | None:
         """Return the registered host with this MAC, or None."""
-        found = self._fleet.store.read(lambda db: hosts.find_by_mac(db, [mac]))
+        found = self._app_state.store.read(lambda db: hosts.find_by_mac(db, [mac]))
         return found[0] if found else None
 
     def _machine(self, mac: Mac, *, registered: bool) -> BootingMachine:
@@ -330,10 +332,10 @@ class BootTrail:
             del self._machines[next(unregistered, oldest)]
         return machine
 
-    def _expect(self, machine: BootingMachine, host: Host | None, heard: TimedContact, at: float) -> None:
+    def _expect(self, machine: BootingMachine, host: Host | None, seen: TimedContact, at: float) -> None:
         """Set the deadline for the next boot step if the host is offered the installer, else clear it."""
         before, machine.watch = machine.watch, None
-        hop = heard.contact.hop
+        hop = seen.contact.hop
         if host is None or not self._is_offered_installer(host) or hop in machine.boot.missing:
             return
         expectation = expected_after(hop, self._setting(host))
@@ -343,17 +345,17 @@ class BootTrail:
             machine.watch = before
         else:
             machine.watch = Watch(
-                after=hop, expectation=expectation, since=heard.at, due=at + expectation.seconds
+                after=hop, expectation=expectation, since=seen.at, due=at + expectation.seconds
             )
 
     def _count_live_boot(self, machine: BootingMachine, host: Host) -> None:
         """Count a boot of the live system, and warn once if the same operation has needed `LOOP_BOOTS`."""
-        if (operation := self._fleet.store.read(lambda db: operations.active_on(db, host.id))) is None:
+        if (operation := self._app_state.store.read(lambda db: operations.active_on(db, host.id))) is None:
             return
         machine.live_boots = machine.live_boots + 1 if machine.live_operation == operation.id else 1
         machine.live_operation = operation.id
         if machine.live_boots == LOOP_BOOTS:
-            self._fleet.note_soon(
+            self._app_state.note_soon(
                 NewActivity(
                     event=Event.BOOT_MISSING_HOP,
                     message=f"the machine {LOOPS}",
@@ -365,8 +367,8 @@ class BootTrail:
     def _is_offered_installer(self, host: Host) -> bool:
         """Whether the host would boot the installer now, and has an active operation."""
         return (
-            self._fleet.boots(host) is Boots.INSTALLER
-            and self._fleet.store.read(lambda db: operations.active_on(db, host.id)) is not None
+            self._app_state.boots(host) is Boots.INSTALLER
+            and self._app_state.store.read(lambda db: operations.active_on(db, host.id)) is not None
         )
 
     def _setting(self, host: Host) -> BootFacts:
@@ -394,7 +396,7 @@ class BootTrail:
         host = self._host_of(mac)
         if watch is None or host is None or not self._is_offered_installer(host):
             return
-        waits = self._fleet.store.read(lambda db: disk_selections.is_asking(db, host.id))
+        waits = self._app_state.store.read(lambda db: disk_selections.is_asking(db, host.id))
         if waits or self._downloading(host.id):
             machine.watch = evolve(watch, due=trio.current_time() + watch.expectation.seconds, since=now())
             return
@@ -402,7 +404,7 @@ class BootTrail:
         machine.boot.missing[watch.after] = MissingContact(
             after=watch.after, next=watch.expectation.next, message=message, at=now()
         )
-        await self._fleet.note(
+        await self._app_state.note(
             NewActivity(event=Event.BOOT_MISSING_HOP, message=message, level=Level.WARNING, host_id=host.id)
         )
         with suppress(trio.WouldBlock):
@@ -412,7 +414,7 @@ class BootTrail:
         """Log how many boot steps the rate limit has dropped since the last such warning."""
         count = self.lost - self._lost_logged
         self._lost_logged, self._lost_due = self.lost, math.inf
-        await self._fleet.note(
+        await self._app_state.note(
             NewActivity(
                 event=Event.BOOT_FLOOD,
                 message=f"{count} requests of booting machines were not logged, because there were too many "

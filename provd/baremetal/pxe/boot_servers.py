@@ -36,7 +36,7 @@ from provd.domain.errors import ConfigError, NotFound, flatten_errors
 from provd.domain.hosts import HostId, Mac
 from provd.domain.text import wording
 from provd.store.database import now
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 
 log = logging.getLogger("provd.netboot")
 
@@ -255,7 +255,7 @@ async def open_servers(
                     boot.files.at(base_url),
                     str(address),
                     port=TFTP_PORT,
-                    on_read=partial(report_read, boot, boot_policy.heard, base_url),
+                    on_read=partial(report_read, boot, boot_policy.on_contact, base_url),
                     on_packet=partial(record, boot),
                 )
             )
@@ -277,7 +277,9 @@ def url_at(server: ServerSection, address: IPv4Address) -> str:
     return server.public_url
 
 
-def report_read(boot: NetworkBoot, heard: Callable[[BootContact], None], base_url: str, read: Read) -> None:
+def report_read(
+    boot: NetworkBoot, on_contact: Callable[[BootContact], None], base_url: str, read: Read
+) -> None:
     """Count a finished TFTP transfer, and report it as a boot step unless it was a size probe.
 
     OVMF asks for the size first, then aborts.
@@ -293,7 +295,7 @@ def report_read(boot: NetworkBoot, heard: Callable[[BootContact], None], base_ur
     else:
         message = f"failed to download {read.name} by TFTP ({read.sent} of {read.size} bytes): {read.reason}"
         hop = Hop.DISCOVER
-    heard(BootContact(mac=mac, hop=hop, message=message, address=read.peer, loader=file.loader))
+    on_contact(BootContact(mac=mac, hop=hop, message=message, address=read.peer, loader=file.loader))
 
 
 def record(boot: NetworkBoot, source: tuple[str, int], target: tuple[str, int], payload: bytes) -> None:
@@ -304,10 +306,12 @@ def record(boot: NetworkBoot, source: tuple[str, int], target: tuple[str, int], 
         boot.recorder.record(mac, source=source, target=target, payload=payload)
 
 
-def report_download(fleet: Fleet, heard: Callable[[BootContact], None], progress: DownloadProgress) -> None:
+def report_download(
+    app_state: AppState, on_contact: Callable[[BootContact], None], progress: DownloadProgress
+) -> None:
     """Report a finished or interrupted download of an installer file as a boot step of its host."""
     try:
-        mac = fleet.host(HostId(progress.host_id)).mac
+        mac = app_state.host(HostId(progress.host_id)).mac
     except NotFound:
         return
     if not progress.complete:
@@ -322,7 +326,7 @@ def report_download(fleet: Fleet, heard: Callable[[BootContact], None], progress
         message, hop = f"downloaded {progress.name}: {amount(progress.total, seconds)}", Hop.INITRD
     else:
         return
-    heard(BootContact(mac=mac, hop=hop, message=message, address=progress.address))
+    on_contact(BootContact(mac=mac, hop=hop, message=message, address=progress.address))
 
 
 def amount(size: int, seconds: float | None = None) -> str:

@@ -17,7 +17,7 @@ from provd.domain.lifecycle import Boots, State
 from provd.domain.operations import Kind
 from provd.store import hosts, operations
 from provd.store.baremetal import inspections
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 from provd.system.rate_limit import RateLimit
 
 
@@ -25,7 +25,7 @@ from provd.system.rate_limit import RateLimit
 class HostBootPolicy:
     """The `BootPolicy` backed by the database."""
 
-    _fleet: Fleet
+    _app_state: AppState
     _unknown: Unknown
     _tell: Callable[[BootContact], None]
     _loaders: Callable[[], Loaders]
@@ -42,7 +42,7 @@ class HostBootPolicy:
             # `provd doctor` probes for DHCP servers and expects an answer from provd.
             return Policy(boots=Boots.LOCAL_DISK)
         try:
-            found = self._fleet.store.read(lambda db: hosts.find_by_mac(db, [mac]))
+            found = self._app_state.store.read(lambda db: hosts.find_by_mac(db, [mac]))
         except StoreUnavailable:
             return Policy(boots=Boots.NOTHING)
         looping = self._loads.exhausted(mac)
@@ -50,7 +50,7 @@ class HostBootPolicy:
             return Policy(boots=None, looping=looping)
         options = found[0].options
         return Policy(
-            boots=self._fleet.boots(found[0]),
+            boots=self._app_state.boots(found[0]),
             discovery=options.discovery or Discovery.OFFER,
             loader=self._loader(found[0], by_http=False),
             http_loader=self._loader(found[0], by_http=True),
@@ -61,11 +61,11 @@ class HostBootPolicy:
     def _hangs(self, host: Host) -> bool:
         """Whether the host is to boot from its disk, after an attempt that has stalled in a loader."""
         record = self._records.of(host)
-        if not set(record.used) & set(record.stalled) or self._fleet.boots(host) is not Boots.LOCAL_DISK:
+        if not set(record.used) & set(record.stalled) or self._app_state.boots(host) is not Boots.LOCAL_DISK:
             return False
         return any(
             last.kind is Kind.REHEARSAL or (host.state is State.FAILED and not last.active)
-            for last in self._fleet.store.read(lambda db: operations.latest(db, 1, host_id=host.id))
+            for last in self._app_state.store.read(lambda db: operations.latest(db, 1, host_id=host.id))
         )
 
     def _loader(self, host: Host, *, by_http: bool) -> str | None:
@@ -73,17 +73,17 @@ class HostBootPolicy:
         loaders, wanted = self._loaders(), host.options.loader
         if wanted and (wanted != SHIM or loaders.has_shim):
             return wanted
-        inspection = self._fleet.store.read(lambda db: inspections.current(db, host.id))
+        inspection = self._app_state.store.read(lambda db: inspections.current(db, host.id))
         is_inspected = inspection is not None and inspection[0].active
         chosen = self._records.of(host).choose(
             loaders.x64_builds,
             has_shim=loaders.has_shim,
             by_http=by_http,
-            has_task=is_inspected or self._fleet.boots(host) is Boots.INSTALLER,
+            has_task=is_inspected or self._app_state.boots(host) is Boots.INSTALLER,
         )
         return None if chosen in loaders.x64_builds[:1] else chosen
 
-    def heard(self, contact: BootContact) -> None:
+    def on_contact(self, contact: BootContact) -> None:
         """Follow a machine's boot loaders to detect stalls and boot loops, and pass the contact on.
 
         Contacts of provd's own DHCP probe are dropped. With `pxe.unknown: ignore`, those of unregistered
@@ -95,6 +95,6 @@ class HostBootPolicy:
             self._loads.allows(contact.mac)
         elif contact.hop is Hop.IPXE:
             self._loads.reset(contact.mac)
-        self._records.heard(contact)
+        self._records.on_contact(contact)
         if self._unknown is not Unknown.IGNORE or self.policy(contact.mac).boots is not None:
             self._tell(contact)

@@ -17,7 +17,7 @@ from provd.domain.text.untrusted_json import one_line
 from provd.store import hosts
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import now
-from provd.store.host_changes import MESSAGE_LIMIT, Change, Fleet
+from provd.store.host_changes import MESSAGE_LIMIT, AppState, Change
 from provd.store.retry import PAUSE_SECONDS
 from provd.system.rate_limit import RateLimit
 
@@ -28,9 +28,9 @@ NAMED = 5
 
 
 class DiscoveredMachines:
-    def __init__(self, fleet: Fleet) -> None:
-        self._fleet = fleet
-        self._heard: OrderedDict[Mac, Sighting] = OrderedDict()
+    def __init__(self, app_state: AppState) -> None:
+        self._app_state = app_state
+        self._seen_machines: OrderedDict[Mac, Sighting] = OrderedDict()
         """The batch that is not written yet, ordered by last contact."""
         self._lines = RateLimit(burst=60, seconds=60)
         """Limits the rows in the activity log. The list of machines is always up to date."""
@@ -40,8 +40,8 @@ class DiscoveredMachines:
         self, mac: Mac, address: str, via: str, firmware: str = "", label: str = "", model: str = ""
     ) -> None:
         """Add a contact from an unregistered machine to the batch."""
-        at, before = now(), self._heard.pop(mac, None)
-        self._heard[mac] = Sighting(
+        at, before = now(), self._seen_machines.pop(mac, None)
+        self._seen_machines[mac] = Sighting(
             mac=mac,
             address=address,
             via=one_line(via, MESSAGE_LIMIT),
@@ -52,8 +52,8 @@ class DiscoveredMachines:
             label=best_label(label, before.label if before else ""),
             model=model or (before.model if before else ""),
         )
-        if len(self._heard) > hosts.SIGHTINGS_KEPT:
-            self._heard.popitem(last=False)
+        if len(self._seen_machines) > hosts.SIGHTINGS_KEPT:
+            self._seen_machines.popitem(last=False)
         self._change_signal.notify()
 
     async def write(self) -> bool:
@@ -61,20 +61,20 @@ class DiscoveredMachines:
 
         Returns False if the database is unavailable. The batch is then kept.
         """
-        heard, self._heard = self._heard, OrderedDict()
+        seen_machines, self._seen_machines = self._seen_machines, OrderedDict()
 
         silent = self._lines.exhausted()
 
         def record(change: Change) -> bool:
-            new = hosts.note_sightings(change.db, heard.values())
+            new = hosts.note_sightings(change.db, seen_machines.values())
             if new and not silent:
                 change.note(NewActivity(event=Event.MACHINE_SIGHTED, message=describe(new)))
             return bool(new)
 
         written = False
         try:
-            if heard:
-                new = await self._fleet.change(record)
+            if seen_machines:
+                new = await self._app_state.change(record)
                 if new:
                     self._lines.allows()
             written = True
@@ -82,7 +82,7 @@ class DiscoveredMachines:
             pass
         finally:
             if not written:
-                self._heard = OrderedDict({**heard, **self._heard})
+                self._seen_machines = OrderedDict({**seen_machines, **self._seen_machines})
         return written
 
     async def serve(self) -> None:
@@ -90,7 +90,7 @@ class DiscoveredMachines:
         available = True
         while True:
             changed = self._change_signal.next()
-            if not self._heard:
+            if not self._seen_machines:
                 await changed.wait()
             await trio.sleep(BATCH_SECONDS if available else PAUSE_SECONDS)
             available = await self.write()

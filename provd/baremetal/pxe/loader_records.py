@@ -32,7 +32,7 @@ class LoaderRecords:
         """Return the record of the host's present machine."""
         return self._unsaved.get((host.id, host.mac)) or self._store.read(partial(_read, host))
 
-    def heard(self, contact: BootContact) -> None:
+    def on_contact(self, contact: BootContact) -> None:
         """Record a boot step, if the machine is registered. Never blocks."""
         with suppress(StoreUnavailable):
             for host in self._store.read(lambda db: hosts.find_by_mac(db, [contact.mac])):

@@ -29,7 +29,7 @@ class Neighbours:
     _arp_table: Path = field(default=ARP_TABLE)
     _macs: dict[IPv4Address, Mac] = field(factory=dict, init=False)
 
-    def heard(self, ip: IPv4Address, mac: Mac) -> None:
+    def on_contact(self, ip: IPv4Address, mac: Mac) -> None:
         """Remember that `mac` uses `ip`, as its DHCP request says."""
         self._macs.pop(ip, None)
         self._macs[ip] = mac

@@ -14,7 +14,7 @@ from provd.baremetal.pxe.grub.version import grub_problem
 from provd.domain.baremetal.boot_loaders import GRUB
 from provd.domain.errors import ClusterFailed
 from provd.store import images
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 
 log = logging.getLogger("provd.netboot")
 
@@ -27,7 +27,7 @@ ReadFile = Callable[[str], Awaitable[bytes]]
 
 @frozen(kw_only=True)
 class ShimFinder:
-    fleet: Fleet
+    app_state: AppState
     boot: NetworkBoot
     images_dir: Path
     read_file: ReadFile
@@ -39,8 +39,8 @@ class ShimFinder:
         """
         used, retry_at = "", 0.0
         while True:
-            changed = self.fleet.change_signal.next()
-            image = self.fleet.store.read(images.default)
+            changed = self.app_state.change_signal.next()
+            image = self.app_state.store.read(images.default)
             if image is not None and image.name != used:
                 used, retry_at = image.name, 0.0
                 self.boot.use_signed_loaders(self.images_dir / used)

@@ -10,7 +10,7 @@ import trio
 from attrs import frozen
 
 from provd.baremetal.power.control import BY_HAND, PowerControl
-from provd.baremetal.pxe.boot_progress import BootTrail
+from provd.baremetal.pxe.boot_progress import BootTracker
 from provd.domain.activity import Event, Level
 from provd.domain.baremetal.power import (
     BootDeviceLocked,
@@ -25,7 +25,7 @@ from provd.domain.hosts import Host, HostId
 from provd.domain.text.wording import duration
 from provd.store import activity, operations
 from provd.store.database import Db
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 
 CONTACT_SECONDS = 5 * 60.0
 """How long to wait for the first contact. The firmware of a server can take minutes until it boots."""
@@ -37,16 +37,16 @@ UNLOCK_SECONDS = (0.0, 3.0, 7.0)
 
 @frozen(eq=False)
 class NetworkStart:
-    fleet: Fleet
+    app_state: AppState
     power: PowerControl
-    trail: BootTrail
+    boot_tracker: BootTracker
 
     async def run(self, host_id: HostId) -> None:
         """Switch on or reset the host for a PXE boot.
 
         Returns at its first contact, or when no power driver is left.
         """
-        starting = self.fleet.starting
+        starting = self.app_state.starting
         starting.add(host_id)
         try:
             await self._start(host_id)
@@ -64,10 +64,10 @@ class NetworkStart:
         If the operation has already rebooted or switched the host, it first waits for that boot. If no driver
         leads to a contact, it resets the machine once.
         """
-        began, host = trio.current_time(), self.fleet.host(host_id)
+        began, host = trio.current_time(), self.app_state.host(host_id)
         if self._was_logged(host, Event.HOST_RESTARTED, Event.HOST_POWER):  # also before a restart of provd
             with trio.move_on_after(CONTACT_SECONDS):
-                await self.trail.wait_for_contact(host.mac, began)
+                await self.boot_tracker.wait_for_contact(host.mac, began)
                 return
         if self._was_logged(host, Event.HOST_OLD_SYSTEM_BOOTED):
             return
@@ -79,7 +79,7 @@ class NetworkStart:
             try:
                 state = await self.power.state(host, driver)
                 is_locked = await self._prepare_network_boot(host, driver)
-                if self.trail.has_contacted(host.mac, began):
+                if self.boot_tracker.has_contacted(host.mac, began):
                     return  # somebody was faster: a reset now could hit the installer
                 if state is PowerState.ON and self._must_not_reset(host):
                     await self.power.note(host, f"Action needed: {BY_HAND}")
@@ -95,7 +95,7 @@ class NetworkStart:
             with trio.move_on_after(CONTACT_SECONDS):
                 async with trio.open_nursery() as nursery:
                     nursery.start_soon(self._warn_unless_confirmed, host, driver, action)
-                    await self.trail.wait_for_contact(host.mac, began)
+                    await self.boot_tracker.wait_for_contact(host.mac, began)
                     nursery.cancel_scope.cancel()
                 return
             silence = (
@@ -152,14 +152,14 @@ class NetworkStart:
     async def watch(self) -> None:
         """Reset machines that stop during their PXE boot, until cancelled."""
         async with trio.open_nursery() as nursery:
-            async for host in self.trail.stopped:
+            async for host in self.boot_tracker.stopped:
                 nursery.start_soon(self.recover, host)
 
     async def recover(self, host: Host) -> None:
         """Wait `HANG_SECONDS` for a stalled PXE boot to continue, and otherwise reset the machine once."""
         since = trio.current_time()
         with trio.move_on_after(HANG_SECONDS):
-            await self.trail.wait_for_contact(host.mac, since)
+            await self.boot_tracker.wait_for_contact(host.mac, since)
             return
         await self._reset_once(host)
 
@@ -172,18 +172,18 @@ class NetworkStart:
         if not self.power.drivers(host) or was_reset or self._must_not_reset(host):
             return
         # The installer gets no answer file meanwhile, so a reset cannot hit a disk that is being written.
-        self.fleet.resetting.add(host.id)
+        self.app_state.resetting.add(host.id)
         try:
             with suppress(NotFound):  # it was removed meanwhile
-                if self.fleet.offers_installer(self.fleet.host(host.id)):
+                if self.app_state.offers_installer(self.app_state.host(host.id)):
                     await self._reset(host)
         finally:
-            self.fleet.resetting.discard(host.id)
+            self.app_state.resetting.discard(host.id)
 
     def _must_not_reset(self, host: Host) -> bool:
         """Whether the machine may run a system that is to stay usable, also out of provd's sight."""
         has_way_back = self._was_logged(host, Event.REBUILD_WAY_BACK, Event.HOST_OLD_SYSTEM_BOOTED)
-        return has_way_back or self.fleet.rehearses(host.id)
+        return has_way_back or self.app_state.rehearses(host.id)
 
     def _was_logged(self, host: Host, *events: Event) -> bool:
         """Whether the host's running operation has logged one of these events."""
@@ -192,7 +192,7 @@ class NetworkStart:
             operation = operations.active_on(db, host.id)
             return operation is not None and activity.has_in(db, operation.id, events)
 
-        return self.fleet.store.read(read)
+        return self.app_state.store.read(read)
 
     async def _reset(self, host: Host) -> None:
         """Reset the machine for a PXE boot with the first working driver that does not report it off."""

@@ -172,7 +172,7 @@ def renew(
 @yes_option
 @output_option
 @click.pass_obj
-def renewal(client: Client, action: str, host: str | None, waits: bool, yes: bool, output: str) -> None:
+def rollout(client: Client, action: str, host: str | None, waits: bool, yes: bool, output: str) -> None:
     """Follow, pause or end an update, reboot or rebuild.
 
     \b

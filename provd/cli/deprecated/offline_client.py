@@ -20,7 +20,7 @@ from provd.provisioning.preflight.view import report_view
 from provd.provisioning.rebuild.start import RebuildRequest
 from provd.store import hosts
 from provd.store.change_signal import ChangeSignal
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 from provd.web.admin.access import token_view
 from provd.web.baremetal.images import all_tools, image_view
 from provd.web.cluster.cluster import cluster_view
@@ -53,10 +53,10 @@ class OfflineClient(Client):
         config = load_settings(self.config_file, os.environ)
         if subject in ("tokens", "images"):  # These need neither the sealing key nor credentials.
             with open_state(config) as store:
-                fleet = Fleet(store, ChangeSignal())
+                app_state = AppState(store, ChangeSignal())
                 if subject == "tokens":
-                    return await _tokens(fleet, request, body)
-                return await _images(ImageLibrary(config, fleet), request)
+                    return await _tokens(app_state, request, body)
+                return await _images(ImageLibrary(config, app_state), request)
         with as_owner(config.paths.state_dir), lock_state_dir(config.paths.state_dir):
             async with open_parts(config, os.environ) as parts:
                 return await (
@@ -64,20 +64,22 @@ class OfflineClient(Client):
                 )
 
 
-async def _tokens(fleet: Fleet, request: list[str], body: Json) -> object:
+async def _tokens(app_state: AppState, request: list[str], body: Json) -> object:
     """Handle a request to list, create or revoke API tokens, and return what the API would."""
-    known = auth.list_tokens(fleet.store)
+    known = auth.list_tokens(app_state.store)
     match request:
         case ["GET"]:
             return {"tokens": [token_view(token) for token in known]}
         case ["POST"]:
             lifetime = timedelta(hours=body["hours"]) if body["hours"] else None
             token = await auth.create_token(
-                fleet, body["name"], by=BY, role=Role(body["role"]), lifetime=lifetime
+                app_state, body["name"], by=BY, role=Role(body["role"]), lifetime=lifetime
             )
             return {"token": token.reveal()}
         case ["DELETE", number]:
-            await auth.revoke_token(fleet, next(token.name for token in known if token.id == int(number)), BY)
+            await auth.revoke_token(
+                app_state, next(token.name for token in known if token.id == int(number)), BY
+            )
             return None
     raise _unknown(request)
 

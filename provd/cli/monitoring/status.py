@@ -118,10 +118,10 @@ def first_steps(client: Client) -> views.FirstStepsView | None:
     return None
 
 
-def describe_rollout(renewal: views.RenewalView) -> str:
+def describe_rollout(rollout: views.RenewalView) -> str:
     """Summarize a rollout, like `rebuild: pve1 done, pve2 running, pve3 waiting`, and why it is paused or
     waits.
     """
-    hosts = ", ".join(f"{host['hostname']} {host['state']}" for host in renewal["hosts"])
-    reasons = [f"{key.capitalize()}: {renewal[key]}" for key in ("paused", "waiting") if renewal.get(key)]
-    return ". ".join([f"{renewal['kind']}: {hosts}", *reasons])
+    hosts = ", ".join(f"{host['hostname']} {host['state']}" for host in rollout["hosts"])
+    reasons = [f"{key.capitalize()}: {rollout[key]}" for key in ("paused", "waiting") if rollout.get(key)]
+    return ". ".join([f"{rollout['kind']}: {hosts}", *reasons])

@@ -195,7 +195,7 @@ class Recovery:
     def _preview_replacement(self) -> views.ReplacementView:
         return replace.check_replacement(self.client, f"{self.path}/replace", self.consents)
 
-    def _stranded(self, report: views.ReplacementView) -> list[views.GuestFateView]:
+    def _unsaved(self, report: views.ReplacementView) -> list[views.GuestFateView]:
         """Return the guests whose data the replacement would leave in the old system, without consent."""
         return [
             guest
@@ -209,22 +209,22 @@ class Recovery:
         """Return what the replacement makes final, and the guests for which --yes does not confirm it."""
         limit = "must then stay off the network" if report.get("standalone") else "cannot rejoin"
         warning = f"The replacement {replace.lockout(report)}. A repaired old system {limit}."
-        if stranded := self._stranded(report):
-            warning += f" {_only_data(stranded)} So --yes stops before the replacement."
+        if unsaved := self._unsaved(report):
+            warning += f" {_only_data(unsaved)} So --yes stops before the replacement."
         return warning
 
-    def _warn_of_stranded(self, report: views.ReplacementView) -> None:
+    def _warn_of_unsaved(self, report: views.ReplacementView) -> None:
         """Name the guests that the replacement would strand. Raises `Blocked` if no question follows."""
-        if not (stranded := self._stranded(report)):
+        if not (unsaved := self._unsaved(report)):
             return
         advice = (
             f"If you can repair {self.name}, start it instead, and run `provd host recover {self.name}`. "
             "Otherwise keep its disks."
         )
         if not self.asks:
-            options = (f"--abandon-guest {guest['vmid']}" for guest in stranded)
+            options = (f"--abandon-guest {guest['vmid']}" for guest in unsaved)
             raise Blocked(f"{self._replacement_warning(report)} {advice}{to_go_on(options)}")
-        click.secho(f"Warning: {_only_data(stranded)} {advice}", fg="yellow", err=True)
+        click.secho(f"Warning: {_only_data(unsaved)} {advice}", fg="yellow", err=True)
 
     def _find_node(self, answer: views.NextStepView) -> None:
         """At a terminal, ask whether all nodes are off, and otherwise wait for one."""
@@ -331,7 +331,7 @@ class Recovery:
         if self.dry_run:
             click.echo(self._replacement_warning(report))
             raise click.exceptions.Exit
-        self._warn_of_stranded(report)
+        self._warn_of_unsaved(report)
         replace.confirm_replacement(report, body, self.yes)
         if self._was_back():
             raise Blocked(f"{self.name} was online meanwhile. Switch it off, and run this command again.")
@@ -465,11 +465,11 @@ class Recovery:
             click.echo(answer["message"])
 
 
-def _only_data(stranded: Sequence[views.GuestFateView]) -> str:
+def _only_data(unsaved: Sequence[views.GuestFateView]) -> str:
     """Return the sentences that name the volumes which only the old system has, and what comes back."""
-    volumes = (f"{', '.join(guest['only_on_old_system'])} of {guest_label(guest)}" for guest in stranded)
+    volumes = (f"{', '.join(guest['only_on_old_system'])} of {guest_label(guest)}" for guest in unsaved)
     text = f"provd knows of no backup or replica of this data in the old system: {'; '.join(volumes)}."
-    if partly_saved := [guest_label(guest) for guest in stranded if guest["partly_saved"]]:
+    if partly_saved := [guest_label(guest) for guest in unsaved if guest["partly_saved"]]:
         text += f" The rest of {' and '.join(partly_saved)} comes back."
     return text
 

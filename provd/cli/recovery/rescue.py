@@ -166,7 +166,7 @@ def start_rescue(
     has_old_data = any(old["vmid"] not in staying for old in plan["old_data"])
     if not (coming or has_old_data or plan["needs_lower_votes"]):
         return None
-    confirm(_question(plan, coming, asks_word="old_system_is_off" in asked), yes)
+    confirm(_question(plan, coming, asks_whether_off="old_system_is_off" in asked), yes)
     return client.post(path, _request(plan, accepts=accepts), returns=views.OperationView)
 
 
@@ -184,10 +184,12 @@ def _request(plan: views.RescueView, *, accepts: bool) -> views.ConfirmationView
     return shown if accepts else shown | {"guests": [guest | {"without": []} for guest in shown["guests"]]}
 
 
-def _question(plan: views.RescueView, coming: Sequence[views.PlannedGuestView], *, asks_word: bool) -> str:
+def _question(
+    plan: views.RescueView, coming: Sequence[views.PlannedGuestView], *, asks_whether_off: bool
+) -> str:
     """Return the confirmation question of a rescue, with its effects and what each guest comes without.
 
-    With `asks_word`, it also asks to confirm that the dead node is off and stays off.
+    With `asks_whether_off`, it also asks to confirm that the dead node is off and stays off.
     """
     effects = ["lowers the expected votes"] if plan["needs_lower_votes"] else []
     if coming:
@@ -201,7 +203,7 @@ def _question(plan: views.RescueView, coming: Sequence[views.PlannedGuestView], 
         for guest in coming
         if guest["losses"]
     ]
-    if not asks_word:
+    if not asks_whether_off:
         return "\n".join([*sentences, "Continue?"])
     risk = (
         "A node that has only lost its network still runs its guests, "

@@ -34,7 +34,7 @@ from provd.proxmox.ssh.host_keys import NodeKeys
 from provd.store.baremetal import selftests
 from provd.store.cluster import nodes
 from provd.store.cluster.nodes import KnownNode
-from provd.store.host_changes import Change, Fleet
+from provd.store.host_changes import AppState, Change
 from provd.system.http_client import open_client
 from provd.system.keys import KeyPair
 
@@ -78,7 +78,7 @@ class RootLogin:
     root: ApiClient
     status: ClusterStatus
 
-    def member(self, at: datetime) -> KnownNode:
+    def cluster_node(self, at: datetime) -> KnownNode:
         """Return the node of this login as a `KnownNode` that was seen at `at`."""
         name, fingerprint = self.root.node_name, self.request.fingerprint
         return KnownNode(name=name, address=str(self.address), fingerprint=fingerprint, seen_at=at)
@@ -93,7 +93,7 @@ class ClusterConnector:
     connection: ClusterConnection
     admin: ClusterAdmin
     node_keys: NodeKeys
-    fleet: Fleet
+    app_state: AppState
     settings: SshPortSetting
     _lock: trio.Lock = field(init=False, factory=trio.Lock)
 
@@ -162,7 +162,7 @@ class ClusterConnector:
             request = evolve(request, fingerprint=await self._known_fingerprint(request.address))
         async with self._lock, open_client(fingerprint=request.fingerprint) as client:
             self._require_no_cluster()
-            self.fleet.store.read(require_no_operations)
+            self.app_state.store.read(require_no_operations)
             address = await self._resolve(request.address)
             root = ApiClient.at(str(address), port, client)
             await log_in(root, request.password, request.second_factor)
@@ -201,7 +201,7 @@ class ClusterConnector:
         try:
             granted = await grant.run()
             await self._use_port(granted.port, by)
-            await self.fleet.change(lambda change: self._save(change, name, login, grant, granted))
+            await self.app_state.change(lambda change: self._save(change, name, login, grant, granted))
             is_saved = True
         except (ClusterFailed, Conflict, StoreError) as exc:
             failure = exc
@@ -210,7 +210,7 @@ class ClusterConnector:
                 with trio.move_on_after(UNDO_SECONDS, shield=True):
                     await grant.undo()
                 cause = str(failure or "the request was interrupted")
-                left = grant.leftovers or ["Nothing of provd is left in the cluster"]
+                left = grant.unfinished or ["Nothing of provd is left in the cluster"]
                 failure = ClusterFailed(f"the cluster is not connected: {cause}", evidence=left)
                 with trio.move_on_after(WRITE_SECONDS, shield=True):
                     await self._note(Event.CLUSTER_NOT_CONNECTED, str(failure), Level.WARNING)
@@ -234,7 +234,7 @@ class ClusterConnector:
         self.access.plan(change.db, name, None, grant.key)
         self.access.set_created(change.db, grant.address, login.request.fingerprint, granted.token)
         nodes.forget(change.db, [known.name for known in nodes.everyone(change.db)])
-        nodes.remember(change.db, [login.member(change.at)])
+        nodes.remember(change.db, [login.cluster_node(change.at)])
         nodes.pin_host_keys(change.db, node, granted.host_keys)
         message = f"connected to {cluster_label(name)} via {node}, with the API token {granted.token.name}"
         change.note(NewActivity(event=Event.CLUSTER_CONNECTED, message=message))
@@ -247,15 +247,15 @@ class ClusterConnector:
         async with self._lock:
             if not self.access.exists:
                 raise Conflict("provd is not connected to a node", advice=["Run `provd cluster connect`"])
-            await self.fleet.authority.require()
+            await self.app_state.authority.require()
             reached = await self.connection.reach()
             if not reached.status.is_standalone:
-                raise Conflict(f"{reached.member.node_name} is not a standalone node")
-            self.fleet.store.read(require_no_operations)
-            new, node = ClusterOfOne.plan(reached.status, name), reached.member.node_name
+                raise Conflict(f"{reached.api.node_name} is not a standalone node")
+            self.app_state.store.read(require_no_operations)
+            new, node = ClusterOfOne.plan(reached.status, name), reached.api.node_name
             async with self.admin.open_node(node) as session:
                 await self._note(Event.CLUSTER_PLANNED, f"{by} runs `pvecm create {name}` on {node}")
-                await new.create(reached.member, session)
+                await new.create(reached.api, session)
             await self._note(Event.CLUSTER_CREATED, f"created the cluster {name} with {node}")
 
     async def disconnect(self, by: str, *, force: bool) -> Sequence[str]:
@@ -269,8 +269,8 @@ class ClusterConnector:
                 raise Conflict(f"{self.config.source} names this cluster: remove proxmox.existing_node there")
             if row is None or known.token is None or known.key is None:
                 raise Conflict("provd is not connected to a cluster")
-            self.fleet.store.read(require_no_operations)
-            if (tests := self.fleet.store.read(selftests.left_over)) and not force:
+            self.app_state.store.read(require_no_operations)
+            if (tests := self.app_state.store.read(selftests.left_over)) and not force:
                 raise Conflict(
                     f"a test has left the {tests[0].machine}. Run `provd selftest --destroy` first"
                 )
@@ -287,7 +287,7 @@ class ClusterConnector:
                 )
 
             left += [f"Destroy the {test.machine}, which a test has left" for test in tests]
-            left += self.fleet.store.read(not_undone)
+            left += self.app_state.store.read(not_undone)
 
             def write(change: Change) -> None:
                 """Forget the cluster and the machines that self-tests have left, and log that."""
@@ -306,7 +306,7 @@ class ClusterConnector:
                 )
 
             with trio.fail_after(WRITE_SECONDS, shield=True):
-                await self.fleet.change(write, deletes_secrets=True)
+                await self.app_state.change(write, deletes_secrets=True)
             self.connection.ssh_logins.forget()
             return left
 
@@ -344,7 +344,7 @@ class ClusterConnector:
 
     async def _note(self, event: Event, message: str, level: Level = Level.INFO) -> None:
         """Add an entry to the activity log."""
-        await self.fleet.note(NewActivity(event=event, message=message, level=level))
+        await self.app_state.note(NewActivity(event=event, message=message, level=level))
 
 
 def _missing(name: str, advice: str) -> Invalid:

@@ -106,7 +106,7 @@ class Grant:
                 return await create_token(session, self.user)
 
     @property
-    def leftovers(self) -> list[str]:
+    def unfinished(self) -> list[str]:
         """Sentences about the user and the SSH key if they may remain, and how to remove them."""
         return [
             *([user_remains(self.user)] if self._may_have_user else []),
@@ -116,7 +116,7 @@ class Grant:
     async def undo(self) -> None:
         """Try to remove the user and the SSH key that `run` has created.
 
-        `leftovers` lists what may remain.
+        `unfinished` lists what may remain.
         """
         if self._may_have_user:
             self._may_have_user = not await self._remove_user()

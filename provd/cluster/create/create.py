@@ -91,7 +91,7 @@ class ClusterCreation:
 
         if not self.access.exists:
             new = await ssh.run(context, create)
-            await context.fleet.change(
+            await context.app_state.change(
                 lambda change: self.access.set_created(change.db, ssh.address, new.fingerprint, new.token)
             )
 

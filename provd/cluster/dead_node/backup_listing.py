@@ -72,7 +72,11 @@ async def is_local(guest_query: GuestQuery, guest: StoredGuest, storage: Storage
     directory = await guest_query.probe.ask(nodes, guests.read_directory, storage.path)
     if not isinstance(directory, NoAnswer) and directory.is_remote:
         return False
-    mounts = (service for service in guest_query.servers.services if service.node == guest.node.lower())
+    mounts = (
+        service
+        for service in guest_query.infrastructure_guests.services
+        if service.node == guest.node.lower()
+    )
     if not any(mount.has_path(storage.path) for mount in mounts):
         return True
     # The dead node had a share there. The other node serves that, or has not mounted it.

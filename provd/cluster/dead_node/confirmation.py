@@ -69,7 +69,7 @@ def end_after_rescue(change: Change, host: Host) -> None:
 def _confirmed_rescue(db: Db, host: Host) -> Operation | None:
     """Return the host's last operation if that is a rescue whose confirmation no answer has ended."""
     last = next(iter(operations.latest(db, 1, host_id=host.id)), None)
-    if last is None or last.kind is not Kind.GUESTS or signs_of_life.is_recorded(db, last):
+    if last is None or last.kind is not Kind.RESCUE or signs_of_life.is_recorded(db, last):
         return None
     silent_since = node_readings.everyone(db).get(host.hostname, Reading()).silent_since
     if silent_since is None or silent_since > last.started_at:
@@ -81,7 +81,7 @@ async def record_sign_of_life(context: Context) -> None:
     """Record, once per operation, that the node has run since the owner confirmed that it is off."""
     if not await _is_recorded(context):
         record = signs_of_life.new_record(context.operation)
-        await context.fleet.change(lambda change: change.note(record))
+        await context.app_state.change(lambda change: change.note(record))
 
 
 async def why_ended(context: Context, *, has_cluster: bool = True) -> str:
@@ -100,7 +100,7 @@ async def why_ended(context: Context, *, has_cluster: bool = True) -> str:
 
 async def _is_recorded(context: Context) -> bool:
     """Whether a sign of life of the node is recorded for this operation. It first writes pending changes."""
-    await context.fleet.write_pending()
+    await context.app_state.write_pending()
     return context.store.read(lambda db: signs_of_life.is_recorded(db, context.operation))
 
 

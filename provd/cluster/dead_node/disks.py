@@ -36,18 +36,18 @@ class DeadNode:
         name: str,
         storages: Mapping[str, StorageDefinition],
         servers: InfrastructureGuests,
-        members: Iterable[Node] = (),
+        cluster_nodes: Iterable[Node] = (),
     ) -> ClusterLayout:
         """Return the layout of its cluster, in which the other nodes only have shares and no disks."""
         parsed = {storage.storage: storage.parsed() for storage in storages.values()}
         layouts = {name.lower(): self._layout} if name else {}
-        for node in members:
+        for node in cluster_nodes:
             layouts.setdefault(node.name.lower(), NodeLayout(addresses=node.addresses))
         nodes = {
             node: layout.with_shares(node, servers.services, parsed.values())
             for node, layout in layouts.items()
         }
-        return ClusterLayout(storages=parsed, servers=servers, nodes=nodes)
+        return ClusterLayout(storages=parsed, infrastructure_guests=servers, nodes=nodes)
 
     def place_of(self, location: Location, name: str) -> Place:
         """Return whether a location was on the system disk, a data disk or a missing disk of the node `name`.

@@ -94,7 +94,7 @@ class RecoveryReader(GuestQuery):
             raise ClusterFailed(storages.reason)
         vmids = tuple(guest.vmid for guest in guests)
         servers = known_servers(
-            view.servers, guests, storages.values(), node, dead.settings if dead else None
+            view.infrastructure_guests, guests, storages.values(), node, dead.settings if dead else None
         )
         return guests, cls(
             probe=probe,
@@ -103,7 +103,7 @@ class RecoveryReader(GuestQuery):
             dead=dead or DeadNode(),
             storages=storages,
             vmids=vmids,
-            servers=servers,
+            infrastructure_guests=servers,
             down=await stopped_servers(probe, view, servers, guests),
         )
 
@@ -290,7 +290,7 @@ class RecoveryReader(GuestQuery):
                     and storage.is_on(node)
                     and not self.is_served_by_dead(storage.storage)
                 )
-        mounts = [service for service in self.servers.services if service.has_path(path)]
+        mounts = [service for service in self.infrastructure_guests.services if service.has_path(path)]
         old, new = ([mount for mount in mounts if mount.node == name.lower()] for name in (self.node, node))
         if old and not _are_same_mounts(old, new) and not self.is_served_by_dead(path, self.node):
             # The record can be a day old, and the plan of a rescue advises to mount the share.

@@ -18,7 +18,7 @@ def with_last_forecast(
 
     The option stays unknown, because backups can have been made or deleted since.
     """
-    if recovery.fate is not RecoveryOption.UNKNOWN or recovery.guest.backup is not None:
+    if recovery.recovery_option is not RecoveryOption.UNKNOWN or recovery.guest.backup is not None:
         return recovery
     seen = [
         (forecast.at, guest)

@@ -72,7 +72,7 @@ async def stopped_servers(
 class Outage:
     """The infrastructure guests that are down, and the storages and paths that depend on them."""
 
-    servers: InfrastructureGuests
+    infrastructure_guests: InfrastructureGuests
     down: Collection[int] = ()
     """The IDs of the infrastructure guests that are known not to run."""
     layout: ClusterLayout = Factory(ClusterLayout)
@@ -92,12 +92,12 @@ class Outage:
     def explain(self, guest: GuestCondition) -> GuestCondition:
         """Add to the guest's state what it serves, and the stopped guests that its disks and backups need."""
         disks = [volume.name for volume in guest.volumes if volume.place is Place.UNREACHABLE]
-        known = self.servers.candidates.get(guest.vmid)
+        known = self.infrastructure_guests.candidates.get(guest.vmid)
         # Two servers would wait for each other, if each storage could have a backup of each.
         likely = [
             storage for storage in guest.unsearched if known is not None and storage in known.backups_on
         ]
-        serves = self.servers.of_guest(guest.vmid)
+        serves = self.infrastructure_guests.of_guest(guest.vmid)
         return evolve(
             guest,
             serves=serves,
@@ -119,7 +119,7 @@ class Outage:
         ]
         has_dns = any(
             server.role is InfrastructureRole.NAME_SERVER and server.vmid not in self.down
-            for server in self.servers.on_the_way_to(storage)
+            for server in self.infrastructure_guests.on_the_way_to(storage)
         )
         return any(server.role is not InfrastructureRole.NAME_SERVER or not has_dns for server in stopped)
 
@@ -127,18 +127,21 @@ class Outage:
         """Return the stopped guests that the node needs to reach these storages, volumes or paths."""
         servers: list[GuestRole] = []
         for place in places:
-            servers += [*self.servers.on_the_way_to(place.partition(":")[0]), *self.serving(place, node)]
+            servers += [
+                *self.infrastructure_guests.on_the_way_to(place.partition(":")[0]),
+                *self.serving(place, node),
+            ]
         return tuple(server for server in dict.fromkeys(servers) if server.vmid in self.down)
 
     def serving(self, place: str, node: str) -> tuple[GuestRole, ...]:
         """Return the guests that serve a storage, a volume or a path, also through another node."""
         if place.startswith("/"):
-            direct = self.servers.of_path(place, node)
+            direct = self.infrastructure_guests.of_path(place, node)
         else:
-            direct = self.servers.of_storage(place.partition(":")[0], node)
+            direct = self.infrastructure_guests.of_storage(place.partition(":")[0], node)
         if direct or not (location := locate(place, node, self.layout)).exported_by:
             return direct
-        roles = [server for vmid in location.guests for server in self.servers.of_guest(vmid)]
+        roles = [server for vmid in location.guests for server in self.infrastructure_guests.of_guest(vmid)]
         # Of a guest with several roles, the one with the strongest proof stays.
         roles.sort(key=lambda server: list(RoleEvidence).index(server.proof), reverse=True)
         return tuple({server.vmid: server for server in roles if server.role in HOLD_DATA}.values())

@@ -38,7 +38,7 @@ class SignsOfLife:
 class OldMachines:
     """Probes the machines of offline nodes through their API, SSH and power drivers."""
 
-    members: NodeMachines
+    node_machines: NodeMachines
     power: PowerControl
     ports: Callable[[], tuple[int, ...]]
     """Returns the ports of the API and of SSH."""
@@ -65,7 +65,7 @@ class OldMachines:
         async with trio.open_nursery() as nursery:
             nursery.start_soon(ask_api)
             if (
-                self.members.store.read(lambda db: way_back.has_known_system(db, host))
+                self.node_machines.store.read(lambda db: way_back.has_known_system(db, host))
                 and host.ip is not None
             ):
                 nursery.start_soon(knock)
@@ -82,16 +82,18 @@ class OldMachines:
         """
         if new is not None and new.is_resumed:
             own = name.lower(), new.address, new.fingerprint
-            known = self.members.connection.remembered()
+            known = self.node_machines.connection.remembered()
             if any((node.name.lower(), node.address, node.fingerprint) == own for node in known):
                 return False
-        return await self.members.is_running(NodeMachine(name=name))
+        return await self.node_machines.is_running(NodeMachine(name=name))
 
     async def _is_at(self, new: ManualInstall | None, address: str) -> bool:
         """Whether the manually installed system `new` answers at this address with its own certificate."""
         if new is not None and new.address == address:
             with trio.move_on_after(PROBE_SECONDS), suppress(ClusterFailed):
-                await check_certificate(address, self.members.connection.section.api_port, new.fingerprint)
+                await check_certificate(
+                    address, self.node_machines.connection.section.api_port, new.fingerprint
+                )
                 return True
         return False
 
@@ -110,12 +112,12 @@ class OldMachines:
 
         A node may have moved since its installation, and another machine may have its former address.
         """
-        known = self.members.store.read(node_machines.current)
+        known = self.node_machines.store.read(node_machines.current)
         listed = [
             address for machine in known if machine.is_called(host.hostname) for address in machine.addresses
         ]
         # An offline node may be listed only with its corosync links, which provd need not reach.
-        remembered = self.members.connection.remembered()
+        remembered = self.node_machines.connection.remembered()
         used = [node.address for node in remembered if node.name.lower() == host.hostname]
         return used if used and str(host.ip) not in listed else [str(host.ip)]
 

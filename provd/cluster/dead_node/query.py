@@ -31,7 +31,7 @@ class GuestQuery:
     """What is known about the old system of `node`. It only counts while that is offline."""
     storages: Mapping[str, StorageDefinition]
     vmids: tuple[int, ...]
-    servers: InfrastructureGuests
+    infrastructure_guests: InfrastructureGuests
     down: Collection[int]
     """The guests that are known not to run."""
     is_rescue: bool = False
@@ -41,13 +41,13 @@ class GuestQuery:
     @cached_property
     def outage(self) -> Outage:
         """The infrastructure guests that are down, with the storages that depend on them."""
-        return Outage(self.servers, self.down, self.layout)
+        return Outage(self.infrastructure_guests, self.down, self.layout)
 
     @cached_property
     def layout(self) -> ClusterLayout:
         """The storages, shares and addresses of the cluster, with the disks of the dead node."""
         nodes = self.view.cluster.nodes if self.view.cluster else ()
-        return self.dead.in_cluster(self.node, self.storages, self.servers, nodes)
+        return self.dead.in_cluster(self.node, self.storages, self.infrastructure_guests, nodes)
 
     def locate(self, volume: str, node: str) -> Location:
         """Return where a volume, a storage or a path of this node is, according to provd's records."""

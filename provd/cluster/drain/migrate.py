@@ -72,7 +72,9 @@ class GuestMigration:
 
         async def remember(guest: Guest, node: str) -> None:
             """Store that the guest is on `node`, so that it can be returned later. Empty means unknown."""
-            await context.fleet.change(lambda change: _record(change.db, context, guest, node, may_restart))
+            await context.app_state.change(
+                lambda change: _record(change.db, context, guest, node, may_restart)
+            )
 
         async def has_stayed(guest: Guest) -> bool:
             """Whether the guest is still on the operation's node. If so, that is also stored."""
@@ -370,7 +372,7 @@ def _record(db: Db, context: OperationContext, guest: Guest, node: str, may_rest
 
 async def _forget(context: OperationContext, guest: Guest) -> None:
     """Delete the record that the guest has to return to the operation's host."""
-    await context.fleet.change(
+    await context.app_state.change(
         lambda change: unfinished_steps.forget_guest(change.db, context.host_id, guest.vmid)
     )
 

@@ -48,18 +48,18 @@ class Placement:
 
 def plan(
     found: Migrations,
-    members: Sequence[str],
+    nodes: Sequence[str],
     *,
     by_ha: Collection[int] = (),
     refusals: Refusals = MappingProxyType({}),
 ) -> Sequence[Placement]:
-    """Choose a target among the nodes `members` for each guest, and return them in the order of their moves.
+    """Choose a target among the nodes `nodes` for each guest, and return them in the order of their moves.
 
     HA moves the guests `by_ha` first. It restarts containers, and migrates virtual machines only live. The
     others are spread, or packed tightly if more of them fit that way.
     """
-    plans = (_Planner(found, sorted(members), by_ha, refusals, tight).run() for tight in (False, True))
-    ranks = {migration.guest.vmid: migration.turn for migration in found.each}
+    plans = (_Planner(found, sorted(nodes), by_ha, refusals, tight).run() for tight in (False, True))
+    ranks = {migration.guest.vmid: migration.priority for migration in found.each}
 
     def costs(placements: Sequence[Placement]) -> list[int]:
         """Return a sort key for a plan: per rank, how many guests stay, and then how many restart."""
@@ -122,7 +122,7 @@ class _Planner:
         choice = ways[MigrationMode.MOVES] or ways[MigrationMode.RESTARTS]
         return (
             1,
-            *migration.turn,
+            *migration.priority,
             choice,
             -migration.needs.memory,
             -sum(migration.copied.values()),

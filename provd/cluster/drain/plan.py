@@ -30,7 +30,7 @@ class GuestPlan:
     """The guests that stay because they are stopped and lose nothing."""
     shut_down: Sequence[Guest] = ()
     """The guests that cannot move, and are off while the node reboots."""
-    sitting_out: Sequence[Guest] = ()
+    via_backup: Sequence[Guest] = ()
     """The guests that do not move, and are off while the node is installed.
 
     A final backup has what is erased.
@@ -57,7 +57,7 @@ class GuestPlan:
     @property
     def stopping(self) -> Sequence[Guest]:
         """The guests that stop or stay off: all but those that migrate live and the busy ones."""
-        return [*self.interrupted, *self.shut_down, *self.sitting_out, *self.staying, *self.left]
+        return [*self.interrupted, *self.shut_down, *self.via_backup, *self.staying, *self.left]
 
 
 def plan_guests(
@@ -75,9 +75,9 @@ def plan_guests(
     chosen = [guest for guest in facts.guests if _is_chosen(places, guest)]
     here = [guest for guest in facts.guests if not stop_request.discards(guest.vmid) and guest not in chosen]
     guest_plan = _plan(places, here, refusals, after_ha=after_ha)
-    if stop_request.sit_out is None:
+    if stop_request.final_backup_plan is None:
         return guest_plan
-    return evolve(guest_plan, shut_down=(), sitting_out=[*chosen, *guest_plan.shut_down])
+    return evolve(guest_plan, shut_down=(), via_backup=[*chosen, *guest_plan.shut_down])
 
 
 def _plan(places: Places, here: Sequence[Guest], refusals: Refusals, *, after_ha: bool) -> GuestPlan:
@@ -153,7 +153,7 @@ def _is_chosen(places: Places, guest: Guest) -> bool:
     """
     if (backed_up_guests := places.stop_request.backed_up_guests) is not None:
         return guest.vmid in backed_up_guests
-    return guest.vmid in places.facts.away.sitting_out and _can_get_final_backup(places, guest)
+    return guest.vmid in places.facts.away.via_backup and _can_get_final_backup(places, guest)
 
 
 def _can_get_final_backup(places: Places, guest: Guest) -> bool:

@@ -39,7 +39,7 @@ def unfinished_starts(context: Context) -> frozenset[int]:
 
 async def _mark_only_unfinished(context: Context, vmids: frozenset[int]) -> None:
     """Store `vmids` as the only guests that still have to be started. Without any, that step is resolved."""
-    await context.fleet.change(
+    await context.app_state.change(
         lambda change: unfinished_steps.mark_only_unfinished(
             change.db, context.host_id, START_AGAIN.name, vmids
         )
@@ -76,7 +76,7 @@ async def take_from_ha(context: Context, sids: Sequence[str]) -> str:
     They are first recorded, so that a later step returns them to HA.
     """
     if sids:
-        await context.fleet.change(
+        await context.app_state.change(
             lambda change: unfinished_steps.mark_guests_unfinished(
                 change.db, context.host_id, RETURN_TO_HA.name, sids
             )

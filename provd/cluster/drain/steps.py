@@ -21,7 +21,7 @@ from provd.store import unfinished_steps
 
 def _drains(situation: Situation) -> bool:
     """Whether the host is a node of the cluster, and the operation is to put it into maintenance."""
-    return situation.is_member and situation.options.drain
+    return situation.is_node and situation.options.drain
 
 
 def _moves(situation: Situation) -> bool:

@@ -36,7 +36,7 @@ async def why_too_old_for(context: Context, guest: Guest) -> str:
     await record_lags(context, behind)
     if not context.has_unfinished(MATCH_VERSIONS.name):
         message = f"It has older packages than {guest.node}: {', '.join(map(str, behind))}."
-        await context.fleet.change(
+        await context.app_state.change(
             lambda change: unfinished_steps.put_failure(
                 change.db, context.host_id, MATCH_VERSIONS.name, message
             )

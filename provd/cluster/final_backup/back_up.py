@@ -38,7 +38,7 @@ class _Changed(ClusterFailed):
 
 def is_planned(situation: Situation) -> bool:
     """Whether the operation keeps guests on the node and makes final backups of them."""
-    return situation.options.safeguards.sit_out is not None
+    return situation.options.safeguards.final_backup_plan is not None
 
 
 def recorded(context: Context) -> Mapping[int, BackedUpGuest]:
@@ -48,7 +48,7 @@ def recorded(context: Context) -> Mapping[int, BackedUpGuest]:
 
 def _plan(context: Context) -> FinalBackupPlan:
     """Return the operation's plan for final backups, or an empty one."""
-    return context.safeguards.sit_out or FinalBackupPlan()
+    return context.safeguards.final_backup_plan or FinalBackupPlan()
 
 
 async def _take_from_ha(context: Context) -> str:
@@ -115,7 +115,7 @@ async def _back_up(context: Context, backed_up_guest: BackedUpGuest) -> None:
     if runs:
         await context.report(Event.GUEST_STAYS, f"{backed_up_guest.label} shuts down until its node is back")
     await commands.shut_down(context.run, backed_up_guest)
-    await temporary_options.undo(context.fleet, context.services.admin, backed_up_guest.vmid)
+    await temporary_options.undo(context.app_state, context.services.admin, backed_up_guest.vmid)
     guest = await _read_unchanged(context, backed_up_guest)
     if not backed_up_guest.erased:
         return
@@ -132,7 +132,7 @@ async def _back_up(context: Context, backed_up_guest: BackedUpGuest) -> None:
     await temporary_options.record(context, guest.vmid, commands.options_for(guest, backed_up_guest.erased))
     async with reporting_stall(context, context.ask, BACKUP_PROBE, f"the backup of {backed_up_guest.label}"):
         volume = await commands.back_up(context.run, guest, backed_up_guest.erased, plan.storage, attempt)
-    await temporary_options.undo(context.fleet, context.services.admin, guest.vmid)
+    await temporary_options.undo(context.app_state, context.services.admin, guest.vmid)
     await context.report(Event.OPERATION_WAITS, f"verifying {volume} on {plan.reader}")
     await commands.require_complete(_reader(context), guest, backed_up_guest.erased, volume)
     await commands.read_through(_reader(context), volume)
@@ -184,7 +184,9 @@ def _reader(context: Context) -> Run:
 
 async def _save(context: Context, backed_up_guest: BackedUpGuest) -> None:
     """Store the guest's final backup record."""
-    await context.fleet.change(lambda change: final_backup.put(change.db, context.host_id, backed_up_guest))
+    await context.app_state.change(
+        lambda change: final_backup.put(change.db, context.host_id, backed_up_guest)
+    )
 
 
 async def _read_unchanged(context: Context, backed_up_guest: BackedUpGuest) -> StoredGuest:
@@ -195,7 +197,7 @@ async def _read_unchanged(context: Context, backed_up_guest: BackedUpGuest) -> S
     found = await guest_reader.read_guests(context.ask, "", [backed_up_guest.vmid])
     if [guest.node for guest in found] != [context.node]:
         raise _Changed(f"it is no longer on {context.node}")
-    if changed := sorted({*found[0].config.belongings} ^ {*backed_up_guest.uses}):
+    if changed := sorted({*found[0].config.devices} ^ {*backed_up_guest.uses}):
         raise _Changed(f"this has changed since the checks: {', '.join(changed)}")
     return found[0]
 
@@ -232,7 +234,7 @@ async def require_guests_off(context: Context) -> None:
     changed = [
         guest.label
         for guest in await context.services.admin.guests(context.password, avoid=context.avoided_node)
-        if guest.node == context.node and guest.vmid not in safeguards.given_up
+        if guest.node == context.node and guest.vmid not in safeguards.discarded
         if guest.status == "running"
         or (safeguards.stayed is not None and guest.vmid not in safeguards.stayed)
     ]
@@ -265,11 +267,11 @@ async def _start_again(context: Context) -> str | None:
     back = {guest.vmid for guest in guests.values() if guest.ran or guest.since == context.run_name}
     if note := backups_that_stay(guests[vmid] for vmid in sorted(back - failed.keys())):
         await context.report(Event.CLUSTER_UNDO, note)
-    await context.fleet.change(
+    await context.app_state.change(
         lambda change: final_backup.remove(change.db, context.host_id, back - failed.keys())
     )
     for vmid in sorted(guests.keys() - failed.keys()):
-        await temporary_options.undo(context.fleet, context.services.admin, vmid)
+        await temporary_options.undo(context.app_state, context.services.admin, vmid)
     return "; ".join(f"{guests[vmid].label} did not start: {why}" for vmid, why in failed.items())
 
 

@@ -31,13 +31,17 @@ def final_backup(stop_request: StopRequest, facts: StopFacts) -> Check | None:
         advice = "Make sure that it runs, and that provd can log in to it: `provd cluster check`."
         return impossible(NAME, message, advice=advice)
     if (plan := BackupPlan.of(stop_request, facts)) is None:
-        return _still_off(stop_request, facts) if stop_request.is_due and stop_request.sit_out else None
+        return (
+            _still_off(stop_request, facts)
+            if stop_request.is_due and stop_request.final_backup_plan
+            else None
+        )
     if found := [*_obstacles(plan), *(_backup_obstacles(plan) if plan.backed_up else ())]:
         messages, advice = (
             " ".join(dict.fromkeys(filter(None, texts))) for texts in zip(*found, strict=True)
         )
         return impossible(NAME, messages, advice=advice)
-    names = listed([guest.label for guest in plan.guests.sitting_out], 20)
+    names = listed([guest.label for guest in plan.guests.via_backup], 20)
     sentences = [f"These guests are off until {facts.name} is back: {names}."]
     if plan.backed_up:
         volumes = [
@@ -69,7 +73,7 @@ def _is_unread(stop_request: StopRequest, facts: StopFacts) -> bool:
 
     No override may discard a guest for which the owner has ordered a backup.
     """
-    if isinstance(facts.survey, NoAnswer) or (facts.member is not None and not facts.knows_guests):
+    if isinstance(facts.survey, NoAnswer) or (facts.cluster_node is not None and not facts.knows_guests):
         return True
     plan = plan_guests(stop_request, facts)
     return bool(plan.left) or any(move.way is MigrationMode.STAYS for move in plan.moves)
@@ -81,7 +85,7 @@ def _still_off(stop_request: StopRequest, facts: StopFacts) -> Check | None:
     The cluster's list is some seconds old.
     """
     if running := [
-        guest.label for guest in plan_guests(stop_request, facts).sitting_out if guest.status != "stopped"
+        guest.label for guest in plan_guests(stop_request, facts).via_backup if guest.status != "stopped"
     ]:
         advice = "If they were started after their backup, cancel this operation and start it again."
         return waiting(NAME, f"These guests are not listed as stopped: {listed(running)}.", advice=advice)
@@ -92,7 +96,7 @@ def _obstacles(plan: BackupPlan) -> Iterator[tuple[str, str]]:
     """Yield each reason why the guests cannot stay off on the node, as a message and its advice."""
     if plan.places.stop_request.keep_entry:
         yield "A node that keeps its entry could start them after their backup.", "Do not keep the entry."
-    for guest in plan.guests.sitting_out:
+    for guest in plan.guests.via_backup:
         lock = plan.places.configs[guest.vmid].settings.get("lock", "")
         if guest.status not in ("running", "stopped") or lock == "suspended":
             yield f"{guest.label} is paused or hibernated, or its state is unknown.", "Resume it."
@@ -148,7 +152,7 @@ def left_out(stop_request: StopRequest, facts: StopFacts) -> Check | None:
         return None
     data = [
         f"{use.key} ({use.name}) of {guest.label}"
-        for guest in plan.guests.sitting_out
+        for guest in plan.guests.via_backup
         for use in plan.lost(guest)
         if use.is_data
         and use.key != "vmstate"
@@ -183,7 +187,7 @@ def _remapped_volumes(plan: BackupPlan) -> Iterator[str]:
 
 def _lesser_losses(plan: BackupPlan) -> Iterator[str]:
     """Yield a sentence for each smaller loss: snapshots, CD images, replication jobs and excluded files."""
-    lost = [use for guest in plan.guests.sitting_out for use in plan.lost(guest)]
+    lost = [use for guest in plan.guests.via_backup for use in plan.lost(guest)]
     guests = [guest for guest in plan.backed_up if plan.places.configs[guest.vmid].has_snapshots]
     guests += [use.guest for use in lost if use.key == "vmstate"]
     if names := list(dict.fromkeys(guest.label for guest in guests)):

@@ -26,10 +26,10 @@ class BackupPlan:
     @classmethod
     def of(cls, stop_request: StopRequest, facts: StopFacts) -> Self | None:
         """Return the plan, or None if no guest stays for a final backup or the plan is fixed already."""
-        if stop_request.sit_out is None or stop_request.sit_out.guests is not None:
+        if stop_request.final_backup_plan is None or stop_request.final_backup_plan.guests is not None:
             return None
         guests = plan_guests(stop_request, facts)
-        return cls(Places(stop_request, facts), guests) if guests.sitting_out else None
+        return cls(Places(stop_request, facts), guests) if guests.via_backup else None
 
     def lost(self, guest: Guest) -> list[Use]:
         """Return the volumes and paths of the guest that the installation erases."""
@@ -49,7 +49,7 @@ class BackupPlan:
     @cached_property
     def backed_up(self) -> Sequence[Guest]:
         """The guests that stay and have at least one volume to back up."""
-        return [guest for guest in self.guests.sitting_out if self.saved(guest)]
+        return [guest for guest in self.guests.via_backup if self.saved(guest)]
 
     @cached_property
     def size(self) -> int:
@@ -76,7 +76,7 @@ class BackupPlan:
     @property
     def storage(self) -> str:
         """The storage for the backups: the owner's choice, even if unfit, or else the best of `choices`."""
-        wanted = self.places.stop_request.sit_out
+        wanted = self.places.stop_request.final_backup_plan
         return (wanted.storage if wanted else "") or next(iter(self.choices), "")
 
     def reader(self, name: str) -> str:
@@ -85,12 +85,12 @@ class BackupPlan:
         Another node proves that the storage does not need this one.
         """
         facts, storage = self.places.facts, self.places.storages[name]
-        assert facts.member is not None, "only a node has guests"
+        assert facts.cluster_node is not None, "only a node has guests"
         is_shared = storage.shared and not self.places.of_backups(storage).on_node
         others = (
             node for node in facts.targets if is_shared and (not storage.nodes or node in storage.nodes)
         )
-        return next(others, facts.member.name)
+        return next(others, facts.cluster_node.name)
 
     def decided(self) -> FinalBackupPlan:
         """Return the plan in the form that the operation stores, with the guests in reverse start order."""
@@ -99,11 +99,11 @@ class BackupPlan:
                 vmid=guest.vmid,
                 kind=guest.kind,
                 name=guest.name,
-                uses=self.places.configs[guest.vmid].belongings,
+                uses=self.places.configs[guest.vmid].devices,
                 erased=tuple(volume.key for volume in self.saved(guest)),
                 serves=self.places.present_servers.of_guest(guest.vmid),
             )
-            for guest in sorted(self.guests.sitting_out, key=self._start_rank, reverse=True)
+            for guest in sorted(self.guests.via_backup, key=self._start_rank, reverse=True)
         )
         storage = self.storage if self.storage in self.choices else ""
         return FinalBackupPlan(
@@ -131,6 +131,6 @@ class BackupPlan:
         if self.places.is_lost(place):
             yield f"it may be on the system disk of {name}"
         needed = self.places.present_servers.needed_for(storage.id)
-        for guest in (*plan.sitting_out, *plan.staying, *plan.left):
+        for guest in (*plan.via_backup, *plan.staying, *plan.left):
             if guest.vmid in needed or guest == place.guest:
                 yield f"it needs {guest.label}, which is off meanwhile"

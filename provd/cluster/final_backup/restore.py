@@ -51,7 +51,7 @@ async def _bring_back(context: Context) -> str:
     for gone in (guest for guest in guests.values() if guest.backup and guest.vmid not in here):
         message = f"{gone.label} is not on {context.node}, so provd does not restore {gone.backup}"
         await context.report(Event.GUEST_STAYS, message, Level.WARNING)
-    await context.fleet.change(settle)
+    await context.app_state.change(settle)
     result = ", ".join(guests[vmid].label for vmid in sorted(back))
     if note := backups_that_stay(guests[vmid] for vmid in sorted(back)):
         await context.report(Event.GUEST_RESTORED, note)

@@ -57,7 +57,7 @@ class GuestActions:
 
         Afterwards the guest is on a node that has all its disks.
         """
-        await temporary_options.undo(self.context.fleet, self.context.services.admin, self.order.vmid)
+        await temporary_options.undo(self.context.app_state, self.context.services.admin, self.order.vmid)
         observed = await self._bring()
         service = self._service(observed)
         if service is not None and service.state == "disabled":
@@ -131,17 +131,17 @@ class GuestActions:
 
     async def _record_ha_state(self, state: str) -> None:
         if self.order.vmid in self.context.services.admin.paused_replication:
-            await self.context.fleet.change(partial(record_ha_state, self.order.vmid, state))
+            await self.context.app_state.change(partial(record_ha_state, self.order.vmid, state))
 
     async def remove_from_task_list(self) -> None:
         """Remove the guest from the host's list of guests that need action."""
         host_id, vmid = self.context.host_id, self.order.vmid
-        await self.context.fleet.change(lambda change: guest_orders.remove(change.db, host_id, vmid))
+        await self.context.app_state.change(lambda change: guest_orders.remove(change.db, host_id, vmid))
 
     async def show(self, stage: GuestStage, node: str = "", detail: str = "") -> None:
         """Save the guest's current stage, which the operation shows as its progress."""
         progress = GuestProgress(self.order.vmid, stage, node or self.order.target, detail)
-        await self.context.fleet.change(
+        await self.context.app_state.change(
             lambda change: guest_progress.put(change.db, self.context.operation.id, progress)
         )
 
@@ -394,14 +394,14 @@ class GuestActions:
             await unfinished.mark_cleanup_unfinished(context)
         await self._require_movable(observed)
         before = context.store.read(lambda db: failback.of(db, context.host_id)).get(guest.vmid)
-        await context.fleet.change(remember)
+        await context.app_state.change(remember)
         await self._set_came_without([disk.key for disk in stored.disks if disk.key in dropped])
         home = context.node if restored else ""
         command = move_config.take_over_command(stored, leaves, is_dead=not guest.is_node_online, home=home)
         if (done := await self.observer.on(target)(command)).exit_status != 0:
             await self._set_came_without(())
             if await self._has_stayed(stored, leaves):
-                await context.fleet.change(
+                await context.app_state.change(
                     lambda change: restore_record(change.db, context.host_id, guest.vmid, before)
                 )
             raise ClusterFailed(f"its configuration was not moved: {done.last_lines}")
@@ -540,7 +540,7 @@ class GuestActions:
         Call it before the change, because afterwards the configuration no longer tells.
         """
         host_id, vmid = self.context.host_id, self.order.vmid
-        await self.context.fleet.change(
+        await self.context.app_state.change(
             lambda change: guest_orders.set_came_without(change.db, host_id, vmid, keys)
         )
 

@@ -65,7 +65,7 @@ async def mark_start_unfinished(context: Context) -> None:
 async def _mark_unfinished(context: Context, vmids: Iterable[int]) -> None:
     """Record that exactly these guests still have to start. Without any, it changes nothing."""
     if pending := list(vmids):
-        await context.fleet.change(
+        await context.app_state.change(
             lambda change: unfinished_steps.mark_only_unfinished(
                 change.db, context.host_id, START_GUESTS.name, pending
             )
@@ -129,7 +129,7 @@ async def _start_ready(context: Context) -> tuple[str, list[str]]:
     if ready := [guest for guest in guests if guest.vmid not in lacking]:
         problems |= await _start_all(context, ready)
     started = ", ".join(guest.label for guest in ready if guest.vmid not in problems)
-    for vmid in sorted(restore_steps.given_up(context) & problems.keys()):
+    for vmid in sorted(restore_steps.discarded(context) & problems.keys()):
         await context.report(Event.GUEST_NOT_STARTED, problems.pop(vmid), Level.WARNING)
     await _mark_unfinished(context, problems)
     if started:
@@ -192,7 +192,7 @@ async def _wait_for_needs(context: Context, guests: Sequence[StoredGuest]) -> Ma
     provd does not wait for discarded guests.
     """
     deadline, pauses = trio.current_time() + SETTLE_SECONDS, Pauses(POLL_SECONDS)
-    given_up, reported = restore_steps.given_up(context), ""
+    discarded, reported = restore_steps.discarded(context), ""
     while True:
         _, volumes = await restore_steps.read_guests_and_volumes(context)
         needs = {guest.vmid: dict(needed_paths(guest)) for guest in guests}
@@ -208,7 +208,7 @@ async def _wait_for_needs(context: Context, guests: Sequence[StoredGuest]) -> Ma
         awaited = "; ".join(
             f"{guest.label} needs {lacking[guest.vmid]}"
             for guest in guests
-            if guest.vmid in lacking and guest.vmid not in given_up
+            if guest.vmid in lacking and guest.vmid not in discarded
         )
         if not awaited or trio.current_time() >= deadline:
             return lacking
@@ -230,7 +230,7 @@ START_GUESTS = Step(
     name=unfinished_steps.START_GUESTS,
     title="Start the guests that start at boot",
     do=_start,
-    when=lambda situation: situation.joins and (situation.is_member or situation.pinned),
+    when=lambda situation: situation.joins and (situation.is_node or situation.pinned),
     keeps_login=True,
     on_cancel=_on_cancel,
 )

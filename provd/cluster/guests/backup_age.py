@@ -18,7 +18,7 @@ def require_planned_age(context: Context, guest: GuestCondition, backup: Backup)
     one is always accepted. The owner can still order an older one from the list of guests.
     """
     past = context.store.read(lambda db: replace.current(db, context.host_id))
-    if past is None or context.operation.kind is Kind.GUESTS:
+    if past is None or context.operation.kind is Kind.RESCUE:
         return
     doubts = rank_sources(guest).doubts_against_restore(now())
     for shown in (restore.shown for restore in past.restores if restore.vmid == guest.vmid):

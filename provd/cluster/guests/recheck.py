@@ -97,7 +97,11 @@ class GuestObserver:
             raise ClusterFailed(guests.reason)
         if not guests:
             raise ClusterFailed("the cluster does not have its configuration")
-        down = () if has_arrived else await stopped_servers(probe, view, self.first.servers, guests)
+        down = (
+            ()
+            if has_arrived
+            else await stopped_servers(probe, view, self.first.infrastructure_guests, guests)
+        )
         reader = evolve(
             self.first,
             probe=probe,
@@ -108,7 +112,7 @@ class GuestObserver:
             opened=context.services[RescueCache].of(context.host).opened if order.target else {},
         )
         recovery = await reader.recovery(guests[0], order.backup)
-        await context.fleet.change(lambda change: record(change, context.host_id, [recovery], adds=False))
+        await context.app_state.change(lambda change: record(change, context.host_id, [recovery], adds=False))
         return GuestObservation(view, guests[0], recovery)
 
     async def is_running(self, observed: GuestObservation) -> bool:

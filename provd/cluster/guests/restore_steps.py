@@ -65,7 +65,7 @@ def _is_newer(context: Context, guest: BackedUpGuest) -> bool:
     return context.store.read(lambda db: replace.current(db, context.host_id, after=operation_id)) is None
 
 
-def given_up(context: Context) -> frozenset[int]:
+def discarded(context: Context) -> frozenset[int]:
     """Return the IDs of the guests that the owner has discarded.
 
     A retry or repair takes them from the rebuild.
@@ -75,7 +75,7 @@ def given_up(context: Context) -> frozenset[int]:
         rebuild = (
             steps.last_planned(db, context.host_id, *boot_steps.NEW_SYSTEM_STEPS) or context.operation.id
         )
-        return safeguards.of(db, rebuild).given_up
+        return safeguards.of(db, rebuild).discarded
 
     return context.store.read(read)
 
@@ -85,7 +85,7 @@ async def list_discarded_guests(context: Context) -> None:
 
     They get the same list and actions as after a replacement. Those need provd's SSH key.
     """
-    vmids = ", ".join(map(str, sorted(context.safeguards.given_up)))
+    vmids = ", ".join(map(str, sorted(context.safeguards.discarded)))
     if vmids and context.services.admin.key is not None:
         await context.mark_unfinished(
             RESTORE_GUESTS.name, f"These guests were discarded, and have not been checked: {vmids}."
@@ -182,9 +182,9 @@ async def _list(context: Context, *, adds: bool) -> Sequence[GuestRecovery]:
     if context.node not in view.online:
         raise ClusterFailed(f"{context.node} is not online in the cluster")
     others = context.store.read(lambda db: known_guests(db, context.host_id))
-    others = {*others, *given_up(context)}
+    others = {*others, *discarded(context)}
     recoveries = await read_recoveries(partial(run_on_node, context), view, context.node, others)
-    await context.fleet.change(partial(_record, context, recoveries, given_up(context), adds=adds))
+    await context.app_state.change(partial(_record, context, recoveries, discarded(context), adds=adds))
     return recoveries
 
 

@@ -46,7 +46,7 @@ async def carry_out(
         observer = await GuestObserver.open(context, wanted)
         jobs = {
             order.vmid: QueuedOrder(rank, order, GuestActions(context, observer, order, declared_off))
-            for rank, order in enumerate(in_order(wanted, observer.first.servers))
+            for rank, order in enumerate(in_order(wanted, observer.first.infrastructure_guests))
         }
         problems = await OrderQueue(context, observer, jobs, interrupted).run()
     unsettled = await unfinished.settle_all(context, waits_for={order.vmid for order in wanted})
@@ -114,15 +114,15 @@ class OrderQueue:
 
         A guest that was done before a restart of provd is left alone: its owner may have stopped it.
         """
-        fleet, operation = self.context.fleet, self.context.operation.id
-        before = fleet.store.read(lambda db: guest_progress.of(db, operation))
+        app_state, operation = self.context.app_state, self.context.operation.id
+        before = app_state.store.read(lambda db: guest_progress.of(db, operation))
         done = {progress.vmid for progress in before if progress.stage is GuestStage.DONE} & self.jobs.keys()
         for vmid in done:
             self.jobs[vmid].tried.set()
             self.jobs[vmid].ended.set()
         pending = [job for vmid, job in self.jobs.items() if vmid not in done]
         waiting = [GuestProgress(job.order.vmid, GuestStage.WAITING, job.order.target) for job in pending]
-        await fleet.change(lambda change: guest_progress.put(change.db, operation, *waiting))
+        await app_state.change(lambda change: guest_progress.put(change.db, operation, *waiting))
         async with trio.open_nursery() as nursery:
             # A restore that still runs has the first turn on its member.
             for job in sorted(pending, key=lambda job: job.order.vmid not in self.interrupted):
@@ -189,7 +189,7 @@ class OrderQueue:
 
     @property
     def _servers(self) -> InfrastructureGuests:
-        return self.observer.first.servers
+        return self.observer.first.infrastructure_guests
 
     async def _may_restore(self, job: QueuedOrder) -> bool:
         """Whether the job still has to restore its guest, and so needs the node's only restore slot.

@@ -25,7 +25,7 @@ async def reporting_stall(
             f"provd has seen no progress of {title} for {duration(STALLED_SECONDS)}, and keeps waiting. "
             "Check its storages. To end it, stop its task in Proxmox VE."
         )
-        context.fleet.note_soon(context.activity(Event.OPERATION_STALLED, message, Level.WARNING))
+        context.app_state.note_soon(context.activity(Event.OPERATION_STALLED, message, Level.WARNING))
         if on_stall is not None:
             await on_stall()
 

@@ -18,7 +18,7 @@ from provd.proxmox.read.probe import ClusterObservation, run_on
 from provd.store import hosts, operations
 from provd.store.database import Db
 from provd.store.guests import guest_orders
-from provd.store.host_changes import Change, Fleet
+from provd.store.host_changes import AppState, Change
 from provd.store.host_os import config_backup
 from provd.store.monitoring import node_readings
 
@@ -71,7 +71,7 @@ def known_guests(db: Db, host_id: HostId) -> Collection[int]:
 class TaskList:
     """The list of a host's guests that still need action after its node has died or was rebuilt."""
 
-    fleet: Fleet
+    app_state: AppState
     old_system: SystemReader
 
     async def refresh(self, host_id: HostId, *, adds: bool) -> None:
@@ -79,7 +79,7 @@ class TaskList:
 
         Raises `ClusterFailed`, and `Conflict` during an operation.
         """
-        host, read = self.fleet.host(host_id), self.fleet.store.read
+        host, read = self.app_state.host(host_id), self.app_state.store.read
         last = read(partial(_last_operation, host=host))
         if not adds and not read(lambda db: guest_orders.of(db, host_id)):
             return
@@ -107,7 +107,7 @@ class TaskList:
             guest_orders.drop_settled(change.db, view.guests, view.at)
             record(change, host_id, recoveries, adds=adds and is_offline, provisional=True)
 
-        await self.fleet.change(write)
+        await self.app_state.change(write)
 
     async def dismiss(self, host_id: HostId, vmid: int, by: str) -> None:
         """Remove a guest from the host's task list, and log who did. Raises `Conflict` and `NotFound`."""
@@ -121,7 +121,7 @@ class TaskList:
             message = f"{by} dismissed {tasks[0].label} from the list of guests that need attention"
             change.note(NewActivity(event=Event.HOST_CONFIGURED, message=message, host_id=host_id))
 
-        await self.fleet.change(write)
+        await self.app_state.change(write)
 
 
 def _last_operation(db: Db, host: Host) -> list[int]:

@@ -20,7 +20,7 @@ from provd.store.background_jobs.deferrals import cluster_deferral
 from provd.store.background_jobs.registry import ScheduledJob
 from provd.store.cluster import temporary_options
 from provd.store.guests import known_guests
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 
 UNDO_SECONDS = 60.0
 UNDO = BackgroundJob(
@@ -38,14 +38,14 @@ UNDO = BackgroundJob(
 async def record(context: OperationContext, vmid: int, options: Sequence[TemporaryOption]) -> None:
     """Record temporary options of a guest, so that they can be undone. Call it before they are set."""
     if options:
-        await context.fleet.change(
+        await context.app_state.change(
             lambda change: temporary_options.add(change.db, context.host_id, vmid, options)
         )
 
 
-async def undo(fleet: Fleet, admin: ClusterAdmin, vmid: int) -> None:
+async def undo(app_state: AppState, admin: ClusterAdmin, vmid: int) -> None:
     """Give the guest the owner's options again. Raises `ClusterFailed` and `SshFailed`."""
-    if not (options := fleet.store.read(temporary_options.by_guest).get(vmid)):
+    if not (options := app_state.store.read(temporary_options.by_guest).get(vmid)):
         return
     with trio.move_on_after(UNDO_SECONDS) as waiting:
         if any(option.key == UNRECORDED for option in options):
@@ -54,11 +54,11 @@ async def undo(fleet: Fleet, admin: ClusterAdmin, vmid: int) -> None:
             if lines := await _undo_in(admin, guest, options):
                 restored = listed([f"{key}: {one_line(value)}" for key, value in lines])
                 message = f"undid a temporary change of {guest.label}, which has {restored} again"
-                await fleet.note(NewActivity(event=Event.GUEST_MOVES, message=message))
+                await app_state.note(NewActivity(event=Event.GUEST_MOVES, message=message))
     if waiting.cancelled_caught:
-        label = fleet.store.read(lambda db: known_guests.label(db, vmid))
+        label = app_state.store.read(lambda db: known_guests.label(db, vmid))
         raise ClusterFailed(f"no node has answered, so {label} may still have {options[0]}")
-    await fleet.change(lambda change: temporary_options.forget(change.db, vmid))
+    await app_state.change(lambda change: temporary_options.forget(change.db, vmid))
 
 
 async def _undo_in(
@@ -83,19 +83,19 @@ async def _undo_in(
     return lines
 
 
-def scheduled_job(fleet: Fleet, admin: ClusterAdmin) -> ScheduledJob:
+def scheduled_job(app_state: AppState, admin: ClusterAdmin) -> ScheduledJob:
     """Return the background job for the options that an operation has left."""
 
     async def work(guest: str) -> None:
-        await fleet.authority.require()
-        await undo(fleet, admin, int(guest))
+        await app_state.authority.require()
+        await undo(app_state, admin, int(guest))
 
     def guests() -> list[str]:
-        return list(map(str, fleet.store.read_cached(temporary_options.by_guest)))
+        return list(map(str, app_state.store.read_cached(temporary_options.by_guest)))
 
     def deferral(guest: str) -> str:
-        if fleet.store.read(lambda db: temporary_options.is_in_use(db, int(guest))):
+        if app_state.store.read(lambda db: temporary_options.is_in_use(db, int(guest))):
             return "an operation runs on its node"
-        return cluster_deferral(fleet.store, guest)
+        return cluster_deferral(app_state.store, guest)
 
     return ScheduledJob(UNDO, work, guests, deferral, pause=5)

@@ -59,10 +59,10 @@ async def settle(context: Context, move: UnfinishedMove) -> None:
         output = await output_of(admin.run, move_config.take_back_command(move))
     await report_notes(context, move.guest.label, orphan_warnings(output))
     if output.endswith("returned\n"):
-        await context.fleet.change(
+        await context.app_state.change(
             lambda change: guest_orders.set_came_without(change.db, context.host_id, vmid, ())
         )
-        await context.fleet.change(lambda change: forget_move(change.db, context.host_id, move.guest))
+        await context.app_state.change(lambda change: forget_move(change.db, context.host_id, move.guest))
         message = f"{move.guest.label} was not restored on {move.target}, so it is back on {context.node}"
         if not is_online:
             message += f". {move.target} is offline, so half written volumes of it may stay on its storages"

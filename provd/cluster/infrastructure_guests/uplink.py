@@ -38,7 +38,7 @@ def servers_of(db: Db, host_id: HostId) -> Sequence[GuestRole]:
     They had died with it at its last replacement, or were shut down for a final backup.
     """
     past, backed_up = replace.current(db, host_id), final_backup.of(db, host_id)
-    died = [server for server in (past.servers if past else ()) if server.vmid not in backed_up]
+    died = [server for server in (past.infrastructure_guests if past else ()) if server.vmid not in backed_up]
     return [*died, *(server for guest in backed_up.values() if guest.ran for server in guest.serves)]
 
 

@@ -131,7 +131,7 @@ async def record_lags(context: Context, behind: Sequence[Lag]) -> None:
 
     The owner accepts them by dismissing the unfinished step.
     """
-    await context.fleet.change(lambda change: stored_lags.put(change.db, context.operation.id, behind))
+    await context.app_state.change(lambda change: stored_lags.put(change.db, context.operation.id, behind))
 
 
 async def _read_cluster(context: Context) -> Cluster:

@@ -78,7 +78,7 @@ async def read_last_node(
         return LastNode(
             files=files,
             saved_at=saved_at,
-            revival=Revival(cluster=cluster, snapshot_id=backup.id, others=addresses),
+            revival=Revival(cluster=cluster, config_backup_id=backup.id, others=addresses),
             running=await machines.running(addresses),
             powered=[
                 other.hostname for other in others if (await machines.power_of(other))[0] is PowerState.ON
@@ -126,7 +126,7 @@ def _why_not(backup: ConfigBackup, files: ClusterFiles | None, host: Host) -> st
 async def open_cluster_files(old_system: SystemReader, backup: ConfigBackup) -> ClusterFiles | None:
     """Return the /etc/pve in a configuration backup, or None if it has none that can be read."""
     try:
-        files = cluster_part(await old_system.snapshots.open(backup))
+        files = cluster_part(await old_system.backup_files.open(backup))
     except StoreUnavailable:
         raise
     except (StoreError, ProfileFailed):
@@ -223,7 +223,7 @@ def check_saved_configuration(last: LastNode, at: datetime) -> Check:
         )
     if held := " ".join(held_back(last.files)):
         return warning("cluster configuration", f"{message} {held}", advice="The host's page reminds you.")
-    return ok("cluster configuration", message, f"from configuration backup {last.revival.snapshot_id}")
+    return ok("cluster configuration", message, f"from configuration backup {last.revival.config_backup_id}")
 
 
 def held_back(files: ClusterFiles) -> Iterator[str]:
@@ -301,7 +301,7 @@ def saved_recoveries(
             return evolve(
                 recovery, message=f"{recovery.message} The backups of {node} were on its old system disk."
             )
-        if recovery.fate is not RecoveryOption.UNKNOWN or needs_guests:
+        if recovery.recovery_option is not RecoveryOption.UNKNOWN or needs_guests:
             return recovery
         losses = "".join(f"{volume}. " for volume in volumes if volume.place in GONE)
         return evolve(recovery, message=f"{losses}provd looks for its disks and backups when {node} is back.")

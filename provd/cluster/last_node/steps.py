@@ -149,7 +149,7 @@ class LastNodeRestore:
             fingerprint=certificate.parse_fingerprint(await context.run(certificate.COMMAND)),
             seen_at=context.operation.started_at,
         )
-        await context.fleet.change(partial(_remember_node, context, node))
+        await context.app_state.change(partial(_remember_node, context, node))
         await self._verify(context, ssh, node)
         await ssh.run(context, partial(_remove_former_provds, context))
         role = f"the only node of {self.revival.cluster}" if self.revival.cluster else "standalone again"
@@ -165,10 +165,12 @@ class LastNodeRestore:
 
         The node's own files come from its own configuration backup. Raises `JoinFailed`.
         """
-        backup = context.store.read(lambda db: config_backup.find(db, self.revival.snapshot_id))
+        backup = context.store.read(lambda db: config_backup.find(db, self.revival.config_backup_id))
         saved = await open_cluster_files(context.services[SystemReader], backup) if backup else None
         if saved is None:
-            cause = f"The cluster's files in configuration backup {self.revival.snapshot_id} cannot be read."
+            cause = (
+                f"The cluster's files in configuration backup {self.revival.config_backup_id} cannot be read."
+            )
             raise JoinFailed(cause, advice=["Replace the host again."])
         old = await context.services[SystemReader].settings(context, context.config_backup)
         if old is None:
@@ -233,7 +235,7 @@ async def _require_old_system_off(context: Context) -> None:
 
     The old machine has the address of the new one, so only the certificate tells them apart.
     """
-    machines = context.services[OldMachines].members
+    machines = context.services[OldMachines].node_machines
     own = certificate.parse_fingerprint(await context.run(certificate.COMMAND))
     is_own = any(node.fingerprint == own for node in machines.connection.remembered())
     if not is_own and await machines.is_running(NodeMachine(name=context.node)):

@@ -59,7 +59,7 @@ class ClusterLeave:
 
         In a cluster without HA services, it only logs the maintenance. Raises `DeadlinePassed` after an hour.
         """
-        node, reported, given_up = context.node, "", context.safeguards.given_up
+        node, reported, discarded = context.node, "", context.safeguards.discarded
         # Any command would wake the HA master, which then keeps its watchdog for 15 minutes.
         if not await self._admin.uses_ha(context.password, avoid=node):
             await context.report(Event.MAINTENANCE_STARTED, f"{node} is in maintenance: it gets no guests")
@@ -74,7 +74,9 @@ class ClusterLeave:
             while True:
                 services = await self._admin.services_on(node, context.password)
                 moving = ", ".join(
-                    str(service) for service in services if not service.stays and service.vmid not in given_up
+                    str(service)
+                    for service in services
+                    if not service.stays and service.vmid not in discarded
                 )
                 if not moving:
                     break
@@ -83,7 +85,7 @@ class ClusterLeave:
                     await context.report(Event.MAINTENANCE_PROGRESS, f"still on {node}: {reported}")
                 await pauses.wait()
             stay = ", ".join(
-                f"{service}, discarded" if service.vmid in given_up else str(service) for service in services
+                f"{service}, discarded" if service.vmid in discarded else str(service) for service in services
             )
             await context.report(
                 Event.MAINTENANCE_DRAINED,
@@ -189,13 +191,13 @@ class ClusterLeave:
 
         In maintenance, HA tries to migrate a service for ever, and does not stop on its node meanwhile.
         """
-        departure, given_up = context.departure, context.safeguards.given_up
-        if not given_up or departure is None or not departure.drain:
+        departure, discarded = context.departure, context.safeguards.discarded
+        if not discarded or departure is None or not departure.drain:
             return
         with suppress(ClusterFailed):  # The operator may have overridden that HA cannot be read.
             for service in await self._admin.services_on(context.node, context.password):
-                if service.vmid in given_up and not service.stays:
-                    await context.fleet.change(partial(_note_ignored, context, service.sid))
+                if service.vmid in discarded and not service.stays:
+                    await context.app_state.change(partial(_note_ignored, context, service.sid))
                     await self._admin.run(leave_commands.ignore_command(service.sid), avoid=context.node)
                     undo = f"ha-manager set {service.sid} --state started"
                     message = f"HA now ignores {service.sid}, which is discarded. To undo that, run `{undo}`"
@@ -236,7 +238,7 @@ class ClusterLeave:
             if departure is not None and not departure.keep_entry:
                 change.note(context.activity(Event.CLUSTER_LEFT, f"{context.node} has left the cluster"))
 
-        await context.fleet.change(write)
+        await context.app_state.change(write)
 
     # --- after a failure ---
 

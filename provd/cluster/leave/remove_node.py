@@ -173,7 +173,7 @@ async def _clean_up(context: OperationContext, admin: ClusterAdmin) -> None:
     if cleaned.copy:
         await context.report(
             Event.CLUSTER_FILES_REMOVED,
-            f"what {context.node} left in /etc/pve was removed{kept}; a copy is on {cleaned.member}: "
+            f"what {context.node} left in /etc/pve was removed{kept}; a copy is on {cleaned.cluster_node}: "
             f"{cleaned.copy}",
         )
     if cleaned.guests:

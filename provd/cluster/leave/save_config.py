@@ -30,7 +30,7 @@ def begin_config_backup(change: Change, host: Host, operation: Operation, option
 
     It becomes the pinned backup. If there is one already, that gets the new entry instead.
     """
-    node, db = options.member, change.db
+    node, db = options.cluster_node, change.db
     assert node is not None
     entry = ClusterEntry(
         nodeid=node.nodeid,
@@ -80,8 +80,8 @@ async def _take(context: Context) -> str:
         config_backup.pin(change.db, context.host_id, source.id)
         change.note(context.activity(Event.SETTINGS_SAVED, saved))
 
-    async with old_system.snapshots.saving(settings) as tree:
-        await context.fleet.change(write)
+    async with old_system.backup_files.saving(settings) as tree:
+        await context.app_state.change(write)
     if settings.ceph.release:
         await context.include(STOP_CEPH.name, START_CEPH.name)
     if source.id == own.id:
@@ -133,13 +133,13 @@ async def _unpin(context: Context) -> None:
     ):
         return
     if await context.services[ClusterLeave].is_listed(context):
-        await context.fleet.change(lambda change: config_backup.unpin(change.db, context.host_id))
+        await context.app_state.change(lambda change: config_backup.unpin(change.db, context.host_id))
 
 
 SAVE_CONFIG = Step(
     name="snapshot",
     title="Back up its configuration",
     do=_take,
-    when=lambda situation: situation.is_member,
+    when=lambda situation: situation.is_node,
     undo=Undo(_unpin, 5, is_harmless=True),
 )

@@ -91,7 +91,7 @@ async def _leave_offline(context: Context) -> None:
                 raise
             await context.services[MembershipLock].release(context.operation)
             message = f"{context.operation.noun} {context.operation.id} keeps trying: {exc}"
-            await context.fleet.note_once(
+            await context.app_state.note_once(
                 context.activity(Event.CLUSTER_REMOVAL_WAITS, message, Level.WARNING)
             )
             await trio.sleep(RETRY_SECONDS)
@@ -169,7 +169,7 @@ RELEASE = Step(
     title="Wait until the cluster can do without it",
     do=release,
     is_irreversible=True,
-    when=lambda situation: situation.is_member,
+    when=lambda situation: situation.is_node,
     undo=UNDO_RELEASE,
     on_cancel=_on_cancel,
 )
@@ -181,5 +181,5 @@ LEAVE_HA_RULES = Step(
     name="leave_ha_rules",
     title="Remove from HA rules",
     do=_leave_ha_rules,
-    when=lambda situation: situation.is_member or RELEASE.name in situation.done,
+    when=lambda situation: situation.is_node or RELEASE.name in situation.done,
 )

@@ -83,15 +83,15 @@ class Places:
         return {storage.id: storage for storage in survey.storages or ()} if survey is not None else {}
 
     @cached_property
-    def servers(self) -> InfrastructureGuests:
+    def infrastructure_guests(self) -> InfrastructureGuests:
         """The infrastructure guests of the cluster."""
-        return self.facts.servers()
+        return self.facts.infrastructure_guests()
 
     @cached_property
     def present_servers(self) -> InfrastructureGuests:
         """The infrastructure guests, also for storages and services that are newer than the record."""
         services = [*self.facts.own_services(), *of_storages(self.storages.values())]
-        return self.servers.seeing(services=map(self._layout.resolve, services))
+        return self.infrastructure_guests.seeing(services=map(self._layout.resolve, services))
 
     @property
     def backup_storages(self) -> list[Storage]:
@@ -120,7 +120,7 @@ class Places:
         """Return the file servers' names and exports, and the backup paths, for the node to resolve."""
         served = [storage for storage in self.storages.values() if storage.server]
         names = {f"host:{storage.server}" for storage in served if not canonical_ip(storage.server)}
-        if self.stop_request.sit_out is not None and self.stop_request.backed_up_guests is None:
+        if self.stop_request.final_backup_plan is not None and self.stop_request.backed_up_guests is None:
             names |= {
                 storage.path_of(backups_in(storage.id))
                 for storage in self.backup_storages
@@ -231,7 +231,7 @@ class Places:
     def _layout(self) -> ClusterLayout:
         """The cluster's storages, with the addresses and mounts of each node and the disks of this one."""
         cluster, nodes = self.facts.cluster, {}
-        unread = ClusterLayout(storages=self.storages, servers=self.servers)
+        unread = ClusterLayout(storages=self.storages, infrastructure_guests=self.infrastructure_guests)
         listed = cluster.nodes if cluster is not None else ()
         for node in sorted(listed, key=lambda node: not self.facts.is_this_host(node.name)):
             view = self._view(node.name) or unread.of(node.name)

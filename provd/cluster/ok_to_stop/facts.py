@@ -47,7 +47,7 @@ class StopRequest:
     """What provd does with its guests first."""
     shuts_down: bool = False
     """Whether running guests that cannot move are shut down, and start again after the reboot."""
-    sit_out: FinalBackupPlan | None = None
+    final_backup_plan: FinalBackupPlan | None = None
     """The plan for final backups: guests that do not move are shut down, and their erased volumes restored.
     """
     is_updated: bool = False
@@ -64,7 +64,7 @@ class StopRequest:
     """
     restores_cluster: bool = False
     """Whether it gets the saved configuration of its cluster back if it is the only node."""
-    given_up: frozenset[int] | None = frozenset()
+    discarded: frozenset[int] | None = frozenset()
     """The guests that the operator has discarded. None means all."""
     is_due: bool = False
     """Whether this is the final check. Guests have moved, and the node goes as soon as nothing objects."""
@@ -77,12 +77,12 @@ class StopRequest:
     @property
     def backed_up_guests(self) -> frozenset[int] | None:
         """The IDs of the guests that get a final backup, or None if the plan may still choose them."""
-        guests = self.sit_out.guests if self.sit_out is not None else ()
+        guests = self.final_backup_plan.guests if self.final_backup_plan is not None else ()
         return None if guests is None else frozenset(guest.vmid for guest in guests)
 
     def discards(self, vmid: int) -> bool:
         """Whether the operator has discarded this guest."""
-        return self.given_up is None or vmid in self.given_up
+        return self.discarded is None or vmid in self.discarded
 
 
 @frozen(kw_only=True)
@@ -164,18 +164,18 @@ class StopFacts:
         return cluster.with_back(self.others_away) if cluster is not None else None
 
     @property
-    def member(self) -> Node | None:
+    def cluster_node(self) -> Node | None:
         """The host as the cluster lists it."""
         return self.cluster.node(self.name) if self.cluster is not None else None
 
     @property
     def node_survey(self) -> Survey | None:
         """The survey of the cluster, or None unless it was read and lists the host as a node."""
-        return self.survey if isinstance(self.survey, Survey) and self.member is not None else None
+        return self.survey if isinstance(self.survey, Survey) and self.cluster_node is not None else None
 
     @property
     def is_online(self) -> bool:
-        return self.member is not None and self.member.online
+        return self.cluster_node is not None and self.cluster_node.online
 
     @property
     def rest(self) -> Cluster | None:
@@ -184,7 +184,7 @@ class StopFacts:
 
     @property
     def is_only_node(self) -> bool:
-        return self.member is not None and self.rest is not None and not self.rest.nodes
+        return self.cluster_node is not None and self.rest is not None and not self.rest.nodes
 
     @property
     def guests(self) -> Sequence[Guest]:
@@ -200,7 +200,7 @@ class StopFacts:
     @property
     def view(self) -> NodeView | NoAnswer | None:
         """What the node itself has reported, why that could not be read, or None if it was not asked."""
-        return self.views.get(self.member.name) if self.member is not None else None
+        return self.views.get(self.cluster_node.name) if self.cluster_node is not None else None
 
     @property
     def others_away(self) -> frozenset[str]:
@@ -230,13 +230,16 @@ class StopFacts:
         """The nodes that are in HA maintenance. Empty if that is unknown."""
         return (self.survey.ha_maintenance if isinstance(self.survey, Survey) else None) or frozenset()
 
-    def servers(self) -> InfrastructureGuests:
+    def infrastructure_guests(self) -> InfrastructureGuests:
         """Return the recorded infrastructure guests, updated with the guests as they are now."""
         if (survey := self.node_survey) is None:
             return InfrastructureGuests()
         configs = self.configs if isinstance(self.configs, Mapping) else {}
-        now = {guest.vmid: guest for guest in candidates(survey.guests or (), configs, survey.servers)}
-        return survey.servers.seeing(now.values()).only(now)
+        now = {
+            guest.vmid: guest
+            for guest in candidates(survey.guests or (), configs, survey.infrastructure_guests)
+        }
+        return survey.infrastructure_guests.seeing(now.values()).only(now)
 
     def own_services(self) -> Sequence[Service]:
         """Return the services that the node's own settings use, such as DNS servers.

@@ -50,7 +50,7 @@ SAVE_CLUSTER = "save_cluster"
 
 PURPOSES = {
     Kind.UPDATE: Purpose.RESTART,
-    Kind.RESTART: Purpose.RESTART,
+    Kind.REBOOT: Purpose.RESTART,
     Kind.REHEARSAL: Purpose.RESTART,
     Kind.MAINTENANCE: Purpose.MAINTENANCE,
     Kind.REBUILD: Purpose.REBUILD,
@@ -76,11 +76,11 @@ def stop_request_of(context: OperationContext) -> StopRequest:
         erased_disks=selection.chosen if selection is not None else (),
         is_move=context.operation.kind is Kind.MOVE,
         restores_cluster=_restores_cluster(context),
-        given_up=wanted.given_up,
-        sit_out=wanted.sit_out,
+        discarded=wanted.discarded,
+        final_backup_plan=wanted.final_backup_plan,
     )
     if stop_request.leaves and not wanted.no_guests:
-        return evolve(stop_request, given_up=None)
+        return evolve(stop_request, discarded=None)
     return stop_request
 
 
@@ -95,8 +95,8 @@ def _without_stale_discards(stop_request: StopRequest, facts: StopFacts) -> Stop
 
     It was offline when its removal began, so nobody has discarded its guests.
     """
-    is_back = stop_request.purpose is Purpose.REMOVAL and stop_request.given_up is None and facts.is_online
-    return evolve(stop_request, given_up=frozenset()) if is_back else stop_request
+    is_back = stop_request.purpose is Purpose.REMOVAL and stop_request.discarded is None and facts.is_online
+    return evolve(stop_request, discarded=frozenset()) if is_back else stop_request
 
 
 @frozen
@@ -186,7 +186,7 @@ class Gate:
         """
         reported = ""
         while True:
-            changed = context.fleet.change_signal.next()
+            changed = context.app_state.change_signal.next()
             if not (reason := context.store.read(lambda db: earlier(db, context.operation))):
                 return
             if reason != reported:
@@ -393,6 +393,6 @@ class Gate:
             away=before | read(away),
             in_transit=read(unfinished_steps.guests_in_transit),
         )
-        if facts.member is None:
+        if facts.cluster_node is None:
             raise ClusterFailed(f"the cluster no longer lists {context.node}: cancel this, and start again")
         return facts

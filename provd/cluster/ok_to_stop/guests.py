@@ -63,7 +63,7 @@ def guests(stop_request: StopRequest, facts: StopFacts) -> Check | None:
     if (
         check
         and check.blocks
-        and stop_request.sit_out is None
+        and stop_request.final_backup_plan is None
         and not stop_request.is_due
         and immovable(stop_request, facts)
     ):
@@ -76,7 +76,9 @@ def immovable(stop_request: StopRequest, facts: StopFacts) -> Sequence[Guest]:
     if stop_request.purpose is not Purpose.REBUILD or (stop_request.guests is Guests.STAY and facts.targets):
         return ()
     moving = Guests.chosen(move=stop_request.guests is not Guests.STAY, restart=True)
-    return plan_guests(evolve(stop_request, guests=moving, sit_out=FinalBackupPlan()), facts).sitting_out
+    return plan_guests(
+        evolve(stop_request, guests=moving, final_backup_plan=FinalBackupPlan()), facts
+    ).via_backup
 
 
 def shut_down_guests(stop_request: StopRequest, facts: StopFacts) -> Check | None:
@@ -117,7 +119,7 @@ def _unread(stop_request: StopRequest, facts: StopFacts) -> Check | None:
     None if all guests are discarded anyway, or if provd has never seen the host in the unreadable cluster.
     """
     is_unread = isinstance(facts.survey, NoAnswer)
-    if stop_request.given_up is None or (is_unread and facts.last_guests is None):
+    if stop_request.discarded is None or (is_unread and facts.last_guests is None):
         return None
     message = f"provd could not read the guests of {facts.name}."
     if is_unread:
@@ -242,7 +244,7 @@ def _reasons(placements: Collection[Placement]) -> str:
 def ha(stop_request: StopRequest, facts: StopFacts) -> Check | None:
     """Check whether HA can migrate the node's services to other nodes. None if there is nothing to report."""
     name = facts.name
-    if (survey := facts.node_survey) is None or stop_request.given_up is None:
+    if (survey := facts.node_survey) is None or stop_request.discarded is None:
         return None
     if survey.ha_services is None:
         return facts.unreadable("ha", f"provd could not read the HA services of {name}.", "ha_services")
@@ -251,10 +253,10 @@ def ha(stop_request: StopRequest, facts: StopFacts) -> Check | None:
         for service in survey.ha_services
         if facts.is_this_host(service.node) and not stop_request.discards(service.vmid)
     ]
-    shuts_guests_down = stop_request.shuts_down or stop_request.sit_out
+    shuts_guests_down = stop_request.shuts_down or stop_request.final_backup_plan
     if shuts_guests_down and not stop_request.is_due:  # provd takes these from HA first.
         plan = plan_guests(stop_request, facts)
-        down = {guest.vmid for guest in (*plan.shut_down, *plan.sitting_out)}
+        down = {guest.vmid for guest in (*plan.shut_down, *plan.via_backup)}
         here = [service for service in here if service.vmid not in down]
     moving = [service for service in here if not service.stays]
     evidence, count = listed([str(service) for service in here], 20), counted(moving, "HA service")

@@ -31,7 +31,7 @@ async def require_no_new_guests(admin: ClusterAdmin, context: OperationContext) 
             problem = str(exc)
     if guests is None and (context.must_leave or departure.keep_entry):
         raise ClusterFailed(f"provd could not check that {context.node} has no new guests: {problem}")
-    known = wanted.stayed | wanted.given_up
+    known = wanted.stayed | wanted.discarded
     here = (guest for guest in guests or () if guest.node.lower() == context.node.lower())
     if arrived := [guest.label for guest in here if guest.vmid not in known]:
         raise CannotInstall(

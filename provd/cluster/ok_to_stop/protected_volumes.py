@@ -108,7 +108,7 @@ def moved_by_ha(stop_request: StopRequest, facts: StopFacts) -> Check | None:
             if facts.is_this_host(service.node) and not service.stays
         }
     vmids -= {move.guest.vmid for move in plan.moves if move.way is not MigrationMode.STAYS}
-    vmids -= {guest.vmid for guest in (*plan.shut_down, *plan.sitting_out)}
+    vmids -= {guest.vmid for guest in (*plan.shut_down, *plan.via_backup)}
     others = facts.rest.nodes if facts.rest is not None else ()
     copies = [
         copy for node in others for copy in copies_on(node.name, survey, facts.away) if copy.vmid in vmids

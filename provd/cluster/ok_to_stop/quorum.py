@@ -89,13 +89,13 @@ def quorum(stop_request: StopRequest, facts: StopFacts) -> Check | None:
             return waiting(
                 "quorum", f"{name} {after_others(facts, 'leave' if stop_request.leaves else 'go')}", votes
             )
-        case Quorum.VOTE_EXPECTED | Quorum.LAST_MEMBER if facts.away.returning and not stop_request.leaves:
+        case Quorum.VOTE_EXPECTED | Quorum.LAST_NODE if facts.away.returning and not stop_request.leaves:
             back = listed(sorted(facts.away.returning))
             return waiting("quorum", f"{name} will go once provd has brought {back} back.", votes)
-        case Quorum.LAST_MEMBER if stop_request.restores_cluster and facts.is_only_node:
+        case Quorum.LAST_NODE if stop_request.restores_cluster and facts.is_only_node:
             message = f"{name} is the only node. provd saves /etc/pve, and restores it."
             return ok("quorum", message)
-        case Quorum.LAST_MEMBER if stop_request.purpose in (Purpose.RESTART, Purpose.MAINTENANCE):
+        case Quorum.LAST_NODE if stop_request.purpose in (Purpose.RESTART, Purpose.MAINTENANCE):
             return ok("quorum", f"{name} is the only node.")
         case Quorum.VOTE_EXPECTED if _goes_without_quorum(stop_request, facts):
             if facts.others_away:
@@ -115,7 +115,7 @@ def quorum(stop_request: StopRequest, facts: StopFacts) -> Check | None:
                     f"{rest.nodes[0].name}: HA may then start its guests there."
                 )
             return impossible("quorum", "The cluster has no quorum.", votes, advice)
-        case Quorum.LAST_MEMBER if stop_request.purpose is Purpose.REBUILD:
+        case Quorum.LAST_NODE if stop_request.purpose is Purpose.REBUILD:
             return impossible(
                 "quorum",
                 f"{name} is the only node of its cluster, so it can only come back from backups.",
@@ -123,7 +123,7 @@ def quorum(stop_request: StopRequest, facts: StopFacts) -> Check | None:
                 "Select “Guests that cannot migrate go through a backup” (`--back-up-guests`). provd also "
                 "saves and restores the cluster's configuration.",
             )
-        case Quorum.LAST_MEMBER:
+        case Quorum.LAST_NODE:
             advice = (
                 f"`provd host remove {name} --cluster keep` removes it from provd only, with its "
                 "configuration backups."
@@ -240,7 +240,7 @@ def _loss(outcome: Quorum, stop_request: StopRequest, facts: StopFacts, rest: Cl
     could_restart = outcome is Quorum.VOTE_EXPECTED and stop_request.purpose is Purpose.RESTART
     if outcome is Quorum.IN_MAINTENANCE or (could_restart and facts.others_off):
         return in_maintenance(facts.others_off)
-    if outcome is Quorum.MEMBERS_OFFLINE:
+    if outcome is Quorum.NODES_OFFLINE:
         return (
             f"{_are(rest.offline)} offline",
             f"Bring {listed(rest.offline)} back first, or replace a dead one. {MAY_STAY_OFF}.",

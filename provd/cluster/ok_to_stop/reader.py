@@ -42,11 +42,11 @@ class StopFactsReader:
 
         Without an SSH key they stay as they are, so the conditions have only the survey.
         """
-        survey, member, rest = facts.node_survey, facts.member, facts.rest
-        if survey is None or member is None or rest is None or not facts.credentials.ssh_key:
+        survey, node, rest = facts.node_survey, facts.cluster_node, facts.rest
+        if survey is None or node is None or rest is None or not facts.credentials.ssh_key:
             return facts
         answers: dict[str, Any] = {"configs": {}}
-        avoid = member.name if rest.nodes else ""
+        avoid = node.name if rest.nodes else ""
 
         async def note(field: str, work: Callable[[], Awaitable[object]]) -> None:
             """Run a query, and keep its result or the reason for its failure under this field."""
@@ -54,7 +54,7 @@ class StopFactsReader:
 
         async def note_places() -> None:
             """Read the guests' configurations, the paths on the nodes, and the answer of Ceph if it runs."""
-            if survey.guests and stop_request.given_up is not None:
+            if survey.guests and stop_request.discarded is not None:
                 read = partial(self._configs, survey.guests, avoid)
                 await note("configs", partial(once_per_dry_run, ("configs", survey.asked, survey.at), read))
             answers["views"] = await self._views(
@@ -68,7 +68,7 @@ class StopFactsReader:
 
         async def note_disks() -> None:
             """Read the node's hardware and the contents of its disks."""
-            if (machine := await self.admin.machine_of(member.name)) is not None:
+            if (machine := await self.admin.machine_of(node.name)) is not None:
                 answers.update(machine=machine.identity, contents=machine.contents)
 
         async with trio.open_nursery() as nursery:
@@ -76,14 +76,14 @@ class StopFactsReader:
             if avoid:
                 nursery.start_soon(note, "votes", partial(self._votes, avoid))
             if stop_request.purpose is Purpose.RESTART:
-                nursery.start_soon(note, "fencing", partial(self.admin.fencing, member.name))
+                nursery.start_soon(note, "fencing", partial(self.admin.fencing, node.name))
             if facts.guests and facts.moves_guests(stop_request):
                 nursery.start_soon(
-                    note, "migrations", partial(self.admin.migrations, member.name, facts.guests)
+                    note, "migrations", partial(self.admin.migrations, node.name, facts.guests)
                 )
             if (stop_request.erased_disks or stop_request.is_move) and facts.is_online and not facts.contents:
                 nursery.start_soon(note_disks)
-        return await self._add_backups(evolve(facts, **answers), stop_request, member.name)
+        return await self._add_backups(evolve(facts, **answers), stop_request, node.name)
 
     async def _add_backups(self, facts: F, stop_request: StopRequest, node: str) -> F:
         """Return the facts with the free space and the rules for final backups, if any guest needs one."""

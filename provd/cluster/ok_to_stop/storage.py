@@ -50,7 +50,7 @@ def provided(places: Places) -> Sequence[ProvidedStorage]:
 
 def storage(stop_request: StopRequest, facts: StopFacts) -> Check | None:
     """Check whether any guest in the cluster depends on a storage that goes away with the node."""
-    if (survey := facts.node_survey) is None or stop_request.given_up is None:
+    if (survey := facts.node_survey) is None or stop_request.discarded is None:
         return None
     if survey.storages is None:
         return facts.unreadable(NAME, "provd could not read the storage configuration.", "storages")
@@ -92,7 +92,7 @@ def shares(stop_request: StopRequest, facts: StopFacts) -> Check | None:
 
     It is a check of its own, because whoever discards a guest has not discarded any backups.
     """
-    if facts.node_survey is None or not stop_request.erases or stop_request.given_up is None:
+    if facts.node_survey is None or not stop_request.erases or stop_request.discarded is None:
         return None
     places, plan = Places(stop_request, facts), plan_guests(stop_request, facts)
     lost = [share for share in provided(places) if share.has_backups and _is_lost(places, plan, share.place)]
@@ -108,7 +108,7 @@ def _problem(places: Places, plan: GuestPlan, share: ProvidedStorage) -> Check |
     facts, is_lost = places.facts, _is_lost(places, plan, share.place)
     outcome = _outcome(places, plan, share)
     at_risk = [use.guest for use in share.uses if use.is_open or (is_lost and use.is_data)]
-    safe = [*plan.shut_down, *(plan.sitting_out if share.place.on_node or not is_lost else ())]
+    safe = [*plan.shut_down, *(plan.via_backup if share.place.on_node or not is_lost else ())]
     at_risk = [guest for guest in at_risk if guest not in safe]
     if users := tuple(
         dict.fromkeys(guest for guest in at_risk if not places.stop_request.discards(guest.vmid))
@@ -132,7 +132,7 @@ def _is_lost(places: Places, plan: GuestPlan, place: Dependency) -> bool:
     """
     if place.guest is None:
         return places.is_lost(place)
-    if place.guest in plan.sitting_out:
+    if place.guest in plan.via_backup:
         return False
     moves = any(
         move.guest.vmid == place.guest.vmid and move.way is not MigrationMode.STAYS for move in plan.moves

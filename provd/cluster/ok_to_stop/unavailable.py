@@ -15,7 +15,7 @@ from provd.store.guests import final_backup, guest_progress
 from provd.store.recovery import failback
 from provd.store.updates import pending
 
-ONE_AT_A_TIME = (Kind.UPDATE, Kind.RESTART, Kind.MAINTENANCE, Kind.RETURN, Kind.MOVE, Kind.REHEARSAL)
+ONE_AT_A_TIME = (Kind.UPDATE, Kind.REBOOT, Kind.MAINTENANCE, Kind.END_MAINTENANCE, Kind.MOVE, Kind.REHEARSAL)
 """The operations that run one after the other. Two nodes that are drained at once would swap their guests."""
 
 WAITS_FOR_CEPH = "hold_ceph"
@@ -60,7 +60,7 @@ class Away:
     """Hosts, each with a rescued guest and a volume that it has left there."""
     receiving: frozenset[str] = frozenset()
     """The nodes on which a rescue still brings guests up, so that they must not go away."""
-    sitting_out: frozenset[int] = frozenset()
+    via_backup: frozenset[int] = frozenset()
     """The guests that provd has shut down for an installation, and has not brought back."""
 
     @classmethod
@@ -77,7 +77,7 @@ class Away:
             set_aside=unfinished_steps.guests_with_paused_replication(db),
             without_copy=paused_replication.without_copy(db),
             paused_replicas=paused_replication.replicas(db),
-            sitting_out=final_backup.vmids(db),
+            via_backup=final_backup.vmids(db),
             old_volumes=failback.kept(db),
             receiving=guest_progress.receiving(db, except_for=except_for),
         )
@@ -98,7 +98,7 @@ class Away:
             set_aside=later.set_aside,
             without_copy=later.without_copy,
             paused_replicas=later.paused_replicas,
-            sitting_out=later.sitting_out,
+            via_backup=later.via_backup,
             old_volumes=later.old_volumes,
             receiving=self.receiving | later.receiving,
         )
@@ -146,8 +146,8 @@ def earlier_operation(db: Db, operation: Operation) -> str:
     queue = [other for other in operations.active(db) if other.kind in ONE_AT_A_TIME]
     first = queue[0]
     running = {step.name for step in steps.of(db, first.id) if step.started_at and not step.ended_at}
-    if operation.kind is Kind.RETURN and WAITS_FOR_CEPH in running:
-        first = next(other for other in queue if other.kind is Kind.RETURN)
+    if operation.kind is Kind.END_MAINTENANCE and WAITS_FOR_CEPH in running:
+        first = next(other for other in queue if other.kind is Kind.END_MAINTENANCE)
     return "" if first.id == operation.id else f"waiting for {first.noun} {first.id} of {first.hostname}"
 
 

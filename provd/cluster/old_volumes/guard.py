@@ -27,7 +27,7 @@ from provd.proxmox.read.guest_config import GuestConfig
 from provd.proxmox.read.guests import StoredGuest
 from provd.proxmox.read.probe import ClusterObservation
 from provd.store.cluster import paused_replication
-from provd.store.host_changes import Change, Fleet
+from provd.store.host_changes import AppState, Change
 from provd.store.recovery import discarded_old_data
 
 UNDO_SECONDS = 10.0
@@ -41,10 +41,10 @@ class ReplicationGuard:
     Its methods check before they act, can be repeated, and raise `ClusterFailed` and `SshFailed`.
     """
 
-    fleet: Fleet
+    app_state: AppState
     admin: ClusterAdmin
     _any_node: AnyNode = Factory(lambda self: AnyNode(self.admin), takes_self=True)
-    _undo_files: UndoFiles = Factory(lambda self: UndoFiles(self.fleet.store), takes_self=True)
+    _undo_files: UndoFiles = Factory(lambda self: UndoFiles(self.app_state.store), takes_self=True)
     _locks: defaultdict[int, trio.Lock] = Factory(lambda: defaultdict(trio.Lock))
     _filling: defaultdict[str, trio.Lock] = Factory(lambda: defaultdict(trio.Lock))
 
@@ -54,7 +54,7 @@ class ReplicationGuard:
         Their jobs to other nodes go on. Old data that the owner has discarded is not kept.
         """
         view, errors = await ClusterObservation.read(self.admin), []
-        discarded = self.fleet.store.read(discarded_old_data.everyone)
+        discarded = self.app_state.store.read(discarded_old_data.everyone)
         jobs = [
             job
             for job in view.jobs or ()
@@ -98,7 +98,7 @@ class ReplicationGuard:
                 if takes_from_ha and service is not None and service.state != "error":
                     records.record_ignored(service, change)
 
-            await self.fleet.change(record)
+            await self.app_state.change(record)
             await self._try_to_write_undo(view, guest.vmid)
             await self._ignore(view, guest.vmid)
             staying = [job.id for job in jobs if not job.removing]
@@ -112,7 +112,7 @@ class ReplicationGuard:
         async with self._locks[service.vmid]:
             if not self.has_paused_jobs(service.vmid):
                 return False
-            await self.fleet.change(partial(records.record_ignored, service))
+            await self.app_state.change(partial(records.record_ignored, service))
             await self._try_to_write_undo(view, service.vmid)
             await self._set_ignored(view, service.sid)
             return True
@@ -133,7 +133,7 @@ class ReplicationGuard:
 
     async def finish_pauses(self, view: ClusterObservation) -> None:
         """Remove the jobs that an operation has only disabled, if a migration could run them."""
-        for vmid in self.fleet.store.read(records.unprotected):
+        for vmid in self.app_state.store.read(records.unprotected):
             if not self._locks[vmid].locked():
                 await self._adopt(vmid)
                 if self._to_remove(view, vmid):
@@ -163,13 +163,13 @@ class ReplicationGuard:
                 [before] = (record for record in paused.jobs if record.id == job.id)
                 removed = evolve(before, is_removed=True, is_gone=False, options=options)
                 paused = paused.with_job(removed)
-                await self.fleet.change(partial(records.save, paused))
+                await self.app_state.change(partial(records.save, paused))
                 await self._try_to_write_undo(view, vmid)
                 await guests.output_of(run, commands.remove_job_command(job.id))
                 paused = paused.with_job(evolve(removed, is_gone=True))
-                await self.fleet.change(partial(records.save, paused))
+                await self.app_state.change(partial(records.save, paused))
                 message = f"the replication job {job.id} to {job.target} is removed for now"
-                await self.fleet.change(partial(records.note, job.target, message))
+                await self.app_state.change(partial(records.note, job.target, message))
 
     @property
     def has_adopted(self) -> bool:
@@ -205,10 +205,10 @@ class ReplicationGuard:
         if job_ids := self._undo_files.removed_without_file(found).get(vmid):
             for job in (await ClusterObservation.read(self.admin)).jobs_of(vmid):
                 if job.id in job_ids and (paused := self._paused(vmid)) and paused.is_back(job):
-                    await self.fleet.change(partial(records.save, paused.without_job(job.id)))
+                    await self.app_state.change(partial(records.save, paused.without_job(job.id)))
         for undo in found:
             if undo.paused.vmid == vmid and not self._undo_files.is_known(undo):
-                is_adopted = await self.fleet.change(partial(records.adopt, undo.paused, undo.hosts))
+                is_adopted = await self.app_state.change(partial(records.adopt, undo.paused, undo.hosts))
                 (self._undo_files.remember if is_adopted else self._undo_files.leave_alone)(undo)
 
     async def update_undo_files(self) -> None:
@@ -237,7 +237,7 @@ class ReplicationGuard:
             records.save(evolve(paused.with_job(job), nodes=(*paused.nodes, former_node)), change)
 
         async with self._locks[guest.vmid]:
-            await self.fleet.change(save)
+            await self.app_state.change(save)
 
     async def resume(self, vmid: int, *, returns_to_ha: bool = True) -> dict[str, str]:
         """Protect the guest's old volumes on the online nodes, and put its jobs to those nodes back.
@@ -245,7 +245,7 @@ class ReplicationGuard:
         Returns the error of each node on which that has failed. If no unfinished step shows why a job has to
         wait, that reason comes without a node.
         """
-        if vmid not in self.fleet.store.read(records.unprotected):
+        if vmid not in self.app_state.store.read(records.unprotected):
             return {}
         if not self.has_adopted and (await ClusterObservation.read(self.admin)).is_quorate:
             async with self._locks[vmid]:
@@ -271,7 +271,7 @@ class ReplicationGuard:
             if guest and (lock := guest.config.settings.get("lock", "")) not in ("", "suspended"):
                 raise ClusterFailed(f"{guest.label} is locked ({lock})")
             volumes = GuestVolumes(
-                fleet=self.fleet,
+                app_state=self.app_state,
                 admin=self.admin,
                 vmid=vmid,
                 guest=guest,
@@ -281,20 +281,20 @@ class ReplicationGuard:
             if guest:
                 await self._update_record(guest, view.jobs_of(vmid))
             elif paused:
-                await self.fleet.change(partial(records.save, paused.without_guest()))
+                await self.app_state.change(partial(records.save, paused.without_guest()))
             if reason := await volumes.why_needed():
-                await self.fleet.change(partial(records.describe, vmid, [reason], ()))
+                await self.app_state.change(partial(records.describe, vmid, [reason], ()))
                 return self._unlisted(vmid, [reason])
             resumption = Resumption(view, volumes, self._filling)
             await resumption.run(returns_to_ha=returns_to_ha)
             await self._try_to_write_undo(view, vmid)
             reasons = [*resumption.reasons, *resumption.errors.values()]
-            await self.fleet.change(partial(records.describe, vmid, reasons, resumption.protected))
+            await self.app_state.change(partial(records.describe, vmid, reasons, resumption.protected))
             return resumption.errors | self._unlisted(vmid, resumption.reasons)
 
     def _unlisted(self, vmid: int, reasons: Sequence[str]) -> dict[str, str]:
         """Return the reasons to wait under an empty node name, unless an unfinished step shows them."""
-        is_hidden = any(reasons) and not self.fleet.store.read(partial(records.listed_on, vmid=vmid))
+        is_hidden = any(reasons) and not self.app_state.store.read(partial(records.listed_on, vmid=vmid))
         return {"": "; ".join(filter(None, reasons))} if is_hidden else {}
 
     def _is_unrecorded(self, vmid: int) -> bool:
@@ -303,7 +303,8 @@ class ReplicationGuard:
         Until 0.7.0, provd disabled the jobs of a guest in that way.
         """
         return (
-            bool(self.fleet.store.read(partial(records.listed_on, vmid=vmid))) and self._paused(vmid) is None
+            bool(self.app_state.store.read(partial(records.listed_on, vmid=vmid)))
+            and self._paused(vmid) is None
         )
 
     async def _adopt(self, vmid: int) -> None:
@@ -313,8 +314,8 @@ class ReplicationGuard:
             if view is not None and (guest := await self._guest(view, vmid)):
                 staying = (job for job in view.jobs_of(vmid) if not job.removing)
                 jobs = [evolve(job, disabled=False) for job in staying if job.disabled]
-                for host in self.fleet.store.read(partial(records.listed_on, vmid=vmid))[:1]:
-                    await self.fleet.change(partial(records.record_pause, host, guest, jobs))
+                for host in self.app_state.store.read(partial(records.listed_on, vmid=vmid))[:1]:
+                    await self.app_state.change(partial(records.record_pause, host, guest, jobs))
 
     async def _update_record(
         self, guest: StoredGuest, existing: Sequence[ReplicationJob]
@@ -329,7 +330,7 @@ class ReplicationGuard:
                 paused = paused.with_job_back(record)
         paused = paused.following(guest.node, existing)
         if paused != before:
-            await self.fleet.change(partial(records.save, paused))
+            await self.app_state.change(partial(records.save, paused))
         return paused
 
     def _to_remove(
@@ -345,7 +346,7 @@ class ReplicationGuard:
 
     def _paused(self, vmid: int) -> PausedReplication | None:
         """Return the record of the guest's paused replication jobs, or None without one."""
-        return self.fleet.store.read(paused_replication.by_guest).get(vmid)
+        return self.app_state.store.read(paused_replication.by_guest).get(vmid)
 
     async def _guest(self, view: ClusterObservation, vmid: int) -> StoredGuest | None:
         """Read the guest's configuration on any online node. None if it is gone. Raises without quorum."""

@@ -38,7 +38,7 @@ class Resumption:
     async def run(self, *, returns_to_ha: bool) -> None:
         """Do what is possible with the nodes that are online. Raises `ClusterFailed` and `SshFailed`."""
         guest = self.volumes.guest
-        waiting = self.volumes.fleet.store.read(records.unprotected).get(self.volumes.vmid, set())
+        waiting = self.volumes.app_state.store.read(records.unprotected).get(self.volumes.vmid, set())
         # The guest's own node comes first: with its next migration, a job turns towards that node.
         own_node = guest.node if guest else ""
         if self._paused.jobs:
@@ -60,7 +60,7 @@ class Resumption:
     @property
     def _paused(self) -> PausedReplication:
         """The guest's present record, or an empty one."""
-        stored = self.volumes.fleet.store.read(paused_replication.by_guest).get(self.volumes.vmid)
+        stored = self.volumes.app_state.store.read(paused_replication.by_guest).get(self.volumes.vmid)
         return stored or PausedReplication(vmid=self.volumes.vmid, settings={})
 
     async def _resume_on(self, node: str) -> None:
@@ -130,7 +130,7 @@ class Resumption:
 
     async def _drop_jobs_to_removed_nodes(self) -> None:
         """Forget each paused job whose target the owner has removed from the cluster and from provd."""
-        read, paused = self.volumes.fleet.store.read, self._paused
+        read, paused = self.volumes.app_state.store.read, self._paused
         if paused.unlisted_hosts or paused.listed_by:  # Its target may never have been a host.
             return
         for job in paused.jobs:
@@ -174,7 +174,7 @@ class Resumption:
     def _may_be_stale(self, job: PausedJob) -> bool:
         """Whether HA could move the guest to the target of this paused job, now or after a replacement."""
         may_return = partial(records.may_return_stale, vmid=self.volumes.vmid, node=job.target)
-        return job.target in self._cluster_nodes or self.volumes.fleet.store.read(may_return)
+        return job.target in self._cluster_nodes or self.volumes.app_state.store.read(may_return)
 
     async def _return_to_ha(self, guest: StoredGuest, sid: str) -> None:
         """Give the service its former state, unless that would stop its guest."""
@@ -188,7 +188,7 @@ class Resumption:
 
     async def _save(self, paused: PausedReplication) -> None:
         if paused != self._paused:
-            await self.volumes.fleet.change(partial(records.save, paused))
+            await self.volumes.app_state.change(partial(records.save, paused))
 
     async def _note(self, node: str, message: str) -> None:
-        await self.volumes.fleet.change(partial(records.note, node, message))
+        await self.volumes.app_state.change(partial(records.note, node, message))

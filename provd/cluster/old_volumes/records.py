@@ -194,7 +194,7 @@ def may_return_stale(db: Db, vmid: int, node: str) -> bool:
 
 def _message(paused: PausedReplication, host: Host, reasons: Sequence[str]) -> str:
     """Return the text of the unfinished step for a guest's paused replication, with the reasons to wait."""
-    if jobs := ", ".join(job.id for job in paused.owed_jobs):
+    if jobs := ", ".join(job.id for job in paused.pending_jobs):
         text = (
             f"provd has paused the replication of {paused.label} ({jobs}), so that it overwrites no "
             "newer data. Each job comes back by itself when both of its nodes are online and the old "

@@ -8,7 +8,7 @@ from provd.domain.recovery.paused_replication import PausedReplication
 
 def by_hand(paused: PausedReplication) -> Iterator[str]:
     """Yield a sentence without a full stop for each paused job of a guest, and for its HA service."""
-    for job in paused.owed_jobs:
+    for job in paused.pending_jobs:
         verb = ["create-local-job", *job.arguments] if job.is_removed else ["enable", job.id]
         yield (
             f"The replication of {paused.label} to {job.target} stays paused until you connect again, or run "

@@ -16,14 +16,14 @@ from provd.cluster.rescued_guests.record import save_observation
 from provd.domain.activity import Event, NewActivity
 from provd.domain.errors import ClusterFailed
 from provd.domain.hosts import Host
-from provd.domain.recovery.failback import OldVolume, RescuedGuest, Spare
+from provd.domain.recovery.failback import OldVolume, RescuedGuest, UnusedVolume
 from provd.domain.recovery.old_volume_names import dated, is_dated, is_template, without_base
 from provd.domain.recovery.paused_replication import REPLICATION_SNAPSHOT, Dataset, PausedJob
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.read import guests as guest_reader
 from provd.proxmox.read.guest_config import GuestConfig, Volume
 from provd.proxmox.read.guests import Run, StorageDefinition, StoredGuest
-from provd.store.host_changes import Change, Fleet
+from provd.store.host_changes import AppState, Change
 from provd.store.recovery import discarded_old_data, failback
 
 _MAKE_ROOM = "Make room there. Or copy what you need from the old data"
@@ -33,7 +33,7 @@ _MAKE_ROOM = "Make room there. Or copy what you need from the old data"
 class GuestVolumes:
     """The volumes of one guest. Its methods raise `ClusterFailed`, `SshFailed` and `Conflict`."""
 
-    fleet: Fleet
+    app_state: AppState
     admin: ClusterAdmin
     vmid: int
     guest: StoredGuest | None
@@ -55,8 +55,8 @@ class GuestVolumes:
 
     async def protect(self, node: str, *, renames: bool = True) -> None:
         """Record the old volumes on this online node, and rename them if it `renames`. It can be repeated."""
-        host = self.fleet.store.read(partial(host_of, node=node))
-        recorded = {without_base(spare.volume.name): spare for spare in self._recorded(host)}
+        host = self.app_state.store.read(partial(host_of, node=node))
+        recorded = {without_base(unused.volume.name): unused for unused in self._recorded(host)}
         datasets, unique = await self._compare(node, recorded)
         last_known_guests = await guest_reader.read_guests(self._on(node), node)
         used = {
@@ -70,24 +70,24 @@ class GuestVolumes:
             return
         unchanged = (datasets.keys() - unique - {*found}) & self._replicated
         kept_moments = {
-            spare.guest.at
-            for name, spare in recorded.items()
-            if name in unique or dated(name, spare.guest.at) in datasets
+            unused.guest.at
+            for name, unused in recorded.items()
+            if name in unique or dated(name, unused.guest.at) in datasets
         }
         replicas = [
-            spare
-            for name, spare in recorded.items()
-            if name in unchanged and spare.guest.at not in kept_moments
+            unused
+            for name, unused in recorded.items()
+            if name in unchanged and unused.guest.at not in kept_moments
         ]
         if found or replicas:
-            await self.fleet.change(partial(self._record, host, found, replicas))
-        spares = [
-            spare
-            for spare in self._recorded(host)
-            if not spare.volume.is_protected or without_base(spare.volume.name) in found
+            await self.app_state.change(partial(self._record, host, found, replicas))
+        unused_volumes = [
+            unused
+            for unused in self._recorded(host)
+            if not unused.volume.is_protected or without_base(unused.volume.name) in found
         ]
-        if spares and renames:
-            await self._rename(host, spares, datasets, used)
+        if unused_volumes and renames:
+            await self._rename(host, unused_volumes, datasets, used)
 
     async def why_no_job(self, target: str) -> str:
         """Return why no job may replicate the guest to this online node, apart from room. Empty: one may."""
@@ -119,9 +119,9 @@ class GuestVolumes:
 
     def advice_for(self, room: PoolRoom) -> str:
         """Return the sentence that says how the owner can end this lack of room."""
-        host = self.fleet.store.read(partial(host_of, node=room.node))
+        host = self.app_state.store.read(partial(host_of, node=room.node))
         command = f"provd host volumes {room.node.lower()}"
-        own = [spare.volume for spare in self._recorded(host)]
+        own = [unused.volume for unused in self._recorded(host)]
         if unprotected := [volume.name for volume in own if not volume.is_protected]:
             options = " ".join(f"--give-up {name}" for name in unprotected)
             return f"{_MAKE_ROOM}, and let the job overwrite it with `{command} {options}`"
@@ -132,7 +132,7 @@ class GuestVolumes:
 
     def is_discarded_on(self, node: str) -> bool:
         """Whether the owner lets replication overwrite what the guest has left on this node."""
-        return (node.lower(), self.vmid) in self.fleet.store.read(discarded_old_data.everyone)
+        return (node.lower(), self.vmid) in self.app_state.store.read(discarded_old_data.everyone)
 
     async def began_as_replica(self, job: PausedJob) -> bool:
         """Whether all replicated volumes have a snapshot of this job, so that it needs no full copy."""
@@ -170,10 +170,12 @@ class GuestVolumes:
         """Return a function that runs commands on this node."""
         return run_on_node(self.admin, node)
 
-    def _recorded(self, host: Host | None) -> list[Spare]:
+    def _recorded(self, host: Host | None) -> list[UnusedVolume]:
         """Return the old volumes of this guest that provd has recorded on the host."""
-        spares = self.fleet.store.read(lambda db: failback.old_volumes(db, host.id)) if host else []
-        return [spare for spare in spares if spare.guest.vmid == self.vmid]
+        unused_volumes = (
+            self.app_state.store.read(lambda db: failback.old_volumes(db, host.id)) if host else []
+        )
+        return [unused for unused in unused_volumes if unused.guest.vmid == self.vmid]
 
     async def _datasets(self, node: str, storages: Collection[str]) -> dict[str, Dataset]:
         """Read the guest's ZFS datasets on these storages of a node, and return them by volume ID."""
@@ -213,12 +215,12 @@ class GuestVolumes:
         return [own[name] for name in self._replicated & own.keys()]
 
     def _record(
-        self, host: Host, found: Collection[str], replicas: Collection[Spare], change: Change
+        self, host: Host, found: Collection[str], replicas: Collection[UnusedVolume], change: Change
     ) -> None:
         """Record the `found` volumes as old volumes of the host, and forget the mere `replicas`."""
-        for spare in replicas:
-            failback.forget_volume(change.db, host.id, spare.volume.name)
-        known = {without_base(spare.volume.name) for spare in failback.old_volumes(change.db, host.id)}
+        for unused in replicas:
+            failback.forget_volume(change.db, host.id, unused.volume.name)
+        known = {without_base(unused.volume.name) for unused in failback.old_volumes(change.db, host.id)}
         current = self.guest.config.without(["cipassword"]).settings if self.guest else {}
         settings, volumes = dict(self.former_settings or current), []
         slots = {without_base(volume.name): volume for volume in GuestConfig(settings, False).volumes()}
@@ -236,61 +238,67 @@ class GuestVolumes:
             at=change.at,
             settings=settings,
         )
-        failback.put_spares(change.db, host.id, guest.spares(volumes))
+        failback.put_unused_volumes(change.db, host.id, guest.unused_volumes(volumes))
 
     async def _rename(
-        self, host: Host, spares: Collection[Spare], datasets: Mapping[str, Dataset], used: Collection[str]
+        self,
+        host: Host,
+        unused_volumes: Collection[UnusedVolume],
+        datasets: Mapping[str, Dataset],
+        used: Collection[str],
     ) -> None:
         """Rename these old volumes and their snapshots where allowed, and record them as protected.
 
         Raises `ClusterFailed` if the node does not list one of them afterwards.
         """
-        guests = [spare.guest for spare in spares]
+        guests = [unused.guest for unused in unused_volumes]
         observed, names = await observe_home(self.admin, host, guests), {}
         node = observed.home.node
-        for spare in spares:
-            old, new = spare.volume.name, dated(spare.volume.name, spare.guest.at)
+        for unused in unused_volumes:
+            old, new = unused.volume.name, dated(unused.volume.name, unused.guest.at)
             dataset = datasets.get(without_base(old))
             if without_base(old) in used or observed.home.has(new) or not (dataset or observed.home.has(old)):
                 continue
             # Under a new name and with its old snapshots, a job would delete it.
             if dataset and dataset.replication_snapshots:
                 await guest_reader.output_of(self._on(node), rename_snapshots_command(dataset))
-            if self._may_rename(host, spare, observed.home):
+            if self._may_rename(host, unused, observed.home):
                 await guest_reader.output_of(self._on(node), rename_command(self.vmid, old, new))
                 names[old] = new
         if names:
             observed = await observe_home(self.admin, host, guests)
-        silent = {spare.volume.name for spare in spares if observed.home.has(spare.volume.name) is None}
+        silent = {
+            unused.volume.name for unused in unused_volumes if observed.home.has(unused.volume.name) is None
+        }
         silent |= {old for old, new in names.items() if not observed.home.has(new)}
 
         def save(change: Change) -> None:
-            for spare in (spare for spare in spares if spare.volume.name not in silent):
-                failback.put_volume(change.db, host.id, evolve(spare.volume, is_protected=True))
-                if new := names.get(spare.volume.name):
-                    message = f"the old volume {spare.volume.name} on {node} is kept as {new}"
+            for unused in (unused for unused in unused_volumes if unused.volume.name not in silent):
+                failback.put_volume(change.db, host.id, evolve(unused.volume, is_protected=True))
+                if new := names.get(unused.volume.name):
+                    message = f"the old volume {unused.volume.name} on {node} is kept as {new}"
                     change.note(NewActivity(event=Event.GUEST_MOVES, message=message, host_id=host.id))
             save_observation(change.db, host.id, observed)
 
-        await self.fleet.change(save)
+        await self.app_state.change(save)
         if silent:
             storage = min(silent).partition(":")[0]
             raise ClusterFailed(f"{node} does not list {min(silent)}{observed.home.why_silent(storage)}")
 
-    def _may_rename(self, host: Host, spare: Spare, home: HomeNode) -> bool:
+    def _may_rename(self, host: Host, unused: UnusedVolume, home: HomeNode) -> bool:
         """Whether it is safe to give this old volume its dated name.
 
         It is not for a template, a volume that has that name already, or one that the guest may still refer
         to. Outside ZFS, the volume must also not be newer than the rescue.
         """
-        name, is_on_zfs = spare.volume.name, spare.volume.name.partition(":")[0] in self._pools
-        if is_template(name) or is_dated(name, spare.guest.at):  # Linked clones name their template.
+        name, is_on_zfs = unused.volume.name, unused.volume.name.partition(":")[0] in self._pools
+        if is_template(name) or is_dated(name, unused.guest.at):  # Linked clones name their template.
             return False
-        waiting = self.fleet.store.read(lambda db: failback.of(db, host.id)).get(self.vmid)
+        waiting = self.app_state.store.read(lambda db: failback.of(db, host.id)).get(self.vmid)
         if waiting and self.guest:
             if name in waiting.taken_along and not is_on_zfs:  # It can be on a share that is not marked.
                 return False
-            if spare.volume.key in dict(waiting.left) and self.guest.config.has_snapshots:  # They name it.
+            if unused.volume.key in dict(waiting.left) and self.guest.config.has_snapshots:  # They name it.
                 return False
-        verified = home.verified(spare.volume, spare.guest)
+        verified = home.verified(unused.volume, unused.guest)
         return is_on_zfs or (verified is not None and not verified.is_newer)

@@ -17,7 +17,7 @@ from provd.store import operations
 from provd.store.background_jobs.deferrals import cluster_deferral, host_deferral
 from provd.store.background_jobs.registry import ScheduledJob
 from provd.store.database import now
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 from provd.store.monitoring import node_readings
 from provd.store.recovery import discarded_old_data, failback
 
@@ -53,7 +53,7 @@ VOLUMES = _ON_THE_CLUSTER(
 class OldVolumeWatch:
     """Schedules the work on paused replication jobs. It pauses none."""
 
-    fleet: Fleet
+    app_state: AppState
     guard: ReplicationGuard
     _tried_with: frozenset[str] | None = field(init=False, default=None)
     """The nodes that were online at the last check of the jobs."""
@@ -63,7 +63,7 @@ class OldVolumeWatch:
     @property
     def scheduled_jobs(self) -> list[ScheduledJob]:
         """The background jobs that keep the records of paused jobs, and that put those jobs back."""
-        no_cluster = partial(cluster_deferral, self.fleet.store)
+        no_cluster = partial(cluster_deferral, self.app_state.store)
         return [
             ScheduledJob(JOBS, self._check_jobs, self._clusters, no_cluster, self._are_jobs_due, pause=10),
             ScheduledJob(
@@ -73,7 +73,7 @@ class OldVolumeWatch:
 
     def _nodes(self, *contacts: Contact) -> frozenset[str]:
         """Return the names of the nodes whose last reading has one of these contact states."""
-        readings = self.fleet.store.read_cached(node_readings.everyone)
+        readings = self.app_state.store.read_cached(node_readings.everyone)
         return frozenset(name for name, reading in readings.items() if reading.contact in contacts)
 
     def _clusters(self) -> list[str]:
@@ -96,24 +96,24 @@ class OldVolumeWatch:
         return has_work and not record.failures
 
     def _has_ended_discards(self, online: Collection[str]) -> bool:
-        store = self.fleet.store
+        store = self.app_state.store
         return bool(self._discarded and store.read(partial(ended_discards, online=online)))
 
     @property
     def _discarded(self) -> frozenset[tuple[str, int]]:
-        return self.fleet.store.read_cached(discarded_old_data.everyone)
+        return self.app_state.store.read_cached(discarded_old_data.everyone)
 
     async def _check_jobs(self, _subject: str) -> str:
         """Update the records of paused jobs, and complete their pause. Returns the error, if any."""
         self._tried_with = self._nodes(Contact.ONLINE)
         error = await self._update_undo_files()
-        waiting = self.fleet.store.read_cached(unprotected)
+        waiting = self.app_state.store.read_cached(unprotected)
         if waiting or self._discarded:
             view = await ClusterObservation.read(self.guard.admin)
             if self._has_ended_discards(view.online):
-                await self.fleet.change(partial(forget_ended_discards, view.online))
-            await self.fleet.authority.observe()
-            if view.is_quorate and not self.fleet.authority.refusal:
+                await self.app_state.change(partial(forget_ended_discards, view.online))
+            await self.app_state.authority.observe()
+            if view.is_quorate and not self.app_state.authority.refusal:
                 await self.guard.finish_pauses(view)
         return error
 
@@ -130,7 +130,7 @@ class OldVolumeWatch:
 
     def _guests(self) -> list[str]:
         """Return the guests that may have unprotected old volumes, and forget the attempts for others."""
-        guests = list(map(str, self.fleet.store.read_cached(unprotected))) if self.guard.admin.key else []
+        guests = list(map(str, self.app_state.store.read_cached(unprotected))) if self.guard.admin.key else []
         self._visited = {guest: seen for guest, seen in self._visited.items() if guest in guests}
         return guests
 
@@ -140,17 +140,19 @@ class OldVolumeWatch:
         It waits while their nodes are offline or have an operation, which can still need a replica under its
         name.
         """
-        nodes = self.fleet.store.read_cached(unprotected).get(int(guest), set())
+        nodes = self.app_state.store.read_cached(unprotected).get(int(guest), set())
         paused = self.guard.admin.paused_replication.get(int(guest))
         ends = nodes.union(map(str.lower, paused.nodes if paused else ()))
-        if any(operation.hostname in ends for operation in self.fleet.store.read_cached(operations.active)):
+        if any(
+            operation.hostname in ends for operation in self.app_state.store.read_cached(operations.active)
+        ):
             self._visited.pop(guest, None)
             return "an operation runs on a node that has its volumes"
         is_discarded = any((node, int(guest)) in self._discarded for node in nodes)
         is_any_removed = not nodes <= self._nodes(*Contact)
         if is_discarded or (paused and (paused.copying or paused.ignored_service or is_any_removed)):
-            return cluster_deferral(self.fleet.store, guest)
-        is_offline = nodes and all(host_deferral(self.fleet.store, node) for node in nodes)
+            return cluster_deferral(self.app_state.store, guest)
+        is_offline = nodes and all(host_deferral(self.app_state.store, node) for node in nodes)
         return "its volumes are on nodes that are not online" if is_offline else ""
 
     def _is_due(self, guest: str, record: Record) -> bool:
@@ -164,11 +166,11 @@ class OldVolumeWatch:
         """Return all whose change triggers a new attempt: nodes, paused jobs, and the owner's choices."""
         paused = self.guard.admin.paused_replication.get(int(guest))
         lacks_room = paused is not None and bool(paused.full_nodes)
-        old_volumes = self.fleet.store.read_cached(failback.kept) if lacks_room else None
+        old_volumes = self.app_state.store.read_cached(failback.kept) if lacks_room else None
         return self._nodes(Contact.ONLINE), self._nodes(Contact.OFFLINE), paused, self._discarded, old_volumes
 
     async def _protect(self, guest: str) -> str:
         """Protect the guest's old volumes and resume its replication, and return the errors as one text."""
         self._visited[guest] = self._situation(guest)
-        await self.fleet.authority.require()
+        await self.app_state.authority.require()
         return "; ".join((await self.guard.resume(int(guest))).values())

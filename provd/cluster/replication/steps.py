@@ -44,7 +44,9 @@ async def _suspend(context: Context) -> str:
     """
     context = await context.with_password()
     if jobs := [job.id for job in await _active_jobs(context)]:
-        await context.fleet.change(lambda change: unfinished_steps.put_jobs(change.db, context.host_id, jobs))
+        await context.app_state.change(
+            lambda change: unfinished_steps.put_jobs(change.db, context.host_id, jobs)
+        )
         await commands.set_enabled(context.services.admin, jobs, enabled=False, avoid=context.node)
         message = f"replication to {context.node} is suspended: {', '.join(jobs)}"
         await context.report(Event.CLUSTER_REPLICATION, message)

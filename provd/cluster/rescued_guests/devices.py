@@ -7,7 +7,7 @@ from datetime import timedelta
 from attrs import Factory, define, evolve, frozen
 
 from provd.cluster.guests.restore_volumes.slots import is_cloud_init
-from provd.domain.recovery.failback import Line, OldVolume, RescuedGuest, Spare
+from provd.domain.recovery.failback import Line, OldVolume, RescuedGuest, UnusedVolume
 from provd.domain.recovery.old_volume_names import is_dated
 from provd.domain.text.untrusted_json import one_line
 from provd.proxmox.read.guest_config import GuestConfig
@@ -153,7 +153,7 @@ def _escaped(sentences: list[str]) -> list[str]:
     return [one_line(sentence, 2000) for sentence in sentences]
 
 
-def lines_to_swap_in(spares: Collection[Spare], stored: StoredGuest) -> list[Line]:
+def lines_to_swap_in(unused_volumes: Collection[UnusedVolume], stored: StoredGuest) -> list[Line]:
     """Return the configuration lines that put these old volumes back into their slots.
 
     A volume that is in such a slot becomes an unused disk.
@@ -164,8 +164,8 @@ def lines_to_swap_in(spares: Collection[Spare], stored: StoredGuest) -> list[Lin
         for volume in stored.config.volumes()
         if volume.storage and not volume.is_cdrom
     }
-    for spare in spares:
-        key, value = line = spare.volume.key, spare.guest.settings[spare.volume.key]
+    for unused in unused_volumes:
+        key, value = line = unused.volume.key, unused.guest.settings[unused.volume.key]
         lines[key if key in current else _slot(line, {**stored.config.settings, **lines}) or key] = value
     for name in [current[key] for key in lines if key in current]:
         lines[_slot(("unused0", name), {**stored.config.settings, **lines})] = name

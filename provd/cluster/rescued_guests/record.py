@@ -62,11 +62,15 @@ def record_rescue(
             waiting = [volume for volume in before.volumes if volume.key in dict(before.left)]
             volumes = tuple({volume.name: volume for volume in (*waiting, *guest.volumes)}.values())
             settings = dict(before.left) | guest.settings
-            guest = evolve(guest, left=left, volumes=volumes, settings=settings, owed=before.owed)
+            guest = evolve(
+                guest, left=left, volumes=volumes, settings=settings, pending_undo=before.pending_undo
+            )
     if before is not None:
         names = {volume.name for volume in guest.volumes}
-        failback.put_spares(
-            db, host_id, before.spares(volume for volume in before.volumes if volume.name not in names)
+        failback.put_unused_volumes(
+            db,
+            host_id,
+            before.unused_volumes(volume for volume in before.volumes if volume.name not in names),
         )
     failback.put(db, host_id, guest)
 
@@ -85,7 +89,7 @@ def forget_move(db: Db, host_id: HostId, stored: StoredGuest) -> None:
         left=tuple(line for line in guest.left if line not in lines),
         volumes=tuple(volume for volume in guest.volumes if volume.name not in used),
     )
-    if guest.left or guest.owed != PendingUndo():
+    if guest.left or guest.pending_undo != PendingUndo():
         failback.put(db, host_id, guest)
     else:
         failback.release(db, host_id, guest)
@@ -97,7 +101,7 @@ def restore_record(db: Db, host_id: HostId, vmid: int, before: RescuedGuest | No
     if before is not None:
         failback.put(db, host_id, before)
         for volume in before.volumes:
-            failback.forget_spare(db, host_id, volume.name)
+            failback.forget_unused_volume(db, host_id, volume.name)
 
 
 def save_observation(db: Db, host_id: HostId, observed: HomeObservation) -> None:
@@ -105,8 +109,8 @@ def save_observation(db: Db, host_id: HostId, observed: HomeObservation) -> None
     for guest in failback.of(db, host_id).values():
         if (now := observed.verified(guest)) != guest:
             failback.put(db, host_id, now)
-    for spare in failback.spares(db, host_id):
-        now = observed.verified(evolve(spare.guest, volumes=(spare.volume,)))
-        if now.volumes != (spare.volume,):
-            failback.forget_spare(db, host_id, spare.volume.name)
-            failback.put_spares(db, host_id, now.spares(now.volumes))
+    for unused in failback.unused_volumes(db, host_id):
+        now = observed.verified(evolve(unused.guest, volumes=(unused.volume,)))
+        if now.volumes != (unused.volume,):
+            failback.forget_unused_volume(db, host_id, unused.volume.name)
+            failback.put_unused_volumes(db, host_id, now.unused_volumes(now.volumes))

@@ -13,7 +13,7 @@ from provd.cluster.rescued_guests.record import save_observation
 from provd.domain.activity import Event
 from provd.domain.cluster.cluster import Guest
 from provd.domain.errors import ClusterFailed, Conflict, SshFailed
-from provd.domain.recovery.failback import RescuedGuest, Spare
+from provd.domain.recovery.failback import RescuedGuest, UnusedVolume
 from provd.domain.recovery.old_volume_names import dated
 from provd.domain.text.wording import duration
 from provd.operations.context import Context
@@ -28,7 +28,7 @@ async def observe_and_save(context: Context, guest: RescuedGuest) -> HomeObserva
     That has to be saved before a migration can use their names.
     """
     observed = await observe_home(context.services.admin, context.host, [guest])
-    await context.fleet.change(lambda change: save_observation(change.db, context.host_id, observed))
+    await context.app_state.change(lambda change: save_observation(change.db, context.host_id, observed))
     return observed
 
 
@@ -40,9 +40,9 @@ async def rename_old_volumes(
     Raises `ClusterFailed`, `SshFailed` and `Conflict`.
     """
     names = {
-        spare.volume.name: dated(spare.volume.name, spare.guest.at)
-        for spare in _kept(context)
-        if spare.volume.name in volumes
+        unused.volume.name: dated(unused.volume.name, unused.guest.at)
+        for unused in _kept(context)
+        if unused.volume.name in volumes
     }
     if not names:
         return
@@ -64,14 +64,14 @@ async def rename_before_migrating_back(context: Context, guest: Guest) -> str:
     was on another node.
     """
     if (
-        record := next((spare.guest for spare in _kept(context) if spare.guest.vmid == guest.vmid), None)
+        record := next((unused.guest for unused in _kept(context) if unused.guest.vmid == guest.vmid), None)
     ) is None:
         return ""
     try:
         observed = await observe_and_save(context, record)
         if (stored := observed.configs.get(guest.vmid)) is None or stored.node == observed.home.node:
             return ""
-        kept = {spare.volume.name for spare in _kept(context)}
+        kept = {unused.volume.name for unused in _kept(context)}
         volumes, obstacle = storage_route.conflicting_volumes(
             stored, observed.home, storage_route.Route(), kept
         )
@@ -82,7 +82,7 @@ async def rename_before_migrating_back(context: Context, guest: Guest) -> str:
     return obstacle
 
 
-def _kept(context: Context) -> list[Spare]:
+def _kept(context: Context) -> list[UnusedVolume]:
     """Return the old volumes that provd has recorded on the operation's host."""
     return context.store.read(lambda db: failback.old_volumes(db, context.host_id))
 

@@ -94,7 +94,7 @@ class ClusterLayout:
     """The storages of a cluster, its infrastructure guests, and the layouts of its nodes."""
 
     storages: Mapping[str, Storage] = MappingProxyType({})
-    servers: InfrastructureGuests = Factory(InfrastructureGuests)
+    infrastructure_guests: InfrastructureGuests = Factory(InfrastructureGuests)
     nodes: Mapping[str, NodeLayout] = MappingProxyType({})
     """The nodes that were read, by name in lower case."""
     _identified: dict[Service, tuple[Service, tuple[int, ...]]] = field(init=False, factory=dict)
@@ -102,7 +102,9 @@ class ClusterLayout:
     def of(self, node: str) -> NodeLayout:
         """Return the layout of a node. If it was not read, that only has the shares that it should mount."""
         own = self.nodes.get(node.lower())
-        return own or NodeLayout().with_shares(node, self.servers.services, self.storages.values())
+        return own or NodeLayout().with_shares(
+            node, self.infrastructure_guests.services, self.storages.values()
+        )
 
     def identify(self, service: Service) -> tuple[Service, tuple[int, ...]]:
         """Return the service with its addresses resolved, and the IDs of the guests that have them.
@@ -111,7 +113,7 @@ class ClusterLayout:
         """
         if service not in self._identified:
             resolved = self.resolve(service)
-            self._identified[service] = resolved, tuple(self.servers.guests_at(resolved))
+            self._identified[service] = resolved, tuple(self.infrastructure_guests.guests_at(resolved))
         return self._identified[service]
 
     def resolve(self, service: Service) -> Service:
@@ -122,4 +124,4 @@ class ClusterLayout:
         macs = frozenset(
             node.neighbours[address] for node in nodes for address in addresses & node.neighbours.keys()
         )
-        return self.servers.completed(evolve(service, resolved=resolved, macs=macs))
+        return self.infrastructure_guests.completed(evolve(service, resolved=resolved, macs=macs))

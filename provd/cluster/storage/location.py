@@ -67,7 +67,7 @@ def locate(volume: str, node: str, layout: ClusterLayout) -> Location:
         return locate_server(storage, node, layout)
     found = _without_server(storage, volume, node, layout)
     # The owner can name the server of any storage.
-    named = locate_server(storage, node, layout).guests if layout.servers.corrections else ()
+    named = locate_server(storage, node, layout).guests if layout.infrastructure_guests.corrections else ()
     return evolve(found, guests=named) if named else found
 
 

@@ -38,7 +38,7 @@ def console_advice_in(cluster: Cluster, node: str) -> str:
 async def hold_guests(context: Context) -> None:
     """Record the way back of the only node, and keep its next boots from starting guests."""
     if own_record(context) is None:
-        await context.fleet.change(partial(save, context, await observe(context, is_only_node=True)))
+        await context.app_state.change(partial(save, context, await observe(context, is_only_node=True)))
     await context.report(Event.REBUILD_WAY_BACK, console_advice(context.node, is_only_node=True))
     system = System.parse(await context.ask(old_system.command("hold")))
     await update(
@@ -104,7 +104,7 @@ async def _disable(context: Context) -> bool:
         await leave.leave_when_offline(context)
         return True
     if own_record(context) is None:
-        await context.fleet.change(partial(save, context, await observe(context)))
+        await context.app_state.change(partial(save, context, await observe(context)))
     if erased_guests(context):
         await verify_final_backups(context, opens_backups=False)
     if own_record(context) is not None:

@@ -45,14 +45,14 @@ async def enable(context: Context, record: WayBack, *, is_alone: bool = False) -
 
     With `is_alone`, no other node could confirm that, so it does not count as back.
     """
-    assert not context.fleet.offers_installer(context.host), "its guests could run, and then be erased"
+    assert not context.app_state.offers_installer(context.host), "its guests could run, and then be erased"
     await update(context, is_disabled=False)
     done = await context.ask(old_system.command("release") if record.is_only_node else arm_command())
     if done.exit_status != 0:
         raise ClusterFailed(f"the old system of {context.node} could not be enabled: {done.last_lines}")
     if not is_alone:
         await release_guard(context, context.services.admin, await _until_online(context))
-        await context.fleet.change(partial(record_return, context, record))
+        await context.app_state.change(partial(record_return, context, record))
 
 
 async def _until_online(context: Context) -> Cluster:

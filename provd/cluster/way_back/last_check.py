@@ -77,7 +77,7 @@ async def _require_cluster(admin: ClusterAdmin, context: OperationContext, recor
 
 async def _require_backups(admin: ClusterAdmin, context: OperationContext) -> None:
     """Raise `CannotInstall` if a final backup is gone. Only the node itself could list its own storage."""
-    plan, vmids = context.safeguards.sit_out, erased_guests(context)
+    plan, vmids = context.safeguards.final_backup_plan, erased_guests(context)
     if plan is None or not vmids or plan.reader == context.node:
         return
     guests = context.store.read(lambda db: final_backup.of(db, context.host_id))

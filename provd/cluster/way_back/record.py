@@ -26,7 +26,7 @@ def own_record(context: OperationContext) -> WayBack | None:
 
 
 async def update(context: OperationContext, **fields: Any) -> None:
-    await context.fleet.change(lambda change: way_back.update(change.db, context.host_id, **fields))
+    await context.app_state.change(lambda change: way_back.update(change.db, context.host_id, **fields))
 
 
 async def observe(context: Context, *, is_only_node: bool = False) -> WayBack | None:
@@ -70,7 +70,7 @@ def save(context: Context, record: WayBack | None, change: Change) -> None:
 
 def erased_guests(context: OperationContext) -> list[int]:
     """Return the guests of which only their final backup outlives the installation."""
-    plan = context.safeguards.sit_out
+    plan = context.safeguards.final_backup_plan
     return [guest.vmid for guest in plan.guests or () if guest.erased] if plan is not None else []
 
 

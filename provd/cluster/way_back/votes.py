@@ -30,7 +30,7 @@ async def keep_quorum(
         is_booting = context.host.state is State.PXE_BOOTED
         is_safe = (record.is_disabled or is_booting) and entry.votes <= votes
     if is_safe:
-        await context.fleet.authority.require()
+        await context.app_state.authority.require()
         await admin.expect_votes(votes, avoid=record.node)
         message = f"the cluster had no quorum without {record.node}, so provd ran `pvecm expected {votes}`"
         await context.report(Event.CLUSTER_EXPECTED_VOTES, message, Level.WARNING)

@@ -81,8 +81,8 @@ def _is_silent(context: Context, seen_at: float) -> bool:
     """
     deadlines, host = context.services[HostDeadlines], context.host
     allowed = max(deadlines.seconds_allowed(host, state) or 0 for state in (State.PXE_READY, host.state))
-    heard_at = max(seen_at, context.fleet.heard_at.get(context.host_id, seen_at))
-    return trio.current_time() - heard_at > allowed / 3
+    last_contact_at = max(seen_at, context.app_state.last_contact_at.get(context.host_id, seen_at))
+    return trio.current_time() - last_contact_at > allowed / 3
 
 
 async def _probe(context: Context) -> System | None:

@@ -4,8 +4,10 @@ from collections import Counter
 from collections.abc import Collection, Iterable, Sequence
 from datetime import datetime
 from enum import StrEnum
+from typing import Annotated
 
 from attrs import evolve, frozen
+from cattrs import override
 
 from provd.domain.baremetal.hardware import Disk
 from provd.domain.baremetal.identity import Identity
@@ -114,7 +116,7 @@ class Wipe:
     """Identifies the boot of the live system that reported `machine`."""
     ordered_at: datetime | None = None
     """When it was told to erase the disks. No other start of the live system is told that."""
-    heard_at: datetime | None = None
+    last_contact_at: Annotated[datetime | None, override(rename="heard_at")] = None
     interrupted: bool = False
     """The machine was rebooted before all disks were erased."""
     provd: str = ""

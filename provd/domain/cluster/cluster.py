@@ -367,7 +367,7 @@ class Survey:
     """Those of `unseen` for which provd has no permission. Others may be readable in a minute."""
     expected_back: frozenset[str] = frozenset()
     """Nodes that running operations add, remove or keep offline."""
-    servers: InfrastructureGuests = field(factory=InfrastructureGuests, eq=False)
+    infrastructure_guests: InfrastructureGuests = field(factory=InfrastructureGuests, eq=False)
     """provd's own record of the infrastructure guests at that moment."""
 
     def runs_ceph(self, node: Node) -> bool:

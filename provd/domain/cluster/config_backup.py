@@ -23,7 +23,7 @@ CONFIG_BACKUP_JOB = BackgroundJob(
     deadline=timedelta(minutes=20),
     catch_up=timedelta(hours=1),
     of_nodes=True,
-    event=Event.SNAPSHOT_FAILS,
+    event=Event.CONFIG_BACKUP_FAILS,
     advice="A replacement would lack all later changes. Remove the cause, and try again.",
     label="Save the settings",
     command="provd host saved-settings --take {subject}",

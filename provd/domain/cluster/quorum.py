@@ -49,9 +49,9 @@ class Quorum(Enum):
     """Kept as soon as provd has finished its changes to other nodes."""
     NONE = auto()
     """The cluster has no quorum now."""
-    LAST_MEMBER = auto()
+    LAST_NODE = auto()
     """There are no other nodes."""
-    MEMBERS_OFFLINE = auto()
+    NODES_OFFLINE = auto()
     IN_MAINTENANCE = auto()
     """It needs the vote of a node that an operator can switch off at any time."""
     QDEVICE_OFFLINE = auto()
@@ -138,7 +138,7 @@ def _without(cluster: Cluster, changing: Collection[str], *, name: str, can_lowe
     settled = cluster.with_back(changing)
     others = settled.without_node(name)
     if not others.nodes:
-        return Quorum.LAST_MEMBER
+        return Quorum.LAST_NODE
     if not settled.quorate:
         return Quorum.NONE
     if cluster.quorate and cluster.spare_votes({name, *changing}) >= 0:
@@ -146,7 +146,7 @@ def _without(cluster: Cluster, changing: Collection[str], *, name: str, can_lowe
     if settled.spare_votes({name}) >= 0:
         return Quorum.BUSY
     if others.offline:
-        return Quorum.MEMBERS_OFFLINE
+        return Quorum.NODES_OFFLINE
     if others.spare_votes() < 0:
         return Quorum.QDEVICE_OFFLINE
     if not can_lower_expected:
@@ -170,4 +170,4 @@ def _with_newcomer(
         return Quorum.KEPT
     if len(others.nodes) == 1 and others.spare_votes() >= 0:
         return Quorum.BRIEFLY_LOST
-    return Quorum.BUSY if others.keeps_quorum_during_join(votes) else Quorum.MEMBERS_OFFLINE
+    return Quorum.BUSY if others.keeps_quorum_during_join(votes) else Quorum.NODES_OFFLINE

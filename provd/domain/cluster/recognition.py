@@ -36,7 +36,7 @@ class NodeMachine:
 
 @frozen
 class Recognized:
-    member: NodeMachine
+    cluster_node: NodeMachine
     evidence: str
     """What both have: `the network card 02:00:00:00:00:05`."""
     certain: bool = False

@@ -3,8 +3,10 @@
 from collections.abc import Mapping
 from datetime import datetime
 from enum import StrEnum
+from typing import Annotated
 
 from attrs import field, frozen
+from cattrs import override
 
 from provd.domain.guests.condition import GuestCondition
 from provd.domain.guests.data_sources import Source, awaited_servers, rank_sources
@@ -72,7 +74,7 @@ class Finding:
 
     name: str
     node: str
-    fate: RecoveryOption
+    recovery_option: Annotated[RecoveryOption, override(rename="fate")]
     message: str
     is_node_online: bool
     is_template: bool
@@ -103,7 +105,7 @@ class Finding:
         A blocked start is accepted, because the owner can have removed the cause since this check. A `backup`
         that the order names is checked when the restore begins.
         """
-        lacks_disks = self.fate in (
+        lacks_disks = self.recovery_option in (
             RecoveryOption.BACKUP,
             RecoveryOption.REPLICA,
             RecoveryOption.UNKNOWN,
@@ -147,7 +149,7 @@ def finding_of(recovery: GuestRecovery) -> Finding:
         kind=guest.kind,
         name=guest.name,
         node=guest.node,
-        fate=recovery.fate,
+        recovery_option=recovery.recovery_option,
         message=recovery.message,
         is_node_online=guest.is_node_online,
         is_template=guest.is_template,
@@ -184,6 +186,6 @@ def is_open(recovery: GuestRecovery, task: GuestTask | None) -> bool:
     if guest.runs or (guest.is_whole and guest.is_template):
         return False
     if task is None:
-        return recovery.fate is not RecoveryOption.MOVED
+        return recovery.recovery_option is not RecoveryOption.MOVED
     is_back = guest.is_whole and guest.is_node_online and not guest.has_moved
     return not (task.is_provisional and is_back)

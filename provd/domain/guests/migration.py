@@ -146,7 +146,7 @@ class Migration:
     """The keys of a container's bind mounts and disks of the node, if they are its only obstacle."""
     under_way: bool = False
     """It is migrating, or has just left."""
-    turn: tuple[int, ...] = ()
+    priority: tuple[int, ...] = ()
     """Its rank: guests with a lower one are placed first."""
     drawbacks: Mapping[str, tuple[float, ...]] = field(factory=dict)
     """The cost of each node. Among the nodes on which it fits, it takes one with the lowest."""

@@ -42,7 +42,7 @@ ADD_OTHER_NODES = "Under Datacenter > Storage in Proxmox VE, edit {}, and add th
 @frozen(kw_only=True)
 class GuestRecovery:
     guest: GuestCondition
-    fate: RecoveryOption
+    recovery_option: RecoveryOption
     message: str
     backup: Backup | None = None
     """The backup that provd can restore."""
@@ -65,7 +65,7 @@ def recovery_of(guest: GuestCondition, at: datetime) -> GuestRecovery:
         notes = "".join(f" {volume}." for volume in guest.volumes if volume.note)
         return GuestRecovery(
             guest=guest,
-            fate=option,
+            recovery_option=option,
             message=" ".join([*_role_sentences(guest), message + notes, *guest.start_obstacles]),
         )
     option = _by_copies(guest)
@@ -91,7 +91,7 @@ def recovery_of(guest: GuestCondition, at: datetime) -> GuestRecovery:
     can_move = (guest.is_node_online or not guest.has_moved) and not _has(guest, Place.UNREACHABLE)
     return GuestRecovery(
         guest=guest,
-        fate=option,
+        recovery_option=option,
         message=" ".join(filter(None, sentences)),
         backup=backup if can_restore else None,
         replica=replica if can_move else None,
@@ -110,7 +110,10 @@ def _unfinished(guest: GuestCondition) -> GuestRecovery:
         else f"See {RESTORE_BY_HAND}.",
     ]
     return GuestRecovery(
-        guest=guest, fate=RecoveryOption.UNKNOWN, message=" ".join(filter(None, sentences)), backup=backup
+        guest=guest,
+        recovery_option=RecoveryOption.UNKNOWN,
+        message=" ".join(filter(None, sentences)),
+        backup=backup,
     )
 
 

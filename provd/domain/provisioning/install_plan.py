@@ -96,7 +96,7 @@ class InstallPlan:
     disk_options: DiskOptions | None = None
     installer_arguments: tuple[str, ...] = ()
     """Arguments for the installer's kernel."""
-    was_member: bool = False
+    was_node: bool = False
     """Whether the host was a node whose running system provd has read."""
     reboot_on_error: bool = True
     """False: the installer waits in a root shell, with the error on its screen."""
@@ -223,7 +223,7 @@ def check_plan(plan: InstallPlan) -> None:
     if plan.filesystem == "btrfs" and plan.product is not Product.PVE:
         raise Invalid(f"{plan.product.label} does not support btrfs: use ext4, xfs or zfs", "filesystem")
     if plan.address is not None:
-        _check_address(plan.address, was_member=plan.was_member)
+        _check_address(plan.address, was_node=plan.was_node)
     if len(plan.fqdn) > 253:
         raise Invalid(f"{plan.fqdn[:40]}… has {len(plan.fqdn)} characters; at most 253 are allowed", "domain")
 
@@ -258,7 +258,7 @@ def _check_disks(plan: InstallPlan) -> None:
         raise Invalid(f"raid10 needs an even number of disks, not {count}", "disks")
 
 
-def _check_address(address: StaticAddress, *, was_member: bool) -> None:
+def _check_address(address: StaticAddress, *, was_node: bool) -> None:
     """Raise `Invalid` unless the address is a host's address with its gateway in the same network.
 
     The installer does not check this, and the host would be unreachable.
@@ -269,7 +269,7 @@ def _check_address(address: StaticAddress, *, was_member: bool) -> None:
     if network.num_addresses > 2 and cidr.ip in (network.network_address, network.broadcast_address):
         raise Invalid(f"{cidr.ip} is the first or last address of {network}, not a host's", "address")
     # The installer insists on a gateway, so nodes in a network without a router often name themselves.
-    if address.gateway == cidr.ip and not was_member:
+    if address.gateway == cidr.ip and not was_node:
         raise Invalid(f"the gateway {address.gateway} is the host itself", "gateway")
     if address.gateway not in network:
         raise Invalid(f"the gateway {address.gateway} is not in the host's network {network}", "gateway")

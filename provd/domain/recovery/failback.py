@@ -3,8 +3,10 @@
 import re
 from collections.abc import Callable, Iterable
 from datetime import datetime
+from typing import Annotated
 
 from attrs import evolve, frozen
+from cattrs import override
 
 from provd.domain.recovery.old_volume_names import dated, stem
 from provd.domain.text.wording import guest_label
@@ -74,7 +76,7 @@ class RescuedGuest:
     """False: it belongs to another node, so only its volumes count."""
     comes_from: str = ""
     """The node on which its return has begun."""
-    owed: PendingUndo = PendingUndo()
+    pending_undo: Annotated[PendingUndo, override(rename="owed")] = PendingUndo()
     is_swap: bool = False
     """It has returned before. This record only holds `owed` while it gets an old volume."""
 
@@ -110,7 +112,7 @@ class RescuedGuest:
             ),
         )
 
-    def spares(self, volumes: Iterable[OldVolume]) -> list["Spare"]:
+    def unused_volumes(self, volumes: Iterable[OldVolume]) -> list["UnusedVolume"]:
         """Return a `Spare` for each of these old volumes, with the guest's record reduced to its rescue."""
         past = RescuedGuest(
             vmid=self.vmid,
@@ -120,11 +122,11 @@ class RescuedGuest:
             data_at=self.data_at,
             settings=self.settings,
         )
-        return [Spare(guest=past, volume=volume) for volume in volumes]
+        return [UnusedVolume(guest=past, volume=volume) for volume in volumes]
 
 
 @frozen(kw_only=True)
-class Spare:
+class UnusedVolume:
     """An old volume that its guest does not use. It stays until the owner chooses."""
 
     guest: RescuedGuest

@@ -1,6 +1,9 @@
 """The return of a cluster of which no node is left."""
 
+from typing import Annotated
+
 from attrs import frozen
+from cattrs import override
 
 
 @frozen(kw_only=True)
@@ -9,7 +12,7 @@ class Revival:
 
     cluster: str
     """Its name. Empty: the node comes back standalone."""
-    snapshot_id: int
+    config_backup_id: Annotated[int, override(rename="snapshot_id")]
     """The configuration backup with the newest /etc/pve. It can be of another host."""
     others: dict[str, str]
     """The addresses of the other nodes, by name. None of them may answer."""

@@ -130,14 +130,14 @@ class PausedReplication:
         return bool(self.jobs or self.copying or self.ignored_service)
 
     @property
-    def owed_jobs(self) -> list[PausedJob]:
+    def pending_jobs(self) -> list[PausedJob]:
         """The paused jobs that have to come back."""
         return [job for job in self.jobs if not job.stays_removed]
 
     @property
     def without_replica(self) -> list[str]:
         """The nodes on which the guest lacks the current replica that it had."""
-        return sorted({job.target for job in (*self.owed_jobs, *self.copying) if job.was_enabled})
+        return sorted({job.target for job in (*self.pending_jobs, *self.copying) if job.was_enabled})
 
     @property
     def full_nodes(self) -> list[str]:

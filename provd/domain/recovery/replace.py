@@ -1,8 +1,10 @@
 """What an operator has decided about the replacement of a dead node."""
 
 from collections.abc import Collection, Mapping, Sequence
+from typing import Annotated
 
 from attrs import frozen
+from cattrs import override
 
 from provd.domain.baremetal.hardware import Hardware, Link
 from provd.domain.baremetal.identity import HostIdentity
@@ -45,7 +47,7 @@ class Replacement:
     machine: NewMachine | None = None
     """None: the same machine."""
     server_type: str
-    snapshot_id: int | None = None
+    config_backup_id: Annotated[int | None, override(rename="snapshot_id")] = None
     disks: tuple[str, ...] = ()
     """The serial numbers of the new system disks, if the operator has named them."""
     declared_off: bool = False
@@ -56,7 +58,7 @@ class Replacement:
     restores: tuple[GuestRestore, ...] = ()
     stopped: tuple[int, ...] = ()
     """The guests that were off when the node was last seen."""
-    servers: tuple[GuestRole, ...] = ()
+    infrastructure_guests: Annotated[tuple[GuestRole, ...], override(rename="servers")] = ()
     """The roles of the guests that have died with the node."""
     starts: tuple[int, ...] = ()
     """Those of them that provd starts, in order."""
@@ -83,7 +85,7 @@ class FormerHost:
     """The host's options, as the store has them."""
     cards: dict[str, str] | None
     """The NIC names of the pinned configuration backup."""
-    leftovers: tuple[str, ...]
+    unfinished: Annotated[tuple[str, ...], override(rename="leftovers")]
     system: FormerSystem | None = None
     """Only if a system that the owner has installed takes its place."""
 

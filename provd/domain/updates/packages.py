@@ -287,7 +287,7 @@ class Running:
 
 
 @frozen(kw_only=True)
-class Outlook:
+class UpdatePreview:
     """What an update or a reboot would do to a node."""
 
     restarts: bool = False

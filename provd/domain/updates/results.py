@@ -13,7 +13,7 @@ from provd.domain.operations import Kind, Operation, Outcome, kind_words
 from provd.domain.text.wording import counted, duration, ending, guest_label, listed
 from provd.domain.updates.packages import Package
 
-RECORDED_KINDS = (Kind.UPDATE, Kind.RESTART)
+RECORDED_KINDS = (Kind.UPDATE, Kind.REBOOT)
 NOT_RECORDED = "not recorded"
 
 

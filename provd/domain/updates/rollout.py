@@ -117,7 +117,7 @@ class NodeOptions(Protocol):
     def shut_down_guests(self) -> bool: ...
 
 
-ROLLOUT_KINDS = {Kind.REBUILD: "rebuilt", Kind.UPDATE: "updated", Kind.RESTART: "rebooted"}
+ROLLOUT_KINDS = {Kind.REBUILD: "rebuilt", Kind.UPDATE: "updated", Kind.REBOOT: "rebooted"}
 """The kinds that a rollout can have, each with what becomes of the cluster."""
 
 
@@ -148,7 +148,7 @@ class Rollout:
     accepted_troubles: frozenset[str] = frozenset()
     """The keys of the problems that the cluster had at the start, or with which an operator has resumed it.
     """
-    turns: tuple[RolloutNode, ...] = ()
+    nodes: tuple[RolloutNode, ...] = ()
     """Its nodes, in their order."""
 
     @property
@@ -167,19 +167,19 @@ class Rollout:
     @property
     def current(self) -> RolloutNode | None:
         """The node whose operation runs, or has failed or was cancelled. None: there is none."""
-        return next((node for node in self.turns if node.operation is not None and not node.done), None)
+        return next((node for node in self.nodes if node.operation is not None and not node.done), None)
 
     @property
     def waiting(self) -> tuple[RolloutNode, ...]:
         """The nodes whose operation has not started yet."""
-        return tuple(node for node in self.turns if node.operation is None)
+        return tuple(node for node in self.nodes if node.operation is None)
 
 
 @frozen
 class Rebuild:
     """Start this host's operation, unless the cluster has a new problem."""
 
-    turn: RolloutNode
+    rollout_node: RolloutNode
 
 
 @frozen
@@ -224,7 +224,7 @@ def next_step(rollout: Rollout, at: datetime) -> Rebuild | Wait | Pause | Finish
         elif cause and rollout.kind is not Kind.REBUILD:  # It may threaten the next node too.
             ended += f": {cause}"
         return Pause(f"the {current.operation.noun} of {current.hostname} {ended}")
-    for node in rollout.turns:
+    for node in rollout.nodes:
         if node.problem and node.operation is not None:
             return Pause(node.problem, node.operation.id)
     if not rollout.waiting:

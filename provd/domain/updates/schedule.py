@@ -14,7 +14,7 @@ from provd.domain.failures import NoAnswer
 from provd.domain.operations import Operation, Outcome
 from provd.domain.provisioning.timezones import TIMEZONES
 from provd.domain.text.wording import listed
-from provd.domain.updates.packages import Outlook, Updates
+from provd.domain.updates.packages import UpdatePreview, Updates
 from provd.domain.updates.rollout import Window
 
 DAY = timedelta(days=1)
@@ -190,11 +190,14 @@ def suspension_reason(failures: Sequence[Operation]) -> str:
     return listed(clauses)
 
 
-def keeps_running(own: Guest, outlook: Outlook) -> bool:
-    """Whether provd, in the guest `own`, goes on by itself if its node reboots as in `outlook`.
+def keeps_running(own: Guest, update_preview: UpdatePreview) -> bool:
+    """Whether provd, in the guest `own`, goes on by itself if its node reboots as in `update_preview`.
 
-    It does after a live migration, and after its container has moved. Without an expected reboot, `outlook`
-    has no plan for the guests, and the result is false.
+    It does after a live migration, and after its container has moved. Without an expected reboot,
+    `update_preview` has no plan for the guests, and the result is false.
     """
-    stopped = (*outlook.shut_down, *(guest for guest in outlook.moved_with_restart if guest.kind != "lxc"))
-    return outlook.restarts and all(guest.vmid != own.vmid for guest in stopped)
+    stopped = (
+        *update_preview.shut_down,
+        *(guest for guest in update_preview.moved_with_restart if guest.kind != "lxc"),
+    )
+    return update_preview.restarts and all(guest.vmid != own.vmid for guest in stopped)

@@ -89,7 +89,7 @@ async def start(context: Context, found: Updates, *, limited: bool = False) -> N
 
     With `limited`, apt obeys the version cap. Raises `UpdateFailed` if it cannot be started.
     """
-    await context.fleet.change(lambda change: updates.set_logged(change.db, context.operation.id, 0))
+    await context.app_state.change(lambda change: updates.set_logged(change.db, context.operation.id, 0))
     needs_restart = any(package.acts_at_boot for package in found.packages)
     command = commands.start_command(
         context.run_name, found.digest, needs_restart=needs_restart, limited=limited
@@ -121,7 +121,7 @@ async def _copy(context: Context, lines: Sequence[str]) -> None:
             change.note(context.activity(Event.UPDATE_OUTPUT, line))
         updates.set_logged(change.db, context.operation.id, total)
 
-    await context.fleet.change(write)
+    await context.app_state.change(write)
 
 
 async def _result(context: Context, state: str) -> str:

@@ -93,7 +93,7 @@ def sources(files: SavedFiles, host: Host, name: str | None) -> list[Saved]:
     kind = wanted and wanted.partition("-")[0]
     candidates: list[Saved] = [
         *(files.archives(host) if kind in (None, "archive") else ()),
-        *(files.snapshots(host) if kind in (None, "snapshot") else ()),
+        *(files.config_backups(host) if kind in (None, "snapshot") else ()),
     ]
     if chosen := [saved for saved in candidates if wanted in (kind, name_of(saved))]:
         return chosen

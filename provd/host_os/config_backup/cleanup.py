@@ -35,7 +35,7 @@ PAUSE_SECONDS = 1.0
 class SavedFilesCleanup:
     """The background jobs that clean up configuration backups and archives, and verify the backups."""
 
-    snapshots: ConfigBackupFiles
+    backup_files: ConfigBackupFiles
     archives: Archives
     clock_doubt: Callable[[], Awaitable[str]]
     """Returns why provd's clock may be wrong, or an empty text."""
@@ -52,10 +52,10 @@ class SavedFilesCleanup:
 
     async def _clean(self, _: str) -> None:
         """Delete the content that no configuration backup uses, and the archives due for deletion."""
-        store = self.snapshots.store
+        store = self.backup_files.store
         self._seen.clear()
         self._seen.update(store.read(_owners))
-        await self.snapshots.sweep()
+        await self.backup_files.sweep()
         if self.archives.path.exists():
             await self.archives.clean(store, await confirmed_time(self.clock_doubt))
 
@@ -64,12 +64,12 @@ class SavedFilesCleanup:
 
         Nothing else reads those of a dead node before they are needed.
         """
-        await self.snapshots.convert()
-        await self.snapshots.verify()
+        await self.backup_files.convert()
+        await self.backup_files.verify()
 
     def _is_cleanup_due(self, _subject: str, _record: Record) -> bool:
         """Whether a host was removed or an operation has ended since the last clean-up."""
-        present = self.snapshots.store.read(_owners)
+        present = self.backup_files.store.read(_owners)
         self._seen.update(present)
         return self._seen != present
 

@@ -42,7 +42,7 @@ from provd.store import hosts, operations, unfinished_steps
 from provd.store.background_jobs.deferrals import host_deferral
 from provd.store.background_jobs.registry import ScheduledJob
 from provd.store.database import Db, now
-from provd.store.host_changes import Change, Fleet
+from provd.store.host_changes import AppState, Change
 from provd.store.host_os import config_backup
 from provd.store.monitoring import node_readings
 
@@ -51,7 +51,7 @@ from provd.store.monitoring import node_readings
 class DailyConfigBackups:
     """The background job that backs up the configuration of each node, daily and after its operations."""
 
-    fleet: Fleet
+    app_state: AppState
     access: ClusterAccess
     old_system: SystemReader
     is_on: bool = True
@@ -59,7 +59,7 @@ class DailyConfigBackups:
     def __attrs_post_init__(self) -> None:
         """Register the background job."""
         # One host at a time, to spare memory and disk.
-        self.fleet.background_jobs.add(
+        self.app_state.background_jobs.add(
             ScheduledJob(
                 CONFIG_BACKUP_JOB,
                 lambda name: self._save(self._host(name)),
@@ -82,8 +82,8 @@ class DailyConfigBackups:
         A failure is recorded as the job's last attempt. Raises `Conflict` if the host is busy or in no
         cluster.
         """
-        host, began = self.fleet.host(host_id), now()
-        await self.fleet.background_jobs.report(
+        host, began = self.app_state.host(host_id), now()
+        await self.app_state.background_jobs.report(
             CONFIG_BACKUP_JOB, host.hostname, error=await self._save(host), began=began
         )
 
@@ -93,7 +93,7 @@ class DailyConfigBackups:
         It does nothing if the job is deferred, the host is busy, or the last attempt failed.
         """
         name = host.hostname
-        record = self.fleet.background_jobs.record(CONFIG_BACKUP_JOB, name) or Record(owed_since=now())
+        record = self.app_state.background_jobs.record(CONFIG_BACKUP_JOB, name) or Record(due_since=now())
         if not record.failures and not self._deferral(name) and self._is_wanted(name, record):
             with suppress(Conflict):
                 await self.take(host.id)
@@ -105,7 +105,7 @@ class DailyConfigBackups:
         Returns why the node could not be read, or an empty text. Raises `Conflict` if it is not idle
         throughout.
         """
-        host_id, began, read = host.id, now(), self.fleet.store.read
+        host_id, began, read = host.id, now(), self.app_state.store.read
         last_operation = read(partial(self._require_idle, host_id))
         pinned = read(lambda db: config_backup.pinned(db, host_id))
 
@@ -136,17 +136,19 @@ class DailyConfigBackups:
             config_backup.set_tree(change.db, new, tree)
             config_backup.set_changes(change.db, new, changed)
             message = f"backed up its configuration: {'; '.join(changed)}"
-            change.note(NewActivity(event=Event.SNAPSHOT_SAVED, message=message, host_id=host_id))
+            change.note(NewActivity(event=Event.CONFIG_BACKUP_SAVED, message=message, host_id=host_id))
             if lost and before is not None:
                 config_backup.set_lost(change.db, new, lost, before.id)
                 change.note(_lost_files_warning(host, lost, before))
             config_backup.prune(change.db)
 
-        files = self.old_system.snapshots
+        files = self.old_system.backup_files
         async with files.saving(with_cluster_files(system, cluster)) as tree:
-            await self.fleet.change(write)
+            await self.app_state.change(write)
         await files.sweep()
-        if any(past.damaged for past in self.fleet.store.read(lambda db: config_backup.history(db, host_id))):
+        if any(
+            past.damaged for past in self.app_state.store.read(lambda db: config_backup.history(db, host_id))
+        ):
             await files.verify()  # The new content may have healed them.
         return ""
 
@@ -162,10 +164,12 @@ class DailyConfigBackups:
 
         option = host.options.address
         if option is not None and host.address_used_at is None and address_of(system, option) == option:
-            await self.fleet.store.write(write)
+            await self.app_state.store.write(write)
 
     def _host(self, name: str) -> Host:
-        return next(host for host in self.fleet.store.read_cached(hosts.everyone) if host.hostname == name)
+        return next(
+            host for host in self.app_state.store.read_cached(hosts.everyone) if host.hostname == name
+        )
 
     def _subjects(self) -> list[str]:
         """Return the names of the hosts that this job covers: the cluster's nodes, and hosts it has a record
@@ -173,24 +177,24 @@ class DailyConfigBackups:
 
         A former node stays, because its last success tells how current its configuration backup is.
         """
-        listed = self.fleet.store.read_cached(node_readings.everyone)
-        names = (host.hostname for host in self.fleet.store.read_cached(hosts.everyone))
+        listed = self.app_state.store.read_cached(node_readings.everyone)
+        names = (host.hostname for host in self.app_state.store.read_cached(hosts.everyone))
         return [
             name
             for name in names
-            if name in listed or self.fleet.background_jobs.record(CONFIG_BACKUP_JOB, name) is not None
+            if name in listed or self.app_state.background_jobs.record(CONFIG_BACKUP_JOB, name) is not None
         ]
 
     def _deferral(self, name: str) -> str:
         """Return why the configuration backup of this host is put off, or an empty text if it is not."""
-        record = self.fleet.background_jobs.record(CONFIG_BACKUP_JOB, name)
+        record = self.app_state.background_jobs.record(CONFIG_BACKUP_JOB, name)
         if not self.is_on:
             return "proxmox.snapshots is off"
         if not self.access.joins(self._host(name)):
             return "it is not in a cluster"
         if self.access.credentials.key is None and not (record and record.succeeded_at):
             return "provd was given no SSH key"
-        return host_deferral(self.fleet.store, name)
+        return host_deferral(self.app_state.store, name)
 
     def _is_wanted(self, name: str, record: Record) -> bool:
         """Whether a host needs a configuration backup before the daily one is due.
@@ -198,7 +202,7 @@ class DailyConfigBackups:
         It does if an operation has ended since the last attempt, or if it lacks a complete backup and the
         last attempt did not fail.
         """
-        ended, lacks_whole = self.fleet.store.read_cached(_backup_triggers, self._host(name).id)
+        ended, lacks_whole = self.app_state.store.read_cached(_backup_triggers, self._host(name).id)
         if ended is not None and record.tried_at is not None and record.tried_at < ended <= now():
             return True
         return lacks_whole and not record.failures
@@ -220,12 +224,12 @@ class DailyConfigBackups:
 
         Returns that backup or None, descriptions of the changes since then, and the lost essential files.
         """
-        history = self.fleet.store.read(lambda db: config_backup.history(db, host_id))
+        history = self.app_state.store.read(lambda db: config_backup.history(db, host_id))
         regular = [backup for backup in history if backup.is_regular]
         unread: list[str] = []
         for last in (backup for backup in regular if facts.half_restored or not backup.facts.half_restored):
             try:
-                stored = await self.old_system.snapshots.open(last)
+                stored = await self.old_system.backup_files.open(last)
             except StoreUnavailable:
                 raise
             except (StoreError, ProfileFailed):
@@ -284,7 +288,9 @@ def _lost_files_warning(host: Host, lost: Sequence[str], before: ConfigBackup) -
         f"{host.hostname} has lost essential files: {shown(lost)}. "
         f"provd keeps configuration backup {before.id}, which has them"
     )
-    return NewActivity(event=Event.SNAPSHOT_LOST_FILES, message=message, level=Level.WARNING, host_id=host.id)
+    return NewActivity(
+        event=Event.CONFIG_BACKUP_LOST_FILES, message=message, level=Level.WARNING, host_id=host.id
+    )
 
 
 def _backup_triggers(db: Db, host_id: HostId) -> tuple[datetime | None, bool]:

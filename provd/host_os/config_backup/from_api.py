@@ -24,14 +24,14 @@ _FILE = re.compile(
 )
 
 
-async def read_report(member: ApiClient, node: str) -> SystemFiles:
+async def read_report(api: ApiClient, node: str) -> SystemFiles:
     """Read a node's settings through the API, from its system report, DNS and time.
 
     Raises `ClusterFailed`.
     """
     path = f"/nodes/{quote(node, safe='')}"
-    report, dns, time = [await member.get(f"{path}/{part}") for part in ("report", "dns", "time")]
-    return parse(report, dns, time, f"{member.name}{path}")
+    report, dns, time = [await api.get(f"{path}/{part}") for part in ("report", "dns", "time")]
+    return parse(report, dns, time, f"{api.name}{path}")
 
 
 def layout(system: SystemFiles, hostname: str, known: Layout) -> Layout:

@@ -35,7 +35,7 @@ class SystemReader:
     connection: ClusterConnection
     store: Store
     profiles: HostProfiles
-    snapshots: ConfigBackupFiles
+    backup_files: ConfigBackupFiles
     archives: Archives
 
     async def present(self, host: Host) -> Present:
@@ -44,15 +44,15 @@ class SystemReader:
         async with self.admin.open_node(host.hostname) as session:
             return await read_current_settings(session.run, host.options)
 
-    async def settings(self, context: OperationContext, snapshot: ConfigBackup | None) -> SystemFiles | None:
+    async def settings(self, context: OperationContext, backup: ConfigBackup | None) -> SystemFiles | None:
         """Load the node's own files from a configuration backup, or return None if there are none.
 
         Raises `Incomplete` if they are damaged or encrypted with another key.
         """
-        if snapshot is None or not snapshot.has_archive:
+        if backup is None or not backup.has_archive:
             return None
         try:
-            return await self.open(snapshot)
+            return await self.open(backup)
         except StoreUnavailable:
             raise
         except StoreError as exc:
@@ -60,14 +60,14 @@ class SystemReader:
             message = f"the configuration backup of the old system is {problem}"
             raise context.incomplete(Event.SETTINGS_MISSING, message) from exc
 
-    async def open(self, snapshot: ConfigBackup) -> SystemFiles:
+    async def open(self, backup: ConfigBackup) -> SystemFiles:
         """Load the node's own files from a configuration backup, without the cluster's files in /etc/pve.
 
         They are adapted to other NICs if the backup has a mapping for them. Raises `StoreError` and
         `ProfileFailed`.
         """
-        old = own_part(await self.snapshots.open(snapshot))
-        return old if snapshot.facts.cards is None else network.with_nics(old, snapshot.facts.cards)
+        old = own_part(await self.backup_files.open(backup))
+        return old if backup.facts.cards is None else network.with_nics(old, backup.facts.cards)
 
     async def read(self, node: str, password: Secret | None, detail: Detail = Detail.RUNNING) -> SystemFiles:
         """Read the settings of a running node over SSH, or through the API if provd has no SSH key.

@@ -58,7 +58,7 @@ class SavedFiles:
     _backup_files: ConfigBackupFiles
     _archives: Archives
 
-    def snapshots(self, host: Host) -> list[ConfigBackup]:
+    def config_backups(self, host: Host) -> list[ConfigBackup]:
         """Return the configuration backups of a host, newest first."""
         return self._backup_files.store.read(lambda db: config_backup.history(db, host.id))
 

@@ -42,31 +42,31 @@ class ConfigBackupFiles:
         async with self._writing:
             yield await trio.to_thread.run_sync(trees.write, Writer(self.store, self.seal), entries)
 
-    def entries(self, snapshot: ConfigBackup, seen: set[bytes] | None = None) -> Iterator[tuple[str, Entry]]:
+    def entries(self, backup: ConfigBackup, seen: set[bytes] | None = None) -> Iterator[tuple[str, Entry]]:
         """Yield the path and entry of everything in a configuration backup. See `trees.read` for `seen`.
 
         Blocks: iterate in a worker thread of Trio. Raises `StoreError` and `ProfileFailed`.
         """
-        files = trio.from_thread.run_sync(self.store.read, lambda db: config_backup.files(db, snapshot.id))
+        files = trio.from_thread.run_sync(self.store.read, lambda db: config_backup.files(db, backup.id))
         if isinstance(files, int):
             yield from trees.read(ChunkReader(self.store.path, self.seal), files, seen)
         else:
             yield from in_order(unpack(self.seal.open(*files)))
 
-    async def open(self, snapshot: ConfigBackup) -> SystemFiles:
+    async def open(self, backup: ConfigBackup) -> SystemFiles:
         """Load a configuration backup, verify all its content, and record any damage.
 
         Additions that are damaged are left out, and listed in `provd/damaged`. Backups share their content,
         so an older one would rarely have them. Raises `StoreError` and `ProfileFailed`.
         """
         try:
-            system = await trio.to_thread.run_sync(self._load, snapshot)
+            system = await trio.to_thread.run_sync(self._load, backup)
         except ContentDamaged:
             with trio.CancelScope(shield=True):
-                await self._note_damage(snapshot)
+                await self._note_damage(backup)
             raise
         if system.sizes("damaged"):
-            await self._note_damage(snapshot)
+            await self._note_damage(backup)
         return system
 
     async def _note_damage(self, backup: ConfigBackup) -> None:
@@ -120,7 +120,7 @@ class ConfigBackupFiles:
             except (StoreError, ProfileFailed):
                 continue
             async with self.saving(system) as tree:
-                await self.store.write(partial(config_backup.set_tree, snapshot_id=backup.id, tree=tree))
+                await self.store.write(partial(config_backup.set_tree, config_backup_id=backup.id, tree=tree))
 
     async def verify(self) -> None:
         """Read all stored content, and record which configuration backups are damaged."""

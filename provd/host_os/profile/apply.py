@@ -78,7 +78,7 @@ async def run_profile_steps(
         profile_steps.plan(change.db, context.operation.id, [(title, state) for title in titles])
         change.note(context.activity(Event.PROFILE_STARTED, f"{verb}: {', '.join(titles)}"))
 
-    await context.fleet.change(plan)
+    await context.app_state.change(plan)
     taken = {record.title for record in context.profile_steps if record.outcome is not None}
     for step in steps:
         if step.title not in taken:
@@ -114,4 +114,4 @@ async def _run_step(context: OperationContext, run: Run, step: SetupStep) -> Non
         profile_steps.finish(change.db, context.operation.id, step.title, outcome, detail)
         change.note(activity)
 
-    await context.fleet.change(finish)
+    await context.app_state.change(finish)

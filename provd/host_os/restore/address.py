@@ -34,20 +34,23 @@ class AddressChoice:
 
 
 def choose_address(
-    host: Host, system: SystemFiles | None, snapshot: ConfigBackup | None, member: Node | None
+    host: Host, system: SystemFiles | None, saved_config: ConfigBackup | None, node: Node | None
 ) -> AddressChoice:
     """Choose a node's management address from its `address` option, its settings and corosync.conf.
 
     An option that was never used wins. Otherwise the newer of option and settings does, unless the cluster
     has a newer address for an offline node. `system` is from the configuration backup, or runs now if there
-    is none. `member` is its present entry in the cluster.
+    is none. `node` is its present entry in the cluster.
     """
     option, used_at = host.options.address, host.address_used_at
     own = address_of(system, option) if system is not None else None
-    known = [("the option `address`", option), ("the configuration backup" if snapshot else "the node", own)]
+    known = [
+        ("the option `address`", option),
+        ("the configuration backup" if saved_config else "the node", own),
+    ]
     is_wish = option is not None and used_at is None and own != option
-    current = _addresses([str(member.address), *member.links.values()]) if member is not None else []
-    is_older = snapshot is not None and used_at is not None and snapshot.taken_at < used_at
+    current = _addresses([str(node.address), *node.links.values()]) if node is not None else []
+    is_older = saved_config is not None and used_at is not None and saved_config.taken_at < used_at
     is_confirmed = own and option and own.cidr.ip in current and option.cidr.ip not in current
     if is_wish or (is_older and not is_confirmed):
         known.reverse()
@@ -56,9 +59,9 @@ def choose_address(
         return AddressChoice()
     newest = values[-1][1]
     choice = AddressChoice(newest, tuple(values) if newest != values[0][1] else (), is_wish)
-    if member is None or member.online or is_wish:
+    if node is None or node.online or is_wish:
         return choice
-    former = _addresses(snapshot.facts.membership.links.values()) if snapshot is not None else []
+    former = _addresses(saved_config.facts.membership.links.values()) if saved_config is not None else []
     others = {address.ip for address in network.addresses(system)} if system is not None else set()
     new = [ip for ip in current if ip not in former and ip not in others]
     if not new or newest.cidr.ip in current:

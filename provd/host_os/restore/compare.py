@@ -74,7 +74,12 @@ def _different_files(plan: RestorePlan, new: SystemFiles) -> Iterable[str]:
     there |= set(new.lines("provd/packaged")) & set(plan.old.lines("provd/packaged"))
     for path, item in coverage.files(plan, new.release).items():
         # The plan leaves out a file that it does not have, or that a package of the new system owns.
-        if item.fate is Coverage.BACK and path in plan.topics and path not in there and path not in missing:
+        if (
+            item.coverage is Coverage.BACK
+            and path in plan.topics
+            and path not in there
+            and path not in missing
+        ):
             yield path
     for path, entry in missing.items():
         topic = paths.topic_of(path)

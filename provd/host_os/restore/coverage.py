@@ -34,7 +34,7 @@ class DiskItem:
 
     title: str
     """What it is, and why it does not come back."""
-    fate: Coverage
+    coverage: Coverage
     size: int = 0
     is_usual: bool = False
     """Whether every system has such items, and the new one gets its own."""
@@ -135,9 +135,9 @@ def files(plan: RestorePlan, release: str) -> Mapping[str, DiskItem]:
         if room and items[path].size <= room:
             room = max(room - items[path].size, 1)
         elif plan.is_saved and path in plan.old.files and not items[path].is_usual:
-            items[path] = evolve(items[path], fate=Coverage.SAVED)
+            items[path] = evolve(items[path], coverage=Coverage.SAVED)
         else:
-            items[path] = evolve(items[path], fate=Coverage.LOST, lacks_room=plan.archive_room > 0)
+            items[path] = evolve(items[path], coverage=Coverage.LOST, lacks_room=plan.archive_room > 0)
     return items
 
 
@@ -154,7 +154,7 @@ def to_archive(plan: RestorePlan) -> Selection:
     same, other = files(plan, plan.old.release), files(plan, "")
     chosen = _by_importance(same)
     promised = [path for path in chosen if not same[path].is_usual]
-    more = [path for path in _by_importance(other) if same[path].fate is Coverage.BACK]
+    more = [path for path in _by_importance(other) if same[path].coverage is Coverage.BACK]
     if sum(same[path].size for path in (*promised, *more)) <= plan.archive_room:
         promised += more
     usual = [path for path in chosen if same[path].is_usual]
@@ -177,7 +177,7 @@ def _by_importance(items: Mapping[str, DiskItem]) -> Sequence[str]:
             path,
         )
 
-    return sorted((path for path, item in items.items() if item.fate is Coverage.ARCHIVE), key=rank)
+    return sorted((path for path, item in items.items() if item.coverage is Coverage.ARCHIVE), key=rank)
 
 
 def _classify_file(
@@ -188,7 +188,7 @@ def _classify_file(
     `is_known` means that it is among the saved files, or is as the installer left it.
     """
     setting = _classify_setting(plan, release, path, found) if path in plan.topics else None
-    if setting is not None and setting.fate is Coverage.BACK:
+    if setting is not None and setting.coverage is Coverage.BACK:
         return setting
     if path == PINNED_KERNEL:
         return DiskItem(SYSTEM_SETTINGS, Coverage.BACK if plan.pinned_kernel(release) else Coverage.ARCHIVE)

@@ -1,4 +1,4 @@
-"""Describes a `RestorePlan` before the operator confirms it: what comes back, what changes, and what is lost."""
+"""Describes a `RestorePlan` before the operator confirms it: what comes back, changes and is lost."""
 
 import re
 from collections import Counter, defaultdict
@@ -74,14 +74,14 @@ class RestorePreview:
     """The paths that are lost because the archive has no room for them."""
     saved: list[PreviewItem] = Factory(list)
 
-    def of(self, fate: Coverage) -> list[PreviewItem]:
+    def of(self, coverage: Coverage) -> list[PreviewItem]:
         """Return the list of the items with this outcome, which the caller may change."""
         return {
             Coverage.BACK: self.comes_back,
             Coverage.ARCHIVE: self.archived,
             Coverage.SAVED: self.saved,
             Coverage.LOST: self.lost,
-        }[fate]
+        }[coverage]
 
 
 def shown(names: Iterable[str]) -> str:
@@ -207,7 +207,7 @@ def _add_disk_items(preview: RestorePreview, items: Iterable[tuple[str, DiskItem
     for name, item in items:
         groups[evolve(item, size=0)][name] = item.size
     for group, sizes in groups.items():
-        has_sizes = group.fate is not Coverage.BACK
+        has_sizes = group.coverage is not Coverage.BACK
         # The largest come first, by whole MiB, if sizes are shown.
         ordered = sorted(sizes, key=lambda name: (-(sizes[name] >> 20) * has_sizes, name))
         names = []
@@ -217,9 +217,11 @@ def _add_disk_items(preview: RestorePreview, items: Iterable[tuple[str, DiskItem
             names.append(f"{label} ({wording.size(sizes[name])})" if shows_size else label)
         size = sum(sizes.values()) if has_sizes else None
         title = f"{group.title}, {NO_ROOM}" if group.lacks_room else group.title
-        if group.fate is Coverage.SAVED:
+        if group.coverage is Coverage.SAVED:
             title += f", {ONLY_SAVED}"
-        preview.of(group.fate).append(PreviewItem(title, tuple(names), size, group.breaks, group.is_usual))
+        preview.of(group.coverage).append(
+            PreviewItem(title, tuple(names), size, group.breaks, group.is_usual)
+        )
 
 
 def _by_directory(files: Mapping[str, DiskItem]) -> Mapping[str, DiskItem]:
@@ -267,7 +269,7 @@ def _add_files(plan: RestorePlan, release: str, preview: RestorePreview) -> None
     linked = [
         path
         for path, file in plan.stock.items()
-        if file.links > 1 and path in files and files[path].fate is Coverage.BACK
+        if file.links > 1 and path in files and files[path].coverage is Coverage.BACK
     ]
     for title, changed in (
         ("deleted files that their packages install again", [*deleted, *of_kind(FileKind.DELETED)]),

@@ -23,7 +23,7 @@ from provd.monitoring.health.nodes import NodeReport
 from provd.store import hosts
 from provd.store.background_jobs.registry import ScheduledJob
 from provd.store.database import now
-from provd.store.host_changes import Change, Fleet
+from provd.store.host_changes import AppState, Change
 from provd.store.monitoring import notifications
 
 EVERY = 30.0
@@ -59,17 +59,17 @@ _BAD = (Transition.BEGINS, Transition.WORSE)
 class Alerting:
     """Tracks which alerts were notified or accepted, and logs their changes for the notifier."""
 
-    def __init__(self, fleet: Fleet, reports: Callable[[], Mapping[str, NodeReport]]) -> None:
-        self._fleet = fleet
+    def __init__(self, app_state: AppState, reports: Callable[[], Mapping[str, NodeReport]]) -> None:
+        self._app_state = app_state
         self._reports = reports
-        self._alarms = self._saved = fleet.store.read(notifications.alarms)
+        self._alarms = self._saved = app_state.store.read(notifications.alarms)
         self._since: dict[tuple[str, Transition], float] = {}
         """When each transition that does not count yet was first seen."""
-        self._waiting = fleet.store.read(notifications.waiting)
+        self._waiting = app_state.store.read(notifications.waiting)
         self._delayed = {key for key, since in self._waiting.items() if abs(now() - since) >= LONGEST_WAIT}
         self._started = trio.current_time()
         self._lock = trio.Lock()
-        fleet.background_jobs.add(ScheduledJob(ALERTING))
+        app_state.background_jobs.add(ScheduledJob(ALERTING))
 
     async def serve(self, find: Callable[[], Sequence[Finding]]) -> None:
         """Evaluate the alerts that `find` returns every `EVERY` seconds, until cancelled."""
@@ -98,7 +98,7 @@ class Alerting:
                 del self._since[key, transition]
                 if transition is Transition.ENDS:
                     if (old := alarms.pop(key)).accepted is None:
-                        notes.append(self._note(key, old, Event.CONCERN_ENDED, f"Solved: {old.message}"))
+                        notes.append(self._note(key, old, Event.ALERT_ENDED, f"Solved: {old.message}"))
                 elif transition is Transition.BETTER:
                     old = alarms[key]
                     alarms[key] = evolve(
@@ -106,11 +106,11 @@ class Alerting:
                     )
                 else:
                     alarms[key] = evolve(_alarm(alerts[key]), is_notified=True)
-                    event = alerts[key].event if transition is Transition.BEGINS else Event.CONCERN_WORSE
+                    event = alerts[key].event if transition is Transition.BEGINS else Event.ALERT_WORSE
                     notes.append(self._warning(key, alarms[key], event))
             await self._keep(alarms, notes)
             await self._save_waiting()
-        await self._fleet.background_jobs.report(ALERTING)
+        await self._app_state.background_jobs.report(ALERTING)
 
     async def _save_waiting(self) -> None:
         """Save since when each new or worse alert has been waiting for its grace period to end.
@@ -125,7 +125,7 @@ class Alerting:
         if waiting != self._waiting:
             self._waiting = waiting
             with suppress(StoreUnavailable):
-                await self._fleet.store.write(partial(notifications.replace_waiting, since=waiting))
+                await self._app_state.store.write(partial(notifications.replace_waiting, since=waiting))
 
     def _transitions(
         self, alerts: Mapping[str, Alert], unseen: Sequence[Unseen]
@@ -163,19 +163,19 @@ class Alerting:
         """Whether the owner has accepted at least one alert."""
         return any(alarm.accepted for alarm in self._alarms.values())
 
-    def acceptance_of(self, concern: Alert) -> Acceptance | None:
+    def acceptance_of(self, alert_id: Alert) -> Acceptance | None:
         """Return who accepted the alert and when, or None if it is not accepted or has got worse since."""
-        alarm = self._alarms.get(concern.id)
-        return alarm.accepted if alarm is not None and _facts(concern) <= alarm.facts else None
+        alarm = self._alarms.get(alert_id.id)
+        return alarm.accepted if alarm is not None and _facts(alert_id) <= alarm.facts else None
 
-    def standing(self, concerns: Sequence[Alert]) -> list[NewActivity]:
+    def standing(self, alerts: Sequence[Alert]) -> list[NewActivity]:
         """Return a warning for each alert that was notified and is neither accepted nor known to be solved,
         for a target that has missed it.
         """
         notes = {
             key: self._warning(key, alarm) for key, alarm in self._alarms.items() if alarm.accepted is None
         }
-        for alert in concerns:
+        for alert in alerts:
             # The watch of the nodes names its own.
             if alert.id in notes or (
                 alert.event is None and alert.report is None and not self.acceptance_of(alert)
@@ -183,12 +183,12 @@ class Alerting:
                 notes[alert.id] = self._warning(alert.id, _alarm(alert), alert.event)
         return list(notes.values())
 
-    async def accept(self, key: str, concerns: Sequence[Alert], by: str) -> None:
+    async def accept(self, key: str, alerts: Sequence[Alert], by: str) -> None:
         """Record that the owner accepts the alert with the ID `key`, which silences it until it gets worse.
 
         Raises `NotFound`, `Conflict` and `StoreUnavailable`.
         """
-        if (alert := next((other for other in concerns if other.id == key), None)) is None:
+        if (alert := next((other for other in alerts if other.id == key), None)) is None:
             raise NotFound(f"nothing with the ID {key[:80]!r} needs attention. See `provd attention list`")
         if not alert.can_accept:
             raise Conflict(f"{key} cannot be accepted. {alert.remedy}")
@@ -196,7 +196,7 @@ class Alerting:
             if self.acceptance_of(alert) is None:
                 is_notified = key in self._alarms and self._alarms[key].is_notified
                 alarm = evolve(_alarm(alert), is_notified=is_notified, accepted=Acceptance(by=by, at=now()))
-                note = self._note(key, alarm, Event.CONCERN_ACCEPTED, f"{by} accepted: {alarm.message}")
+                note = self._note(key, alarm, Event.ALERT_ACCEPTED, f"{by} accepted: {alarm.message}")
                 await self._save({**self._alarms, key: alarm}, [note])
 
     async def reopen(self, key: str, by: str) -> None:
@@ -211,7 +211,7 @@ class Alerting:
             if alarm.is_notified:
                 alarms[key] = evolve(alarm, accepted=None)
             message = f"{by} no longer accepts: {alarm.message}"
-            await self._save(alarms, [self._note(key, alarm, Event.CONCERN_REOPENED, message)])
+            await self._save(alarms, [self._note(key, alarm, Event.ALERT_REOPENED, message)])
 
     async def _keep(self, alarms: Mapping[str, Alarm], notes: Sequence[NewActivity]) -> None:
         """Save the alarms and log the notes.
@@ -223,7 +223,7 @@ class Alerting:
                 await self._save(alarms, notes)
             except StoreUnavailable:
                 for note in notes:
-                    self._fleet.note_soon(note)
+                    self._app_state.note_soon(note)
         self._alarms = alarms
 
     async def _save(self, alarms: Mapping[str, Alarm], notes: Sequence[NewActivity]) -> None:
@@ -231,20 +231,20 @@ class Alerting:
 
         Raises `StoreUnavailable`.
         """
-        await self._fleet.write_pending()  # Older rows come first.
-        await self._fleet.change(partial(_write, alarms, notes))
+        await self._app_state.write_pending()  # Older rows come first.
+        await self._app_state.change(partial(_write, alarms, notes))
         self._alarms = self._saved = alarms
 
     def _warning(self, key: str, alarm: Alarm, event: Event | None = None) -> NewActivity:
         """Return a warning for the activity log with the alarm's message and remedy."""
-        note = self._note(key, alarm, event or Event.CONCERN_BEGAN, f"{alarm.message} {alarm.remedy}")
+        note = self._note(key, alarm, event or Event.ALERT_BEGAN, f"{alarm.message} {alarm.remedy}")
         return evolve(note, level=Level.WARNING)
 
     def _note(self, key: str, alarm: Alarm, event: Event, message: str) -> NewActivity:
         """Return an activity row about the alert `key`, linked to the alarm's host if it has one."""
-        everyone = self._fleet.store.read_cached(hosts.everyone)
+        everyone = self._app_state.store.read_cached(hosts.everyone)
         host_id = next((host.id for host in everyone if host.hostname == alarm.hostname), None)
-        return NewActivity(event=event, message=message, host_id=host_id, concern=key)
+        return NewActivity(event=event, message=message, host_id=host_id, alert_id=key)
 
 
 def _write(alarms: Mapping[str, Alarm], notes: Sequence[NewActivity], change: Change) -> None:
@@ -254,11 +254,11 @@ def _write(alarms: Mapping[str, Alarm], notes: Sequence[NewActivity], change: Ch
         change.note(note)
 
 
-def _grace_seconds(concern: Alert, transition: Transition) -> float:
+def _grace_seconds(alert_id: Alert, transition: Transition) -> float:
     """Return how many seconds an alert must have existed, or been worse, before that is notified."""
-    if transition is Transition.WORSE and concern.grace_if_worse is not None:
-        return concern.grace_if_worse.total_seconds()
-    return concern.grace.total_seconds()
+    if transition is Transition.WORSE and alert_id.grace_if_worse is not None:
+        return alert_id.grace_if_worse.total_seconds()
+    return alert_id.grace.total_seconds()
 
 
 def _explains_trouble(node: NodeReport) -> bool:
@@ -270,22 +270,22 @@ def _explains_trouble(node: NodeReport) -> bool:
     return is_missed or node.health.status in AT_WORK
 
 
-def _facts(concern: Alert) -> frozenset[str]:
+def _facts(alert_id: Alert) -> frozenset[str]:
     """Return the alert's facts, plus one if it is urgent and one if it cannot be accepted.
 
     A new fact means that it is worse.
     """
-    grades = {"is urgent": concern.is_urgent, "must be solved": not concern.can_accept}
-    return concern.facts | {grade for grade, applies in grades.items() if applies}
+    grades = {"is urgent": alert_id.is_urgent, "must be solved": not alert_id.can_accept}
+    return alert_id.facts | {grade for grade, applies in grades.items() if applies}
 
 
-def _alarm(concern: Alert) -> Alarm:
+def _alarm(alert_id: Alert) -> Alarm:
     """Convert an alert to the `Alarm` record that is stored for it."""
     return Alarm(
-        name=concern.name,
-        subject=concern.subject,
-        hostname=concern.host.hostname if concern.host is not None else "",
-        message=concern.message,
-        remedy=concern.remedy,
-        facts=_facts(concern),
+        name=alert_id.name,
+        subject=alert_id.subject,
+        hostname=alert_id.host.hostname if alert_id.host is not None else "",
+        message=alert_id.message,
+        remedy=alert_id.remedy,
+        facts=_facts(alert_id),
     )

@@ -52,7 +52,7 @@ class Alert:
     """Stable words for what is wrong, without ages or error texts. A new one means that it is worse."""
     can_accept: bool = False
     """Whether the owner may decide to live with it."""
-    event: Event | None = Event.CONCERN_BEGAN
+    event: Event | None = Event.ALERT_BEGAN
     """The event that notifies its beginning, or None if whoever has noticed it notifies it."""
     grace: timedelta = timedelta(minutes=5)
     """It is shown at once, and notified when it has lasted this long."""
@@ -225,7 +225,7 @@ def of_nodes(reports: Collection[NodeReport]) -> Iterator[Finding]:
             message = "No node that provd reaches has quorum, so no guest can start on those."
         # The notification of the last missing node says so, unless a maintenance has taken the last vote.
         is_told = any(reading.announced for reading in readings) and Status.MAINTENANCE not in away
-        event = None if is_told else Event.CONCERN_BEGAN
+        event = None if is_told else Event.ALERT_BEGAN
         action = _way_to_quorum(reports)
         yield Alert(name="quorum", message=message, action=action, is_urgent=True, event=event)
     elif readings and not any(reading.contact is Contact.ONLINE and reading.quorate for reading in readings):
@@ -284,7 +284,7 @@ def _of_node(report: NodeReport) -> Alert:
         name=status,
         subject=report.name,
         can_accept=is_unread,
-        event=Event.CONCERN_BEGAN if is_unread or is_removed else None,
+        event=Event.ALERT_BEGAN if is_unread or is_removed else None,
         grace=timedelta(hours=1),
         message=with_guests(report.health.message, reading),
         action=action,

@@ -6,7 +6,7 @@ from datetime import timedelta
 from provd.monitoring.health.alerts import CHECK_PROVD, Alert, Finding, Unseen
 from provd.store.background import report_failure
 from provd.store.database import now
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 from provd.system.installation import log_command
 
 TASK = "the search for problems"
@@ -23,7 +23,7 @@ Rule = Callable[[Sequence[Finding]], Iterable[Finding]]
 """A function that produces findings. It gets those of the rules before it."""
 
 
-def search(fleet: Fleet, *rules: Rule) -> list[Finding]:
+def search(app_state: AppState, *rules: Rule) -> list[Finding]:
     """Run the rules in order and return all their findings.
 
     If one fails, the others still run, an alert says so, and nothing counts as solved.
@@ -34,7 +34,7 @@ def search(fleet: Fleet, *rules: Rule) -> list[Finding]:
         try:
             findings.extend(rule(tuple(findings)))
         except* Exception as group:
-            has_failed, last = True, fleet.failed_tasks.get(TASK)
+            has_failed, last = True, app_state.failed_tasks.get(TASK)
             if last is None or abs(now() - last[0]) >= LOG_EVERY:
-                report_failure(fleet, TASK, group)
+                report_failure(app_state, TASK, group)
     return [*findings, INCOMPLETE, Unseen(name=None)] if has_failed else findings

@@ -13,7 +13,7 @@ from provd.domain.errors import ClusterFailed
 from provd.proxmox.connection import ClusterConnection
 from provd.proxmox.read.survey import read_guests
 from provd.store.database import now
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 
 EVERY = 10.0
 """Seconds between two reads. The nodes publish the state of their guests this often."""
@@ -37,7 +37,7 @@ class Listing:
 class GuestList:
     """Reads the list of guests on demand, between the surveys of the cluster."""
 
-    fleet: Fleet
+    app_state: AppState
     connection: ClusterConnection
     monitor: ClusterMonitor
     _read: Listing | None = field(init=False, default=None)
@@ -77,10 +77,10 @@ class GuestList:
             reached = await self.connection.reach()
             if reached.status.quorate:
                 before = self.latest
-                self._read = Listing(now(), await read_guests(reached.member))
+                self._read = Listing(now(), await read_guests(reached.api))
                 if (
                     before is None
                     or not before.is_current(now())
                     or set(before.guests) != set(self._read.guests)
                 ):
-                    self.fleet.page_signal.notify()
+                    self.app_state.page_signal.notify()

@@ -149,7 +149,7 @@ def _was_rescued(db: Db, host: Host, away_since: datetime | None) -> bool:
     """Whether the host's last operation is a rescue that ended after `away_since` and brought up each guest
     that had a target. False without `away_since`.
     """
-    if away_since is None or operations.last_kind(db, host.id) is not Kind.GUESTS:
+    if away_since is None or operations.last_kind(db, host.id) is not Kind.RESCUE:
         return False
     [last] = operations.latest(db, 1, host_id=host.id)
     planned = {guest.stage for guest in guest_progress.of(db, last.id) if guest.node}

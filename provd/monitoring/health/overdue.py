@@ -46,7 +46,7 @@ def of_background_jobs(
             for subject in ("", status.subject)
         )
         # A node that refuses SSH fails several jobs alike. Programs may wait for an event of its own.
-        is_repeated = job.of_nodes and error in errors and job.event is Event.CONCERN_BEGAN
+        is_repeated = job.of_nodes and error in errors and job.event is Event.ALERT_BEGAN
         if status.verdict is not JobVerdict.OVERDUE or is_covered or is_repeated:
             yield Unseen(name=job.name, subject=status.subject)
             continue

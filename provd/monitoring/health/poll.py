@@ -110,7 +110,7 @@ async def poll(connection: ClusterConnection, before: ClusterStatus | None = Non
         like `before`.
         """
         reached = await connection.reach(avoid=avoid, before=before)
-        api, status, name = reached.member, reached.status, reached.member.node_name.lower()
+        api, status, name = reached.api, reached.status, reached.api.node_name.lower()
         if not status.is_of_cluster:
             raise ClusterFailed(f"{api.node_name} is not in a cluster, or its corosync has not started")
         result.running.add(name)
@@ -121,24 +121,26 @@ async def poll(connection: ClusterConnection, before: ClusterStatus | None = Non
             closed = frozenset(node.lower() for node in await read_ha_maintenance(api))
             result.answers[name] = NodeAnswer(name=name, status=status, ha_maintenance=closed)
 
-    async def ask_only(member: KnownNode) -> None:
+    async def ask_only(cluster_node: KnownNode) -> None:
         """Check the certificate of this node and ask it for the cluster status.
 
         Record why if it listens but gives no answer.
         """
-        name = member.name.lower()
+        name = cluster_node.name.lower()
         try:
-            await check_certificate(member.address, connection.section.api_port, member.fingerprint)
+            await check_certificate(
+                cluster_node.address, connection.section.api_port, cluster_node.fingerprint
+            )
         except CertificateChanged as exc:
             result.refusals[name] = str(exc)
-            result.renewed.append(member)
+            result.renewed.append(cluster_node)
             return
         except ClusterFailed:
             return
         result.running.add(name)
-        result.refusals[name] = f"{member.name} did not respond within {ALL_SECONDS:.0f} s"
+        result.refusals[name] = f"{cluster_node.name} did not respond within {ALL_SECONDS:.0f} s"
         try:
-            await ask([other.name for other in nodes if other is not member])
+            await ask([other.name for other in nodes if other is not cluster_node])
         except ClusterFailed as exc:
             result.refusals[name] = str(exc)
 

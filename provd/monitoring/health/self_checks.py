@@ -8,7 +8,7 @@ import trio
 from provd.domain.background_jobs import BackgroundJob
 from provd.store.background_jobs.registry import ScheduledJob
 from provd.store.database import now
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 
 THREADS = BackgroundJob(
     name="threads",
@@ -29,10 +29,10 @@ TASKS = BackgroundJob(
 )
 
 
-def add_background_jobs(fleet: Fleet) -> None:
+def add_background_jobs(app_state: AppState) -> None:
     """Register the jobs that check for a free worker thread and for failing background tasks."""
-    fleet.background_jobs.add(ScheduledJob(THREADS, _use_thread))
-    fleet.background_jobs.add(ScheduledJob(TASKS, partial(_failing_tasks, fleet)))
+    app_state.background_jobs.add(ScheduledJob(THREADS, _use_thread))
+    app_state.background_jobs.add(ScheduledJob(TASKS, partial(_failing_tasks, app_state)))
 
 
 async def _use_thread(_: str) -> None:
@@ -40,10 +40,10 @@ async def _use_thread(_: str) -> None:
     await trio.to_thread.run_sync(lambda: None)
 
 
-async def _failing_tasks(fleet: Fleet, _: str) -> str:
+async def _failing_tasks(app_state: AppState, _: str) -> str:
     """Return the recent errors of background tasks as one text, which is empty if there are none.
 
     This covers the servers and the other tasks that wait for events, and so have no regular success.
     """
-    failed = fleet.failed_tasks.items()
+    failed = app_state.failed_tasks.items()
     return "; ".join(f"{what}: {why}" for what, (at, why) in failed if abs(now() - at) < TASKS.every)

@@ -16,7 +16,7 @@ from provd.proxmox.admin import ClusterAdmin
 from provd.store.background_jobs.deferrals import node_deferral
 from provd.store.background_jobs.registry import ScheduledJob
 from provd.store.database import now
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 
 READ_SECONDS = 30.0
 PAUSE_SECONDS = 20.0
@@ -53,7 +53,7 @@ Update = Callable[[Reading], Reading]
 class SshChecks:
     """The background jobs that read the pools, the QDevice vote and the boot disks of each node over SSH."""
 
-    fleet: Fleet
+    app_state: AppState
     admin: ClusterAdmin
     readings: Callable[[], Mapping[str, Reading]]
     keep: Callable[[str, Update], Awaitable[None]]
@@ -63,7 +63,7 @@ class SshChecks:
     """The nodes to read again: the vote of another node has changed, so theirs has probably changed too."""
 
     def __attrs_post_init__(self) -> None:
-        add, deferral = self.fleet.background_jobs.add, partial(node_deferral, self.fleet.store)
+        add, deferral = self.app_state.background_jobs.add, partial(node_deferral, self.app_state.store)
         add(
             ScheduledJob(
                 POOLS, self._read_pools, self._nodes, deferral, self._wants_pools, pause=PAUSE_SECONDS
@@ -75,14 +75,14 @@ class SshChecks:
 
     async def read_all(self) -> None:
         """Read the pools and boot disks now, on all online nodes on which no operation runs."""
-        limit, background_jobs = trio.CapacityLimiter(AT_ONCE), self.fleet.background_jobs
+        limit, background_jobs = trio.CapacityLimiter(AT_ONCE), self.app_state.background_jobs
 
         async def read(name: str) -> None:
             """Read the pools and then the boot disks of one node, unless deferred, and report to their
             background jobs.
             """
             async with limit:
-                if not node_deferral(self.fleet.store, name):
+                if not node_deferral(self.app_state.store, name):
                     await background_jobs.report(POOLS, name, error=await self._read_pools(name))
                 if name in self._with_pools() and not self._boot_deferral(name):
                     await background_jobs.report(BOOT_CHECK, name, error=await self._read_boot(name))
@@ -113,7 +113,7 @@ class SshChecks:
         """Whether to read the node's boot disks early: too few could boot, and the last attempt is `AGAIN`
         old.
         """
-        is_old = now() - (record.tried_at or record.owed_since) >= boot_disks.AGAIN
+        is_old = now() - (record.tried_at or record.due_since) >= boot_disks.AGAIN
         return is_old and self._last(name).boot_gap is not None
 
     def _boot_deferral(self, name: str) -> str:
@@ -123,7 +123,7 @@ class SshChecks:
         """
         if self._last(name).degraded or self._last(name).pools_error:
             return "its pools are not healthy"
-        return node_deferral(self.fleet.store, name)
+        return node_deferral(self.app_state.store, name)
 
     async def _read_pools(self, name: str) -> str:
         """Read the node's pools and QDevice vote over SSH into its reading. Return the error, or an empty
@@ -136,8 +136,8 @@ class SshChecks:
             done = await self.admin.ask(name, pools.COMMAND, seconds=READ_SECONDS)
             degraded, vote = pools.parse_degraded(done), qdevice.parse_qdevice(done)
         except (ClusterFailed, SshFailed) as exc:
-            reason, record = str(exc), self.fleet.background_jobs.record(POOLS, name)
-            if record is not None and record.failures and not node_deferral(self.fleet.store, name):
+            reason, record = str(exc), self.app_state.background_jobs.record(POOLS, name)
+            if record is not None and record.failures and not node_deferral(self.app_state.store, name):
                 await self.keep(name, lambda old: evolve(old, pools_error=reason))
             return reason
         before, has_pools = self._last(name), pools.has_any(done)

@@ -38,7 +38,7 @@ from provd.store.cluster import nodes as stored_nodes
 from provd.store.cluster import signs_of_life
 from provd.store.cluster.nodes import KnownNode
 from provd.store.database import Db, now
-from provd.store.host_changes import Change, Fleet
+from provd.store.host_changes import AppState, Change
 from provd.store.monitoring import node_readings
 from provd.system.ssh import AuthRefused
 
@@ -66,14 +66,14 @@ Decide = Callable[[Db, Mapping[str, Reading]], tuple[dict[str, Reading], list[Ne
 class NodeWatch:
     """Polls the nodes, keeps a reading of each, and logs when one goes missing, returns or is degraded."""
 
-    fleet: Fleet
+    app_state: AppState
     connection: ClusterConnection
     admin: ClusterAdmin
     monitor: ClusterMonitor
     _observing: trio.Lock = field(init=False, factory=trio.Lock)
     _last_status: ClusterStatus | None = field(init=False, default=None)
     visits: SshChecks = field(init=False)
-    servers: InfrastructureRecorder = field(init=False)
+    infrastructure_guests: InfrastructureRecorder = field(init=False)
     guests: GuestList = field(init=False)
     history: NodeHistory = field(init=False)
     unsaved: str | None = field(init=False, default=None)
@@ -84,11 +84,15 @@ class NodeWatch:
     _recording: trio.Lock = field(init=False, factory=trio.Lock)
 
     def __attrs_post_init__(self) -> None:
-        self.visits = SshChecks(self.fleet, self.admin, self._current, self._update, self.monitor.check_soon)
-        self.servers = InfrastructureRecorder(self.fleet, self.connection, self.admin, self.monitor)
-        self.guests = GuestList(self.fleet, self.connection, self.monitor)
-        self.history = NodeHistory(self.fleet.store)
-        self._warnings = StartWarnings(self.admin, self.fleet.store)
+        self.visits = SshChecks(
+            self.app_state, self.admin, self._current, self._update, self.monitor.check_soon
+        )
+        self.infrastructure_guests = InfrastructureRecorder(
+            self.app_state, self.connection, self.admin, self.monitor
+        )
+        self.guests = GuestList(self.app_state, self.connection, self.monitor)
+        self.history = NodeHistory(self.app_state.store)
+        self._warnings = StartWarnings(self.admin, self.app_state.store)
 
     @property
     def _survey(self) -> Survey | None:
@@ -99,7 +103,7 @@ class NodeWatch:
         """Return the current reading of each node: from memory if they could not be saved, else from the
         database's cache.
         """
-        return self._in_memory or self.fleet.store.read_cached(node_readings.everyone)
+        return self._in_memory or self.app_state.store.read_cached(node_readings.everyone)
 
     def reports(self) -> Mapping[str, nodes.NodeReport]:
         """Return the report of each node by name, with the latest survey and start warnings applied.
@@ -107,9 +111,9 @@ class NodeWatch:
         They are current also while the database cannot be written.
         """
         if self._in_memory is None:
-            reports = self.fleet.store.read_cached(nodes.reports)
+            reports = self.app_state.store.read_cached(nodes.reports)
         else:
-            reports = self.fleet.store.read(partial(nodes.reports, unsaved=self._in_memory))
+            reports = self.app_state.store.read(partial(nodes.reports, unsaved=self._in_memory))
         # The survey after a rescue counts at once, not only after the next poll.
         offline = {
             name: evolve(node, reading=self._as_surveyed(name, node.reading))
@@ -146,18 +150,18 @@ class NodeWatch:
         If the database fails, they are kept in memory.
         """
         async with self._recording:
-            read = self.fleet.store.read
+            read = self.app_state.store.read
             old = read(self._readings)
             new, notes = read(lambda db: decide(db, old))
             if new == old and self._in_memory is None:  # Each write is an fsync.
                 return []
             try:
-                await self.fleet.write_pending()  # Older rows come first.
-                notes = await self.fleet.change(lambda change: _write(change, *decide(change.db, old)))
+                await self.app_state.write_pending()  # Older rows come first.
+                notes = await self.app_state.change(lambda change: _write(change, *decide(change.db, old)))
             except StoreError as exc:
                 self.unsaved, self._in_memory = str(exc), new
                 for note in notes:
-                    self.fleet.note_soon(note)
+                    self.app_state.note_soon(note)
             else:
                 self.unsaved = self._in_memory = None
             return notes
@@ -173,12 +177,12 @@ class NodeWatch:
             if await self.observe(is_routine=True):
                 self.monitor.check_soon()
             await self._keep_surveyed()
-            await self.fleet.background_jobs.report(WATCH)
+            await self.app_state.background_jobs.report(WATCH)
             if self.unsaved is None:
                 await self.history.save_if_due(now())
             with trio.move_on_after(EVERY):
                 while True:
-                    changed = self.fleet.change_signal.next()
+                    changed = self.app_state.change_signal.next()
                     if active - (still := self._active()):
                         break
                     active = still
@@ -196,11 +200,11 @@ class NodeWatch:
         if lost != lost_votes(self._current()):
             await self.monitor.observe()
         await self._keep_surveyed()
-        await self.servers.read_now()
+        await self.infrastructure_guests.read_now()
 
     def _active(self) -> set[int]:
         """Return the IDs of the active operations."""
-        return {operation.id for operation in self.fleet.store.read_cached(operations.active)}
+        return {operation.id for operation in self.app_state.store.read_cached(operations.active)}
 
     def _is_calm(self) -> bool:
         """Whether no operation is active, and neither the last survey nor the last poll has found HA
@@ -210,7 +214,7 @@ class NodeWatch:
         if survey is None or survey.ha_maintenance != frozenset() or self._active():
             return False
         return not any(
-            reading.ha_maintenance for reading in self.fleet.store.read(node_readings.everyone).values()
+            reading.ha_maintenance for reading in self.app_state.store.read(node_readings.everyone).values()
         )
 
     async def observe(self, *, is_routine: bool = False) -> bool:
@@ -220,36 +224,36 @@ class NodeWatch:
         poll asks for less while nothing is going on.
         """
         async with self._observing:
-            read = self.fleet.store.read
+            read = self.app_state.store.read
             if not self.monitor.can_check:
                 await self._record(lambda _db, _old: ({}, []))
                 return False
             await self._read_warnings()
             # An operation can end while the answer about its node is on the way.
             before = read(lambda db: nodes.states(db, node_readings.everyone(db)))
-            excused = {name for name, (state, _) in before.items() if state.is_expected_away}
-            moving = self.fleet.store.read_cached(waiting_for_hardware)
-            watched = self.fleet.store.read_cached(signs_of_life.watched)
+            deferred = {name for name, (state, _) in before.items() if state.is_expected_away}
+            moving = self.app_state.store.read_cached(waiting_for_hardware)
+            watched = self.app_state.store.read_cached(signs_of_life.watched)
             found = await poll(self.connection, self._last_status if is_routine and self._is_calm() else None)
             if found.best is None and any(
                 [await self._accept_certificate(node, found) for node in found.renewed]
             ):
                 found = await poll(self.connection)
             for note in running_again(moving, found):
-                self.fleet.note_soon(note)
+                self.app_state.note_soon(note)
             for operation, contacts in watched:
                 if found.contact(operation.hostname) in contacts:
-                    self.fleet.note_soon(signs_of_life.new_record(operation))
+                    self.app_state.note_soon(signs_of_life.new_record(operation))
             self._last_status = found.best.status if found.best is not None else None
             known = [node.name.lower() for node in self.connection.known.listed_last()]
             decide = partial(
-                _after_poll, found=found, known=known, excused=excused, at=now(), warning_of=self._warning
+                _after_poll, found=found, known=known, deferred=deferred, at=now(), warning_of=self._warning
             )
             old = read(self._readings)
             notes = await self._record(decide)
             new = read(self._readings)
             if not self.history.is_watching(now()):
-                self.fleet.page_signal.notify()
+                self.app_state.page_signal.notify()
             self.history.note(new, now())
             is_seen = any(note.event is Event.NODE_SEEN or note.event is Event.NODE_BACK for note in notes)
             if is_seen:
@@ -263,7 +267,7 @@ class NodeWatch:
     async def _read_warnings(self) -> None:
         """Update the warnings against starting offline nodes, and refresh open pages if one has changed."""
         if await self._warnings.update(self._current(), self._survey):
-            self.fleet.page_signal.notify()
+            self.app_state.page_signal.notify()
 
     async def _accept_certificate(self, node: KnownNode, found: Poll) -> bool:
         """Read the node's certificate fingerprint over SSH, and pin it if it is new. Return whether it was.
@@ -272,7 +276,7 @@ class NodeWatch:
         its host key but refuses provd's key, it has got another /etc/pve, which `found` then says.
         """
         fingerprint = node.fingerprint
-        if node.ssh_host_keys or self.fleet.store.read(lambda db: reported_keys(db, node)):
+        if node.ssh_host_keys or self.app_state.store.read(lambda db: reported_keys(db, node)):
             with trio.move_on_after(LOGIN_SECONDS), suppress(ClusterFailed, SshFailed):
                 try:
                     async with self.admin.open_node(node.name) as session:
@@ -288,7 +292,7 @@ class NodeWatch:
             change.note(NewActivity(event=Event.CLUSTER_CERTIFICATE_CHANGED, message=message))
 
         if fingerprint != node.fingerprint:
-            await self.fleet.change(write)
+            await self.app_state.change(write)
         return fingerprint != node.fingerprint
 
     async def _update(self, name: str, update: Update) -> None:
@@ -331,7 +335,7 @@ def _activity(name: str, host: Host | None, note: Note) -> NewActivity:
     event, level, message = note
     about = Status.DEGRADED if event in (Event.NODE_DEGRADED, Event.NODE_WHOLE) else Status.OFFLINE
     host_id = host.id if host else None
-    return NewActivity(event=event, level=level, message=message, host_id=host_id, concern=f"{about}:{name}")
+    return NewActivity(event=event, level=level, message=message, host_id=host_id, alert_id=f"{about}:{name}")
 
 
 def _missing_note(host: Host | None, reading: Reading, health: Health, warning: str) -> Note:
@@ -354,14 +358,14 @@ def _after_poll(
     *,
     found: Poll,
     known: Collection[str],
-    excused: Collection[str],
+    deferred: Collection[str],
     at: datetime,
     warning_of: Callable[[str, Reading], str],
 ) -> tuple[dict[str, Reading], list[NewActivity]]:
     """Return the new readings after a poll, and the activity rows for nodes that have gone missing or come
     back.
 
-    A missing node is notified from the second poll on, unless its absence is expected or it is `excused`.
+    A missing node is notified from the second poll on, unless its absence is expected or it is `deferred`.
     `known` names the nodes if none has answered.
     """
     best = found.best
@@ -371,7 +375,7 @@ def _after_poll(
     for name, (state, host) in nodes.states(db, seen).items():
         before, reading = old.get(name), state.reading
         is_online = reading.contact is Contact.ONLINE
-        reading = evolve(reading, expected=not is_online and (state.is_expected_away or name in excused))
+        reading = evolve(reading, expected=not is_online and (state.is_expected_away or name in deferred))
         health = health_of(evolve(state, reading=reading))
         was_missed = before is not None and before.contact is not Contact.ONLINE and not before.expected
         is_missed = not is_online and not reading.expected

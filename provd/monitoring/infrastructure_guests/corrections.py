@@ -17,7 +17,7 @@ from provd.domain.guests.infrastructure_guests import (
 )
 from provd.proxmox.read import services
 from provd.store.guests import infrastructure_guests, known_guests
-from provd.store.host_changes import Change, Fleet
+from provd.store.host_changes import AppState, Change
 
 
 @frozen(kw_only=True)
@@ -32,14 +32,17 @@ class CorrectionRequest:
 
 
 async def correct(
-    fleet: Fleet, survey: Survey | None, vmid: int, request: CorrectionRequest, by: str
+    app_state: AppState, survey: Survey | None, vmid: int, request: CorrectionRequest, by: str
 ) -> None:
     """Store the owner's statement that a guest has an infrastructure role, or does not have it.
 
     It needs no running node. Raises `Invalid` and `NotFound`.
     """
     new = _parse(vmid, request, survey)
-    listed = (*fleet.store.read(known_guests.everyone), *(survey.guests or () if survey is not None else ()))
+    listed = (
+        *app_state.store.read(known_guests.everyone),
+        *(survey.guests or () if survey is not None else ()),
+    )
     names = {guest.vmid: guest.name for guest in listed}
 
     def stays(old: Correction) -> bool:
@@ -60,11 +63,13 @@ async def correct(
         kept = [old for old in record.corrections if stays(old)]
         return evolve(record, corrections=(*kept, new))
 
-    label = fleet.store.read(lambda db: known_guests.label(db, vmid))
-    await _change(fleet, edit, f"{by} says that {label} is {'no' if new.is_denied else 'a'} {new.role.noun}")
+    label = app_state.store.read(lambda db: known_guests.label(db, vmid))
+    await _change(
+        app_state, edit, f"{by} says that {label} is {'no' if new.is_denied else 'a'} {new.role.noun}"
+    )
 
 
-async def reset(fleet: Fleet, vmid: int, by: str) -> None:
+async def reset(app_state: AppState, vmid: int, by: str) -> None:
     """Remove all of the owner's corrections for a guest. Raises `NotFound` if it has none."""
 
     def edit(record: InfrastructureGuests) -> InfrastructureGuests:
@@ -73,8 +78,8 @@ async def reset(fleet: Fleet, vmid: int, by: str) -> None:
             raise NotFound(f"guest {vmid} has no correction. See `provd cluster servers`")
         return evolve(record, corrections=kept)
 
-    label = fleet.store.read(lambda db: known_guests.label(db, vmid))
-    await _change(fleet, edit, f"{by} removed the corrections of what {label} serves")
+    label = app_state.store.read(lambda db: known_guests.label(db, vmid))
+    await _change(app_state, edit, f"{by} removed the corrections of what {label} serves")
 
 
 def _parse(vmid: int, request: CorrectionRequest, survey: Survey | None) -> Correction:
@@ -100,12 +105,12 @@ def _parse(vmid: int, request: CorrectionRequest, survey: Survey | None) -> Corr
 
 
 async def _change(
-    fleet: Fleet, edit: Callable[[InfrastructureGuests], InfrastructureGuests], message: str
+    app_state: AppState, edit: Callable[[InfrastructureGuests], InfrastructureGuests], message: str
 ) -> None:
     """Apply `edit` to the stored record of infrastructure guests, and log `message`, in one transaction."""
 
     def write(change: Change) -> None:
         infrastructure_guests.put(change.db, edit(infrastructure_guests.get(change.db)))
-        change.note(NewActivity(event=Event.CLUSTER_SERVERS_CHANGED, message=message))
+        change.note(NewActivity(event=Event.INFRASTRUCTURE_GUESTS_CHANGED, message=message))
 
-    await fleet.change(write)
+    await app_state.change(write)

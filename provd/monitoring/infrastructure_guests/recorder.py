@@ -32,7 +32,7 @@ from provd.store import operations
 from provd.store.background_jobs.deferrals import cluster_deferral, node_deferral
 from provd.store.background_jobs.registry import ScheduledJob
 from provd.store.guests import infrastructure_guests, known_guests
-from provd.store.host_changes import Change, Fleet
+from provd.store.host_changes import AppState, Change
 
 GUEST_SECONDS = 5.0
 
@@ -54,7 +54,7 @@ RECORDING = evolve(
 class InfrastructureRecorder:
     """The background job that finds out which guests the nodes depend on, and saves that."""
 
-    fleet: Fleet
+    app_state: AppState
     connection: ClusterConnection
     admin: ClusterAdmin
     monitor: ClusterMonitor
@@ -63,7 +63,7 @@ class InfrastructureRecorder:
     _reading: trio.Lock = field(init=False, factory=trio.Lock)
 
     def __attrs_post_init__(self) -> None:
-        self.fleet.background_jobs.add(
+        self.app_state.background_jobs.add(
             ScheduledJob(RECORDING, self._attempt, self._subjects, self._deferral, self._is_wanted)
         )
 
@@ -75,7 +75,7 @@ class InfrastructureRecorder:
         error = ""
         if self._subjects():
             error = await self._attempt()
-            await self.fleet.background_jobs.report(RECORDING, error=error)
+            await self.app_state.background_jobs.report(RECORDING, error=error)
         return error
 
     @property
@@ -87,16 +87,19 @@ class InfrastructureRecorder:
         """Return the job's single subject (an empty text) if there are guests and provd has an SSH key, else
         none, so that it does not run.
         """
-        has_guests = self.fleet.store.read_cached(known_guests.everyone) or self.connection.servers.candidates
+        has_guests = (
+            self.app_state.store.read_cached(known_guests.everyone)
+            or self.connection.infrastructure_guests.candidates
+        )
         return ("",) if has_guests and self.admin.key is not None else ()
 
     def _deferral(self, subject: str) -> str:
         """Return why the job has to wait (an operation runs, or the state of the cluster forbids it), or an
         empty text.
         """
-        if any(not operation.paused for operation in self.fleet.store.read_cached(operations.active)):
+        if any(not operation.paused for operation in self.app_state.store.read_cached(operations.active)):
             return "an operation runs"
-        return cluster_deferral(self.fleet.store, subject)
+        return cluster_deferral(self.app_state.store, subject)
 
     def _is_wanted(self, _subject: str, _record: Record) -> bool:
         """Whether the job should run early, because the guests or storages have changed since the last
@@ -134,10 +137,13 @@ class InfrastructureRecorder:
         )
         if isinstance(stored, NoAnswer):
             raise ClusterFailed(stored.reason)
-        configs, record = {guest.vmid: guest.config for guest in stored}, self.connection.servers
+        configs, record = (
+            {guest.vmid: guest.config for guest in stored},
+            self.connection.infrastructure_guests,
+        )
         present = {guest.vmid: guest for guest in services.candidates(survey.guests, configs, record)}
         record = record.seeing(present.values())
-        if not self.fleet.store.read_cached(operations.active):  # A restore moves a configuration aside.
+        if not self.app_state.store.read_cached(operations.active):  # A restore moves a configuration aside.
             record = record.only(present)
         seen = await self._read_services(online, survey.storages, gaps)
         record = merge_services(record, seen, [node.name for node in survey.cluster.nodes], survey.storages)
@@ -166,7 +172,7 @@ class InfrastructureRecorder:
                     if isinstance(exc, ClusterFailed):
                         gaps.append(errors[-1])
 
-        await each(visit, [node for node in online if not node_deferral(self.fleet.store, node)])
+        await each(visit, [node for node in online if not node_deferral(self.app_state.store, node)])
         if errors and not seen:
             raise ClusterFailed(min(errors))
         return {"": services.of_provd() + services.of_storages(storages), **dict(sorted(seen.items()))}
@@ -227,10 +233,10 @@ class InfrastructureRecorder:
             infrastructure_guests.put(change.db, new)
             if (names := _names(new)) != _names(old):
                 message = f"The nodes depend on {listed(names, 20) if names else 'no guest'}."
-                change.note(NewActivity(event=Event.CLUSTER_SERVERS_CHANGED, message=message))
+                change.note(NewActivity(event=Event.INFRASTRUCTURE_GUESTS_CHANGED, message=message))
 
         if self.admin.has_cluster:
-            await self.fleet.change(write)
+            await self.app_state.change(write)
 
 
 def merge_services(

@@ -8,7 +8,7 @@ from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.background_jobs import BackgroundJob
 from provd.domain.cluster.cluster import Certificate
 from provd.store.database import now
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 
 OVERDUE = timedelta(days=12)
 """The remaining validity at which a certificate is reported.
@@ -24,26 +24,26 @@ CERTIFICATES = BackgroundJob(
 )
 
 
-async def check(fleet: Fleet, monitor: ClusterMonitor, own: datetime | None) -> None:
+async def check(app_state: AppState, monitor: ClusterMonitor, own: datetime | None) -> None:
     """Log a warning, once, for each certificate of provd or a node that expires soon.
 
     `own` is the expiry of provd's HTTPS certificate.
     """
     survey = monitor.last.survey if monitor.last is not None else None
     for message in expiring(own, survey.certificates if survey is not None else (), now()):
-        await fleet.note_once(
+        await app_state.note_once(
             NewActivity(event=Event.CERTIFICATE_EXPIRES, message=message, level=Level.WARNING)
         )
 
 
-def expiring(own: datetime | None, members: Sequence[Certificate], at: datetime) -> Iterator[str]:
+def expiring(own: datetime | None, nodes: Sequence[Certificate], at: datetime) -> Iterator[str]:
     """Yield a message for provd's certificate and for each node's that expires within `OVERDUE`.
 
     `own` is the expiry of provd's.
     """
     if own is not None and own - at <= OVERDUE:
         yield f"the HTTPS certificate of provd expires on {own:%Y-%m-%d}. Renew it and restart provd"
-    for cert in members:
+    for cert in nodes:
         if cert.not_after is not None and cert.not_after - at <= OVERDUE:
             yield (
                 f"the certificate of node {cert.node} expires on {cert.not_after:%Y-%m-%d}. Run "

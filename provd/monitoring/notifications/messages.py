@@ -57,8 +57,8 @@ NODES: Mapping[str, tuple[str, str]] = {
 """What a node is after each of these events, and the kind of its message."""
 
 ALERT_STATES: Mapping[str, tuple[str, str]] = {
-    Event.CONCERN_WORSE: ("worse", "warning"),
-    Event.CONCERN_ENDED: ("solved", "success"),
+    Event.ALERT_WORSE: ("worse", "warning"),
+    Event.ALERT_ENDED: ("solved", "success"),
 }
 """What an alert is after each of these events, and the kind of its message."""
 _STATES = {**NODES, **ALERT_STATES}
@@ -122,9 +122,9 @@ def news_of(line: Activity, operation: Operation | None, dashboard_url: str) -> 
             title = "The recovery forecast has new gaps"
         case Topic.ATTENTION if line.event == Event.UPDATE_FELL_BACK:
             title = f"{name} is back on its old kernel"
-        case Topic.READY if line.event == Event.CLUSTER_RENEWAL_DONE:
+        case Topic.READY if line.event == Event.CLUSTER_ROLLOUT_DONE:
             title = f"The cluster was {ROLLOUT_KINDS[rolled]}"
-        case Topic.ATTENTION if line.event == Event.CLUSTER_RENEWAL_PAUSED:
+        case Topic.ATTENTION if line.event == Event.CLUSTER_ROLLOUT_PAUSED:
             title = capitalized(f"{title_of(rolled)} is paused")
         case Topic.READY if operation is not None and operation.finished_at is not None:
             title = TRAITS[operation.kind].done.format(host=name)
@@ -144,7 +144,7 @@ def news_of(line: Activity, operation: Operation | None, dashboard_url: str) -> 
             title = f"{name or 'provd'} needs attention"
     if operation is not None and topic is not Topic.HARDWARE:  # which the host's page shows
         path = f"/ops/{operation.id}"
-    elif line.event in (Event.CLUSTER_RENEWAL_DONE, Event.CLUSTER_RENEWAL_PAUSED, *CLUSTER_TITLES):
+    elif line.event in (Event.CLUSTER_ROLLOUT_DONE, Event.CLUSTER_ROLLOUT_PAUSED, *CLUSTER_TITLES):
         path = "/updates" if line.event in CLUSTER_TITLES or rolled is not Kind.REBUILD else "/cluster"
     elif line.event.startswith(("recovery.", "forecast.")):
         path = "/recovery"
@@ -158,7 +158,7 @@ def news_of(line: Activity, operation: Operation | None, dashboard_url: str) -> 
         event=line.event,
         topic=topic,
         title=title,
-        text=text if line.event in NODES or line.concern else capitalized(text),
+        text=text if line.event in NODES or line.alert_id else capitalized(text),
         url=f"{dashboard_url}{path}",
         line=line,
     )

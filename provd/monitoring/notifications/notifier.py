@@ -37,7 +37,7 @@ from provd.store.background import keep_running
 from provd.store.background_jobs.registry import ScheduledJob
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import Db, now, timestamp
-from provd.store.host_changes import Change, Fleet
+from provd.store.host_changes import AppState, Change
 from provd.store.monitoring import notifications
 from provd.store.monitoring.notifications import DeliveryProgress
 from provd.store.retry import retry_delay
@@ -108,11 +108,11 @@ def read_target(name: str, section: NotifyTarget, credentials: Path | None) -> R
 class Notifier:
     """Delivers the events of the activity log to all notification targets."""
 
-    def __init__(self, fleet: Fleet, targets: Sequence[Recipient], dashboard_url: str) -> None:
+    def __init__(self, app_state: AppState, targets: Sequence[Recipient], dashboard_url: str) -> None:
         self.targets: Mapping[str, Recipient] = {target.name: target for target in targets}
-        self._fleet = fleet
+        self._app_state = app_state
         self._dashboard_url = dashboard_url
-        _, self._newest = fleet.store.read(activity.bounds)
+        _, self._newest = app_state.store.read(activity.bounds)
         self._outboxes: dict[str, Outbox] = {}
         self._is_unsaved = False
         self.standing: Standing = tuple
@@ -120,13 +120,13 @@ class Notifier:
         self._works = ChangeSignal()
         """Signals that a test has succeeded, so that deliveries do not wait for their next attempt."""
         self._replaced = ChangeSignal()
-        fleet.background_jobs.add(ScheduledJob(NOTIFY, subjects=lambda: self.targets))
+        app_state.background_jobs.add(ScheduledJob(NOTIFY, subjects=lambda: self.targets))
 
     def use(self, targets: Sequence[Recipient]) -> None:
         """Replace the targets. A new one gets the problems that exist, and what happens from now on."""
         if (by_name := {target.name: target for target in targets}) != self.targets:
             self.targets = by_name
-            _, self._newest = self._fleet.store.read(activity.bounds)
+            _, self._newest = self._app_state.store.read(activity.bounds)
             self._replaced.notify()
 
     def progress(self) -> Mapping[str, DeliveryProgress]:
@@ -135,12 +135,12 @@ class Notifier:
         It is from memory if possible, because the database may be unavailable.
         """
         known = {name: outbox.progress for name, outbox in self._outboxes.items()}
-        return known or self._fleet.store.read_cached(notifications.progress)
+        return known or self._app_state.store.read_cached(notifications.progress)
 
     @property
     def reaches_nobody(self) -> bool:
         """Whether there are targets for alerts, and the delivery to each one is overdue."""
-        jobs = self._fleet.background_jobs.statuses_of(NOTIFY)
+        jobs = self._app_state.background_jobs.statuses_of(NOTIFY)
         verdicts = {job.verdict for job in jobs if Topic.ATTENTION in self.targets[job.subject].topics}
         return verdicts == {JobVerdict.OVERDUE}
 
@@ -157,7 +157,7 @@ class Notifier:
             async with trio.open_nursery() as nursery:
                 for target in targets.values():
                     work = partial(self._serve_target, target)
-                    nursery.start_soon(keep_running, self._fleet, f"notify.{target.name}", work)
+                    nursery.start_soon(keep_running, self._app_state, f"notify.{target.name}", work)
                 await replaced.wait()
                 nursery.cancel_scope.cancel(reason="the targets changed")
 
@@ -196,21 +196,23 @@ class Notifier:
         if before is not None and before.url != target.url:
             progress = evolve(progress, is_behind=True)
         return Outbox(
-            fleet=self._fleet, one_by_one=target.key is not None, progress=evolve(progress, topics=topics)
+            app_state=self._app_state,
+            one_by_one=target.key is not None,
+            progress=evolve(progress, topics=topics),
         )
 
     async def _serve_target(self, target: Recipient) -> None:
         """Deliver the outbox of one target until cancelled, retrying failures with growing pauses."""
         outbox, attempts = self._outboxes[target.name], 0
         while True:
-            changed, works = self._fleet.news_signal.next(), self._works.next()
+            changed, works = self._app_state.news_signal.next(), self._works.next()
             batch = outbox.next(self.standing)
             if not batch.lines and (outbox.one_by_one or not batch.expired):
                 self._is_unsaved |= outbox.progress.is_behind != batch.is_behind or bool(batch.expired)
                 outbox.remove(batch)
                 if self._is_unsaved:
                     await self._save()
-                await self._fleet.background_jobs.report(NOTIFY, target.name, error=outbox.progress.error)
+                await self._app_state.background_jobs.report(NOTIFY, target.name, error=outbox.progress.error)
                 with trio.move_on_after(NOTIFY.every.total_seconds() if batch.is_last else 0):
                     await changed.wait()
                 continue
@@ -233,7 +235,7 @@ class Notifier:
         Raises `NotificationFailed`.
         """
         url = self._dashboard_url
-        news = self._fleet.store.read(
+        news = self._app_state.store.read(
             lambda db: [
                 with_result(db, news_of(line, operation_of(db, line.operation_id), url))
                 for line in batch.lines
@@ -256,7 +258,7 @@ class Notifier:
         await self._save(
             NewActivity(event=Event.NOTIFICATION_WORKS, message=message) if before.error else None
         )
-        await self._fleet.background_jobs.report(NOTIFY, before.target)
+        await self._app_state.background_jobs.report(NOTIFY, before.target)
 
     async def _note_failure(self, outbox: Outbox, error: str, pause: float) -> None:
         """Save that a delivery has failed, and report it to the background job.
@@ -270,7 +272,7 @@ class Notifier:
             await self._save(
                 NewActivity(event=Event.NOTIFICATION_FAILED, message=message, level=Level.WARNING)
             )
-        await self._fleet.background_jobs.report(NOTIFY, name, error=error)
+        await self._app_state.background_jobs.report(NOTIFY, name, error=error)
 
     async def _save(self, note: NewActivity | None = None) -> None:
         """Save the progress of all targets, and log `note`.
@@ -286,7 +288,7 @@ class Notifier:
 
         self._is_unsaved = False
         try:
-            await self._fleet.change(write)
+            await self._app_state.change(write)
         except StoreUnavailable:
             self._is_unsaved = True
 
@@ -303,7 +305,7 @@ def _message_id(line: Activity) -> str:
 
     It includes the time, because a restored database may use the number of a row again.
     """
-    if line.id and not line.concern:
+    if line.id and not line.alert_id:
         return f"event_{line.id}_{line.at.timestamp():.0f}"
     return f"event_{hashlib.sha256(identity(line).encode()).hexdigest()[:24]}"
 
@@ -351,11 +353,11 @@ def _alert_of(line: Activity) -> Mapping[str, str] | None:
     """Return the alert's part of a webhook payload: its ID, name and subject, and whether it began, got worse
     or ended. Return None if the row is about no alert.
     """
-    name, _, subject = line.concern.partition(":")
+    name, _, subject = line.alert_id.partition(":")
     if line.event in ENDS:
         change = "ended"
-    elif line.event == Event.CONCERN_WORSE:
+    elif line.event == Event.ALERT_WORSE:
         change = "worse"
     else:
         change = "began"
-    return {"id": line.concern, "name": name, "subject": subject, "change": change} if name else None
+    return {"id": line.alert_id, "name": name, "subject": subject, "change": change} if name else None

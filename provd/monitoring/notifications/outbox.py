@@ -14,7 +14,7 @@ from provd.domain.notifications import ENDS, TOPICS, Topic, can_become_obsolete
 from provd.monitoring.notifications.messages import MOST_LISTED
 from provd.store import activity
 from provd.store.database import now
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 from provd.store.monitoring.notifications import DeliveryProgress
 
 OLDEST = timedelta(days=1)
@@ -41,7 +41,7 @@ class Batch:
 class Outbox:
     """The events that one notification target has not received yet."""
 
-    fleet: Fleet
+    app_state: AppState
     one_by_one: bool
     progress: DeliveryProgress
     _from_memory: frozenset[str] = field(init=False, default=frozenset())
@@ -57,7 +57,7 @@ class Outbox:
         if the target is behind.
         """
         events = [event for event, topic in TOPICS.items() if topic in self.progress.topics]
-        read, start, at = self.fleet.store.read, self.progress.last_id, now()
+        read, start, at = self.app_state.store.read, self.progress.last_id, now()
         _, newest = read(activity.bounds)
         rows = read(lambda db: activity.with_events(db, start, events, ROWS_AT_ONCE))
         self.check_for_gap()
@@ -76,7 +76,9 @@ class Outbox:
                 from_memory=frozenset(from_memory),
             )
 
-        unwritten = [self.fleet.preview(*entry) for entry in self.fleet.unwritten if entry[0].event in events]
+        unwritten = [
+            self.app_state.preview(*entry) for entry in self.app_state.unwritten if entry[0].event in events
+        ]
         in_memory = {identity(row) for row in unwritten}
         for row in rows:
             if self._is_full(lines):
@@ -105,16 +107,16 @@ class Outbox:
             self._behind_since = self._behind_since or at
             named = _named_after(self._named if not expired else set(), lines)
             for problem in standing():
-                if problem.event in events and problem.concern not in named:
+                if problem.event in events and problem.alert_id not in named:
                     if self._is_full(lines):
                         return batch()
-                    lines.append(self.fleet.preview(problem, self._behind_since))
+                    lines.append(self.app_state.preview(problem, self._behind_since))
         return batch(is_last=True)
 
     def check_for_gap(self) -> None:
         """Mark a failing target as behind if rows that it has not received were pruned from the log."""
         old = self.progress
-        if old.error and self.fleet.store.read(lambda db: activity.has_gap(db, old.last_id)):
+        if old.error and self.app_state.store.read(lambda db: activity.has_gap(db, old.last_id)):
             self.progress = evolve(old, is_behind=True)
 
     def remove(self, batch: Batch) -> None:
@@ -137,7 +139,7 @@ class Outbox:
 
 def identity(line: Activity) -> str:
     """Return a key for an activity row that is the same before and after it is written to the database."""
-    return f"{line.event} {line.at.timestamp():.3f} {line.concern or line.message}"
+    return f"{line.event} {line.at.timestamp():.3f} {line.alert_id or line.message}"
 
 
 def _named_after(named: set[str], lines: Sequence[Activity]) -> set[str]:
@@ -145,5 +147,5 @@ def _named_after(named: set[str], lines: Sequence[Activity]) -> set[str]:
 
     `named` are those that it knew before.
     """
-    exists = dict.fromkeys(named, True) | {line.concern: line.event not in ENDS for line in lines}
+    exists = dict.fromkeys(named, True) | {line.alert_id: line.event not in ENDS for line in lines}
     return {alert_id for alert_id, still in exists.items() if still}

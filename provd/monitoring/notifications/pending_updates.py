@@ -14,7 +14,7 @@ from provd.domain.text.wording import counted, listed
 from provd.domain.updates.packages import Package, Updates
 from provd.store import operations
 from provd.store.database import Db, now
-from provd.store.host_changes import Change, Fleet
+from provd.store.host_changes import AppState, Change
 from provd.store.updates import announced_packages, rollouts
 from provd.store.updates import pending as updates
 
@@ -34,7 +34,7 @@ Pending = Mapping[str, Sequence[Package]]
 
 
 async def serve(
-    fleet: Fleet, members: Callable[[], Sequence[Host]], clock: Callable[[], datetime] = now
+    app_state: AppState, nodes: Callable[[], Sequence[Host]], clock: Callable[[], datetime] = now
 ) -> None:
     """Announce new pending updates of the nodes until cancelled.
 
@@ -42,11 +42,11 @@ async def serve(
     """
     before: Pending = {}
     while True:
-        pending = fleet.store.read(partial(_pending, members()))
-        if pending == before and (message := fleet.store.read(partial(_due, pending, clock()))):
-            await fleet.change(partial(_announce, pending, message, clock()))
+        pending = app_state.store.read(partial(_pending, nodes()))
+        if pending == before and (message := app_state.store.read(partial(_due, pending, clock()))):
+            await app_state.change(partial(_announce, pending, message, clock()))
         before = pending
-        await fleet.background_jobs.report(ANNOUNCING)
+        await app_state.background_jobs.report(ANNOUNCING)
         await trio.sleep(EVERY)
 
 

@@ -16,7 +16,7 @@ from provd.store.updates import history, results
 LONGEST_LIST = 1200
 """The most characters in the list of results. Discord accepts 2000 in a message."""
 
-_ROLLOUT_ENDS = (Event.CLUSTER_RENEWAL_DONE, Event.CLUSTER_SCHEDULE_FAILED, Event.CLUSTER_SCHEDULE_UNFINISHED)
+_ROLLOUT_ENDS = (Event.CLUSTER_ROLLOUT_DONE, Event.CLUSTER_SCHEDULE_FAILED, Event.CLUSTER_SCHEDULE_UNFINISHED)
 
 
 def with_result(db: Db, news: News) -> News:

@@ -22,7 +22,7 @@ from provd.store import operations
 from provd.store.cluster import (
     created_cluster,
 )
-from provd.store.host_changes import Change, Fleet
+from provd.store.host_changes import AppState, Change
 
 WRITE_SECONDS = 20
 """The time limit for deleting the planned cluster if the first rebuild is refused."""
@@ -45,7 +45,7 @@ class ClusterCreator:
 
     access: ClusterAccess
     server_types: ServerTypes
-    fleet: Fleet
+    app_state: AppState
     rebuilds: RebuildStarter
 
     async def check(self, request: ClusterRequest) -> list[tuple[PreflightReport, RebuildFacts]]:
@@ -56,7 +56,7 @@ class ClusterCreator:
         parse_cluster_name(request.name)
         check_selection(request.hosts)
         self._check_no_cluster()
-        for host in map(self.fleet.host, request.hosts):
+        for host in map(self.app_state.host, request.hosts):
             product = self.server_types.product_of(host)
             if product is not Product.PVE:
                 raise Invalid(f"{host.hostname} is for {product.label}, which cannot join a cluster", "hosts")
@@ -87,7 +87,7 @@ class ClusterCreator:
             message = f"{by} creates the cluster {request.name}"
             change.note(NewActivity(event=Event.CLUSTER_PLANNED, message=message, host_id=first))
 
-        await self.fleet.change(plan)
+        await self.app_state.change(plan)
         try:
             started = [await self.rebuilds.start(first, rebuild, by)]
         except ProvdError:
@@ -99,7 +99,7 @@ class ClusterCreator:
                 started.append(await self.rebuilds.start(host_id, rebuild, by))
             except ProvdError as exc:  # it can be rebuilt later, and joins then
                 event, message = Event.REBUILD_NOT_STARTED, str(exc)
-                await self.fleet.note(
+                await self.app_state.note(
                     NewActivity(event=event, message=message, level=Level.WARNING, host_id=host_id)
                 )
         return started
@@ -129,7 +129,7 @@ class ClusterCreator:
                 message = ". ".join([f"{by} removed the cluster {row.name} from provd", *remains, *changes])
                 change.note(NewActivity(event=Event.CLUSTER_FORGOTTEN, message=message, level=Level.WARNING))
 
-        await self.fleet.change(write)
+        await self.app_state.change(write)
 
     def _check_no_cluster(self) -> None:
         """Raise `Conflict` if provd has a cluster, or a host is creating one.
@@ -143,6 +143,6 @@ class ClusterCreator:
             raise Conflict("provd already has a cluster. To add hosts to it, rebuild them", advice=advice)
         planned = self.access.created
         if planned is not None and planned.first_host is not None:
-            first = self.fleet.host(planned.first_host)
-            if self.fleet.store.read(lambda db: operations.active_on(db, first.id)) is not None:
+            first = self.app_state.host(planned.first_host)
+            if self.app_state.store.read(lambda db: operations.active_on(db, first.id)) is not None:
                 raise Conflict(f"{first.hostname} is creating the cluster {planned.name}")

@@ -44,7 +44,7 @@ from provd.store import hosts, operations
 from provd.store.baremetal import identities, inspections
 from provd.store.cluster import node_machines
 from provd.store.database import Db
-from provd.store.host_changes import Change, Fleet
+from provd.store.host_changes import AppState, Change
 
 WRITE_SECONDS = 20.0
 ANSWERED_CHECKS = ("address", "identity", "name")
@@ -94,7 +94,7 @@ class MachineAdder:
     config: Config
     server_types: ServerTypes
     access: ClusterAccess
-    fleet: Fleet
+    app_state: AppState
     registry: HostRegistry
     operations: Operations
     installer_access: InstallerAccess
@@ -107,11 +107,11 @@ class MachineAdder:
 
         Raises `Refused`, and then leaves no host registered.
         """
-        if all(sighting.mac != mac for sighting in self.fleet.store.read(hosts.sightings)):
+        if all(sighting.mac != mac for sighting in self.app_state.store.read(hosts.sightings)):
             raise NotFound(f"no machine {mac} was discovered: boot it from the network, or register it")
-        if self.fleet.store.read(self.installer_access.find_live_image) is None:
+        if self.app_state.store.read(self.installer_access.find_live_image) is None:
             raise Conflict(f"no machine can boot the live system yet: {self.installer_access.live_problem}")
-        seen = [sighting for sighting in self.fleet.store.read(hosts.sightings) if sighting.mac == mac]
+        seen = [sighting for sighting in self.app_state.store.read(hosts.sightings) if sighting.mac == mac]
         wanted = HostDefinition(mac=mac, server_type=choose_server_type(self.server_types, server_type))
         host = await self.registry.register(wanted, by)
         try:
@@ -119,7 +119,7 @@ class MachineAdder:
         except ProvdError:
             with trio.move_on_after(WRITE_SECONDS, shield=True):
                 await self.registry.remove(host.id, by)
-                await self.fleet.store.write(lambda db: hosts.note_sightings(db, seen))
+                await self.app_state.store.write(lambda db: hosts.note_sightings(db, seen))
             raise
 
     async def inspect(self, host_id: HostId, by: str) -> Operation:
@@ -127,7 +127,7 @@ class MachineAdder:
 
         Raises `Conflict` for a machine that may be in use, because a power driver would reset it.
         """
-        host = self.fleet.host(host_id)
+        host = self.app_state.host(host_id)
         lookup = await self.rebuilds.preflight.look_up(host, None)
         if host.state is State.READY or lookup.node(host.hostname) is not None:
             raise Conflict(
@@ -151,21 +151,21 @@ class MachineAdder:
         nodes.
         """
         server_type = self.server_types.of(host)
-        layouts = self.fleet.store.read(lambda db: layouts_to_follow(db, self.config, server_type, host))
+        layouts = self.app_state.store.read(lambda db: layouts_to_follow(db, self.config, server_type, host))
         return propose(self.configured_system(host), layouts if self.access.joins(host) else (), inspection)
 
     async def check(self, host_id: HostId, request: InstallRequest) -> InstallCheck:
         """Return the root file system that `install` would set up, and the preflight checks that are not OK.
         It changes nothing. Raises `Refused`.
         """
-        host = self.fleet.host(host_id)
-        inspection = self.fleet.store.read(lambda db: _current_inspection(db, host, request.inspection))
+        host = self.app_state.host(host_id)
+        inspection = self.app_state.store.read(lambda db: _current_inspection(db, host, request.inspection))
         _check_disks(inspection, request.disks)
         future = evolve(host, hostname=request.hostname, options=self._options(host, request))
         # The first check avoids contacting a node of that name. The second uses the cluster's newest list.
-        self.fleet.store.read(lambda db: _check_free(db, host, request))
+        self.app_state.store.read(lambda db: _check_free(db, host, request))
         facts = await self.rebuilds.preflight.collect(host_id, future=future)
-        self.fleet.store.read(lambda db: _check_free(db, host, request))
+        self.app_state.store.read(lambda db: _check_free(db, host, request))
         network = await self._network_like(facts, request)
         if network is not None:
             future = evolve(future, options=network.given_to(future.options))
@@ -218,11 +218,11 @@ class MachineAdder:
                 "is only for a new cluster: set `repositories` in the profile instead", "subscription"
             )
         # A rebuild under the name of a node would remove that node, so the list must be current.
-        lookup = await self.rebuilds.preflight.look_up(self.fleet.host(host_id), None)
+        lookup = await self.rebuilds.preflight.look_up(self.app_state.host(host_id), None)
         if lookup.node(request.hostname) is not None:
             raise Invalid(f"{request.hostname} is in the cluster: choose another name", "hostname")
         network = (await self.check(host_id, request)).network if request.network_like else None
-        host, identity = await self.fleet.change(
+        host, identity = await self.app_state.change(
             lambda change: self._prepare(change, host_id, request, network, by)
         )
         try:
@@ -235,7 +235,7 @@ class MachineAdder:
             return (await self.creator.start(new, by))[0]
         except ProvdError:
             with trio.move_on_after(WRITE_SECONDS, shield=True):
-                await self.fleet.change(lambda change: _restore(change, host, identity))
+                await self.app_state.change(lambda change: _restore(change, host, identity))
             raise
 
     def _prepare(

@@ -14,7 +14,7 @@ from provd.domain.operations import Operation
 from provd.domain.text.secrets import Secret
 from provd.store import hosts, operations
 from provd.store.database import Db
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 
 
 @frozen
@@ -25,13 +25,13 @@ class ActiveHost:
     operation: Operation
 
 
-def registered_host(fleet: Fleet, macs: list[Mac]) -> Host | None:
+def registered_host(app_state: AppState, macs: list[Mac]) -> Host | None:
     """Return the registered host that has one of these MAC addresses, or None unless exactly one matches."""
-    matches = fleet.store.read(lambda db: hosts.find_by_mac(db, macs))
+    matches = app_state.store.read(lambda db: hosts.find_by_mac(db, macs))
     return matches[0] if len(matches) == 1 else None
 
 
-def active_host(fleet: Fleet, host_id: HostId) -> ActiveHost:
+def active_host(app_state: AppState, host_id: HostId) -> ActiveHost:
     """Return the host with its active operation.
 
     Raises `MachineRefused` if it has none, or if that operation is cleaning up.
@@ -43,17 +43,17 @@ def active_host(fleet: Fleet, host_id: HostId) -> ActiveHost:
             raise MachineRefused(f"host {host_id} has no active operation")
         return ActiveHost(hosts.get(db, host_id), operation)
 
-    return fleet.store.read(find)
+    return app_state.store.read(find)
 
 
 def authenticated_host(
-    fleet: Fleet, host_id: HostId, token: Secret, token_of: Callable[[Operation], Secret]
+    app_state: AppState, host_id: HostId, token: Secret, token_of: Callable[[Operation], Secret]
 ) -> ActiveHost:
     """Return the host with its active operation, if `token` is the one that `token_of` gives for it.
 
     Otherwise raises `MachineRefused`. The comparison takes constant time.
     """
-    active = active_host(fleet, host_id)
+    active = active_host(app_state, host_id)
     if not hmac.compare_digest(token_of(active.operation).digest(), token.digest()):
         raise MachineRefused(f"not the token of operation {active.operation.id}")
     return active

@@ -27,7 +27,7 @@ from provd.domain.provisioning.boot_mode import BootMode
 from provd.domain.text.untrusted_json import one_line
 from provd.provisioning.callbacks.active_host import active_host, registered_host
 from provd.provisioning.callbacks.disk_reports import DiskReports
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 from provd.system.rate_limit import RateLimit
 
 LONGEST_HELLO = 200
@@ -49,10 +49,10 @@ class BootScripts:
 
     _config: Config
     _server_types: ServerTypes
-    _fleet: Fleet
+    _app_state: AppState
     _tool_starter: ToolStarter
     _installer_access: InstallerAccess
-    _heard: Callable[[BootContact], None]
+    _on_contact: Callable[[BootContact], None]
     _disks: DiskReports
     _scripts: RateLimit = field(init=False, factory=lambda: RateLimit(burst=1, seconds=60))
     """Limits the activity rows, because machines can cause any number of them."""
@@ -67,7 +67,7 @@ class BootScripts:
         `label` is the machine's serial number or UUID.
         """
         mac = parse_mac(mac_text)
-        known = registered_host(self._fleet, [mac])
+        known = registered_host(self._app_state, [mac])
         if known is None:
             return self._script_for_unknown_machine(mac, address, label, model)
         version = IpxeVersion.of_user_agent(user_agent)
@@ -102,7 +102,7 @@ class BootScripts:
         Machines with Secure Boot request it. Raises `MachineRefused` for an unregistered machine.
         """
         mac = parse_mac(mac_text)
-        known = registered_host(self._fleet, [mac])
+        known = registered_host(self._app_state, [mac])
         if known is None:
             raise MachineRefused(f"{mac} is not registered")
         self._report(known, Hop.SCRIPT, "fetched its boot script with GRUB: Secure Boot is on", address, GRUB)
@@ -126,11 +126,11 @@ class BootScripts:
         provd may have just started. A machine that boots its disk anyway does not wait for the cluster.
         """
         if (
-            self._fleet.offers_installer(host)
+            self._app_state.offers_installer(host)
             or self._installer_access.live_task_of(host) is not None
             or self._tool_starter.find(host.id) is not None
         ):
-            await self._fleet.authority.observe()
+            await self._app_state.authority.observe()
 
     async def _offer(self, host: Host, address: str) -> _Offer | None:
         """Record the script request, and return the installer or live system that the machine may boot.
@@ -141,10 +141,10 @@ class BootScripts:
             self._live_script_fetched(host, address)
             return _Offer(live, self._installer_access.base_url(live), live_only=True)
         host = await self._script_fetched(host, address)
-        if self._fleet.boots(host) is not Boots.INSTALLER:
+        if self._app_state.boots(host) is not Boots.INSTALLER:
             return None
-        active = active_host(self._fleet, host.id)
-        self._fleet.heard_at[host.id] = trio.current_time()
+        active = active_host(self._app_state, host.id)
+        self._app_state.last_contact_at[host.id] = trio.current_time()
         await self._disks.restarted(active)
         operation = active.operation
         elsewhere = self._config.proxmox.installer_url
@@ -178,7 +178,7 @@ class BootScripts:
     def _note_direct_boot(self, operation: Operation) -> None:
         """Log a rate-limited warning that this boot skips the live system, which got stuck before."""
         if self._scripts.allows((operation.host_id, "direct boot")):
-            self._fleet.note_soon(
+            self._app_state.note_soon(
                 NewActivity(
                     event=Event.BOOT_DIRECT,
                     message="the live system did not download the installer, so this boot starts the "
@@ -192,7 +192,7 @@ class BootScripts:
         """Log that the host fetched the boot script for the live system, at most once a minute."""
         if self._scripts.allows((host.id, "live system")):
             message = f"{address} fetched its boot script: live system"
-            self._fleet.note_soon(
+            self._app_state.note_soon(
                 NewActivity(event=Event.HOST_SCRIPT_FETCHED, message=message, host_id=host.id)
             )
 
@@ -201,12 +201,14 @@ class BootScripts:
 
         A state change is saved before the response. Other activity rows can be written later.
         """
-        boots = self._fleet.boots(host)
+        boots = self._app_state.boots(host)
         message = f"{address} fetched its boot script: {boots}"
         if boots is Boots.INSTALLER and advance(host.state, Fact.SCRIPT_FETCHED) is not host.state:
-            return await self._fleet.change(lambda change: change.fact(host.id, Fact.SCRIPT_FETCHED, message))
+            return await self._app_state.change(
+                lambda change: change.fact(host.id, Fact.SCRIPT_FETCHED, message)
+            )
         if self._scripts.allows((host.id, host.state, host.armed_until)):
-            self._fleet.note_soon(
+            self._app_state.note_soon(
                 NewActivity(event=Event.HOST_SCRIPT_FETCHED, message=message, host_id=host.id)
             )
         return host
@@ -219,7 +221,7 @@ class BootScripts:
         unknown = self._config.pxe.unknown
         if unknown is not Unknown.IGNORE:
             message = "requested an iPXE script"
-            self._heard(
+            self._on_contact(
                 BootContact(
                     mac=mac, hop=Hop.SCRIPT, message=message, address=address, label=label, model=model
                 )
@@ -235,15 +237,18 @@ class BootScripts:
         `MachineRefused` if the machine cannot have got the menu.
         """
         mac = parse_mac(mac_text)
-        if self._config.pxe.unknown is not Unknown.MENU or registered_host(self._fleet, [mac]) is not None:
+        if (
+            self._config.pxe.unknown is not Unknown.MENU
+            or registered_host(self._app_state, [mac]) is not None
+        ):
             raise MachineRefused(f"{mac} got no menu that could send this request")
         message = one_line(f"asks to be registered: {about}", LONGEST_HELLO)
-        self._heard(BootContact(mac=mac, hop=Hop.SCRIPT, message=message, address=address, model=model))
+        self._on_contact(BootContact(mac=mac, hop=Hop.SCRIPT, message=message, address=address, model=model))
         return scripts.listed_script(mac)
 
     def _report(self, host: Host, hop: Hop, message: str, address: str, loader: str = "") -> None:
         """Record a contact from the host in its boot progress."""
-        self._heard(BootContact(mac=host.mac, hop=hop, message=message, address=address, loader=loader))
+        self._on_contact(BootContact(mac=host.mac, hop=hop, message=message, address=address, loader=loader))
 
 
 def parse_mac(text: str) -> Mac:

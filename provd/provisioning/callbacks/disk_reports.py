@@ -26,13 +26,13 @@ from provd.domain.errors import CannotInstall, Conflict, Invalid, MachineRefused
 from provd.domain.failures import NoPlan
 from provd.domain.hosts import Host, OperationId
 from provd.domain.provisioning.install_plan import InstallPlan
-from provd.domain.recovery.failback import Spare
+from provd.domain.recovery.failback import UnusedVolume
 from provd.provisioning.callbacks.active_host import ActiveHost
 from provd.store import hosts, operations, unfinished_steps
 from provd.store.baremetal import disk_selections, hardware, identities
 from provd.store.database import Db
 from provd.store.guests import final_backup, known_guests
-from provd.store.host_changes import Change, Fleet
+from provd.store.host_changes import AppState, Change
 from provd.store.recovery import failback
 from provd.system.rate_limit import RateLimit
 
@@ -48,7 +48,7 @@ ERASE, INSTALL, WAIT = "erase", "install", "wait"
 class DiskReports:
     """Updates each installation's disk selection from the machine's reports and the operator's choice."""
 
-    fleet: Fleet
+    app_state: AppState
     deadlines: HostDeadlines
     plan_of: Callable[[Host], InstallPlan | NoPlan]
     _lists: RateLimit = Factory(lambda: RateLimit(burst=20, seconds=5))
@@ -68,7 +68,7 @@ class DiskReports:
 
     def _read(self, active: ActiveHost) -> DiskSelection:
         """Read the operation's current disk selection from the database."""
-        return self.fleet.store.read(lambda db: self.selection(db, active))
+        return self.app_state.store.read(lambda db: self.selection(db, active))
 
     def network_entries(self, active: ActiveHost) -> tuple[int, ...]:
         """Return the numbers of the UEFI entries for PXE boot that led the boot order before installing."""
@@ -86,7 +86,7 @@ class DiskReports:
         """
         info = parse_live_info(body)
         disk_list = disk_list_of(info)
-        known = self.fleet.store.read(lambda db: identities.get(db, active.host.id)).known
+        known = self.app_state.store.read(lambda db: identities.get(db, active.host.id)).known
         stored, plan = self._read(active), self.plan_of(active.host)
         # The request for the answer file decides about another machine, and about disks without a driver.
         if (
@@ -106,7 +106,7 @@ class DiskReports:
             return INSTALL
         if selection.pending and (problem := _missing_card(plan, info)):
             if self._warnings.allows(active.operation.id):
-                await self.fleet.change(
+                await self.app_state.change(
                     lambda change: _note(
                         change, active.host, Event.MACHINE_TURNED_AWAY, problem, Level.WARNING
                     )
@@ -145,7 +145,7 @@ class DiskReports:
         """Wait until `done` is true for the disk selection, or until `seconds` have passed."""
         with trio.move_on_after(seconds):
             while not done(self._read(active)):
-                await self.fleet.change_signal.next().wait()
+                await self.app_state.change_signal.next().wait()
 
     async def select(
         self,
@@ -161,18 +161,18 @@ class DiskReports:
         Raises `Conflict` if provd did not ask, or if the choice may erase protected volumes or final backups.
         Raises `Invalid` for a wrong `hostname` or choice.
         """
-        operation = self.fleet.store.read(lambda db: operations.get(db, operation_id))
+        operation = self.app_state.store.read(lambda db: operations.get(db, operation_id))
         if hostname != operation.hostname:
             raise Invalid(f"must be the name of the host, {operation.hostname}", "hostname")
-        active = ActiveHost(self.fleet.host(operation.host_id), operation)
-        paused = self.fleet.store.read(unfinished_steps.guests_with_paused_replication)
+        active = ActiveHost(self.app_state.host(operation.host_id), operation)
+        paused = self.app_state.store.read(unfinished_steps.guests_with_paused_replication)
         vmids = sorted(vmid for name, vmid in paused if name == active.host.hostname)
-        old = self.fleet.store.read(lambda db: failback.old_volumes(db, active.host.id))
-        labels = self.fleet.store.read(lambda db: {vmid: known_guests.label(db, vmid) for vmid in vmids})
-        waiting = self.fleet.store.read(
+        old = self.app_state.store.read(lambda db: failback.old_volumes(db, active.host.id))
+        labels = self.app_state.store.read(lambda db: {vmid: known_guests.label(db, vmid) for vmid in vmids})
+        waiting = self.app_state.store.read(
             lambda db: known_guests.labels(db, final_backup.of(db, active.host.id))
         )
-        attempts = self.fleet.store.read(
+        attempts = self.app_state.store.read(
             lambda db: disk_selections.of_failed_installations(db, active.host.id)
         )
 
@@ -221,7 +221,7 @@ class DiskReports:
             """
             host = hosts.get(change.db, active.host.id)
             if (
-                not self.fleet.offers_installer(host)
+                not self.app_state.offers_installer(host)
                 or not operations.get(change.db, active.operation.id).active
             ):
                 raise MachineRefused(f"{host.hostname} is not waiting for an installation")
@@ -243,7 +243,7 @@ class DiskReports:
 
         selection = self._read(active)
         if step(selection) != selection:
-            selection = await self.fleet.change(write)
+            selection = await self.app_state.change(write)
             self.deadlines.update()
         return selection
 
@@ -305,12 +305,12 @@ def _lost_copies(host: Host, labels: Mapping[int, str], erased: Sequence[Disk]) 
         )
 
 
-def _lost_old_volumes(host: Host, old: Sequence[Spare], erased: Sequence[Disk]) -> Iterator[str]:
+def _lost_old_volumes(host: Host, old: Sequence[UnusedVolume], erased: Sequence[Disk]) -> Iterator[str]:
     """Yield an objection if the disks in `erased` may hold old volumes of rescued guests.
 
     Volumes on the dead system disk do not count: replacing the node has discarded them.
     """
-    if erased and (names := [spare.volume.name for spare in old if not spare.volume.may_be_dead]):
+    if erased and (names := [unused.volume.name for unused in old if not unused.volume.may_be_dead]):
         commands = " and ".join(f"`provd host volumes {host.hostname} --give-up {name}`" for name in names)
         yield (
             f"old volumes of rescued guests may be on {_listed(erased)}. They can have data that no backup "

@@ -13,14 +13,14 @@ from provd.operations.runner import Operations
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.context import OperationContext
 from provd.proxmox.credentials.passwords import ClusterPasswords
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 
 
 @frozen(eq=False)
 class GuestCheck:
     """The last check of the cluster before a node gets the answer file that erases it."""
 
-    fleet: Fleet
+    app_state: AppState
     admin: ClusterAdmin
     passwords: ClusterPasswords
     runner: Operations
@@ -32,7 +32,7 @@ class GuestCheck:
         node again, it pauses all operations.
         """
         password = self.passwords.of(operation.id)
-        context = OperationContext(fleet=self.fleet, operation=operation, password=password)
+        context = OperationContext(app_state=self.app_state, operation=operation, password=password)
         if await self._is_listed_again(context):
             reason = f"the cluster lists {context.node} again, although provd has removed it"
             await self.runner.pause(reason)

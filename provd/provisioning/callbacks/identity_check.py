@@ -13,7 +13,7 @@ from provd.proxmox.read.node_machines import NodeMachines
 from provd.store import hosts
 from provd.store.baremetal import identities
 from provd.store.cluster import node_machines
-from provd.store.host_changes import Change, Fleet
+from provd.store.host_changes import AppState, Change
 from provd.store.operations import ServedAnswer
 from provd.system.own_machine import is_own_url
 from provd.system.rate_limit import RateLimit
@@ -23,7 +23,7 @@ from provd.system.rate_limit import RateLimit
 class MachineIdentity:
     """Refuses requests from machines that use a host's MAC address, but are not that host."""
 
-    _fleet: Fleet
+    _app_state: AppState
     _public_url: str
     _other_sender: Callable[[str, Mac], Mac | None]
     """Returns the MAC that uses an address, if that is certainly not the given one."""
@@ -40,7 +40,7 @@ class MachineIdentity:
         sender = self._other_sender(address, host.mac)
         if sender is None or not is_own_url(self._public_url):  # a reverse proxy may have sent the request
             return None
-        owners = self._fleet.store.read(lambda db: hosts.find_by_mac(db, [sender]))
+        owners = self._app_state.store.read(lambda db: hosts.find_by_mac(db, [sender]))
         return sender if sender not in links or any(owner.id != host.id for owner in owners) else None
 
     async def check_not_another_node(self, host: Host, machine: Identity, address: str) -> None:
@@ -48,21 +48,21 @@ class MachineIdentity:
 
         Only with this request does provd see all of its NICs and serial numbers.
         """
-        read = self._fleet.store.read
+        read = self._app_state.store.read
         recognized = recognize(read(node_machines.everyone), host.hostname, host.mac, machine, [address])
         if recognized is None:
             return
-        node = recognized.member
+        node = recognized.cluster_node
         if node.former:  # If the checks have found it too, an operator has overridden them.
             expected = read(lambda db: node_machines.of_host(db, host))
-            if expected is not None and expected.member == node:
+            if expected is not None and expected.cluster_node == node:
                 return
         elif node.is_called(host.hostname) or await self._node_machines.is_running(node):
             return
         problem = f"is {node}: both have {recognized.evidence}"
         if self._alarms.allows(host.id):
             proof = f"run `provd cluster forget {node.name}`" if node.former else f"start {node.name}"
-            await self._fleet.note(
+            await self._app_state.note(
                 NewActivity(
                     event=Event.HOST_OTHER_MACHINE,
                     message=f"The machine at {address} {problem}. Nothing was erased. Cancel this operation. "
@@ -80,7 +80,7 @@ class MachineIdentity:
         that machine. It is recorded for that decision.
         """
         await self.check_not_another_node(host, machine, address)
-        identity = self._fleet.store.read(lambda db: identities.get(db, host.id))
+        identity = self._app_state.store.read(lambda db: identities.get(db, host.id))
         known = identity.known
         if known is None or compare(known, machine) is not Match.OTHER:
             return
@@ -133,4 +133,4 @@ class MachineIdentity:
             change.note(describe(identities.update(change.db, host.id, step)))
 
         if self._alarms.allows(host.id):
-            await self._fleet.change(write)
+            await self._app_state.change(write)

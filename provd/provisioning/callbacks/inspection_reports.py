@@ -28,7 +28,7 @@ from provd.provisioning.hosts.hardware_history import replace_hardware
 from provd.store import hosts, operations
 from provd.store.baremetal import inspections
 from provd.store.database import now
-from provd.store.host_changes import Change, Fleet
+from provd.store.host_changes import AppState, Change
 
 HARDWARE = "hardware"
 WAIT, BOOT = "wait\n", "boot\n"
@@ -40,7 +40,7 @@ PARSER = input_parser.new_parser(strict=False)
 
 @frozen(eq=False)
 class InspectionReports:
-    fleet: Fleet
+    app_state: AppState
     installer_access: InstallerAccess
     wipe_reports: WipeReports
 
@@ -49,13 +49,13 @@ class InspectionReports:
         `boot`. It boots once an installer or another live task is ready for it. Raises `MachineRefused`,
         which ends its task.
         """
-        read = self.fleet.store.read
+        read = self.app_state.store.read
         operation_id = read(lambda db: inspections.latest(db, host_id))
         if operation_id is None or not hmac.compare_digest(
             self.installer_access.live_token(operation_id).digest(), token.digest()
         ):
             raise MachineRefused(f"not the token of the last inspection of host {host_id}")
-        host, operation = self.fleet.host(host_id), read(lambda db: operations.get(db, operation_id))
+        host, operation = self.app_state.host(host_id), read(lambda db: operations.get(db, operation_id))
         inspection = read(lambda db: inspections.get(db, operation_id))
         if (operation.outcome or operation.ending) not in (None, Outcome.DONE):
             raise MachineRefused(f"inspection {operation_id} has ended")
@@ -63,13 +63,16 @@ class InspectionReports:
         if inspection.machine is None:
             self.wipe_reports.check_machine(host, info, address)
             if not operation.paused:
-                await self.fleet.change(
+                await self.app_state.change(
                     lambda change: _record(change, host, operation_id, info, _lease(body))
                 )
             return WAIT
         if inspection.boot != hardware_name(info.boot):
             raise MachineRefused(f"another machine has answered inspection {operation_id}")
-        if self.fleet.boots(host) is Boots.INSTALLER or self.installer_access.live_task_of(host) is not None:
+        if (
+            self.app_state.boots(host) is Boots.INSTALLER
+            or self.installer_access.live_task_of(host) is not None
+        ):
             return BOOT
         if operation.finished_at is not None and now() - operation.finished_at > WAITS_FOR:
             raise MachineRefused("nobody has installed it")

@@ -14,7 +14,7 @@ from provd.provisioning.callbacks.identity_check import MachineIdentity
 from provd.provisioning.callbacks.rehearsal_reports import RehearsalReports
 from provd.store import operations
 from provd.store.baremetal import installer_logs
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 from provd.system.rate_limit import RateLimit
 
 INSTALLER_LOG = "installer-log"
@@ -24,7 +24,7 @@ PERCENT_PER_ROW = 10
 
 @frozen(eq=False)
 class InstallerLogReports:
-    fleet: Fleet
+    app_state: AppState
     runner: Operations
     identity: MachineIdentity
     rehearsals: RehearsalReports
@@ -41,10 +41,10 @@ class InstallerLogReports:
             raise MachineRefused(f"{address} does not run the installer of {host.hostname}")
         text = clean_log(body)
         log = parse_log(text)
-        before = parse_log(self.fleet.store.read(lambda db: installer_logs.of(db, operation.id)))
-        await self.fleet.change(lambda change: installer_logs.put(change.db, operation.id, text))
+        before = parse_log(self.app_state.store.read(lambda db: installer_logs.of(db, operation.id)))
+        await self.app_state.change(lambda change: installer_logs.put(change.db, operation.id, text))
         if (row := _progress_entry(host.id, before, log)) is not None and self._rows.allows(operation.id):
-            await self.fleet.note(row)
+            await self.app_state.note(row)
         if log.lacks_answer and operation.kind is Kind.REHEARSAL:
             await self.rehearsals.failed(active, f"the installer did not reach provd: {log.error}")
         elif log.lacks_answer and host.state in (State.PXE_BOOTED, State.INSTALLING):
@@ -60,7 +60,7 @@ class InstallerLogReports:
         """
         if active.host.state is State.PXE_BOOTED or active.operation.kind is Kind.REHEARSAL:
             return self.identity.foreign_sender(active.host, (), address) is None
-        answer = self.fleet.store.read(lambda db: operations.answer(db, active.operation.id))
+        answer = self.app_state.store.read(lambda db: operations.answer(db, active.operation.id))
         is_running = active.host.state in (State.INSTALLING, State.INSTALLED)
         return is_running and answer is not None and answer.address == address
 

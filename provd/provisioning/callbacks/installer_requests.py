@@ -56,7 +56,7 @@ from provd.proxmox.ssh.temporary_key import KEY_LIVES
 from provd.store import hosts, operations
 from provd.store.baremetal import disk_selections, first_networks, hardware, identities
 from provd.store.database import now
-from provd.store.host_changes import Change, Fleet
+from provd.store.host_changes import AppState, Change
 from provd.store.operations import ServedAnswer
 from provd.system.keys import Seal
 from provd.system.rate_limit import RateLimit
@@ -81,15 +81,15 @@ class InstallerRequests:
         self,
         config: Config,
         server_types: ServerTypes,
-        fleet: Fleet,
+        app_state: AppState,
         runner: Operations,
         seal: Seal,
         installer_access: InstallerAccess,
-        heard: Callable[[BootContact], None],
+        on_contact: Callable[[BootContact], None],
         mac_of: Callable[[str], Mac | None],
         other_sender: Callable[[str, Mac], Mac | None],
         clock_difference: Callable[[], Awaitable[timedelta | None]],
-        members: NodeMachines,
+        node_machines: NodeMachines,
         disks: DiskReports,
         guests: GuestCheck,
     ) -> None:
@@ -97,22 +97,22 @@ class InstallerRequests:
         self._guests = guests
         self._config = config
         self._server_types = server_types
-        self._fleet = fleet
+        self._app_state = app_state
         self._runner = runner
         self._seal = seal
         self._installer_access = installer_access
-        self._heard = heard
+        self._on_contact = on_contact
         self._mac_of = mac_of
         self._clock_difference = clock_difference
         self._refusals = RateLimit(burst=5, seconds=60)
         """Limits the activity rows, because machines can cause any number of them."""
-        self.identity = MachineIdentity(fleet, config.server.public_url, other_sender, members)
+        self.identity = MachineIdentity(app_state, config.server.public_url, other_sender, node_machines)
         self.disks = disks
-        self.rehearsals = RehearsalReports(fleet, disks.plan_of)
+        self.rehearsals = RehearsalReports(app_state, disks.plan_of)
         self._parsers = trio.CapacityLimiter(1)
         """One thread parses untrusted JSON, so that any number of large bodies cannot block the daemon."""
-        self.tokens = MachineTokens(fleet, seal)
-        self.reports = NewSystemReports(fleet, runner, self.tokens, disks, heard, self._parsers)
+        self.tokens = MachineTokens(app_state, seal)
+        self.reports = NewSystemReports(app_state, runner, self.tokens, disks, on_contact, self._parsers)
 
     async def answer(self, body: bytes, address: str, authorization: str | None = None) -> bytes:
         """Verify the machine that sent its system information in `body`, and return its answer file.
@@ -123,12 +123,12 @@ class InstallerRequests:
         """
         asked_at = trio.current_time()
         machine = await trio.to_thread.run_sync(parse_system_info, body, limiter=self._parsers)
-        host = registered_host(self._fleet, [link.mac for link in machine.links])
+        host = registered_host(self._app_state, [link.mac for link in machine.links])
         if host is None:
             for link in machine.links[:1]:
                 message = "an installer requested an answer file"
                 label = best_label(*machine.serials, machine.dmi.uuid)
-                self._heard(
+                self._on_contact(
                     BootContact(
                         mac=link.mac,
                         hop=Hop.ANSWER,
@@ -139,7 +139,7 @@ class InstallerRequests:
                     )
                 )
             raise MachineRefused("no registered host has one of these MACs")
-        active = active_host(self._fleet, host.id)
+        active = active_host(self._app_state, host.id)
         if not self._installer_access.has_iso_token(active.operation, authorization):
             self._log_refusal(host, f"{address} requested an answer file without the token from the ISO")
             raise MachineRefused(f"not the bearer token of operation {active.operation.id}")
@@ -148,10 +148,10 @@ class InstallerRequests:
             self._log_refusal(host, f"{address} requested an answer file", reason)
             raise MachineRefused(reason)
         if active.operation.kind is Kind.REHEARSAL:
-            if self._fleet.offers_installer(host):
+            if self._app_state.offers_installer(host):
                 await self.rehearsals.asked(active, machine)
             raise MachineRefused("a rehearsal gets no answer file")
-        served = self._fleet.store.read(lambda db: operations.answer(db, active.operation.id))
+        served = self._app_state.store.read(lambda db: operations.answer(db, active.operation.id))
         if served is not None and served.machine != machine.digest:
             await self.identity.refuse_second(host, served, machine.identity, address)
         if self._may_be_answered(host, State.INSTALLING):
@@ -168,8 +168,8 @@ class InstallerRequests:
 
         Call it before anything is erased.
         """
-        await self._fleet.authority.observe()
-        if reason := self._fleet.authority.refusal or await self._clock_problem():
+        await self._app_state.authority.observe()
+        if reason := self._app_state.authority.refusal or await self._clock_problem():
             await self._runner.pause(reason)
             raise MachineRefused(reason)
 
@@ -197,7 +197,7 @@ class InstallerRequests:
         selection = await self.disks.selection_for_answer(active)
         try:
             options = evolve(host.options, disks=selection.names)
-            name = OperationContext(fleet=self._fleet, operation=operation).node
+            name = OperationContext(app_state=self._app_state, operation=operation).node
             plan = make_plan(
                 self._config, self._server_type(host), evolve(host, hostname=name, options=options)
             )
@@ -262,7 +262,7 @@ class InstallerRequests:
                 at=change.at,
             )
 
-        await self._fleet.change(disarm)
+        await self._app_state.change(disarm)
         self._report(host, Hop.ANSWER, "the installer got its answer file", address)
         return answer.encode()
 
@@ -291,7 +291,7 @@ class InstallerRequests:
             operations.count_answer(change.db, operation.id)
             change.fact(active.host.id, Fact.ANSWER_SENT, "the same answer sent once more")
 
-        await self._fleet.change(count)
+        await self._app_state.change(count)
         return self._seal.open(served.sealed, answer_context(operation))
 
     def first_boot_script(self, host_id: HostId, token: Secret, address: str) -> bytes:
@@ -300,9 +300,9 @@ class InstallerRequests:
         It contains the machine token, so it is sent only to the address that got the answer file, for a short
         time. Other requests raise `MachineRefused`.
         """
-        active = authenticated_host(self._fleet, host_id, token, self.tokens.script)
-        answer = self._fleet.store.read(lambda db: operations.answer(db, active.operation.id))
-        key = self._fleet.store.read(lambda db: operations.key(db, active.operation.id))
+        active = authenticated_host(self._app_state, host_id, token, self.tokens.script)
+        answer = self._app_state.store.read(lambda db: operations.answer(db, active.operation.id))
+        key = self._app_state.store.read(lambda db: operations.key(db, active.operation.id))
         if (
             active.host.state is not State.INSTALLING
             or answer is None
@@ -326,20 +326,20 @@ class InstallerRequests:
             hostname=active.host.hostname,
             network_entries=self.disks.network_entries(active),
             ssh_port=self._config.ssh.port,
-            network=self._fleet.store.read(lambda db: first_networks.of(db, active.operation.id)),
+            network=self._app_state.store.read(lambda db: first_networks.of(db, active.operation.id)),
         )
 
     def _report(self, host: Host, hop: Hop, message: str, address: str = "") -> None:
         """Record a contact from the host in its boot progress."""
-        self._heard(BootContact(mac=host.mac, hop=hop, message=message, address=address))
+        self._on_contact(BootContact(mac=host.mac, hop=hop, message=message, address=address))
 
     def _may_be_answered(self, host: Host, state: State) -> bool:
         """Whether the host is in `state` and may still get an answer file, because its operation has not
         ended.
         """
-        if state is State.PXE_BOOTED and self._fleet.boots(host) is not Boots.INSTALLER:
+        if state is State.PXE_BOOTED and self._app_state.boots(host) is not Boots.INSTALLER:
             return False
-        return host.state is state and not self._fleet.withholds(host.id)
+        return host.state is state and not self._app_state.withholds(host.id)
 
     def _log_refusal(self, host: Host, what: str, reason: str = "") -> None:
         """Log a rate-limited warning that the request `what` was rejected.
@@ -348,7 +348,7 @@ class InstallerRequests:
         """
         if not self._refusals.allows(host.id):
             return
-        self._fleet.note_soon(
+        self._app_state.note_soon(
             NewActivity(
                 event=Event.MACHINE_TURNED_AWAY,
                 message=f"{what} and was rejected: {reason or f'{host.hostname} is {host.state}'}",

@@ -29,7 +29,7 @@ from provd.provisioning.progress.last_attempt import RECENT
 from provd.store import activity, hosts, operations
 from provd.store.baremetal import wipes
 from provd.store.cluster import way_back
-from provd.store.host_changes import Change, Fleet
+from provd.store.host_changes import AppState, Change
 
 LONGEST_REPORT = 400
 NO_ANSWER = "no-answer"
@@ -51,10 +51,10 @@ class LiveReport(StrEnum):
 
 @frozen(eq=False)
 class LiveReports:
-    fleet: Fleet
+    app_state: AppState
     runner: Operations
     installer_access: InstallerAccess
-    heard: Callable[[BootContact], None]
+    on_contact: Callable[[BootContact], None]
     wipe_reports: WipeReports
     disks: DiskReports
     log_reports: InstallerLogReports
@@ -68,21 +68,21 @@ class LiveReports:
         Raises `MachineRefused` if the host does not run the live system for its operation.
         """
         if kind == HARDWARE:
-            inspections = InspectionReports(self.fleet, self.installer_access, self.wipe_reports)
+            inspections = InspectionReports(self.app_state, self.installer_access, self.wipe_reports)
             return await inspections.report(host_id, token, body, address)
         if kind == NO_ANSWER:
             if self._is_withdrawn(host_id, token):
                 return "reboot\n"
-            self.fleet.heard_at[host_id] = trio.current_time()
+            self.app_state.last_contact_at[host_id] = trio.current_time()
             return "wait\n"
         token_of = self.installer_access.live_token
-        active = authenticated_host(self.fleet, host_id, token, lambda operation: token_of(operation.id))
-        if self.fleet.store.read(lambda db: wipes.find(db, active.operation.id)) is not None:
+        active = authenticated_host(self.app_state, host_id, token, lambda operation: token_of(operation.id))
+        if self.app_state.store.read(lambda db: wipes.find(db, active.operation.id)) is not None:
             return await self.wipe_reports.report(active, kind, body, address)
         if kind == INSTALLER_LOG:
             await self.log_reports.report(active, body, address)
             return "noted\n"
-        if self.fleet.boots(active.host) is not Boots.INSTALLER or kind not in list(LiveReport):
+        if self.app_state.boots(active.host) is not Boots.INSTALLER or kind not in list(LiveReport):
             raise MachineRefused(f"{active.host.hostname} is {active.host.state}")
         # The installer uses all NICs, the live system only the one that has booted.
         udev = parse_udev_info(body) if kind == LiveReport.INSTALLER_DISKS else None
@@ -90,7 +90,7 @@ class LiveReports:
             active.host, udev.nics if udev else (), address
         ):
             raise MachineRefused(f"{sender} is no network card of {active.host.hostname}")
-        self.fleet.heard_at[host_id] = trio.current_time()
+        self.app_state.last_contact_at[host_id] = trio.current_time()
         if kind == LiveReport.GAVE_UP:
             self.installer_access.stuck_live_systems.add(active.operation.id)
         else:
@@ -108,7 +108,7 @@ class LiveReports:
             await (self.rehearsals if is_rehearsal else self.disks).listed(active, udev)
             return "noted\n"
         text = one_line(body.decode(errors="replace"), LONGEST_REPORT)
-        self.heard(BootContact(mac=active.host.mac, hop=Hop.LIVE_SYSTEM, message=text))
+        self.on_contact(BootContact(mac=active.host.mac, hop=Hop.LIVE_SYSTEM, message=text))
         if kind == LiveReport.FAILED and is_rehearsal:
             await self.rehearsals.failed(active, text)
         elif kind == LiveReport.FAILED:
@@ -120,14 +120,14 @@ class LiveReports:
         host, operation = active.host, active.operation
         await self.check_state()
         if reason := await self.guests.objection(operation):
-            self.heard(
+            self.on_contact(
                 BootContact(mac=host.mac, hop=Hop.LIVE_SYSTEM, message=f"nothing is erased yet: {reason}")
             )
             return False
 
         def record(change: Change) -> None:
             current = hosts.get(change.db, host.id)
-            is_armed = current.state is State.PXE_BOOTED and self.fleet.boots(current) is Boots.INSTALLER
+            is_armed = current.state is State.PXE_BOOTED and self.app_state.boots(current) is Boots.INSTALLER
             if not is_armed or not operations.get(change.db, operation.id).active:
                 raise MachineRefused(f"{host.hostname} is no longer waiting for an installation")
             way_back.update(change.db, host.id, obstacle="the live system was told to erase one of its disks")
@@ -135,7 +135,7 @@ class LiveReports:
                 message = f"the live system gets the order: {order}"
                 change.note(NewActivity(event=Event.DISKS_ERASING, message=message, host_id=host.id))
 
-        await self.fleet.change(record)
+        await self.app_state.change(record)
         return True
 
     def _is_withdrawn(self, host_id: HostId, token: Secret) -> bool:
@@ -143,10 +143,10 @@ class LiveReports:
 
         Its operation can have ended, and others can have begun.
         """
-        for operation in self.fleet.store.read(lambda db: operations.latest(db, RECENT, host_id=host_id)):
+        for operation in self.app_state.store.read(lambda db: operations.latest(db, RECENT, host_id=host_id)):
             if hmac.compare_digest(self.installer_access.live_token(operation.id).digest(), token.digest()):
-                host = self.fleet.host(host_id)
+                host = self.app_state.host(host_id)
                 return not (
-                    operation.active and (host.state in ANSWERED or self.fleet.offers_installer(host))
+                    operation.active and (host.state in ANSWERED or self.app_state.offers_installer(host))
                 )
         raise MachineRefused(f"not a token of host {host_id}")

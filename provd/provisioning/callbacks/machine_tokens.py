@@ -9,13 +9,13 @@ from provd.domain.operations import Operation
 from provd.domain.text.secrets import Secret
 from provd.store import operations
 from provd.store.deprecated.running_operations import answer_token
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 from provd.system.keys import Seal
 
 
 @frozen(eq=False)
 class MachineTokens:
-    fleet: Fleet
+    app_state: AppState
     seal: Seal
 
     def machine(self, operation: Operation) -> Secret:
@@ -31,7 +31,7 @@ class MachineTokens:
 
         If provd 0.1 has sent the answer file, the token in that file is returned instead.
         """
-        served = self.fleet.store.read(lambda db: operations.answer(db, operation.id))
+        served = self.app_state.store.read(lambda db: operations.answer(db, operation.id))
         with suppress(StoreError):  # The sealing key was lost.
             if served and (old := answer_token(self.seal.open(served.sealed, answer_context(operation)))):
                 return old

@@ -29,7 +29,7 @@ from provd.provisioning.callbacks.machine_tokens import MachineTokens
 from provd.provisioning.hosts.hardware_history import record_hardware
 from provd.store import hosts, operations
 from provd.store.baremetal import hardware, identities
-from provd.store.host_changes import Change, Fleet
+from provd.store.host_changes import AppState, Change
 
 NO_KEYS = (
     "the installer's report has no SSH host keys, so it could not read the new system, which may not boot. "
@@ -39,11 +39,11 @@ NO_KEYS = (
 
 @frozen(eq=False)
 class NewSystemReports:
-    fleet: Fleet
+    app_state: AppState
     runner: Operations
     tokens: MachineTokens
     disks: DiskReports
-    heard: Callable[[BootContact], None]
+    on_contact: Callable[[BootContact], None]
     parsers: trio.CapacityLimiter
 
     async def installed(self, host_id: HostId, token: Secret, body: bytes) -> None:
@@ -54,10 +54,10 @@ class NewSystemReports:
         the token is in the report, before that in the URL.
         """
         token = token or await trio.to_thread.run_sync(report_token, body, limiter=self.parsers)
-        active = authenticated_host(self.fleet, host_id, token, self.tokens.machine)
+        active = authenticated_host(self.app_state, host_id, token, self.tokens.machine)
         report = await trio.to_thread.run_sync(parse_install_report, body, limiter=self.parsers)
-        wanted = self.fleet.store.read(lambda db: operations.management_mac(db, active.operation.id))
-        selection = self.fleet.store.read(lambda db: self.disks.selection(db, active))
+        wanted = self.app_state.store.read(lambda db: operations.management_mac(db, active.operation.id))
+        selection = self.app_state.store.read(lambda db: self.disks.selection(db, active))
         reported = selection.installed(report.disks).disks
         disks = tuple(evolve(disk, contents=None, root_pool=()) for disk in reported)
         names_disks = any(disk.system for disk in disks)
@@ -106,8 +106,8 @@ class NewSystemReports:
                     )
             return host
 
-        host = await self.fleet.change(write)
-        self.heard(BootContact(mac=host.mac, hop=Hop.REPORT, message="the installer has finished"))
+        host = await self.app_state.change(write)
+        self.on_contact(BootContact(mac=host.mac, hop=Hop.REPORT, message="the installer has finished"))
         managed = report.management.mac if report.management is not None else None
         if names_disks and (error := wrong_disks(selection, report.disks)):
             await self.runner.fail(active.operation.id, error)
@@ -128,7 +128,7 @@ class NewSystemReports:
         """Handle the report of the first-boot script: advance the host's state, and store its address and
         hardware.
         """
-        active = authenticated_host(self.fleet, host_id, token, self.tokens.machine)
+        active = authenticated_host(self.app_state, host_id, token, self.tokens.machine)
         call = await trio.to_thread.run_sync(parse_phone_home, body, limiter=self.parsers)
 
         def write(change: Change) -> None:
@@ -151,8 +151,8 @@ class NewSystemReports:
             if before is State.INSTALLING or not hosts.host_keys(change.db, host_id):
                 hosts.set_host_keys(change.db, host_id, call.host_keys)
 
-        await self.fleet.change(write)
+        await self.app_state.change(write)
         message = "the new system reported"
-        self.heard(
+        self.on_contact(
             BootContact(mac=active.host.mac, hop=Hop.PHONE_HOME, message=message, address=str(call.ip))
         )

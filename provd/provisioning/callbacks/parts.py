@@ -28,39 +28,39 @@ class Callbacks:
     def build(
         cls, core: CoreParts, proxmox: ProxmoxParts, operations: Operations, baremetal: BaremetalParts
     ) -> "Callbacks":
-        config, server_types, fleet = core.config, core.server_types, core.fleet
-        installer_access, heard = baremetal.installer_access, baremetal.boot_policy.heard
+        config, server_types, app_state = core.config, core.server_types, core.app_state
+        installer_access, on_contact = baremetal.installer_access, baremetal.boot_policy.on_contact
         disks = DiskReports(
-            fleet, baremetal.deadlines, lambda host: plan_or_reason(config, server_types.of(host), host)
+            app_state, baremetal.deadlines, lambda host: plan_or_reason(config, server_types.of(host), host)
         )
-        guests = GuestCheck(fleet, proxmox.admin, proxmox.passwords, operations)
+        guests = GuestCheck(app_state, proxmox.admin, proxmox.passwords, operations)
         requests = InstallerRequests(
             config=config,
             server_types=server_types,
-            fleet=fleet,
+            app_state=app_state,
             runner=operations,
             seal=core.seal,
             installer_access=installer_access,
-            heard=heard,
+            on_contact=on_contact,
             mac_of=baremetal.boot.mac_of,
             other_sender=baremetal.boot.other_sender,
             clock_difference=proxmox.connection.clock_difference,
-            members=proxmox.node_machines,
+            node_machines=proxmox.node_machines,
             disks=disks,
             guests=guests,
         )
-        wipes = WipeReports(fleet, requests.identity, requests.check_state)
-        logs = InstallerLogReports(fleet, operations, requests.identity, requests.rehearsals)
+        wipes = WipeReports(app_state, requests.identity, requests.check_state)
+        logs = InstallerLogReports(app_state, operations, requests.identity, requests.rehearsals)
         return cls(
             boot_scripts=BootScripts(
-                config, server_types, fleet, baremetal.tool_starter, installer_access, heard, disks
+                config, server_types, app_state, baremetal.tool_starter, installer_access, on_contact, disks
             ),
             installer_requests=requests,
             live_reports=LiveReports(
-                fleet,
+                app_state,
                 operations,
                 installer_access,
-                heard,
+                on_contact,
                 wipes,
                 disks,
                 logs,

@@ -22,13 +22,13 @@ from provd.provisioning.callbacks.active_host import ActiveHost
 from provd.provisioning.callbacks.disk_reports import LIST_SECONDS, after_inspection, disk_list_of
 from provd.store.baremetal import identities, rehearsals
 from provd.store.database import now
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 from provd.system.rate_limit import RateLimit
 
 
 @frozen(eq=False)
 class RehearsalReports:
-    fleet: Fleet
+    app_state: AppState
     plan_of: Callable[[Host], InstallPlan | NoPlan]
     _lists: RateLimit = Factory(lambda: RateLimit(burst=20, seconds=5))
     """Limits the writes, because machines can send any number of lists."""
@@ -59,7 +59,7 @@ class RehearsalReports:
         """Record that the installer has requested its answer file, and why a rebuild would refuse that."""
         with trio.move_on_after(LIST_SECONDS):
             while self._awaits_list(active):
-                await self.fleet.change_signal.next().wait()
+                await self.app_state.change_signal.next().wait()
         problem = self._refusal(active.host, machine)
         nic = next(link.name for link in machine.links if link.mac == active.host.mac)
 
@@ -77,11 +77,14 @@ class RehearsalReports:
         await self._advance(active, record)
 
     def _awaits_list(self, active: ActiveHost) -> bool:
-        disks = self.fleet.store.read(lambda db: rehearsals.get(db, active.operation.id)).disks
+        disks = self.app_state.store.read(lambda db: rehearsals.get(db, active.operation.id)).disks
         return disks.expects_list and disks.installer_disks is None
 
     def _refusal(self, host: Host, machine: SystemInfo) -> str:
-        known, plan = self.fleet.store.read(lambda db: identities.get(db, host.id)).known, self.plan_of(host)
+        known, plan = (
+            self.app_state.store.read(lambda db: identities.get(db, host.id)).known,
+            self.plan_of(host),
+        )
         if compare(known, machine.identity) is Match.OTHER:
             return _sentence(f"another machine than the known one has answered: {machine.identity.described}")
         if isinstance(plan, NoPlan):
@@ -94,7 +97,7 @@ class RehearsalReports:
         return ""
 
     async def _advance(self, active: ActiveHost, step: Callable[[Rehearsal], Rehearsal]) -> None:
-        await self.fleet.change(lambda change: rehearsals.advance(change.db, active.operation.id, step))
+        await self.app_state.change(lambda change: rehearsals.advance(change.db, active.operation.id, step))
 
 
 def _missing_disk(disks: DiskSelection) -> str:

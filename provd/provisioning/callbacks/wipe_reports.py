@@ -26,7 +26,7 @@ from provd.provisioning.callbacks.identity_check import MachineIdentity
 from provd.store import hosts, operations
 from provd.store.baremetal import identities, wipes
 from provd.store.database import now
-from provd.store.host_changes import Change, Fleet
+from provd.store.host_changes import AppState, Change
 from provd.system.rate_limit import RateLimit
 
 WAIT = "wait\n"
@@ -45,7 +45,7 @@ REPORTED = {
 
 @frozen(eq=False)
 class WipeReports:
-    fleet: Fleet
+    app_state: AppState
     identity: MachineIdentity
     check_state: Callable[[], Awaitable[None]]
     """A function that raises `MachineRefused` if provd may have an outdated database."""
@@ -74,10 +74,10 @@ class WipeReports:
         repeated.
         """
         host, operation = active.host, active.operation
-        if operation.paused or self.fleet.authority.refusal:
+        if operation.paused or self.app_state.authority.refusal:
             return WAIT
         self.check_machine(host, info, address)
-        wipe = self.fleet.store.read(lambda db: wipes.get(db, operation.id))
+        wipe = self.app_state.store.read(lambda db: wipes.get(db, operation.id))
         if wipe.ordered_at is not None:
             # The order has the names of the disks, which can change, for example when one is plugged in.
             same = wipe == wipe.met(info.identity, info.boot, info.wiped_disks)
@@ -99,21 +99,21 @@ class WipeReports:
             after = before.met(info.identity, info.boot, info.wiped_disks)
             if before.boot != after.boot:
                 change.note(_describe_machine(host, after))
-            if after.needs_decision or host.id in self.fleet.starting:
+            if after.needs_decision or host.id in self.app_state.starting:
                 if after != before:
                     wipes.put(change.db, operation.id, after)
                     if after.needs_decision:
                         change.note(_question_entry(host, after))
                 return WAIT
-            after = evolve(after, ordered_at=change.at, heard_at=change.at, provd=__version__)
+            after = evolve(after, ordered_at=change.at, last_contact_at=change.at, provd=__version__)
             wipes.put(change.db, operation.id, after)
             named = after.described(DiskState.WAITING)
             hosts.set_layout(change.db, host.id, None)
             change.fact(host.id, Fact.ERASED, f"the machine was told to erase {named}")
             return erase_command(after)
 
-        answer = await self.fleet.change(write)
-        if host.id in self.fleet.disarmed:  # cancelled or paused meanwhile
+        answer = await self.app_state.change(write)
+        if host.id in self.app_state.disarmed:  # cancelled or paused meanwhile
             raise MachineRefused(f"{operation.noun} {operation.id} has ended")
         return answer
 
@@ -122,7 +122,7 @@ class WipeReports:
         `host`. Anyone can use its MAC address.
         """
         links = [link.mac for link in info.links]
-        known = self.fleet.store.read(lambda db: identities.get(db, host.id)).known
+        known = self.app_state.store.read(lambda db: identities.get(db, host.id)).known
         advice = ""
         if host.mac not in links:
             problem = f"has no network card {host.mac}, only {listed(list(map(str, links)))}"
@@ -135,7 +135,7 @@ class WipeReports:
             return
         if self._refusals.allows(host.id):
             message = f"{address} runs the live system, but {problem}. None of its disks was changed{advice}"
-            self.fleet.note_soon(
+            self.app_state.note_soon(
                 NewActivity(
                     event=Event.HOST_OTHER_MACHINE, message=message, level=Level.WARNING, host_id=host.id
                 )
@@ -156,14 +156,16 @@ class WipeReports:
         def after(wipe: Wipe) -> Wipe:
             """Return the wipe with the reported progress.
 
-            Without any, `heard_at` advances only every `WRITE_EVERY`.
+            Without any, `last_contact_at` advances only every `WRITE_EVERY`.
             """
             at = now()
             disks = tuple(_with_progress(disk, reported.get(disk.kernel_name, ""), at) for disk in wipe.disks)
-            is_news = disks != wipe.disks or wipe.heard_at is None or at - wipe.heard_at > WRITE_EVERY
-            return evolve(wipe, disks=disks, heard_at=at) if is_news else wipe
+            is_news = (
+                disks != wipe.disks or wipe.last_contact_at is None or at - wipe.last_contact_at > WRITE_EVERY
+            )
+            return evolve(wipe, disks=disks, last_contact_at=at) if is_news else wipe
 
-        before = self.fleet.store.read(lambda db: wipes.get(db, operation_id))
+        before = self.app_state.store.read(lambda db: wipes.get(db, operation_id))
         if before.ordered_at is None:
             raise MachineRefused("it was not told to erase a disk")
         if after(before) == before:
@@ -186,7 +188,7 @@ class WipeReports:
                         )
                     )
 
-        await self.fleet.change(write)
+        await self.app_state.change(write)
 
 
 def erase_command(wipe: Wipe) -> str:

@@ -18,7 +18,7 @@ from provd.provisioning.hosts.register import HostDefinition, HostRegistry
 from provd.store import hosts
 from provd.store.baremetal import identities
 from provd.store.database import Db
-from provd.store.host_changes import Change, Fleet
+from provd.store.host_changes import AppState, Change
 from provd.store.host_options import options_to_json
 
 Values = Mapping[str, object]
@@ -80,7 +80,7 @@ class DeclaredHosts:
     """Makes the registered hosts match a list of definitions, or previews that."""
 
     registry: HostRegistry
-    fleet: Fleet
+    app_state: AppState
 
     async def plan(self, definitions: Sequence[HostDefinition], by: str) -> HostsPlan:
         """Return the changes that `apply` would make, by making them in a transaction that is rolled back."""
@@ -89,7 +89,7 @@ class DeclaredHosts:
             raise _RollBack(self._write(change, definitions, by))
 
         try:
-            await self.fleet.change(write)
+            await self.app_state.change(write)
         except _RollBack as done:
             return done.plan
         raise AssertionError
@@ -112,7 +112,7 @@ class DeclaredHosts:
                 )
             return plan
 
-        return await self.fleet.change(write)
+        return await self.app_state.change(write)
 
     def _write(self, change: Change, definitions: Sequence[HostDefinition], by: str) -> HostsPlan:
         """Register or update each defined host in this transaction, and return the changes as a plan."""

@@ -23,7 +23,7 @@ from provd.store.baremetal import boot_once, identities
 from provd.store.cluster import node_machines
 from provd.store.database import Db
 from provd.store.guests import infrastructure_guests
-from provd.store.host_changes import Change, Fleet
+from provd.store.host_changes import AppState, Change
 from provd.store.host_os import config_backup
 from provd.store.updates import rollouts
 
@@ -49,7 +49,7 @@ class HostEditor:
     config: Config
     server_types: ServerTypes
     access: ClusterAccess
-    fleet: Fleet
+    app_state: AppState
 
     async def edit(self, host_id: HostId, wanted: HostEdit, by: str) -> Host:
         """Validate and save the requested changes to a host, all or none, and return the host.
@@ -76,7 +76,7 @@ class HostEditor:
             change.note(NewActivity(event=Event.HOST_CONFIGURED, message=message, host_id=host_id))
             return hosts.get(db, host_id)
 
-        return await self.fleet.change(write)
+        return await self.app_state.change(write)
 
     def _check(self, db: Db, old: Host, new: Host) -> None:
         """Raise `Invalid` if the edited host would clash with another machine or could not be installed.
@@ -185,7 +185,7 @@ def _check_idle(db: Db, host: Host) -> None:
     if (
         rollout
         and rollout.active
-        and any(entry.host_id == host.id and not entry.done for entry in rollout.turns)
+        and any(entry.host_id == host.id and not entry.done for entry in rollout.nodes)
     ):
         page = "Cluster" if rollout.kind is Kind.REBUILD else "Updates"
         raise Conflict(

@@ -23,7 +23,7 @@ from provd.store import hosts
 from provd.store.background_jobs.deferrals import cluster_deferral
 from provd.store.background_jobs.registry import ScheduledJob
 from provd.store.baremetal import hardware
-from provd.store.host_changes import Change, Fleet
+from provd.store.host_changes import AppState, Change
 from provd.store.monitoring import node_readings
 
 EVERY = 600.0
@@ -73,7 +73,7 @@ def replace_hardware(change: Change, host_id: HostId, found: Hardware) -> None:
 class NodeHardware:
     """The background job that reads the memory and disks of running nodes."""
 
-    _fleet: Fleet
+    _app_state: AppState
     _connection: ClusterConnection
     _asked: dict[HostId, float] = field(init=False, factory=dict)
     """When each host was last queried, on Trio's clock."""
@@ -86,7 +86,7 @@ class NodeHardware:
             """Return the job's single, unnamed subject, or none while provd has no readings of any node."""
             return [""] if store.read_cached(node_readings.everyone) else []
 
-        store = self._fleet.store
+        store = self._app_state.store
         return ScheduledJob(
             HARDWARE, lambda _: self.observe(), subjects, partial(cluster_deferral, store), pause=EVERY / 2
         )
@@ -96,7 +96,7 @@ class NodeHardware:
 
         Returns the errors of single nodes as one text, which is empty if there were none.
         """
-        ready = [host for host in self._fleet.store.read(hosts.everyone) if host.state is State.READY]
+        ready = [host for host in self._app_state.store.read(hosts.everyone) if host.state is State.READY]
         if not ready:
             return ""
         errors = []
@@ -125,4 +125,4 @@ class NodeHardware:
                     lambda known: evolve(known, memory_mib=memory_mib, disks=with_listed(known.disks, disks)),
                 )
 
-        await self._fleet.change(write)
+        await self._app_state.change(write)

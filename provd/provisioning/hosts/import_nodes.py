@@ -38,7 +38,7 @@ from provd.store import hosts, operations
 from provd.store.baremetal import identities
 from provd.store.cluster import departures, imported_nodes, node_machines
 from provd.store.database import Db
-from provd.store.host_changes import Change, Fleet
+from provd.store.host_changes import AppState, Change
 
 READ_SECONDS = 45.0
 """The time limit for reading one node."""
@@ -70,7 +70,7 @@ class NodeImporter:
     machines: NodeMachines
     server_types: ServerTypes
     registry: HostRegistry
-    fleet: Fleet
+    app_state: AppState
     settings: Settings
     skipped: dict[str, str] = field(init=False, factory=dict)
     """Why the last attempt did not import a node, by node name."""
@@ -84,7 +84,7 @@ class NodeImporter:
         unread = await self.machines.learn(cluster)
         if self.access.created is not None:
             await self._import(
-                cluster, unread, None, "provd", leave_out=self.fleet.store.read(imported_nodes.names)
+                cluster, unread, None, "provd", leave_out=self.app_state.store.read(imported_nodes.names)
             )
 
     async def run(self, server_type: str | None, by: str) -> Mapping[str, str]:
@@ -130,22 +130,22 @@ class NodeImporter:
 
         async with self._lock:
             if server_type:
-                await self.fleet.change(
+                await self.app_state.change(
                     partial(self._replace_placeholder_type, server_type=server_type, by=by)
                 )
             async with trio.open_nursery() as nursery:
                 for node in cluster.nodes:
-                    is_missing = self.fleet.store.read(partial(_is_missing, name=node.name))
+                    is_missing = self.app_state.store.read(partial(_is_missing, name=node.name))
                     if is_missing and node.name.lower() not in leave_out:
                         nursery.start_soon(read, node)
             for name, reading in sorted(readings.items()):
                 try:
                     key = server_type
-                    if not key and name.lower() not in self.fleet.store.read(hosts.hostnames):
+                    if not key and name.lower() not in self.app_state.store.read(hosts.hostnames):
                         key = await type_for_nodes(
                             self.server_types, self.settings, reading.hardware.links, reading.mac
                         )
-                    await self.fleet.change(partial(self._save, found=reading, server_type=key, by=by))
+                    await self.app_state.change(partial(self._save, found=reading, server_type=key, by=by))
                     await propose_defaults(self.settings, reading.layout, reading.repositories, by)
                 except Refused as exc:
                     skipped[name] = str(exc)
@@ -181,8 +181,8 @@ class NodeImporter:
             ready = {host.hostname for host in hosts.everyone(db) if host.state is not State.REGISTERED}
             return {node.name.lower() for node in cluster.nodes} & (imported_nodes.names(db) | ready)
 
-        if cluster.quorate and self.fleet.store.read(lambda db: hosted(db) != imported_nodes.names(db)):
-            await self.fleet.store.write(lambda db: imported_nodes.replace_all(db, hosted(db)))
+        if cluster.quorate and self.app_state.store.read(lambda db: hosted(db) != imported_nodes.names(db)):
+            await self.app_state.store.write(lambda db: imported_nodes.replace_all(db, hosted(db)))
 
     async def _read(self, node: Node, unread: Mapping[str, str]) -> ImportedNode:
         """Read a node's management NIC, hardware and release, and over SSH its layout and repositories.
@@ -192,7 +192,7 @@ class NodeImporter:
         known = next(
             (
                 machine
-                for machine in self.fleet.store.read(node_machines.current)
+                for machine in self.app_state.store.read(node_machines.current)
                 if machine.is_called(node.name)
             ),
             None,
@@ -209,7 +209,7 @@ class NodeImporter:
         if running is not None and running.unread:
             raise ClusterFailed(f"provd could not read its disks: {running.unread}")
         links = running.identity.links if running is not None else known.machine.links
-        registered = self.fleet.store.read(lambda db: hosts.find_by_mac(db, [link.mac for link in links]))
+        registered = self.app_state.store.read(lambda db: hosts.find_by_mac(db, [link.mac for link in links]))
         management = (
             registered[0]
             if registered

@@ -13,7 +13,7 @@ from provd.domain.text.secrets import Secret
 from provd.provisioning.hosts.inventory import Registration, hardware_id_of, register
 from provd.store import inventory_outbox
 from provd.store.database import now
-from provd.store.host_changes import Change, Fleet
+from provd.store.host_changes import AppState, Change
 from provd.store.inventory_outbox import PendingRegistration
 from provd.store.retry import retry_delay
 from provd.system.http_client import AsyncClient
@@ -58,19 +58,19 @@ def put(change: Change, section: InfrastructureSection, host: Host, operation: O
 
 
 async def serve(
-    fleet: Fleet, section: InfrastructureSection, token: Secret | None, client: AsyncClient
+    app_state: AppState, section: InfrastructureSection, token: Secret | None, client: AsyncClient
 ) -> None:
     """Send due registrations until cancelled. Failed ones stay in the database.
 
     A start of provd retries all of them at once with short delays, because the cause is often fixed by then.
     """
-    await fleet.store.write(lambda db: inventory_outbox.retry_all(db, now()))
+    await app_state.store.write(lambda db: inventory_outbox.retry_all(db, now()))
     while True:
-        changed = fleet.change_signal.next()
-        waiting = fleet.store.read(inventory_outbox.everything)
+        changed = app_state.change_signal.next()
+        waiting = app_state.store.read(inventory_outbox.everything)
         due = [pending for pending in waiting if pending.next_try_at <= now()]
         if due:
-            await _deliver(fleet, section, token, client, due[0])
+            await _deliver(app_state, section, token, client, due[0])
             continue
         pause = max(0.0, (waiting[0].next_try_at - now()).total_seconds()) if waiting else float("inf")
         with trio.move_on_after(pause):
@@ -78,7 +78,7 @@ async def serve(
 
 
 async def _deliver(
-    fleet: Fleet,
+    app_state: AppState,
     section: InfrastructureSection,
     token: Secret | None,
     client: AsyncClient,
@@ -131,4 +131,4 @@ async def _deliver(
                 )
             )
 
-    await fleet.change(write)
+    await app_state.change(write)

@@ -25,7 +25,7 @@ def known_hosts(db: Db, config: Config, server_types: ServerTypes) -> str:
     current = {machine.name.lower() for machine in node_machines.current(db)}
     nodes_by_name = {node.name.lower(): node for node in nodes.everyone(db) if node.name.lower() in current}
     for host in hosts.everyone(db):
-        node = nodes_by_name.pop(host.hostname, None) if node_machines.is_member(db, host) else None
+        node = nodes_by_name.pop(host.hostname, None) if node_machines.is_node(db, host) else None
         domain = domain_of(config, server_types.current.get(host.server_type), host)
         names = [host.hostname, f"{host.hostname}.{domain}", str(host.ip or "")]
         keys = hosts.host_keys(db, host.id)

@@ -21,7 +21,7 @@ from provd.store import hosts, operations
 from provd.store.baremetal import identities
 from provd.store.cluster import node_machines
 from provd.store.database import Db
-from provd.store.host_changes import Change, Fleet
+from provd.store.host_changes import AppState, Change
 
 
 @frozen(kw_only=True)
@@ -45,12 +45,12 @@ class HostRegistry:
 
     _config: Config
     _server_types: ServerTypes
-    _fleet: Fleet
+    _app_state: AppState
     _power_passwords: PowerPasswords
 
     async def register(self, wanted: HostDefinition, by: str) -> Host:
         """Register a host as `add` does, in a transaction of its own."""
-        return await self._fleet.change(lambda change: self.add(change, wanted, by, Allocator(change.db)))
+        return await self._app_state.change(lambda change: self.add(change, wanted, by, Allocator(change.db)))
 
     def add(self, change: Change, wanted: HostDefinition, by: str, allocator: Allocator) -> Host:
         """Register a host, with a name and an address from `allocator` where it needs them, and return it.
@@ -77,8 +77,8 @@ class HostRegistry:
         elif label:  # reported by the machine itself, so somebody has to confirm it
             identities.put(change.db, host.id, HostIdentity(known=parse_label(label)))
         recognized, doubt = node_machines.of_host(change.db, host), ""
-        if recognized is not None and not recognized.member.is_called(name):
-            doubt = f". It may be {recognized.member}: both have {recognized.evidence}"
+        if recognized is not None and not recognized.cluster_node.is_called(name):
+            doubt = f". It may be {recognized.cluster_node}: both have {recognized.evidence}"
         change.note(
             NewActivity(
                 event=Event.HOST_REGISTERED,
@@ -179,14 +179,14 @@ class HostRegistry:
                 )
             )
 
-        await self._fleet.change(write)
+        await self._app_state.change(write)
 
     async def configure(self, host_id: HostId, options: HostOptions, by: str) -> Host:
         """Replace all options of a host. Raises `Invalid` if it could not be installed.
 
         Boot options apply from the next PXE boot, the others from the next rebuild.
         """
-        return await self._fleet.change(lambda change: self._configure(change, host_id, options, by))
+        return await self._app_state.change(lambda change: self._configure(change, host_id, options, by))
 
     def _configure(self, change: Change, host_id: HostId, options: HostOptions, by: str) -> Host:
         """Replace and validate the host's options, and store its power passwords separately."""
@@ -211,7 +211,7 @@ class HostRegistry:
 
         Protecting it raises `Conflict` during an operation.
         """
-        return await self._fleet.change(
+        return await self._app_state.change(
             lambda change: self._protect(change, hosts.get(change.db, host_id), reason, by)
         )
 
@@ -249,7 +249,7 @@ class HostRegistry:
             )
             return host
 
-        return await self._fleet.change(write)
+        return await self._app_state.change(write)
 
     async def remove(self, host_id: HostId, by: str) -> None:
         """Remove a host from provd without changing the machine.
@@ -273,7 +273,7 @@ class HostRegistry:
             )
             hosts.remove(change.db, host_id)
 
-        await self._fleet.change(write)
+        await self._app_state.change(write)
 
 
 def _fixed_name(db: Db, wanted: HostDefinition) -> str | None:
@@ -284,8 +284,9 @@ def _fixed_name(db: Db, wanted: HostDefinition) -> str | None:
     recognized = recognize(node_machines.current(db), wanted.hostname or "", wanted.mac, None, ())
     if recognized is None:
         return wanted.hostname
-    if wanted.hostname is not None and not recognized.member.is_called(wanted.hostname):
+    if wanted.hostname is not None and not recognized.cluster_node.is_called(wanted.hostname):
         raise Conflict(
-            f"{wanted.mac} is a network card of {recognized.member}: register it as {recognized.member.name}"
+            f"{wanted.mac} is a network card of {recognized.cluster_node}: "
+            f"register it as {recognized.cluster_node.name}"
         )
-    return wanted.hostname or parse_hostname(recognized.member.name)
+    return wanted.hostname or parse_hostname(recognized.cluster_node.name)

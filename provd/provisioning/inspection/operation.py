@@ -55,14 +55,14 @@ async def _wait_for_report(context: Context) -> str:
 
     Raises `DeadlinePassed` if no report comes in time.
     """
-    fleet, host, operation = context.fleet, context.host, context.operation
-    inspection = fleet.store.read(lambda db: inspections.get(db, operation.id))
+    app_state, host, operation = context.app_state, context.host, context.operation
+    inspection = app_state.store.read(lambda db: inspections.get(db, operation.id))
     machine = inspection.machine
     if machine is None:
         with trio.move_on_after(max(0.0, (inspection.offered_until - now()).total_seconds())):
             async with trio.open_nursery() as nursery:
                 nursery.start_soon(context.services[NetworkStart].run, host.id)
-                machine = await fleet.found(host.id, lambda db: inspections.get(db, operation.id).machine)
+                machine = await app_state.found(host.id, lambda db: inspections.get(db, operation.id).machine)
                 nursery.cancel_scope.cancel()
     if machine is None:
         raise DeadlinePassed(

@@ -117,7 +117,7 @@ async def _set_address(context: Context) -> str:
         hosts.use_address(change.db, context.host_id, change.at)
 
     with trio.CancelScope(shield=True):  # A clean-up has to find the system.
-        await context.fleet.change(write)
+        await context.app_state.change(write)
     return f"it has {wanted.cidr}"
 
 

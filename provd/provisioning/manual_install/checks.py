@@ -99,4 +99,4 @@ CHECKS: tuple[Callable[[RebuildFacts, ManualSystem], Check | None], ...] = (
 
 def check_target(facts: RebuildFacts) -> list[Check | None]:
     """Run all checks of the manually installed system. The list is empty if there is no such system."""
-    return [] if facts.onto is None else [check(facts, facts.onto) for check in CHECKS]
+    return [] if facts.manual_install is None else [check(facts, facts.manual_install) for check in CHECKS]

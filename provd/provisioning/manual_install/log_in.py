@@ -21,18 +21,18 @@ SECONDS = 30.0
 
 @asynccontextmanager
 async def with_temporary_key(
-    reader: ManualInstallReader, onto: ManualLogin | None, options: RebuildOptions
+    reader: ManualInstallReader, manual_install: ManualLogin | None, options: RebuildOptions
 ) -> AsyncIterator[RebuildOptions]:
-    """Install a new temporary SSH key on the system `onto`, and yield the options with that key.
+    """Install a new temporary SSH key on the system `manual_install`, and yield the options with that key.
 
     Start the operation inside the block. If it is refused, the key is removed again. Without a manual
     installation, the options are yielded unchanged. Raises `Conflict`.
     """
-    if onto is None or options.manual_install is None:
+    if manual_install is None or options.manual_install is None:
         yield options
         return
     key = KeyPair.generate("provd-operation")
-    async with reader.open_shell(onto, options.manual_install.address) as run:
+    async with reader.open_shell(manual_install, options.manual_install.address) as run:
         try:
             if (done := await run(add_key_command(key, now()))).exit_status != 0:
                 raise Conflict(

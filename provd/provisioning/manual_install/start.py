@@ -4,6 +4,7 @@ from functools import partial
 from typing import Annotated
 
 from attrs import evolve, frozen
+from cattrs import override
 
 from provd.config.server_types import ServerTypes
 from provd.domain.cluster.untested import Untested
@@ -40,7 +41,7 @@ UNREGISTERED = HostId(0)
 
 @frozen(kw_only=True)
 class AddRequest:
-    onto: ManualLogin
+    manual_install: Annotated[ManualLogin, override(rename="onto")]
     hostname: Annotated[str, parse_hostname] | None = None
     """Default: the name that you have entered in the installer."""
     address: StaticAddress | None = None
@@ -73,7 +74,7 @@ class SystemAdder:
         if not self.access.exists:
             advice = "To begin with this system, run `provd cluster connect ADDRESS`."
             raise Conflict("provd has no cluster that a node could join.", advice=[advice])
-        target = await self.reader.read(request.onto)
+        target = await self.reader.read(request.manual_install)
         host = self.store.read(partial(self._host, request, target))
         if self.server_types.is_standalone(host):
             raise Invalid("this host would not join the cluster: choose another server type", "server_type")
@@ -81,7 +82,7 @@ class SystemAdder:
         # The installer has not checked that its address is free, so that counts as new to the host.
         host = evolve(target.system.given_to(host), ip=None)
         facts = await self.preflight.collect(host.id, request.cluster_password, future=host)
-        if facts.member is not None:
+        if facts.cluster_node is not None:
             raise _name_is_taken(host.hostname)
         host = evolve(facts.host, ip=target.system.ip)
         facts = evolve(
@@ -100,7 +101,9 @@ class SystemAdder:
         report.raise_unless_named(request.force)
         if facts.cluster is None:  # It could list a node with this name.
             raise Conflict("The cluster does not respond.", advice=["Run `provd cluster check`."])
-        async with with_temporary_key(self.reader, request.onto, options_of(report, facts)) as options:
+        async with with_temporary_key(
+            self.reader, request.manual_install, options_of(report, facts)
+        ) as options:
             register = partial(self._register, facts.host, by)
             operation = await self.operations.start_on(register, Kind.ADD, by, options)
             if request.cluster_password is not None:
@@ -156,9 +159,9 @@ class SystemAdder:
 
 def options_of(report: PreflightReport, facts: RebuildFacts) -> RebuildOptions:
     """Return the operation's options for a manual installation, with the blocked checks as overridden."""
-    assert facts.onto is not None
+    assert facts.manual_install is not None
     return RebuildOptions(
-        manual_install=facts.onto.system,
+        manual_install=facts.manual_install.system,
         adds_storage=adds_storage(facts),
         overridden=report.blockers,
         qdevice=has_qdevice(facts),
@@ -175,7 +178,7 @@ def _unused_host(db: Db, target: ManualSystem) -> Host | None:
         is_same_system = target.system.machine_id in manual_installs.unfinished(db, host.id)
         if is_same_system and host.state is State.FAILED and has_joined(db, host.id):
             raise Conflict(f"{host.hostname} has already joined the cluster.", advice=[MARK_AS_READY])
-        was_node = config_backup.latest(db, host.id) is not None or node_machines.is_member(db, host)
+        was_node = config_backup.latest(db, host.id) is not None or node_machines.is_node(db, host)
         if was_node or host.state is State.READY:
             replace = f"provd host replace {host.hostname} --onto {target.system.address}"
             advice = f"To bring that node back, run `{replace}`. Otherwise remove that host first."

@@ -39,7 +39,7 @@ async def _take_over(context: Context) -> str:
                 f"provd does not take the system at {system.address}: {problem.rstrip('.')}.",
                 advice=["Check that system, and start again."],
             )
-        await context.fleet.change(partial(_record, context, system))
+        await context.app_state.change(partial(_record, context, system))
     return f"{system.address}: {system.machine.described}"
 
 

@@ -1,4 +1,4 @@
-"""Logs in to the manually installed system that a request names with `onto`, and reads it."""
+"""Logs in to the manually installed system that a request names with `manual_install`, and reads it."""
 
 from collections.abc import AsyncIterator, Sequence
 from contextlib import asynccontextmanager
@@ -86,27 +86,27 @@ class ManualInstallReader:
     store: Store
 
     @asynccontextmanager
-    async def open_shell(self, onto: ManualLogin, address: str) -> AsyncIterator[Run]:
+    async def open_shell(self, manual_install: ManualLogin, address: str) -> AsyncIterator[Run]:
         """Log in to the system's API as root, and yield a function that runs shell commands there.
 
         Raises `Invalid` for a wrong value that the owner has entered, and `ClusterFailed`.
         """
-        async with open_client(fingerprint=onto.fingerprint) as client:
+        async with open_client(fingerprint=manual_install.fingerprint) as client:
             root = ApiClient.at(address, self.config.proxmox.api_port, client)
-            await log_in(root, onto.password, None)
+            await log_in(root, manual_install.password, None)
             await root.status()
             yield partial(read_as_root, root)
 
-    async def read(self, onto: ManualLogin) -> ManualSystem:
-        """Log in to the system that `onto` names, and return its description.
+    async def read(self, manual_install: ManualLogin) -> ManualSystem:
+        """Log in to the system that `manual_install` names, and return its description.
 
         It changes nothing there. Raises `Invalid` for a wrong address, fingerprint or password, and otherwise
         `Conflict`.
         """
         try:
-            address = str(await resolve(onto.address, self.config.proxmox.api_port))
-            async with self.open_shell(onto, address) as run:
-                return self._target(await read_system(run), address, onto.fingerprint)
+            address = str(await resolve(manual_install.address, self.config.proxmox.api_port))
+            async with self.open_shell(manual_install, address) as run:
+                return self._target(await read_system(run), address, manual_install.fingerprint)
         except Invalid as exc:
             if exc.field in ("address", "fingerprint", "password"):
                 raise Invalid(str(exc), f"onto.{exc.field}") from exc

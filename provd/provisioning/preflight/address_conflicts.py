@@ -90,7 +90,9 @@ class AddressConflicts:
         `own` are the MAC addresses of the machine that is to get it, which may have it as a lease. With
         `ask_node`, a node sends the probe. If no probe is possible, the conflict has an empty `who`.
         """
-        for conflict in recorded_conflicts(address, own, self.admin.servers, self.config.server.public_url):
+        for conflict in recorded_conflicts(
+            address, own, self.admin.infrastructure_guests, self.config.server.public_url
+        ):
             return conflict
         if (macs := await self._probe(address, ask_node=ask_node)) is None:
             return AddressConflict(address, "")

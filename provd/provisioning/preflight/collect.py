@@ -110,7 +110,7 @@ class Preflight:
         *,
         drain: bool | None = None,
         restart_guests: bool = False,
-        sit_out: FinalBackupPlan | None = None,
+        final_backup_plan: FinalBackupPlan | None = None,
         keep_entry: bool = False,
         is_move: bool = False,
         new_cluster: str = "",
@@ -139,7 +139,7 @@ class Preflight:
         facts = self._store.read(
             lambda db: self._basic_facts(db, host_id, survey, password, drain, disks, future)
         )
-        node = facts.member
+        node = facts.cluster_node
         machine = await self._machine_of(node.name) if node is not None and node.online else None
         if machine is not None and machine.layout is not None and machine.identity.has(host.mac):
             current_host = evolve(facts.host, layout=machine.layout)
@@ -179,7 +179,7 @@ class Preflight:
             choices=evolve(
                 facts.choices,
                 restart_guests=restart_guests,
-                sit_out=sit_out,
+                final_backup_plan=final_backup_plan,
                 keep_entry=keep_entry,
                 is_move=is_move,
                 new_cluster=new_cluster,
@@ -318,7 +318,7 @@ class Preflight:
         """
         is_known = (
             facts.host.ip is not None
-            or facts.member is not None
+            or facts.cluster_node is not None
             or lookup.found is not None
             or self._store.read(lambda db: config_backup.latest(db, facts.host.id)) is not None
         )

@@ -136,7 +136,7 @@ class RebuildChoices:
     """What the owner, or the kind of operation, asks of this rebuild."""
 
     drain: bool
-    sit_out: FinalBackupPlan | None = None
+    final_backup_plan: FinalBackupPlan | None = None
     restart_guests: bool = False
     """Whether guests that cannot migrate live may restart to move to another node."""
     keep_entry: bool = False

@@ -77,7 +77,7 @@ class RebuildFacts(StopFacts):
     peer: Peer | None = None
     ssh: SshSection = Factory(SshSection)
 
-    onto: ManualSystem | None = None
+    manual_install: ManualSystem | None = None
     """The manual installation that is used, so that provd installs no system itself."""
 
     def taking(self, target: ManualSystem) -> "RebuildFacts":
@@ -94,7 +94,7 @@ class RebuildFacts(StopFacts):
         is_own = runs_provd(evolve(self.host, mac=target.mac, ip=system.ip))
         return evolve(
             self,
-            onto=target,
+            manual_install=target,
             hardware=system.hardware,
             installer=evolve(self.installer, image=target.release),
             addressing=evolve(
@@ -117,7 +117,7 @@ class RebuildFacts(StopFacts):
         """Whether provd knows no earlier system of the host."""
         is_retry = self.host.state is State.FAILED and self.old_system.has_only_failed_installations
         is_new = self.host.state is State.REGISTERED or is_retry
-        return is_new and self.member is None and self.host.layout is None
+        return is_new and self.cluster_node is None and self.host.layout is None
 
     @property
     def disks(self) -> tuple[Disk, ...] | None:
@@ -156,10 +156,10 @@ class RebuildFacts(StopFacts):
             purpose=Purpose.REBUILD,
             guests=Guests.chosen(move=self.choices.drain, restart=self.choices.restart_guests),
             keep_entry=self.choices.keep_entry,
-            sit_out=self.choices.sit_out,
+            final_backup_plan=self.choices.final_backup_plan,
             erases=True,
             is_move=self.choices.is_move,
-            restores_cluster=self.choices.is_move or self.choices.sit_out is not None,
+            restores_cluster=self.choices.is_move or self.choices.final_backup_plan is not None,
             erased_disks=self.disk_selection.chosen,
         )
 
@@ -188,7 +188,7 @@ class RebuildFacts(StopFacts):
     @property
     def new_addresses(self) -> list[IPAddress]:
         """Return the static addresses in the host's options that no system of the host has had."""
-        old, node = self.restoration.newest, self.member
+        old, node = self.restoration.newest, self.cluster_node
         had = {
             str(self.host.ip),
             *(str(interface.ip) for interface in (network.addresses(old) if old else ())),
@@ -226,7 +226,7 @@ class RebuildFacts(StopFacts):
     @property
     def needs(self) -> MachineNeeds:
         """Return what the installer needs on this machine: as its old system shows, or else as stored."""
-        if self.choices.is_other_machine or self.choices.is_move or self.onto is not None:
+        if self.choices.is_other_machine or self.choices.is_move or self.manual_install is not None:
             return NO_NEEDS
         if (old := self.machine_system) is None:
             return evolve(self.host.needs, kernel_arguments=self._passed(self.host.needs.kernel_arguments))
@@ -307,7 +307,7 @@ class RebuildFacts(StopFacts):
     @property
     def former_uplinks(self) -> frozenset[Uplink]:
         """Return the uplinks that carry the management address in `own_network`, before the rebuild."""
-        old, known = self.own_network, self.member.address if self.member else self.host.ip
+        old, known = self.own_network, self.cluster_node.address if self.cluster_node else self.host.ip
         return network.management_uplinks(old, known) if old is not None else frozenset()
 
     @property

@@ -29,7 +29,7 @@ def build_preflight(
         store=core.store,
         server_types=core.server_types,
         survey=connection.survey,
-        refusal=lambda: core.fleet.authority.refusal,
+        refusal=lambda: core.app_state.authority.refusal,
         machine_of=admin.machine_of,
         last_guests=connection.last_guests,
         stop_facts_reader=cluster.gate.reader,

@@ -96,11 +96,12 @@ class RestorationReader:
             found, released_disks=self.old_system.store.read(lambda db: _released_disks(db, pinned))
         )
         found = evolve(found, is_last_node=pinned is not None and pinned.facts.revival is not None)
-        if facts.member is not None and facts.member.online:
+        if facts.cluster_node is not None and facts.cluster_node.online:
             try:
                 with trio.fail_after(READ_SECONDS):
                     found = evolve(
-                        found, present=await self.old_system.read(facts.member.name, password, Detail.SIZES)
+                        found,
+                        present=await self.old_system.read(facts.cluster_node.name, password, Detail.SIZES),
                     )
             except (ClusterFailed, SshFailed, ProfileFailed, trio.TooSlowError) as exc:
                 found = evolve(found, unread=str(exc) or f"no response within {READ_SECONDS:.0f} s")
@@ -113,7 +114,7 @@ class RestorationReader:
             facts = self._with_installer_settings(facts, found.present)
             if saved is not None:
                 saved = _with_present_data(saved, found.present)
-        is_unlisted = isinstance(facts.survey, Survey) and facts.member is None
+        is_unlisted = isinstance(facts.survey, Survey) and facts.cluster_node is None
         if is_unlisted and saved is None and restore is not Restore.CLEAN:
             latest = self.old_system.store.read(lambda db: config_backup.latest(db, facts.host.id))
             found = evolve(found, unused=latest)
@@ -135,7 +136,7 @@ class RestorationReader:
                         f"{since}: provd restores those settings until the host has no unfinished steps"
                     )
                 )
-            entry = facts.member or (pinned.facts.membership if pinned else None)
+            entry = facts.cluster_node or (pinned.facts.membership if pinned else None)
             found = evolve(found, plan=plan, forecast=preview, links=entry.links if entry else {})
         facts = evolve(facts, restoration=found)
         return evolve(facts, peer=await find_peer(self.old_system, facts, password))
@@ -161,7 +162,7 @@ class RestorationReader:
         """
         if facts.host.address_used_at is None:
             return facts
-        choice = choose_address(facts.host, system, source, facts.member)
+        choice = choose_address(facts.host, system, source, facts.cluster_node)
         host = choice.given_to(facts.host)
         plan = plan_or_reason(self.config, facts.server_type, host)
         return evolve(facts, host=host, plan=plan, addressing=evolve(facts.addressing, address_choice=choice))

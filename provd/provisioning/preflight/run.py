@@ -12,7 +12,7 @@ from provd.domain.errors import Conflict
 from provd.domain.hosts import HostId
 from provd.domain.text.labels import check_words
 from provd.domain.text.wording import counted
-from provd.domain.updates.packages import Outlook
+from provd.domain.updates.packages import UpdatePreview
 from provd.provisioning.manual_install.checks import check_target
 from provd.provisioning.manual_install.sheet.offer import with_usb_stick
 from provd.provisioning.preflight.checks import (
@@ -143,7 +143,7 @@ class PreflightReport:
     checks: tuple[Check, ...]
     participle: str = "rebuilt"
     """The word that completes “The host can be …” in messages."""
-    outlook: Outlook = Factory(Outlook)
+    update_preview: UpdatePreview = Factory(UpdatePreview)
     """What an update or a reboot would do."""
 
     @property
@@ -178,7 +178,7 @@ class PreflightReport:
         return tuple(check for check in self.blockers if check.final)
 
     @property
-    def given_up(self) -> tuple[Guest, ...]:
+    def discarded(self) -> tuple[Guest, ...]:
         """Return the guests that are discarded if the blocking checks are overridden, sorted by ID."""
         by_vmid = {guest.vmid: guest for check in self.blockers for guest in check.guests}
         return tuple(by_vmid[vmid] for vmid in sorted(by_vmid))
@@ -226,7 +226,10 @@ def run_checks(facts: RebuildFacts) -> PreflightReport:
     A manual installation skips the checks about the installer. The conditions say whether the cluster can do
     without the host. Each replaces the check of the same name, unless only that check blocks.
     """
-    results = [*check_target(facts), *(check(facts) for check in (JOINING if facts.onto else CHECKS))]
+    results = [
+        *check_target(facts),
+        *(check(facts) for check in (JOINING if facts.manual_install else CHECKS)),
+    ]
     checks = {check.name: check for check in results if check is not None}
     for condition in conditions.check(facts.stop_request, facts):
         if condition.blocks or condition.name not in checks or not checks[condition.name].blocks:

@@ -134,7 +134,7 @@ def report_view(report: PreflightReport, facts: RebuildFacts, steps: Sequence[st
     backups = BackupPlan.of(facts.stop_request, facts)
     serials = [stable_name(disk, selection.latest.disks) for disk in selection.chosen]
     restarting = [move.guest for move in guests.moves if move.way is MigrationMode.RESTARTS]
-    backed_up = guests.sitting_out or immovable(facts.stop_request, facts)
+    backed_up = guests.via_backup or immovable(facts.stop_request, facts)
     return {
         "host_id": report.host_id,
         "hostname": report.hostname,
@@ -145,7 +145,7 @@ def report_view(report: PreflightReport, facts: RebuildFacts, steps: Sequence[st
         "erases": erases,
         "disks": [disk.detailed for disk in selection.chosen] or erases,
         "serials": serials if all(serials) else [],
-        "member": facts.member is not None,
+        "member": facts.cluster_node is not None,
         "first_installation": facts.is_first_installation,
         "only_node": facts.is_only_node,
         "guests": [guest.id_and_name for guest in facts.guests],
@@ -158,12 +158,12 @@ def report_view(report: PreflightReport, facts: RebuildFacts, steps: Sequence[st
             guest.id_and_name: guest.label
             for guest in (*facts.guests, *restarting, *guests.restarted, *backed_up)
         },
-        "back_up_guests": facts.choices.sit_out is not None,
+        "back_up_guests": facts.choices.final_backup_plan is not None,
         "backup_storage": backups.decided().storage if backups else "",
         "backup_storages": list(backups.choices) if backups else [],
         "can_move_guests": evolve(facts, choices=evolve(facts.choices, drain=True)).drains,
         "drain": facts.choices.drain,
-        "can_drain": facts.credentials.ssh_key and facts.member is not None,
+        "can_drain": facts.credentials.ssh_key and facts.cluster_node is not None,
         "restart_guests": facts.choices.restart_guests,
         "steps": steps,
         "restore": facts.restoration.restore,
@@ -178,13 +178,13 @@ def report_view(report: PreflightReport, facts: RebuildFacts, steps: Sequence[st
 def root_password_view(facts: RebuildFacts) -> RootPasswordView:
     """Say which password root has on the new system, and whether it can keep the old one."""
     plan = facts.restoration.plan
-    if facts.onto is not None:
+    if facts.manual_install is not None:
         message = "root has the password that you have chosen in the installer."
         return {"message": message, "can_keep": False, "is_kept": False}
     if facts.restoration.keeps_root_password:
         return {"message": "root keeps its password.", "can_keep": True, "is_kept": True}
     message = "root gets the password that is set in provd for new hosts."
-    if plan is not None or facts.member is not None:
+    if plan is not None or facts.cluster_node is not None:
         message += f" The old one no longer works on {facts.name}."
     return {
         "message": message,
@@ -207,7 +207,7 @@ def discarded_guests_view(report: PreflightReport) -> Sequence[GivenUpView]:
 
     return [
         {"vmid": guest.vmid, "name": guest.name, "node": guest.node, "text": text(guest)}
-        for guest in report.given_up
+        for guest in report.discarded
     ]
 
 

@@ -61,7 +61,7 @@ class Evidence:
     """What to check on this host. Default: the general advice for the state."""
 
     @property
-    def heard_since(self) -> TimedContact | None:
+    def boot_since(self) -> TimedContact | None:
         """The machine's last contact if that came after the host entered its current state, else None."""
         return self.last if self.last is not None and self.last.at > self.since else None
 
@@ -71,8 +71,8 @@ class Evidence:
 
         None if it did not.
         """
-        heard = self.heard_since if self.state is State.INSTALLING else None
-        return heard.at if heard is not None and heard.contact.hop in FIRST_HOPS else None
+        boot = self.boot_since if self.state is State.INSTALLING else None
+        return boot.at if boot is not None and boot.contact.hop in FIRST_HOPS else None
 
 
 @frozen
@@ -133,11 +133,9 @@ def _reasons(evidence: Evidence) -> Iterator[LikelyCause]:
 
 def _not_booted(evidence: Evidence) -> Iterator[LikelyCause]:
     """Yield the likely reasons why the machine has not fetched its boot script."""
-    heard, last = evidence.heard_since, evidence.last
-    if heard is not None:
-        yield LikelyCause(
-            f"The machine {heard.contact.message}, but did not fetch its boot script.", heard.at
-        )
+    boot, last = evidence.boot_since, evidence.last
+    if boot is not None:
+        yield LikelyCause(f"The machine {boot.contact.message}, but did not fetch its boot script.", boot.at)
         return
     if evidence.hears_dhcp and evidence.left_alone:
         yield LikelyCause(
@@ -197,18 +195,18 @@ def _no_installer(evidence: Evidence) -> Iterator[LikelyCause]:
 
 def _not_installed(evidence: Evidence) -> Iterator[LikelyCause]:
     """Yield the likely reasons why the installer has its answer file, but has not reported its end."""
-    heard = evidence.heard_since
+    boot = evidence.boot_since
     if evidence.restarted_at is not None:
         yield LikelyCause(
             "The machine booted from the network again before the installer was done: the installer stopped, "
             "or somebody reset the machine. It now boots from its local disk, which may be half written.",
             evidence.restarted_at,
         )
-    elif heard is not None and heard.contact.hop is Hop.FIRST_BOOT_SCRIPT:
+    elif boot is not None and boot.contact.hop is Hop.FIRST_BOOT_SCRIPT:
         yield LikelyCause(
             "The installer fetched the first-boot script and is writing the disk. A slow or failing disk "
             "takes long. Or the installer stopped with an error on the machine's screen.",
-            heard.at,
+            boot.at,
         )
     elif evidence.last is None:
         yield LikelyCause("The machine has sent nothing since provd started. It may be writing its disk.")
@@ -223,13 +221,13 @@ def _not_installed(evidence: Evidence) -> Iterator[LikelyCause]:
 
 def _not_come_up(evidence: Evidence) -> Iterator[LikelyCause]:
     """Yield the likely reasons why the installed system has not reported its first boot."""
-    heard = evidence.heard_since
-    if heard is not None and heard.contact.hop in FIRST_HOPS:
+    boot = evidence.boot_since
+    if boot is not None and boot.contact.hop in FIRST_HOPS:
         yield LikelyCause(
             "The machine booted from the network and was sent to its local disk, which does not start. Check "
             "that the disk is in the firmware's boot order. If UEFI stops there, set the host's option "
             "local_boot: sanboot.",
-            heard.at,
+            boot.at,
         )
     else:
         yield LikelyCause(

@@ -1,6 +1,6 @@
 """Reconstructs the last rebuild of a host, step by step, from the activity log.
 
-`BootTrail` knows only the current boot. A rebuild takes at least two, and its page must also work after a
+`BootTracker` knows only the current boot. A rebuild takes at least two, and its page must also work after a
 restart of provd.
 """
 

@@ -49,8 +49,8 @@ def _start(
     """
     prepare_installation(services, change, host, operation, options)
     boot_consents.put(change.db, host, operation.id, options.accepted_boot_doubts)
-    if options.member is not None:
-        departures.put(change.db, operation.id, Departure.of(options.member, options))
+    if options.cluster_node is not None:
+        departures.put(change.db, operation.id, Departure.of(options.cluster_node, options))
         safeguards.put(change.db, operation.id, options.safeguards)
         save_config.begin_config_backup(change, host, operation, options)
         message = (

@@ -4,6 +4,7 @@ from collections.abc import Sequence
 from typing import Annotated
 
 from attrs import evolve, frozen
+from cattrs import override
 
 from provd.baremetal.images.installer_access import InstallerAccess
 from provd.cluster.final_backup.plan import BackupPlan
@@ -40,7 +41,7 @@ from provd.proxmox.access import ClusterAccess
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.credentials.passwords import ClusterPasswords
 from provd.store.cluster import baselines
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 from provd.store.recovery import move
 
 
@@ -51,7 +52,7 @@ class RebuildRequest:
     """The host's name, typed to continue although a check blocks the rebuild."""
     force_only: tuple[str, ...] = ()
     """The names of the checks that `force` overrides. Empty: all, also those that no dry run has shown."""
-    give_up: tuple[int, ...] | None = None
+    discard: Annotated[tuple[int, ...] | None, override(rename="give_up")] = None
     """The IDs of the guests that `force` may discard: `given_up` of a dry run. Default: all that block."""
     drain: bool | None = None
     """Default: as configured."""
@@ -87,7 +88,7 @@ class RebuildStarter:
 
     access: ClusterAccess
     admin: ClusterAdmin
-    fleet: Fleet
+    app_state: AppState
     preflight: Preflight
     passwords: ClusterPasswords
     operations: Operations
@@ -102,15 +103,17 @@ class RebuildStarter:
             raise Invalid(f"must be between 0 and {LONGEST_TEST_MINUTES}", "test_minutes")
         if request.test_minutes and (problem := self.installer_access.test_problem()):
             raise Conflict(f"provd cannot test the hardware: {problem}")
-        if self.fleet.store.read(lambda db: move.of(db, host_id)) is not None:
-            name = self.fleet.host(host_id).hostname
+        if self.app_state.store.read(lambda db: move.of(db, host_id)) is not None:
+            name = self.app_state.host(host_id).hostname
             raise Conflict(f"{name} is being moved, and keeps its old disk. See `provd host move {name}`")
         facts = await self.preflight.collect(
             host_id,
             request.cluster_password,
             drain=request.drain,
             restart_guests=request.restart_guests,
-            sit_out=FinalBackupPlan.asked(request.backup_storage, is_allowed=request.back_up_guests),
+            final_backup_plan=FinalBackupPlan.asked(
+                request.backup_storage, is_allowed=request.back_up_guests
+            ),
             keep_entry=request.keep_entry,
             disks=request.disks,
             restore=request.restore,
@@ -124,14 +127,14 @@ class RebuildStarter:
         return run_checks(facts), facts
 
     async def start(
-        self, host_id: HostId, request: RebuildRequest, by: str, turn: RolloutNode | None = None
+        self, host_id: HostId, request: RebuildRequest, by: str, rollout_node: RolloutNode | None = None
     ) -> Operation:
         """Run the preflight checks, and start the rebuild unless a check blocks and is not overridden.
 
-        `turn` is the host's entry in a rollout, whose checks may have promised an archive. Raises
+        `rollout_node` is the host's entry in a rollout, whose checks may have promised an archive. Raises
         `BlockedByChecks`, `Invalid` for a wrong request, and `Conflict` if the host is busy.
         """
-        host = self.fleet.host(host_id)
+        host = self.app_state.host(host_id)
         if request.force not in (None, host.hostname):
             raise Invalid(f"force must be the name of the host, {host.hostname}", "force")
         must_enter_password = self.access.joins(host) and self.passwords.must_be_entered
@@ -142,15 +145,15 @@ class RebuildStarter:
                 "cluster_password",
             )
         report, facts = await self.check(host_id, request)
-        if turn is not None:
+        if rollout_node is not None:
             await self._require_same_system(facts)
         unseen = _has_unseen_blocker(request, report)
         report.raise_if_blocked(
             forced=request.force is not None and not unseen,
             override="Check again." if unseen else f"To rebuild it anyway, set force to {host.hostname!r}.",
         )
-        if turn is not None:
-            _require_archive(facts, turn)
+        if rollout_node is not None:
+            _require_archive(facts, rollout_node)
         options = options_of(request, report, facts)
         operation = await self.operations.start(host_id, Kind.REBUILD, by, options)
         if request.cluster_password is not None:
@@ -162,9 +165,9 @@ class RebuildStarter:
 
         An old record of a rollout can list a node as waiting, although it was rebuilt already.
         """
-        baseline = self.fleet.store.read(lambda db: baselines.of_rollout(db, facts.host.id))
+        baseline = self.app_state.store.read(lambda db: baselines.of_rollout(db, facts.host.id))
         go_on = f"`provd cluster rollout resume --leave-out {facts.host.hostname}`"
-        if facts.member is not None and await self.admin.is_reinstalled(facts.member, baseline):
+        if facts.cluster_node is not None and await self.admin.is_reinstalled(facts.cluster_node, baseline):
             raise Conflict(
                 f"{facts.name} was reinstalled since the rollout began. Accept its new SSH host key with "
                 f"`provd cluster forget {facts.name}`, and go on without it: {go_on}"
@@ -182,7 +185,7 @@ class RebuildStarter:
 
     async def start_node(self, host_id: HostId, by: str, options: Rollout) -> Operation:
         """Start the rebuild of one node of a rollout, with the rollout's options."""
-        [entry] = [node for node in options.turns if node.host_id == host_id]
+        [entry] = [node for node in options.nodes if node.host_id == host_id]
         return await self.start(host_id, _node_request(options), by, entry)
 
 
@@ -222,7 +225,7 @@ def options_of(request: RebuildRequest, report: PreflightReport, facts: RebuildF
     """Build the options of a rebuild operation from its request and the result of its preflight."""
     machine = facts.machine
     return RebuildOptions(
-        member=facts.member,
+        cluster_node=facts.cluster_node,
         is_first_installation=facts.is_first_installation,
         is_only_node=facts.is_only_node,
         machine=machine if machine is not None and machine.has(facts.host.mac) else None,
@@ -264,8 +267,8 @@ def _safeguards(facts: RebuildFacts, report: PreflightReport) -> Safeguards:
         archive_room=facts.restoration.archive_room,
         unarchived=facts.restoration.unarchived,
         no_guests=True,
-        sit_out=backups.decided() if backups else None,
-        given_up=frozenset(guest.vmid for guest in report.given_up),
+        final_backup_plan=backups.decided() if backups else None,
+        discarded=frozenset(guest.vmid for guest in report.discarded),
     )
 
 
@@ -274,7 +277,7 @@ def _has_unseen_blocker(request: RebuildRequest, report: PreflightReport) -> boo
     has_check = bool(request.force_only) and any(
         check.name not in request.force_only for check in report.blockers
     )
-    has_guest = request.give_up is not None and any(
-        guest.vmid not in request.give_up for guest in report.given_up
+    has_guest = request.discard is not None and any(
+        guest.vmid not in request.discard for guest in report.discarded
     )
     return has_check or has_guest

@@ -25,8 +25,8 @@ def _start_removal(
     Raises `Conflict` if the host is busy or protected.
     """
     check_idle_and_unprotected(host, services[Protection])
-    if options.member is not None:
-        departures.put(change.db, operation.id, Departure.of(options.member, options))
+    if options.cluster_node is not None:
+        departures.put(change.db, operation.id, Departure.of(options.cluster_node, options))
         safeguards.put(change.db, operation.id, options.safeguards)
     if isinstance(options, WipeOptions):
         services[DiskWipe].prepare(change, host, operation, options)

@@ -27,7 +27,7 @@ from provd.provisioning.wipe.options import WipeOptions
 from provd.proxmox.connection import ClusterConnection
 from provd.proxmox.credentials.passwords import ClusterPasswords
 from provd.proxmox.read.survey import read_cluster
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 
 QUERY_SECONDS = 5.0
 
@@ -36,14 +36,14 @@ QUERY_SECONDS = 5.0
 class DecommissionStarter:
     """Starts the removal of a host, after checking that the cluster can do without it."""
 
-    _fleet: Fleet
+    _app_state: AppState
     _connection: ClusterConnection
     _passwords: ClusterPasswords
     _operations: Operations
     _preflight: Preflight
     _drain: bool = field(kw_only=True)
 
-    async def is_member(self, host: Host) -> bool:
+    async def is_node(self, host: Host) -> bool:
         """Whether the cluster lists the host; if it does not answer in time, whether it did last time."""
         if self._connection.section.existing_node is None:
             return False
@@ -56,7 +56,7 @@ class DecommissionStarter:
 
         With `wipe`, it also erases all disks. Raises like `check`, and `Conflict` if the host is busy.
         """
-        options, _ = await self.check(self._fleet.host(host_id), password, wipe=wipe)
+        options, _ = await self.check(self._app_state.host(host_id), password, wipe=wipe)
         operation = await self._operations.start(host_id, Kind.DECOMMISSION, by, options)
         if password is not None:
             self._passwords.give(operation.id, password)
@@ -71,14 +71,14 @@ class DecommissionStarter:
         """
         self._connection.ssh_logins.forget()
         facts = await self._preflight.collect_node(host.id, password)
-        survey, node = facts.survey, facts.member
+        survey, node = facts.survey, facts.cluster_node
         if isinstance(survey, NoAnswer):
             raise ClusterFailed(f"provd cannot ask the cluster: {survey}")
         _check_machine(host, await self._preflight.recognize(host, survey, password), wipe=wipe)
-        options = OperationOptions(member=node, drain=self._drain)
+        options = OperationOptions(cluster_node=node, drain=self._drain)
         if wipe:
-            disks = self._fleet.store.read(lambda db: known_disks(db, host.id))
-            options = WipeOptions(member=node, drain=self._drain, disks=disks)
+            disks = self._app_state.store.read(lambda db: known_disks(db, host.id))
+            options = WipeOptions(cluster_node=node, drain=self._drain, disks=disks)
         if survey is None or node is None:
             if wipe:
                 copies = protected_volumes.copies_on(host.hostname, survey, facts.away)
@@ -95,7 +95,7 @@ class DecommissionStarter:
             purpose=Purpose.REMOVAL,
             guests=Guests.MOVE if keeps_guests and facts.guests else Guests.STAY,
             erases=wipe,
-            given_up=frozenset() if keeps_guests else None,
+            discarded=frozenset() if keeps_guests else None,
         )
         checks = conditions.check(
             stop_request, await self._preflight.stop_facts_reader.add_to(facts, stop_request)

@@ -48,7 +48,7 @@ async def record_moved_guests(context: Context) -> None:
                 unfinished_steps.put_guest(change.db, context.host_id, vmid, node, may_restart=may_restart)
 
     if places:
-        await context.fleet.change(write)
+        await context.app_state.change(write)
 
 
 async def record_departure(context: Context) -> None:
@@ -60,7 +60,7 @@ async def record_departure(context: Context) -> None:
     if context.operation.kind is Kind.REBUILD and departure is not None and departure.stage is Stage.ASKED:
         with suppress(ClusterFailed):
             if (await read_cluster(context)).node(context.node) is None:
-                await context.fleet.change(
+                await context.app_state.change(
                     partial(_mark_restore_unfinished, context, context.safeguards.ceph)
                 )
 

@@ -102,12 +102,17 @@ async def _compare(context: Context, cluster: Cluster) -> None:
             raise _start_again(
                 context, f"{node} has run on since {saved.taken_at:%Y-%m-%d}, when it was saved"
             )
-    await context.services[OldMachines].members.learn(cluster, context.password, quickly=True)
+    await context.services[OldMachines].node_machines.learn(cluster, context.password, quickly=True)
     host = context.host
     other = read(lambda db: node_machines.of_host(db, host))
-    if other is not None and other.certain and not other.member.former and not other.member.is_called(node):
+    if (
+        other is not None
+        and other.certain
+        and not other.cluster_node.former
+        and not other.cluster_node.is_called(node)
+    ):
         raise Conflict(
-            f"The machine of {node} is now {other.member}.", advice=[f"Run {_cancel_command(context)}."]
+            f"The machine of {node} is now {other.cluster_node}.", advice=[f"Run {_cancel_command(context)}."]
         )
     try:
         await require_no_new_guests(admin, context)

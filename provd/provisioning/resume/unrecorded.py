@@ -84,7 +84,7 @@ def _options(db: Db, operation: Operation) -> OperationOptions:
         return options
     return evolve(
         options,
-        member=Node(name=departure.node, nodeid=departure.nodeid, online=True),
+        cluster_node=Node(name=departure.node, nodeid=departure.nodeid, online=True),
         drain=departure.drain,
         guests=departure.guests,
         safeguards=Safeguards(

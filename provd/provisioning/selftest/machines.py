@@ -19,7 +19,7 @@ from provd.proxmox.connection import ClusterConnection
 from provd.store import operations
 from provd.store.baremetal import selftests
 from provd.store.database import now
-from provd.store.host_changes import Change, Fleet
+from provd.store.host_changes import AppState, Change
 
 CREATE_SECONDS = 600.0
 """Time limit for creating a machine. Some storages write zeros to each new disk."""
@@ -43,7 +43,7 @@ ENDED = {
 class SelftestMachines:
     """Runs commands for the virtual machines of tests on their nodes, watches them, and destroys them."""
 
-    fleet: Fleet
+    app_state: AppState
     admin: ClusterAdmin
     connection: ClusterConnection
     _destroying: trio.Lock = field(init=False, factory=trio.Lock)
@@ -68,7 +68,9 @@ class SelftestMachines:
         while True:
             await trio.sleep(WATCH_SECONDS)
             if how := ENDED.get(await self.state(record)):
-                await self.fleet.change(lambda change: selftests.set_ended(change.db, record.operation_id))
+                await self.app_state.change(
+                    lambda change: selftests.set_ended(change.db, record.operation_id)
+                )
                 raise CannotInstall(f"The {record.machine} {how}.", advice=[CHECK_NODE])
 
     async def state(self, record: SelftestRecord) -> str:
@@ -88,22 +90,22 @@ class SelftestMachines:
         `serve` tries again after the operation.
         """
         async with self._destroying:
-            record = self.fleet.store.read(lambda db: selftests.get(db, operation_id))
+            record = self.app_state.store.read(lambda db: selftests.get(db, operation_id))
             if record.is_gone:
                 return record
             try:
                 is_gone, note = True, await self._destroy(record)
             except ClusterFailed as exc:
                 is_gone, note = False, str(exc).rstrip(".")
-            return await self.fleet.change(partial(_save_cleanup_result, record, is_gone, note))
+            return await self.app_state.change(partial(_save_cleanup_result, record, is_gone, note))
 
     async def destroy_now(self, operation_id: OperationId) -> SelftestRecord:
         """Destroy the machine of a finished test at an operator's request, and return its record.
 
         Raises `Conflict` while the test runs, and `ClusterFailed` if the machine remains.
         """
-        self.fleet.store.read(lambda db: selftests.get(db, operation_id))
-        if self.fleet.store.read(lambda db: operations.get(db, operation_id)).active:
+        self.app_state.store.read(lambda db: selftests.get(db, operation_id))
+        if self.app_state.store.read(lambda db: operations.get(db, operation_id)).active:
             raise Conflict(f"the test still runs. To end it: provd operation cancel {operation_id}")
         if not (record := await self.destroy(operation_id)).is_gone:
             raise ClusterFailed(describe_machine(record))
@@ -112,8 +114,8 @@ class SelftestMachines:
     async def serve(self) -> None:
         """Destroy kept machines when their time is over, and retry failures, until cancelled."""
         while True:
-            changed = self.fleet.change_signal.next()
-            if not (remaining := self.fleet.store.read_cached(selftests.left_over)):
+            changed = self.app_state.change_signal.next()
+            if not (remaining := self.app_state.store.read_cached(selftests.left_over)):
                 await changed.wait()
                 continue
             for record in remaining:
@@ -149,7 +151,7 @@ class SelftestMachines:
     async def _record_move(self, record: SelftestRecord, node: str) -> Selftest:
         """Record that the test's machine has moved to `node`, and return the updated test."""
         test = evolve(record.test, place=evolve(record.test.place, node=node))
-        await self.fleet.store.write(lambda db: selftests.put(db, record.operation_id, test))
+        await self.app_state.store.write(lambda db: selftests.put(db, record.operation_id, test))
         return test
 
 

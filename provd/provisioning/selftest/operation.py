@@ -81,8 +81,8 @@ def _explain(context: Context, reason: Reason) -> Reason:
         return evolve(reason, evidence=[*reason.evidence, describe_machine(record)])
     advice = list(reason.advice)
     if failed.name in CAUSES and not record.has_ended:
-        heard = context.services[NetworkStart].trail.boot_of(record.test.vm.mac)
-        stuck = heard.missing if heard is not None else None
+        boot = context.services[NetworkStart].boot_tracker.boot_of(record.test.vm.mac)
+        stuck = boot.missing if boot is not None else None
         advice = [f"The machine {stuck.message}." if stuck else f"Usual causes: {CAUSES[failed.name]}."]
     return Reason(
         reason.cause,

@@ -58,7 +58,7 @@ async def _keep_or_destroy(context: Context) -> None:
     if not keeps or await machines.state(record) == DESTROYED:
         await machines.destroy(record.operation_id)
     elif record.keep_until is None:
-        await context.fleet.change(partial(_keep, record))
+        await context.app_state.change(partial(_keep, record))
 
 
 def _keep(record: SelftestRecord, change: Change) -> None:
@@ -83,7 +83,7 @@ async def _start(context: Context) -> None:
             offer_installer(context.services, change, host, context.operation)
 
     test = record_of(context).test
-    await context.fleet.change(offer)
+    await context.app_state.change(offer)
     await context.services[SelftestMachines].run(test.place.node, machine.start_command(test))
 
 
@@ -111,7 +111,7 @@ async def _start_installer(context: Context) -> None:
         return next((f"provd sent no answer file: {row.message}." for row in refusals), None)
 
     with context.services[HostDeadlines].deadline(context.host_id, State.PXE_BOOTED):
-        problem = await context.fleet.found(context.host_id, obstacle)
+        problem = await context.app_state.found(context.host_id, obstacle)
     if problem:
         raise CannotInstall(problem)
 
@@ -128,7 +128,7 @@ async def _verify(context: Context) -> str:
         installed = verify.parse_installed(await context.run(verify.installed_command(test)), layout)
     digest = await trio.to_thread.run_sync(machine.data_digest, test.vm)
     if faults := list(verify.faults(test, installed, digest)):
-        await context.fleet.change(
+        await context.app_state.change(
             lambda change: images.set_tested(change.db, context.operation.id, is_wrong=True)
         )
         raise CannotInstall(" ".join(faults), advice=["Do not rebuild a node with this image."])
@@ -146,7 +146,7 @@ async def _verify(context: Context) -> str:
         message = f"proven: {'; '.join(shown.proven)}. Not proven: {'; '.join(shown.unproven)}"
         change.note(context.activity(Event.SELFTEST_PASSED, message))
 
-    await context.fleet.change(passed)
+    await context.app_state.change(passed)
     return f"{test.model.firmware}, {test.model.layout}. The data disk is unchanged"
 
 

@@ -28,7 +28,7 @@ from provd.store import operations
 from provd.store.baremetal import hardware, wipes
 from provd.store.cluster import node_machines, rejoins
 from provd.store.database import Db, now
-from provd.store.host_changes import Change, Fleet
+from provd.store.host_changes import AppState, Change
 
 DECIDE_WITHIN = timedelta(hours=20)
 SILENT_FOR = timedelta(minutes=30)
@@ -41,7 +41,7 @@ RESTARTED_FOR = timedelta(minutes=3)
 class DiskWipe:
     """The actions of the wipe's steps in `steps.py`."""
 
-    fleet: Fleet
+    app_state: AppState
     network_start: NetworkStart
     deadlines: HostDeadlines
     installer_access: InstallerAccess
@@ -79,7 +79,7 @@ class DiskWipe:
         """
         host = context.host
         if self._wipe(context).offered_at is None:
-            await self.fleet.change(lambda change: self.offer(change, host, context.operation))
+            await self.app_state.change(lambda change: self.offer(change, host, context.operation))
         wipe = self._wipe(context)
         if wipe.machine is not None or wipe.offered_until is None:
             return
@@ -87,7 +87,7 @@ class DiskWipe:
             async with trio.open_nursery() as nursery:
                 # Its reports are no contacts, so after a restart of provd this would reset a running machine.
                 nursery.start_soon(self.network_start.run, host.id)
-                await self.fleet.found(host.id, lambda db: wipes.get(db, context.operation.id).machine)
+                await self.app_state.found(host.id, lambda db: wipes.get(db, context.operation.id).machine)
                 nursery.cancel_scope.cancel()
             return
         raise DeadlinePassed(
@@ -102,7 +102,9 @@ class DiskWipe:
         Raises `DeadlinePassed` after `DECIDE_WITHIN`.
         """
         with trio.move_on_after(DECIDE_WITHIN.total_seconds()):
-            await self.fleet.found(context.host.id, lambda db: wipes.get(db, context.operation.id).ordered_at)
+            await self.app_state.found(
+                context.host.id, lambda db: wipes.get(db, context.operation.id).ordered_at
+            )
             return
         within = duration(DECIDE_WITHIN.total_seconds())
         raise DeadlinePassed(f"Nobody selected the disks within {within}. No disk was changed.")
@@ -115,13 +117,13 @@ class DiskWipe:
         """
         began = now()
         while True:
-            changed = self.fleet.change_signal.next()
+            changed = self.app_state.change_signal.next()
             wipe = self._wipe(context)
             if wipe.is_over:
                 break
-            silent_since = max(began, wipe.heard_at or began)
-            last = self.network_start.trail.last_of(context.host.mac)
-            restarted = last is not None and last.at >= (wipe.heard_at or began)
+            silent_since = max(began, wipe.last_contact_at or began)
+            last = self.network_start.boot_tracker.last_of(context.host.mac)
+            restarted = last is not None and last.at >= (wipe.last_contact_at or began)
             remaining = silent_since + (RESTARTED_FOR if restarted else SILENT_FOR) - now()
             if remaining <= timedelta():
                 raise WipeFailed(
@@ -142,11 +144,11 @@ class DiskWipe:
             )
         if not self._wipe(context).in_state(DiskState.KEPT):
             host = context.host
-            await self.fleet.change(lambda change: node_machines.after_erasing(change.db, host))
+            await self.app_state.change(lambda change: node_machines.after_erasing(change.db, host))
 
     def _wipe(self, context: OperationContext) -> Wipe:
         """Read the operation's wipe record from the database."""
-        return self.fleet.store.read(lambda db: wipes.get(db, context.operation.id))
+        return self.app_state.store.read(lambda db: wipes.get(db, context.operation.id))
 
 
 def check_idle_and_unprotected(host: Host, protection: Protection) -> None:

@@ -29,7 +29,7 @@ from provd.provisioning.wipe.options import WipeOptions
 from provd.store import operations
 from provd.store.baremetal import wipes
 from provd.store.database import now
-from provd.store.host_changes import Change, Fleet
+from provd.store.host_changes import AppState, Change
 
 
 @frozen(kw_only=True)
@@ -47,7 +47,7 @@ class WipeRequest:
 class WipeStarter:
     """Checks and starts wipes, and takes the operator's selection of disks."""
 
-    fleet: Fleet
+    app_state: AppState
     protection: Protection
     preflight: Preflight
     operations: Operations
@@ -60,13 +60,15 @@ class WipeStarter:
 
         It changes nothing.
         """
-        host = self.fleet.host(host_id)
+        host = self.app_state.host(host_id)
         lookup = await self.preflight.look_up(host, password)
         cluster = _check_cluster(host, lookup)
         if isinstance(lookup.survey, NoAnswer) and not cluster.final:
             cluster = with_last_guests(cluster, self.preflight.last_guests(host.hostname) or ())
-        disks = self.fleet.store.read(lambda db: known_disks(db, host.id))
-        copies = protected_volumes.copies_on(host.hostname, lookup.survey, self.fleet.store.read(Away.read))
+        disks = self.app_state.store.read(lambda db: known_disks(db, host.id))
+        copies = protected_volumes.copies_on(
+            host.hostname, lookup.survey, self.app_state.store.read(Away.read)
+        )
         kept = filter(None, [protected_volumes.erased(copies)])
         checks = (self._check_free(host), self._check_live_system(), cluster, *kept, _check_disks(disks))
         report = PreflightReport(
@@ -79,7 +81,7 @@ class WipeStarter:
 
         Raises `BlockedByChecks`, and `Invalid` for a wrong request.
         """
-        host = self.fleet.host(host_id)
+        host = self.app_state.host(host_id)
         _check_name(host.hostname, request.hostname)
         report, disks = await self.check(host_id, request.cluster_password)
         report.raise_if_blocked(forced=request.force, override="To erase it anyway, set force to true.")
@@ -111,11 +113,11 @@ class WipeStarter:
                 )
             )
 
-        await self.fleet.change(decide)
+        await self.app_state.change(decide)
 
     def _check_free(self, host: Host) -> Check:
         """Return a check that blocks the wipe if the host is busy or protected."""
-        if busy := self.fleet.store.read(lambda db: operations.busy(db, host)):
+        if busy := self.app_state.store.read(lambda db: operations.busy(db, host)):
             return impossible("host", f"{busy}.")
         if reason := self.protection.reason(host):
             advice = "Remove the protection on the host's page, or with `provd host unprotect HOST`."
@@ -124,7 +126,7 @@ class WipeStarter:
 
     def _check_live_system(self) -> Check:
         """Return a check that blocks the wipe if there is no image for the live system."""
-        if self.fleet.store.read(self.installer_access.find_live_image) is None:
+        if self.app_state.store.read(self.installer_access.find_live_image) is None:
             return impossible(
                 "live system",
                 "No machine can boot the live system, which erases the disks.",

@@ -32,7 +32,7 @@ class ApiLogin:
     place: tuple[str, int, str]
     """Address, port and fingerprint."""
     secret: Secret | ApiToken
-    member: ApiClient
+    api: ApiClient
     until: float
 
 
@@ -59,12 +59,12 @@ class ApiLogins:
         self._kept = [login for login in self._kept if trio.current_time() < login.until]
         place = (address, port, fingerprint)
         return next(
-            (login.member for login in self._kept if (login.place, login.secret) == (place, secret)), None
+            (login.api for login in self._kept if (login.place, login.secret) == (place, secret)), None
         )
 
-    def forget(self, member: ApiClient) -> None:
+    def forget(self, api: ApiClient) -> None:
         """Drop this client's login from the cache, so that the next user logs in again."""
-        self._kept = [login for login in self._kept if login.member is not member]
+        self._kept = [login for login in self._kept if login.api is not api]
 
     async def log_in(self, address: str, port: int, fingerprint: str, secret: Secret | ApiToken) -> ApiClient:
         """Log in to the node with this certificate, as root@pam or with a token.

@@ -43,17 +43,17 @@ _CONTROLS = re.compile(r"\x1b\[[0-9;?]*[A-Za-z]|\r")
 _PACKED = files(__package__).joinpath("packed.sh").read_text()
 
 
-async def read_as_root(member: ApiClient, command: str) -> Completed:
+async def read_as_root(api: ApiClient, command: str) -> Completed:
     """Run a long or slow command in the node's web shell, and return all its output and errors.
 
     Raises `ClusterFailed`.
     """
     packed = encodebytes(gzip.compress(command.encode())).decode()
-    done = await run_as_root(member, shell(_PACKED, packed), READ_SECONDS)
+    done = await run_as_root(api, shell(_PACKED, packed), READ_SECONDS)
     try:
         stdout, stderr = (b64decode(part, validate=True) for part in done.stdout.split(","))
     except ValueError as exc:
-        raise ClusterFailed(f"the shell of {member.name} gave an unreadable answer") from exc
+        raise ClusterFailed(f"the shell of {api.name} gave an unreadable answer") from exc
     return Completed(
         exit_status=done.exit_status,
         stdout=stdout.decode(errors="replace"),
@@ -61,7 +61,7 @@ async def read_as_root(member: ApiClient, command: str) -> Completed:
     )
 
 
-async def run_as_root(member: ApiClient, command: str, seconds: float | None = None) -> Completed:
+async def run_as_root(api: ApiClient, command: str, seconds: float | None = None) -> Completed:
     """Run a command in the node's web shell, and return its exit status and the last line of its output.
 
     A terminal takes no control characters, and lines of at most 4095 bytes. If it closes early, the command
@@ -69,34 +69,34 @@ async def run_as_root(member: ApiClient, command: str, seconds: float | None = N
     """
     for _ in range(ATTEMPTS - 1):
         with suppress(HTTPError):
-            return await _run_once(member, command, seconds or SECONDS)
+            return await _run_once(api, command, seconds or SECONDS)
     try:
-        return await _run_once(member, command, seconds or SECONDS)
+        return await _run_once(api, command, seconds or SECONDS)
     except HTTPError as exc:
-        raise ClusterFailed(f"the shell of {member.name} failed: {describe_failure(exc)}") from exc
+        raise ClusterFailed(f"the shell of {api.name} failed: {describe_failure(exc)}") from exc
 
 
-async def _run_once(member: ApiClient, command: str, seconds: float) -> Completed:
+async def _run_once(api: ApiClient, command: str, seconds: float) -> Completed:
     """Open a web shell and run the command in it.
 
     Raises `HTTPError` if the terminal is closed early, and `ClusterFailed`.
     """
-    path = f"/nodes/{member.node_name}"
-    asked = f"{member.name}{path}/termproxy"
-    match read_response(await member.send("POST", f"{path}/termproxy"), asked):
+    path = f"/nodes/{api.node_name}"
+    asked = f"{api.name}{path}/termproxy"
+    match read_response(await api.send("POST", f"{path}/termproxy"), asked):
         case {"user": str(user), "ticket": str(ticket), "port": int() | str() as port}:
             query = urlencode({"port": port, "vncticket": ticket})
         case _:
             raise unexpected(asked, "no ticket for a terminal")
-    url = f"https://{member.name}/api2/json{path}/vncwebsocket?{query}"
+    url = f"https://{api.name}/api2/json{path}/vncwebsocket?{query}"
     try:
         with trio.fail_after(seconds):
-            async with open_websocket(member.client, url, member.headers) as terminal:
+            async with open_websocket(api.client, url, api.headers) as terminal:
                 await terminal.send(f"{user}:{ticket}\n".encode())
                 await _await_shell(terminal)
                 return await _run_in(terminal, command)
     except trio.TooSlowError as exc:
-        raise ClusterFailed(f"the shell of {member.name} did not respond within {seconds:.0f} s") from exc
+        raise ClusterFailed(f"the shell of {api.name} did not respond within {seconds:.0f} s") from exc
 
 
 async def _await_shell(terminal: WebSocket) -> None:

@@ -10,7 +10,7 @@ from provd.proxmox.ssh.shell import shell
 
 
 async def forget_node(
-    member: ApiClient, rule: HaRule, node: str, run: Callable[[str], Awaitable[object]] | None
+    api: ApiClient, rule: HaRule, node: str, run: Callable[[str], Awaitable[object]] | None
 ) -> str:
     """Remove `node` from the rule, or delete a rule without other nodes. Returns a description.
 
@@ -21,10 +21,8 @@ async def forget_node(
     form = {"nodes": remaining} | ({"type": "node-affinity"} if rule.kind == "rule" else {})
     try:
         if run is None:
-            response = (
-                await member.send("PUT", path, form) if remaining else await member.send("DELETE", path)
-            )
-            read_response(response, f"{member.name}{path}")
+            response = await api.send("PUT", path, form) if remaining else await api.send("DELETE", path)
+            read_response(response, f"{api.name}{path}")
         elif remaining:
             options = (word for key, value in form.items() for word in (f"--{key}", value))
             await run(shell('pvesh set "$@"', path, *options))

@@ -18,7 +18,7 @@ from provd.proxmox.credentials.api_token import ApiToken
 from provd.store.background_jobs.deferrals import cluster_deferral
 from provd.store.background_jobs.registry import ScheduledJob
 from provd.store.database import now
-from provd.store.host_changes import Change, Fleet
+from provd.store.host_changes import AppState, Change
 from provd.store.retry import retry_delay
 from provd.system.ssh import Session
 
@@ -65,12 +65,12 @@ class OwnToken:
     access: ClusterAccess
     connection: ClusterConnection
     admin: ClusterAdmin
-    fleet: Fleet
+    app_state: AppState
     logins: ApiLogins
 
     def __attrs_post_init__(self) -> None:
-        deferral = partial(cluster_deferral, self.fleet.store)
-        self.fleet.background_jobs.add(
+        deferral = partial(cluster_deferral, self.app_state.store)
+        self.app_state.background_jobs.add(
             ScheduledJob(TOKEN, subjects=lambda: [""] if self._lifetime else [], deferral=deferral)
         )
 
@@ -96,7 +96,7 @@ class OwnToken:
             message = f"provd has the new API token {token.name}"
             change.note(NewActivity(event=Event.CLUSTER_TOKEN_RENEWED, message=message))
 
-        await self.fleet.change(save, deletes_secrets=True)
+        await self.app_state.change(save, deletes_secrets=True)
         self.logins.stand_ins.clear()
         return token
 
@@ -107,18 +107,18 @@ class OwnToken:
         """
         failures = 0
         while True:
-            changed = self.fleet.change_signal.next()
+            changed = self.app_state.change_signal.next()
             if (lifetime := self._lifetime) is None:
                 await changed.wait()
                 continue
             start, end = lifetime
             if (left := (start + (end - start) / 2 - now()).total_seconds()) > 0:
-                await self.fleet.background_jobs.report(TOKEN)
+                await self.app_state.background_jobs.report(TOKEN)
                 with trio.move_on_after(min(left, LONGEST_SLEEP)):
                     await changed.wait()
                 continue
             problem = await self._renew(needs_ticket=failures > 0 or end <= now())
-            await self.fleet.background_jobs.report(TOKEN, error=problem)
+            await self.app_state.background_jobs.report(TOKEN, error=problem)
             failures = failures + 1 if problem else 0
             if failures == QUIET_FAILURES:
                 await self._warn(end, problem)
@@ -161,6 +161,6 @@ class OwnToken:
         message = (
             f"provd cannot renew its API token, which is valid until {end:%Y-%m-%d %H:%M} UTC: {problem}"
         )
-        await self.fleet.note(
+        await self.app_state.note(
             NewActivity(event=Event.CLUSTER_TOKEN_NOT_RENEWED, message=message, level=Level.WARNING)
         )

@@ -50,23 +50,23 @@ class _ManagerStatus:
     manager_status: _Manager = _Manager()
 
 
-async def read_guests_to_move_back(member: ApiClient, node: str) -> frozenset[int]:
+async def read_guests_to_move_back(api: ApiClient, node: str) -> frozenset[int]:
     """Return the IDs of the guests that HA moves back when the maintenance of `node` ends.
 
     Raises `ClusterFailed`.
     """
     path = "/cluster/ha/status/manager_status"
-    manager = parse(_ManagerStatus, await member.get(path), f"{member.name}{path}").manager_status
+    manager = parse(_ManagerStatus, await api.get(path), f"{api.name}{path}").manager_status
     return frozenset(
         _vmid(sid) for sid, service in manager.service_status.items() if service.maintenance_node == node
     )
 
 
-async def read_affinities(member: ApiClient) -> Mapping[int, Affinity]:
+async def read_affinities(api: ApiClient) -> Mapping[int, Affinity]:
     """Return the placement rules of each guest that HA manages, by its ID. Raises `ClusterFailed`."""
-    asked = f"{member.name}/cluster/ha"
-    status = rows(await member.get(HA_STATUS), asked)
-    rules = [row for reply in await read_rule_replies(member) for row in rows(reply, asked)]
+    asked = f"{api.name}/cluster/ha"
+    status = rows(await api.get(HA_STATUS), asked)
+    rules = [row for reply in await read_rule_replies(api) for row in rows(reply, asked)]
     try:
         return affinities(
             [parse(StatusRow, row, asked) for row in status],

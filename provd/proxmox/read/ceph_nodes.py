@@ -29,7 +29,7 @@ class CephNodes:
     """The nodes that may run Ceph too, each with the reason why provd could not ask it."""
 
 
-async def find_ceph_nodes(member: ApiClient, status: ClusterStatus) -> CephNodes:
+async def find_ceph_nodes(api: ApiClient, status: ClusterStatus) -> CephNodes:
     """Find the nodes that run Ceph services. If the connected node has no Ceph, the other online nodes are
     asked.
 
@@ -37,7 +37,7 @@ async def find_ceph_nodes(member: ApiClient, status: ClusterStatus) -> CephNodes
     """
     path = "/cluster/ceph/metadata"
     try:
-        return CephNodes(parse_ceph_nodes(await member.get(path), f"{member.name}{path}"))
+        return CephNodes(parse_ceph_nodes(await api.get(path), f"{api.name}{path}"))
     except NodeRefused as exc:
         if _is_error_with(
             exc, "not initialized"
@@ -49,7 +49,7 @@ async def find_ceph_nodes(member: ApiClient, status: ClusterStatus) -> CephNodes
     for name in (node.name for node in status.nodes if node.online and not node.local):
         try:
             with trio.fail_after(NODE_SECONDS):
-                return CephNodes(await _listed_by(member, name))
+                return CephNodes(await _listed_by(api, name))
         except trio.TooSlowError:
             unread[name] = f"{name} did not respond within {NODE_SECONDS:.0f} s"
         except ClusterFailed as exc:
@@ -65,7 +65,7 @@ def _is_error_with(failure: ClusterFailed, words: str) -> bool:
     return isinstance(failure, NodeRefused) and failure.status == 500 and words in str(failure)
 
 
-async def _listed_by(member: ApiClient, node: str) -> frozenset[str]:
+async def _listed_by(api: ApiClient, node: str) -> frozenset[str]:
     """Return all nodes with Ceph services, as `node` lists them.
 
     The connected node forwards the requests to it.
@@ -73,7 +73,7 @@ async def _listed_by(member: ApiClient, node: str) -> frozenset[str]:
     hosts: set[str] = set()
     for kind in ("mon", "mgr", "mds", "osd"):
         path = f"/nodes/{quote(node, safe='')}/ceph/{kind}"
-        data, asked = await member.get(path), f"{member.name}{path}"
+        data, asked = await api.get(path), f"{api.name}{path}"
         if kind == "osd":
             data = [data.get("root") if isinstance(data, dict) else None]
         hosts.update(_hosts(data, asked))

@@ -24,14 +24,14 @@ class Fencing(Enum):
     DISARMED = auto()
 
 
-async def read_fencing(member: ApiClient, node: str, ha_reply: object = None) -> Fencing:
+async def read_fencing(api: ApiClient, node: str, ha_reply: object = None) -> Fencing:
     """Return the state of the cluster's HA watchdogs before a reboot of `node`.
 
     The watchdog of `node` does not count once HA is disarmed. `ha_reply` is an HA status that was just read,
     and saves the request. Raises `ClusterFailed`.
     """
-    asked = f"{member.name}{HA_STATUS}"
-    status = ha_rows(ha_reply or await member.get(HA_STATUS), asked)
+    asked = f"{api.name}{HA_STATUS}"
+    status = ha_rows(ha_reply or await api.get(HA_STATUS), asked)
     if any(row["type"] in ("master", "lrm") and not row.get("status") for row in status):
         raise unexpected(asked, "a manager without a status")
     state = next((row.get("armed-state") for row in status if row.get("type") == "fencing"), None)

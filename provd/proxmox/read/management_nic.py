@@ -14,10 +14,10 @@ _BELOW = ("bond-primary", "bridge_ports", "slaves", "vlan-raw-device", "ovs_brid
 """The keys that name the interfaces on which another one is built (PVE::Network::Interfaces)."""
 
 
-async def read_interfaces(member: ApiClient, node: str) -> Sequence[Interface]:
+async def read_interfaces(api: ApiClient, node: str) -> Sequence[Interface]:
     """Return the rows of a node's network configuration from the API. Raises `ClusterFailed`."""
     path = f"/nodes/{quote(node, safe='')}/network"
-    return rows(await member.get(path), f"{member.name}{path}")
+    return rows(await api.get(path), f"{api.name}{path}")
 
 
 def find_management_nic(interfaces: Sequence[Interface], cards: Sequence[Link], address: str) -> Link | None:

@@ -24,13 +24,13 @@ A NIC in a bond has its own MAC as `permaddr`.
 """
 
 
-async def read_nics(member: ApiClient, node: str) -> tuple[Link, ...]:
+async def read_nics(api: ApiClient, node: str) -> tuple[Link, ...]:
     """Return a node's physical NICs, with the MAC addresses from their `enx…` names.
 
     Returns none unless every NIC has such a name. Raises `ClusterFailed`.
     """
     path = f"/nodes/{quote(node, safe='')}/network"
-    data, asked = await member.get(path), f"{member.name}{path}"
+    data, asked = await api.get(path), f"{api.name}{path}"
     nics = []
     for row in rows(data, asked):
         if row.get("type") != "eth" or not row.get("exists"):
@@ -44,13 +44,13 @@ async def read_nics(member: ApiClient, node: str) -> tuple[Link, ...]:
     return tuple(nics)
 
 
-async def read_nics_in_report(member: ApiClient, node: str) -> tuple[Link, ...]:
+async def read_nics_in_report(api: ApiClient, node: str) -> tuple[Link, ...]:
     """Return a node's Ethernet interfaces from its system report.
 
     Raises `ClusterFailed`, also if it lists none.
     """
     path = f"/nodes/{quote(node, safe='')}/report"
-    data, asked = await member.get(path), f"{member.name}{path}"
+    data, asked = await api.get(path), f"{api.name}{path}"
     nics = parse_ip_address(data) if isinstance(data, str) else ()
     if not nics:
         raise unexpected(asked, "no network card")

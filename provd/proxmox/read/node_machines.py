@@ -83,15 +83,15 @@ class NodeMachines:
         reasons: dict[str, str] = {}
         limit = trio.CapacityLimiter(AT_ONCE)
 
-        async def read(member: NodeMachine) -> None:
+        async def read(cluster_node: NodeMachine) -> None:
             """Read and store one node's identity, or record why that failed."""
-            reasons[member.name] = f"no response within {READ_SECONDS:.0f} s"
+            reasons[cluster_node.name] = f"no response within {READ_SECONDS:.0f} s"
             try:
                 async with limit:
-                    machine = await self._read(member, password, quickly=quickly)
-                await self.store.write(lambda db: _update(db, member, machine))
+                    machine = await self._read(cluster_node, password, quickly=quickly)
+                await self.store.write(lambda db: _update(db, cluster_node, machine))
             except (ClusterFailed, StoreUnavailable) as exc:
-                reasons[member.name] = str(exc)
+                reasons[cluster_node.name] = str(exc)
 
         with trio.move_on_after(READ_SECONDS):
             async with trio.open_nursery() as nursery:
@@ -106,10 +106,12 @@ class NodeMachines:
         known = {stored.name for stored in self.store.read(node_machines.current) if stored.machine.links}
         return {name: reason for name, reason in reasons.items() if name not in known}
 
-    async def is_running(self, member: NodeMachine) -> bool:
+    async def is_running(self, cluster_node: NodeMachine) -> bool:
         """Whether the node's API answers now with its known certificate. Needs no credentials."""
-        known = next((node for node in self.connection.remembered() if member.is_called(node.name)), None)
-        if known is not None and not member.former:
+        known = next(
+            (node for node in self.connection.remembered() if cluster_node.is_called(node.name)), None
+        )
+        if known is not None and not cluster_node.former:
             with trio.move_on_after(PROBE_SECONDS), suppress(ClusterFailed):
                 await check_certificate(known.address, self.connection.section.api_port, known.fingerprint)
                 return True

@@ -48,7 +48,7 @@ class OwnGuest:
             (guest for guest in running if own.intersection(macs.get(guest.vmid, ()))), None
         )
 
-    async def update(self, member: ApiClient, guests: Iterable[Guest]) -> None:
+    async def update(self, api: ApiClient, guests: Iterable[Guest]) -> None:
         """Find provd's guest among the cluster's `guests`, or follow it to its current node, and set `last`.
 
         It reads the configuration of each running guest only once.
@@ -64,7 +64,7 @@ class OwnGuest:
         macs = self._macs()
         for vmid in running.keys() - self._others if macs else ():
             try:
-                found = await read_macs(member, running[vmid])
+                found = await read_macs(api, running[vmid])
             except NodeRefused as exc:  # for example, it has just been moved
                 log.info("cannot read the configuration of guest %s: %s", vmid, exc)
                 continue
@@ -74,11 +74,11 @@ class OwnGuest:
             self._others.add(vmid)
 
 
-async def read_macs(member: ApiClient, guest: Guest) -> set[str]:
+async def read_macs(api: ApiClient, guest: Guest) -> set[str]:
     """Return the MAC addresses in a guest's configuration, in lower case. Raises `ClusterFailed`."""
     path = f"/nodes/{quote(guest.node, safe='')}/{guest.kind}/{guest.vmid}/config"
-    config = await member.get(path)
+    config = await api.get(path)
     if not isinstance(config, dict):
-        raise unexpected(f"{member.name}{path}", "no object")
+        raise unexpected(f"{api.name}{path}", "no object")
     nics = [str(value) for key, value in config.items() if re.fullmatch(r"net[0-9]+", key)]
     return {mac.lower() for nic in nics for mac in MAC.findall(nic)}

@@ -49,7 +49,7 @@ class ClusterObservation:
     services: Sequence[HaService] = ()
     jobs: Sequence[ReplicationJob] | None = ()
     """The replication jobs, or None if provd could not read them."""
-    servers: InfrastructureGuests = Factory(InfrastructureGuests)
+    infrastructure_guests: InfrastructureGuests = Factory(InfrastructureGuests)
     paused: Mapping[int, PausedReplication] = Factory(dict)
 
     @classmethod
@@ -61,7 +61,7 @@ class ClusterObservation:
             guests=survey.guests or (),
             services=survey.ha_services or (),
             jobs=survey.replication,
-            servers=survey.servers,
+            infrastructure_guests=survey.infrastructure_guests,
         )
 
     @classmethod
@@ -75,7 +75,7 @@ class ClusterObservation:
             guests=guests,
             services=services,
             jobs=jobs,
-            servers=admin.servers,
+            infrastructure_guests=admin.infrastructure_guests,
             paused=admin.paused_replication,
         )
 

@@ -26,7 +26,7 @@ timeout 20 pvesh get "/nodes/$node/storage" --storage "$1" --output-format json
 class Offers:
     """The storages, HA rules, cores, resource mappings and snippet paths of the cluster's nodes."""
 
-    members: Migrations = NO_GUESTS
+    migrations: Migrations = NO_GUESTS
     """The free space of the storages and the HA rules. It lists no guests."""
     cores: Mapping[str, int] = field(factory=dict)
     """The number of CPU cores of each node that has reported it."""
@@ -71,7 +71,7 @@ async def read_offers(run: Run, snippets: Collection[str]) -> Offers:
                 unread[f"the {kind} mappings"] = str(exc)
     resources = answers.table(ResourceRow, "/cluster/resources")
     return Offers(
-        members=parse_migrations(answers, ()),
+        migrations=parse_migrations(answers, ()),
         cores={row.node: int(row.maxcpu) for row in resources if row.type == "node" and row.maxcpu},
         mappings=frozenset(mappings),
         snippets=snippet_paths(answers, snippets),

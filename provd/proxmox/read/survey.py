@@ -41,7 +41,7 @@ AT_ONCE = 3
 
 
 async def survey(
-    member: ApiClient,
+    api: ApiClient,
     status: ClusterStatus | None = None,
     fingerprints: Mapping[str, str] | None = None,
     earlier: Survey | None = None,
@@ -56,12 +56,12 @@ async def survey(
 
     Raises `ClusterFailed` if the nodes, their votes or the release are inaccessible.
     """
-    status, permissions = status or await member.status(), SharedAnswers()
-    configured = await member.config_nodes()
-    release = parse(survey_parse.VersionRow, await member.get("/version"), f"{member.name}/version").version
-    read = SurveyReader(member)
-    qdevice = await read.field("qdevice_votes", partial(read_qdevice, member, len(status.nodes)))
-    guests = await read.field("guests", partial(read_guests, member, permissions))
+    status, permissions = status or await api.status(), SharedAnswers()
+    configured = await api.config_nodes()
+    release = parse(survey_parse.VersionRow, await api.get("/version"), f"{api.name}/version").version
+    read = SurveyReader(api)
+    qdevice = await read.field("qdevice_votes", partial(read_qdevice, api, len(status.nodes)))
+    guests = await read.field("guests", partial(read_guests, api, permissions))
     cluster = survey_parse.parse_cluster(status, configured, qdevice or (0, True))
     found: dict[str, Any] = {}
 
@@ -70,23 +70,23 @@ async def survey(
         found[field] = await read.field(field, work)
 
     certificates: dict[str, Certificate] = {}
-    releases = {member.node_name: release} if member.node_name else {}
+    releases = {api.node_name: release} if api.node_name else {}
     processors: dict[str, Processor] = {}
     if node_details and not fingerprints:
-        fingerprints = await read.field("certificates", member.fingerprints)
+        fingerprints = await read.field("certificates", api.fingerprints)
     fingerprints = fingerprints or {}
     kept = earlier if earlier is not None and _can_reuse(earlier, cluster, release, fingerprints) else None
     async with trio.open_nursery() as nursery:
         works: dict[str, Callable[[], Awaitable[object]]] = {
-            "ha_services": partial(read_ha_services, member, status.ha_reply),
-            "ha_maintenance": partial(read_ha_maintenance, member),
-            "ha_rules": partial(read_ha_rules, member),
-            "replication": partial(read_replication, member, guests or (), permissions),
-            "storages": partial(read_storages, member, permissions),
-            "tasks": partial(read_tasks, member, [node.name for node in status.nodes if node.online]),
+            "ha_services": partial(read_ha_services, api, status.ha_reply),
+            "ha_maintenance": partial(read_ha_maintenance, api),
+            "ha_rules": partial(read_ha_rules, api),
+            "replication": partial(read_replication, api, guests or (), permissions),
+            "storages": partial(read_storages, api, permissions),
+            "tasks": partial(read_tasks, api, [node.name for node in status.nodes if node.online]),
         }
         if kept is None:
-            works["ceph_nodes"] = partial(find_ceph_nodes, member, status)
+            works["ceph_nodes"] = partial(find_ceph_nodes, api, status)
         for field, work in works.items():
             nursery.start_soon(note, field, work)
         for node in status.nodes:
@@ -107,7 +107,7 @@ async def survey(
         ceph = CephNodes(kept.ceph_nodes) if kept.ceph_nodes is not None else None
     return Survey(
         at=clock.now(),
-        asked=f"{member.node_name} ({member.name.rpartition(':')[0]})",
+        asked=f"{api.node_name} ({api.name.rpartition(':')[0]})",
         release=release,
         cluster=cluster,
         guests=guests,
@@ -143,18 +143,18 @@ def _online(cluster: Cluster | None) -> Mapping[str, bool]:
     return {node.name: node.online for node in cluster.nodes} if cluster is not None else {}
 
 
-async def read_cluster(member: ApiClient, status: ClusterStatus | None = None) -> Cluster | None:
+async def read_cluster(api: ApiClient, status: ClusterStatus | None = None) -> Cluster | None:
     """Read only the cluster's nodes and votes. Returns None without a cluster. Raises `ClusterFailed`."""
-    status = status or await member.status()
-    configured = await member.config_nodes()
-    return survey_parse.parse_cluster(status, configured, await read_qdevice(member, len(status.nodes)))
+    status = status or await api.status()
+    configured = await api.config_nodes()
+    return survey_parse.parse_cluster(status, configured, await read_qdevice(api, len(status.nodes)))
 
 
 @define(eq=False)
 class SurveyReader:
     """Records inaccessible data, and limits the parallel requests."""
 
-    member: ApiClient
+    api: ApiClient
     failures: dict[str, ClusterFailed] = Factory(dict)
     """The first failure of each field."""
     limit: trio.CapacityLimiter = Factory(lambda: trio.CapacityLimiter(AT_ONCE))
@@ -177,123 +177,123 @@ def is_denied(failure: ClusterFailed) -> bool:
     return isinstance(failure, NodeRefused) and failure.status == 403
 
 
-def asked(member: ApiClient, path: str) -> str:
+def asked(api: ApiClient, path: str) -> str:
     """Return the node's address with the path, to name a request in error messages."""
-    return f"{member.name}{path}"
+    return f"{api.name}{path}"
 
 
 async def read_complete_list(
-    member: ApiClient, path: str, privilege: str, root: str, shared: SharedAnswers | None
+    api: ApiClient, path: str, privilege: str, root: str, shared: SharedAnswers | None
 ) -> object:
     """Read a path that silently omits what the user may not see.
 
     Raises `NodeRefused` unless the user has `privilege` on `root` and below it. With `shared`, the reads of
     one survey ask for the permissions once.
     """
-    data = await member.get(path)
-    if not member.is_root:
+    data = await api.get(path)
+    if not api.is_root:
         permissions = "/access/permissions"
-        granted = await (shared or SharedAnswers()).get(permissions, partial(member.get, permissions))
-        if not survey_parse.is_complete_list(granted, privilege, root, asked(member, permissions)):
+        granted = await (shared or SharedAnswers()).get(permissions, partial(api.get, permissions))
+        if not survey_parse.is_complete_list(granted, privilege, root, asked(api, permissions)):
             raise NodeRefused(
-                f"{member.user} does not have {privilege} on {root} with propagation, so {path} may be "
+                f"{api.user} does not have {privilege} on {root} with propagation, so {path} may be "
                 "incomplete",
                 403,
             )
     return data
 
 
-async def read_qdevice(member: ApiClient, nodes: int) -> tuple[int, bool]:
+async def read_qdevice(api: ApiClient, nodes: int) -> tuple[int, bool]:
     """Return the votes of the QDevice in a cluster of so many nodes, and whether it is connected.
 
     Without a QDevice, that is 0 and True.
     """
     path = "/cluster/config/qdevice"
-    return survey_parse.parse_qdevice(await member.get(path), nodes, asked(member, path))
+    return survey_parse.parse_qdevice(await api.get(path), nodes, asked(api, path))
 
 
-async def read_guests(member: ApiClient, shared: SharedAnswers | None = None) -> tuple[Guest, ...]:
+async def read_guests(api: ApiClient, shared: SharedAnswers | None = None) -> tuple[Guest, ...]:
     """Return all guests of the cluster, sorted by ID. Raises `NodeRefused` if the user may not see all."""
     path = "/cluster/resources?type=vm"
-    data = await read_complete_list(member, path, "VM.Audit", "/vms", shared)
-    return survey_parse.parse_guests(data, asked(member, path))
+    data = await read_complete_list(api, path, "VM.Audit", "/vms", shared)
+    return survey_parse.parse_guests(data, asked(api, path))
 
 
-async def read_online_nodes(member: ApiClient) -> tuple[survey_parse.NodeResource, ...]:
+async def read_online_nodes(api: ApiClient) -> tuple[survey_parse.NodeResource, ...]:
     path = "/cluster/resources?type=node"
-    return survey_parse.parse_online_nodes(await member.get(path), asked(member, path))
+    return survey_parse.parse_online_nodes(await api.get(path), asked(api, path))
 
 
-async def read_disks(member: ApiClient, node: str) -> tuple[Disk, ...]:
+async def read_disks(api: ApiClient, node: str) -> tuple[Disk, ...]:
     path = f"/nodes/{quote(node, safe='')}/disks/list?skipsmart=1"
-    return survey_parse.parse_disks(await member.get(path), asked(member, path))
+    return survey_parse.parse_disks(await api.get(path), asked(api, path))
 
 
 async def read_replication(
-    member: ApiClient, guests: tuple[Guest, ...], shared: SharedAnswers | None = None
+    api: ApiClient, guests: tuple[Guest, ...], shared: SharedAnswers | None = None
 ) -> tuple[ReplicationJob, ...]:
     """Return all replication jobs. The source of each is the node that `guests` lists for its guest."""
     path = "/cluster/replication"
-    data = await read_complete_list(member, path, "VM.Audit", "/vms", shared)
-    return survey_parse.parse_replication(data, guests, asked(member, path))
+    data = await read_complete_list(api, path, "VM.Audit", "/vms", shared)
+    return survey_parse.parse_replication(data, guests, asked(api, path))
 
 
-async def read_jobs_without_run(member: ApiClient, node: str) -> dict[str, bool]:
+async def read_jobs_without_run(api: ApiClient, node: str) -> dict[str, bool]:
     """Return the replication jobs of which this node knows no successful run, and whether each runs now.
 
     That includes the jobs of each guest that has arrived without a migration, as in a recovery by HA.
     """
     path = f"/nodes/{quote(node, safe='')}/replication"
-    return survey_parse.parse_jobs_without_run(await member.get(path), asked(member, path))
+    return survey_parse.parse_jobs_without_run(await api.get(path), asked(api, path))
 
 
-async def read_storages(member: ApiClient, shared: SharedAnswers | None = None) -> tuple[Storage, ...]:
+async def read_storages(api: ApiClient, shared: SharedAnswers | None = None) -> tuple[Storage, ...]:
     path = "/storage"
-    data = await read_complete_list(member, path, "Datastore.Audit", "/storage", shared)
-    return survey_parse.parse_storages(data, asked(member, path))
+    data = await read_complete_list(api, path, "Datastore.Audit", "/storage", shared)
+    return survey_parse.parse_storages(data, asked(api, path))
 
 
-async def read_tasks(member: ApiClient, online: Collection[str]) -> tuple[Task, ...]:
+async def read_tasks(api: ApiClient, online: Collection[str]) -> tuple[Task, ...]:
     """Return the tasks that run on the `online` nodes, except consoles.
 
     The API omits the tasks of other users without Sys.Audit on /, but the list of nodes needs that too.
     """
     path = "/cluster/tasks"
-    return survey_parse.parse_tasks(await member.get(path), online, asked(member, path))
+    return survey_parse.parse_tasks(await api.get(path), online, asked(api, path))
 
 
-async def read_ha_services(member: ApiClient, ha_reply: object = None) -> tuple[HaService, ...]:
+async def read_ha_services(api: ApiClient, ha_reply: object = None) -> tuple[HaService, ...]:
     """Return the HA services. `ha_reply` is an HA status that was just read, and saves the request."""
-    return survey_parse.parse_ha_services(ha_reply or await member.get(HA_STATUS), asked(member, HA_STATUS))
+    return survey_parse.parse_ha_services(ha_reply or await api.get(HA_STATUS), asked(api, HA_STATUS))
 
 
-async def read_ha_maintenance(member: ApiClient) -> frozenset[str]:
+async def read_ha_maintenance(api: ApiClient) -> frozenset[str]:
     """Return the nodes that are in HA maintenance mode, or have a request for it."""
     path = "/cluster/ha/status/manager_status"
-    return survey_parse.parse_ha_maintenance(await member.get(path), asked(member, path))
+    return survey_parse.parse_ha_maintenance(await api.get(path), asked(api, path))
 
 
-async def read_ha_rules(member: ApiClient) -> tuple[HaRule, ...]:
+async def read_ha_rules(api: ApiClient) -> tuple[HaRule, ...]:
     """Return the HA rules that name nodes, and the HA groups."""
-    rules, groups = await read_rule_replies(member)
-    found = survey_parse.parse_ha_rules(rules, asked(member, "/cluster/ha/rules"))
-    return found + survey_parse.parse_ha_groups(groups, asked(member, "/cluster/ha/groups"))
+    rules, groups = await read_rule_replies(api)
+    found = survey_parse.parse_ha_rules(rules, asked(api, "/cluster/ha/rules"))
+    return found + survey_parse.parse_ha_groups(groups, asked(api, "/cluster/ha/groups"))
 
 
-async def read_rule_replies(member: ApiClient) -> tuple[object, object]:
+async def read_rule_replies(api: ApiClient) -> tuple[object, object]:
     """Return the raw API responses for the HA rules and the HA groups, with an empty list for an unsupported
     one.
 
     PVE 9 has rules, and rejects requests for groups after their migration. PVE 8 has only groups.
     """
     try:
-        rules = await member.get("/cluster/ha/rules")
+        rules = await api.get("/cluster/ha/rules")
     except NodeRefused as exc:
         if exc.status != 501:
             raise
-        return [], await member.get("/cluster/ha/groups")
+        return [], await api.get("/cluster/ha/groups")
     try:
-        return rules, await member.get("/cluster/ha/groups")
+        return rules, await api.get("/cluster/ha/groups")
     except NodeRefused:
         return rules, []
 
@@ -306,8 +306,8 @@ async def read_certificate(read: SurveyReader, node: str, listed: str, found: di
     path = f"/nodes/{quote(node, safe='')}/certificates/info"
 
     async def query() -> None:
-        data = await read.member.get(path)
-        fingerprint, not_after = survey_parse.parse_served_certificate(data, asked(read.member, path))
+        data = await read.api.get(path)
+        fingerprint, not_after = survey_parse.parse_served_certificate(data, asked(read.api, path))
         if listed or fingerprint:
             found[node] = Certificate(node=node, fingerprint=listed or fingerprint, not_after=not_after)
 
@@ -319,8 +319,8 @@ async def read_release(read: SurveyReader, node: str, found: dict[str, str]) -> 
     path = f"/nodes/{quote(node, safe='')}/version"
 
     async def query() -> None:
-        data = await read.member.get(path)
-        found[node] = parse(survey_parse.VersionRow, data, asked(read.member, path)).version
+        data = await read.api.get(path)
+        found[node] = parse(survey_parse.VersionRow, data, asked(read.api, path)).version
 
     await read.field("releases", query)
 
@@ -334,6 +334,6 @@ async def read_processor(read: SurveyReader, node: str, found: dict[str, Process
     path = f"/nodes/{quote(node, safe='')}/status"
     async with read.limit:
         with suppress(ClusterFailed):
-            machine = survey_parse.parse_machine(await read.member.get(path), asked(read.member, path))
+            machine = survey_parse.parse_machine(await read.api.get(path), asked(read.api, path))
             if machine in BY_UNAME:
                 found[node] = BY_UNAME[machine]

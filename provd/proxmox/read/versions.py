@@ -45,11 +45,11 @@ class InstalledVersions:
     held: frozenset[str]
 
 
-async def read_versions(member: ApiClient, node: str) -> Versions:
+async def read_versions(api: ApiClient, node: str) -> Versions:
     """Return the installed versions of the packages that `pveversion -v` lists. Raises `ClusterFailed`."""
     path = f"/nodes/{quote(node, safe='')}/apt/versions"
-    asked = f"{member.name}{path}"
-    found = parse_rows(PackageRow, await member.get(path), asked)
+    asked = f"{api.name}{path}"
+    found = parse_rows(PackageRow, await api.get(path), asked)
     versions = {row.Package: row.OldVersion for row in found if row.CurrentState == "Installed"}
     if not versions.get("pve-manager"):
         raise ClusterFailed(f"{asked} does not list pve-manager")

@@ -13,7 +13,7 @@ from provd.store import hosts
 from provd.store.cluster import nodes
 from provd.store.cluster.nodes import KnownNode
 from provd.store.database import Db
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 from provd.system.ssh import learn_host_key
 
 
@@ -21,37 +21,37 @@ from provd.system.ssh import learn_host_key
 class NodeKeys:
     """Looks up the SSH host keys that provd accepts from each node."""
 
-    _fleet: Fleet
+    _app_state: AppState
     _ssh: SshSection
 
-    async def of(self, member: KnownNode) -> tuple[str, ...]:
+    async def of(self, node: KnownNode) -> tuple[str, ...]:
         """Return a node's host keys as lines of `.pub` files.
 
         If none is known, it connects and pins the one it gets. Raises `SshFailed` if that connection fails.
         """
-        if reported := self._fleet.store.read(lambda db: reported_keys(db, member)):
+        if reported := self._app_state.store.read(lambda db: reported_keys(db, node)):
             return reported
-        if member.ssh_host_keys:
-            return member.ssh_host_keys
-        key = await learn_host_key(member.address, self._ssh.port)
-        await self._fleet.store.write(lambda db: nodes.pin_host_keys(db, member.name, [key.line]))
-        await self._fleet.note(
+        if node.ssh_host_keys:
+            return node.ssh_host_keys
+        key = await learn_host_key(node.address, self._ssh.port)
+        await self._app_state.store.write(lambda db: nodes.pin_host_keys(db, node.name, [key.line]))
+        await self._app_state.note(
             NewActivity(
                 event=Event.CLUSTER_HOST_KEY_PINNED,
-                message=f"pinned the host key {key.fingerprint} of {member.name} at the first SSH connection;"
-                f" to accept another one, run `provd cluster forget {member.name}`",
+                message=f"pinned the host key {key.fingerprint} of {node.name} at the first SSH connection;"
+                f" to accept another one, run `provd cluster forget {node.name}`",
             )
         )
         return (key.line,)
 
 
-def reported_keys(db: Db, member: KnownNode) -> tuple[str, ...]:
+def reported_keys(db: Db, node: KnownNode) -> tuple[str, ...]:
     """Return the SSH host keys that a node reported after provd installed it. Empty for other nodes."""
     return next(
         (
             hosts.host_keys(db, host.id)
             for host in hosts.everyone(db)
-            if str(host.ip) == member.address and host.hostname.lower() == member.name.lower()
+            if str(host.ip) == node.address and host.hostname.lower() == node.name.lower()
         ),
         (),
     )

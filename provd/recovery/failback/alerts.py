@@ -28,7 +28,11 @@ def of_rescued(db: Db, host_ids: Collection[HostId], online: Collection[str]) ->
             continue
         if guests:
             label = partial(known_guests.label, db)
-            pending = [guest.owed.describe(label) for guest in guests.values() if guest.owed != PendingUndo()]
+            pending = [
+                guest.pending_undo.describe(label)
+                for guest in guests.values()
+                if guest.pending_undo != PendingUndo()
+            ]
             message = f"{name} is back, and waits for the return of {counted(len(guests), 'rescued guest')}."
             yield Alert(
                 name="return",
@@ -40,13 +44,13 @@ def of_rescued(db: Db, host_ids: Collection[HostId], online: Collection[str]) ->
                 can_accept=not pending,
                 grace=_TO_ACT,
             )
-        if spares := failback.spares(db, host.id):
+        if unused_volumes := failback.unused_volumes(db, host.id):
             yield Alert(
                 name="old_volumes",
-                message=f"{name} keeps {counted(len(spares), 'old volume')} until you choose.",
+                message=f"{name} keeps {counted(len(unused_volumes), 'old volume')} until you choose.",
                 action=host_action(host, "Choose…", "volumes", "#return"),
                 host=host,
-                facts=frozenset(spare.volume.name for spare in spares),
+                facts=frozenset(unused.volume.name for unused in unused_volumes),
                 can_accept=True,
                 grace=_TO_ACT,
             )

@@ -9,7 +9,7 @@ from provd.domain.activity import Event, NewActivity
 from provd.domain.errors import Conflict, NotFound
 from provd.domain.hosts import HostId
 from provd.domain.operations import Kind
-from provd.domain.recovery.failback import PendingUndo, Spare
+from provd.domain.recovery.failback import PendingUndo, UnusedVolume
 from provd.proxmox.admin import ClusterAdmin
 from provd.recovery.failback.plan import Planner
 from provd.store import hosts, operations, unfinished_steps
@@ -35,19 +35,19 @@ def planner_for(
     return Planner(
         admin=admin,
         observation=observation,
-        servers=infrastructure_guests.get(db),
-        kept=frozenset(spare.volume.name for spare in failback.old_volumes(db, host_id)),
+        infrastructure_guests=infrastructure_guests.get(db),
+        kept=frozenset(unused.volume.name for unused in failback.old_volumes(db, host_id)),
         own=own.vmid if own else None,
         closed=closed,
     )
 
 
-def chosen(volumes: Sequence[Spare], words: Collection[str], hostname: str) -> list[Spare]:
+def chosen(volumes: Sequence[UnusedVolume], words: Collection[str], hostname: str) -> list[UnusedVolume]:
     """Return the old volumes that `words` name. Raises `NotFound` if a word names none."""
     for word in words:
-        if not any(spare.is_called(word) for spare in volumes):
+        if not any(unused.is_called(word) for unused in volumes):
             raise NotFound(f"{word!r} names no old volume of {hostname}. See `provd host volumes {hostname}`")
-    return [spare for spare in volumes if any(map(spare.is_called, words))]
+    return [unused for unused in volumes if any(map(unused.is_called, words))]
 
 
 def let_stay(change: Change, host_id: HostId, vmid: int, by: str) -> None:
@@ -61,7 +61,7 @@ def let_stay(change: Change, host_id: HostId, vmid: int, by: str) -> None:
     failback.release(change.db, host_id, guest)
     lines = "".join(f"; it stays without {key}: {value}" for key, value in guest.left)
     label = partial(known_guests.label, change.db)
-    pending = f". {guest.owed.describe(label)}" if guest.owed != PendingUndo() else ""
+    pending = f". {guest.pending_undo.describe(label)}" if guest.pending_undo != PendingUndo() else ""
     message = f"{by} lets the rescued {guest.label} stay as it is{lines}{pending}"
     change.note(NewActivity(event=Event.HOST_CONFIGURED, message=message, host_id=host_id))
 
@@ -75,21 +75,21 @@ def discard(change: Change, host_id: HostId, words: Collection[str], by: str) ->
     db, name = change.db, idle_host(change.db, host_id)
     paused = {vmid for host, vmid in unfinished_steps.guests_with_paused_replication(db) if host == name}
     recorded = failback.old_volumes(db, host_id)
-    unseen = {vmid for vmid in paused if str(vmid) in words} - {spare.guest.vmid for spare in recorded}
+    unseen = {vmid for vmid in paused if str(vmid) in words} - {unused.guest.vmid for unused in recorded}
     vmids = set(unseen)
     messages = [
         f"{by} discarded the old data of {known_guests.label(db, vmid)} on {name}" for vmid in sorted(unseen)
     ]
-    for spare in chosen(recorded, set(words) - set(map(str, unseen)), name):
-        failback.forget_volume(db, host_id, spare.volume.name)
+    for unused in chosen(recorded, set(words) - set(map(str, unseen)), name):
+        failback.forget_volume(db, host_id, unused.volume.name)
         messages.append(
-            f"{by} discarded the old volume {spare.volume.name} on {name}. provd has not deleted it"
+            f"{by} discarded the old volume {unused.volume.name} on {name}. provd has not deleted it"
         )
-        if not spare.volume.is_protected:
-            vmids.add(spare.guest.vmid)
+        if not unused.volume.is_protected:
+            vmids.add(unused.guest.vmid)
     # A job overwrites all disks of its guest, so one that is still wanted keeps the others too.
     wanted = {
-        spare.guest.vmid for spare in failback.old_volumes(db, host_id) if not spare.volume.is_protected
+        unused.guest.vmid for unused in failback.old_volumes(db, host_id) if not unused.volume.is_protected
     }
     discarded_old_data.add(db, host_id, (vmids & paused) - wanted)
     for message in messages:
@@ -102,6 +102,6 @@ def idle_host(db: Db, host_id: HostId) -> str:
     Other operations are allowed, because they can be waiting for the owner's choice.
     """
     host, active = hosts.get(db, host_id), operations.active_on(db, host_id)
-    if active is not None and active.kind in (Kind.GUESTS, Kind.HOMECOMING):
+    if active is not None and active.kind in (Kind.RESCUE, Kind.FAILBACK):
         raise Conflict(f"{host.hostname} is busy with {active.noun} {active.id}")
     return host.hostname

@@ -16,7 +16,7 @@ from provd.cluster.rescued_guests.rename_volumes import observe_and_save, rename
 from provd.domain.activity import Event
 from provd.domain.cluster.temporary_options import TemporaryOption
 from provd.domain.errors import ClusterFailed, DeadlinePassed, SshFailed
-from provd.domain.recovery.failback import PendingUndo, RescuedGuest, Spare
+from provd.domain.recovery.failback import PendingUndo, RescuedGuest, UnusedVolume
 from provd.domain.text.wording import duration
 from provd.operations.context import Context
 from provd.proxmox.commands.leave import STILL_RUNS
@@ -58,17 +58,17 @@ class GuestFailback:
         if plan.stored is not None:
             await rename_old_volumes(self.context, plan.guest, planner.observation.home, plan.renamed)
             plan = await self._guarded(planner, plan, partial(self._migrate_back, planner, plan))
-        await self.context.fleet.change(partial(self._finish, plan))
-        message = " ".join(["It is back.", *plan.belongings.notes]) if plan.stored else plan.message
+        await self.context.app_state.change(partial(self._finish, plan))
+        message = " ".join(["It is back.", *plan.devices.notes]) if plan.stored else plan.message
         await self.context.report(Event.GUEST_MOVES, f"{plan.guest.label}: {message}")
-        return plan.belongings.lacks
+        return plan.devices.lacks
 
-    async def use_old(self, spares: Collection[Spare]) -> None:
+    async def use_old(self, unused_volumes: Collection[UnusedVolume]) -> None:
         """Attach these old volumes to the guest in place of its current ones, restarting it if it runs.
 
         The guest must be on its original node and must not be locked.
         """
-        context, guest = self.context, next(iter(spares)).guest
+        context, guest = self.context, next(iter(unused_volumes)).guest
         is_recorded = self.vmid in context.store.read(lambda db: failback.of(db, context.host_id))
         planner = await self._observe(guest)
         home, stored = planner.observation.home, planner.observation.stored(guest)
@@ -76,16 +76,16 @@ class GuestFailback:
             raise ClusterFailed(f"migrate it to {home.node} first" if stored else "it no longer exists")
         if lock := stored.config.settings.get("lock"):
             raise ClusterFailed(f"it is locked ({lock})")
-        if missing := [spare.volume.name for spare in spares if not home.has(spare.volume.name)]:
+        if missing := [unused.volume.name for unused in unused_volumes if not home.has(unused.volume.name)]:
             raise ClusterFailed(f"provd has not found {' and '.join(missing)} on {home.node}")
-        lines = lines_to_swap_in([spare for spare in spares if spare.volume.name not in home.in_use], stored)
+        lines = lines_to_swap_in(
+            [unused for unused in unused_volumes if unused.volume.name not in home.in_use], stored
+        )
         plan = _require_possible(
-            planner.with_restart(
-                PlannedFailback(guest=guest, stored=stored, belongings=ReturnedDevices(lines))
-            )
+            planner.with_restart(PlannedFailback(guest=guest, stored=stored, devices=ReturnedDevices(lines)))
         )
         if not is_recorded:
-            await context.fleet.change(
+            await context.app_state.change(
                 lambda change: failback.put(change.db, context.host_id, evolve(guest, is_swap=True))
             )
         await self._guarded(planner, plan, partial(self._reconfigure, plan))
@@ -175,14 +175,12 @@ class GuestFailback:
 
         Return the plan with the configuration that was read back. Without such changes, nothing happens.
         """
-        stored, lines = plan.stored, plan.belongings.lines
+        stored, lines = plan.stored, plan.devices.lines
         if stored is None or not (lines or plan.moves):
             return plan
         keys = ", ".join([*plan.moves, *dict(lines)])
         await self.context.report(Event.GUEST_MOVES, f"changing {keys} of {stored.label}")
-        command = commands.refit_command(
-            stored, lines, plan.belongings.returned, plan.moves, SHUTDOWN_SECONDS
-        )
+        command = commands.refit_command(stored, lines, plan.devices.returned, plan.moves, SHUTDOWN_SECONDS)
         done = await self._surroundings.run(stored.node, command)
         if done.exit_status == STILL_RUNS:
             raise ClusterFailed(f"it did not shut down within {duration(SHUTDOWN_SECONDS)}. {STOP_IT}")
@@ -199,7 +197,7 @@ class GuestFailback:
 
         If some devices could not come back yet, a record with those remains for a later failback.
         """
-        db, host_id, waiting = change.db, self.context.host_id, plan.belongings.waiting
+        db, host_id, waiting = change.db, self.context.host_id, plan.devices.waiting
         used = {volume.name for volume in plan.stored.config.volumes()} if plan.stored else set()
         rest = [volume for volume in plan.guest.volumes if volume.name not in used]
         later = tuple(volume for volume in rest if volume.key in dict(waiting))
@@ -217,7 +215,7 @@ class GuestFailback:
                     left=tuple(waiting),
                     volumes=later,
                     comes_from="",
-                    owed=PendingUndo(),
+                    pending_undo=PendingUndo(),
                 ),
             )
         if plan.stored is not None and (parked_for := unfinished_steps.home_of(db, self.vmid)) is not None:

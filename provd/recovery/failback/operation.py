@@ -14,7 +14,7 @@ from provd.domain.guests.guest_progress import GuestProgress, GuestStage
 from provd.domain.hosts import Host
 from provd.domain.lifecycle import State
 from provd.domain.operations import Operation
-from provd.domain.recovery.failback import PendingUndo, RescuedGuest, ReturnOrders, Spare
+from provd.domain.recovery.failback import PendingUndo, RescuedGuest, ReturnOrders, UnusedVolume
 from provd.operations.context import Context, Services
 from provd.operations.definition import Definition, Phase
 from provd.operations.step import Step, Undo
@@ -38,12 +38,12 @@ def resolve_orders(db: Db, host: Host, orders: ReturnOrders) -> ReturnOrders:
     if unknown := set(orders.guests) - away.keys():
         raise Invalid(f"guest {min(unknown)} does not wait for a return to {name}", "guests")
     old = chosen(failback.old_volumes(db, host.id), orders.use_old, name)
-    if early := [spare.guest.label for spare in old if spare not in failback.spares(db, host.id)]:
+    if early := [unused.guest.label for unused in old if unused not in failback.unused_volumes(db, host.id)]:
         raise Conflict(f"return {early[0]} first, with `provd host return {name}`")
-    if len({(spare.guest.vmid, spare.volume.key) for spare in old}) < len(old):
+    if len({(unused.guest.vmid, unused.volume.key) for unused in old}) < len(old):
         raise Invalid("name only one old volume for each disk of a guest", "use_old")
     guests = orders.guests if orders.guests or old else tuple(away)
-    return ReturnOrders(guests=guests, use_old=tuple(spare.volume.name for spare in old))
+    return ReturnOrders(guests=guests, use_old=tuple(unused.volume.name for unused in old))
 
 
 def _start(
@@ -76,13 +76,15 @@ async def _return_guest(context: Context, vmid: int, orders: ReturnOrders) -> Se
     Return notes on what the guest lacks afterwards.
     """
 
-    def spares() -> list[Spare]:
+    def unused_volumes() -> list[UnusedVolume]:
         """Read the guest's old volumes anew, because the failback can rename them and add others."""
-        found = context.store.read(lambda db: failback.spares(db, context.host_id))
-        return [spare for spare in found if spare.guest.vmid == vmid]
+        found = context.store.read(lambda db: failback.unused_volumes(db, context.host_id))
+        return [unused for unused in found if unused.guest.vmid == vmid]
 
     wanted = {
-        (spare.guest.at, spare.volume.key) for spare in spares() if any(map(spare.is_called, orders.use_old))
+        (unused.guest.at, unused.volume.key)
+        for unused in unused_volumes()
+        if any(map(unused.is_called, orders.use_old))
     }
     lacks: Sequence[str] = ()
     if (record := _records(context).get(vmid)) is not None:
@@ -90,7 +92,7 @@ async def _return_guest(context: Context, vmid: int, orders: ReturnOrders) -> Se
     await _protect_old_volumes(context, vmid)
     if record is not None and vmid in orders.guests and not record.is_swap:
         lacks = await GuestFailback(context, vmid).fail_back()
-    if old := [spare for spare in spares() if (spare.guest.at, spare.volume.key) in wanted]:
+    if old := [unused for unused in unused_volumes() if (unused.guest.at, unused.volume.key) in wanted]:
         await GuestFailback(context, vmid).use_old(old)
     with suppress(ClusterFailed, SshFailed):  # The jobs stay listed, and the background job tries again.
         await context.services[ReplicationGuard].resume(vmid)
@@ -121,21 +123,22 @@ async def _return(context: Context) -> str:
     name = context.host.hostname
     orders = read(lambda db: failback.orders(db, context.operation.id))
     servers = read(infrastructure_guests.get)
-    spares = read(lambda db: failback.spares(db, context.host_id))
+    unused_volumes = read(lambda db: failback.unused_volumes(db, context.host_id))
     vmids = {
         *orders.guests,
-        *(spare.guest.vmid for spare in spares if any(map(spare.is_called, orders.use_old))),
+        *(unused.guest.vmid for unused in unused_volumes if any(map(unused.is_called, orders.use_old))),
     }
 
     labels = {
-        guest.vmid: guest.label for guest in (*(spare.guest for spare in spares), *_records(context).values())
+        guest.vmid: guest.label
+        for guest in (*(unused.guest for unused in unused_volumes), *_records(context).values())
     }
 
     async def show(vmid: int, stage: GuestStage, detail: str = "") -> None:
         """Store the guest's progress, if it is among those ordered to return."""
         if vmid in orders.guests:
             progress = GuestProgress(vmid, stage, detail=detail)
-            await context.fleet.change(
+            await context.app_state.change(
                 lambda change: guest_progress.put(change.db, context.operation.id, progress)
             )
 
@@ -157,7 +160,7 @@ async def _return(context: Context) -> str:
             problems.append(f"{label}: {str(exc).removesuffix('.')}.")
             await context.report(Event.GUEST_STAYS, problems[-1], Level.WARNING)
             await show(vmid, GuestStage.FAILED, str(exc))
-    if read(lambda db: failback.spares(db, context.host_id)):
+    if read(lambda db: failback.unused_volumes(db, context.host_id)):
         warnings.append(f"provd keeps old volumes until you choose: see `provd host volumes {name}`.")
     if problems:
         again = "Correct that, and try again."
@@ -173,16 +176,24 @@ async def _undo(context: Context) -> None:
     Failures of the cluster or of SSH are ignored.
     """
     for record in _records(context).values():
-        if record.owed != PendingUndo() or record.is_swap:
+        if record.pending_undo != PendingUndo() or record.is_swap:
             with suppress(ClusterFailed, SshFailed):  # `_explain` names what is left.
                 await GuestSuspension(context, record.vmid).put_back()
 
 
 def _explain(context: Context, reason: Reason) -> Reason:
     """Add to a failure's reason what is still suspended, and the command that resumes it."""
-    if not (owed := [record.owed for record in _records(context).values() if record.owed != PendingUndo()]):
+    if not (
+        pending_undo := [
+            record.pending_undo
+            for record in _records(context).values()
+            if record.pending_undo != PendingUndo()
+        ]
+    ):
         return reason
-    pending = context.store.read(lambda db: [undo.describe(partial(known_guests.label, db)) for undo in owed])
+    pending = context.store.read(
+        lambda db: [undo.describe(partial(known_guests.label, db)) for undo in pending_undo]
+    )
     advice = f"To put that right: `provd host return {context.host.hostname}`."
     return evolve(reason, evidence=[*reason.evidence, *pending], advice=[*reason.advice, advice])
 

@@ -42,7 +42,7 @@ class PlannedFailback:
     """The volumes on the original node that are renamed first."""
     moves: Mapping[str, str] = Factory(dict)
     """The storages to which volumes move after the migration, by key."""
-    belongings: ReturnedDevices = Factory(ReturnedDevices)
+    devices: ReturnedDevices = Factory(ReturnedDevices)
     is_unrestored: bool = False
     """Whether the guest's restore never happened, and its own volumes have survived."""
     restarts: bool = False
@@ -74,8 +74,8 @@ class PlannedFailback:
         yield from (f"{key} first moves to {storage}." for key, storage in self.way.hops.items())
         yield from (f"Its volumes on {old} go to {new}." for old, new in self.way.mapped.items())
         yield from (f"{key} moves to {storage}." for key, storage in self.moves.items())
-        yield from (*self.belongings.notes, *self.belongings.lacks)
-        back = {*self.belongings.returned, *dict(self.belongings.waiting)}
+        yield from (*self.devices.notes, *self.devices.lacks)
+        back = {*self.devices.returned, *dict(self.devices.waiting)}
         if not self.is_unrestored and (
             keys := [volume.key for volume in self.guest.volumes if volume.key not in back]
         ):
@@ -88,7 +88,7 @@ class Planner:
 
     admin: ClusterAdmin
     observation: HomeObservation
-    servers: InfrastructureGuests
+    infrastructure_guests: InfrastructureGuests
     kept: frozenset[str]
     """The names of the old volumes."""
     own: int | None
@@ -124,7 +124,7 @@ class Planner:
         home, stored = self.observation.home, self.observation.stored(guest)
         if stored is None or not guest.returns:
             return PlannedFailback(guest=guest)
-        plan = PlannedFailback(guest=guest, stored=stored, belongings=returned_devices(guest, stored, home))
+        plan = PlannedFailback(guest=guest, stored=stored, devices=returned_devices(guest, stored, home))
         lock = stored.config.settings.get("lock")
         if stored.node not in self.observation.view.online:
             advice = f"start it, or use `provd host rescue {stored.node.lower()}`. {MAY_STAY_OFF}"
@@ -244,7 +244,7 @@ class Planner:
             note = f"It has snapshots, so {listed(list(moves))} cannot move to the original storage."
             return evolve(
                 plan,
-                belongings=evolve(plan.belongings, lacks=[*plan.belongings.lacks, note]),
+                devices=evolve(plan.devices, lacks=[*plan.devices.lacks, note]),
             )
         return evolve(plan, moves=moves)
 
@@ -258,7 +258,7 @@ class Planner:
         if not (
             plan.way.hops
             or plan.moves
-            or plan.belongings.lines
+            or plan.devices.lines
             or (plan.placement and plan.placement.way is MigrationMode.RESTARTS)
         ):
             return plan
@@ -277,7 +277,7 @@ class Planner:
         Servers come before their clients.
         """
         found, observation = [vmid], self.observation
-        for server in (server for server in found if self.servers.of_guest(server)):
+        for server in (server for server in found if self.infrastructure_guests.of_guest(server)):
             served = (guest for guest in observation.configs.values() if server in self._servers_of(guest))
             running = (
                 guest
@@ -290,7 +290,8 @@ class Planner:
     def _servers_of(self, guest: StoredGuest) -> set[int]:
         """Return the IDs of the guests that serve this guest's disks or bind mounts."""
         each = (
-            self.servers.of_storage(disk.storage) or self.servers.of_path(disk.name, guest.node)
+            self.infrastructure_guests.of_storage(disk.storage)
+            or self.infrastructure_guests.of_path(disk.name, guest.node)
             for disk in guest.disks
         )
         return {server.vmid for servers in each for server in servers}

@@ -51,7 +51,7 @@ class GuestSuspension:
         What must be undone is recorded first. HA would stop a guest hard, and drops the target storages of a
         migration. Nothing happens if the plan changes nothing.
         """
-        if not (plan.placement or plan.moves or plan.belongings.lines):
+        if not (plan.placement or plan.moves or plan.devices.lines):
             return
         admin, node = self.context.services.admin, observation.configs[self.vmid].node
         services = [
@@ -75,7 +75,7 @@ class GuestSuspension:
             services=tuple(states.items()), clients=tuple(client.vmid for client in clients)
         )
         comes_from = self.record.comes_from if node == observation.home.node else node
-        await self._save(evolve(self.record, owed=pending, comes_from=comes_from))
+        await self._save(evolve(self.record, pending_undo=pending, comes_from=comes_from))
         for sid in states:
             await admin.run(ignore_command(sid))
         for client in reversed(clients):
@@ -97,28 +97,32 @@ class GuestSuspension:
                 await self.output(node.name, commands.wait_command(self.vmid))
         failure = None
         try:
-            await self._start_clients(record.owed.clients)
-            await temporary_options.undo(context.fleet, admin, self.vmid)
+            await self._start_clients(record.pending_undo.clients)
+            await temporary_options.undo(context.app_state, admin, self.vmid)
         except (ClusterFailed, SshFailed) as exc:
             failure = exc  # The guest itself still gets its replication and HA back.
-        if record.owed.job is not None:
-            await self._hand_over(record.owed.job, record.comes_from)
+        if record.pending_undo.job is not None:
+            await self._hand_over(record.pending_undo.job, record.comes_from)
         later = tuple(
             service
-            for service in record.owed.services
+            for service in record.pending_undo.services
             if failure and not service[0].endswith(f":{self.vmid}")
         )
-        if services := [service for service in record.owed.services if service not in later]:
+        if services := [service for service in record.pending_undo.services if service not in later]:
             known = {service.sid for service in await admin.services(None)}
             for sid, state in (service for service in services if service[0] in known):
                 await admin.run(shell('ha-manager set "$1" --state "$2"', sid, state))
         if failure is not None:
-            await self._save(evolve(self.record, owed=evolve(record.owed, services=later, job=None)))
+            await self._save(
+                evolve(self.record, pending_undo=evolve(record.pending_undo, services=later, job=None))
+            )
             raise failure
         if record.is_swap:
-            await context.fleet.change(lambda change: failback.forget(change.db, context.host_id, self.vmid))
-        elif record.owed != PendingUndo():
-            await self._save(evolve(self.record, owed=PendingUndo()))
+            await context.app_state.change(
+                lambda change: failback.forget(change.db, context.host_id, self.vmid)
+            )
+        elif record.pending_undo != PendingUndo():
+            await self._save(evolve(self.record, pending_undo=PendingUndo()))
 
     async def wait_for_server(self, vmid: int, node: str) -> str:
         """Wait until the storages that guest `vmid` serves answer on `node`.
@@ -208,4 +212,6 @@ class GuestSuspension:
 
     async def _save(self, record: RescuedGuest) -> None:
         """Store the guest's rescue record in the database."""
-        await self.context.fleet.change(lambda change: failback.put(change.db, self.context.host_id, record))
+        await self.context.app_state.change(
+            lambda change: failback.put(change.db, self.context.host_id, record)
+        )

@@ -33,7 +33,7 @@ class AssumedOutage(Outage):
         """
         if not self.down:
             return []
-        way = self.servers.on_the_way_to(place.partition(":")[0])
+        way = self.infrastructure_guests.on_the_way_to(place.partition(":")[0])
         jobs = [
             self.serving(place, node),
             *([server for server in way if server.role is role] for role in NETWORK),
@@ -115,7 +115,7 @@ class AssumedDeath:
     @cached_property
     def takes_qdevice(self) -> bool:
         """Whether the QDevice would fail too: it is the node, an affected guest, or behind such a router."""
-        servers = self.today.servers
+        servers = self.today.infrastructure_guests
         for qdevice in (
             service for service in servers.services if service.role is InfrastructureRole.QDEVICE
         ):
@@ -139,8 +139,8 @@ class AssumedDeath:
     def outage(self, down: Collection[int]) -> AssumedOutage:
         """Return the simulated outage in which the infrastructure guests among `down` are stopped."""
         today = self.today
-        stopped = {server.vmid for server in today.servers.all if server.vmid in down}
-        return AssumedOutage(today.servers, stopped, today.layout)
+        stopped = {server.vmid for server in today.infrastructure_guests.all if server.vmid in down}
+        return AssumedOutage(today.infrastructure_guests, stopped, today.layout)
 
     def is_server_of(self, place: str, node: str) -> bool:
         """Whether the node itself serves a storage, a volume, or a path of `node`."""
@@ -151,7 +151,9 @@ class AssumedDeath:
         """Return the recorded services that run directly on the node that is assumed to die."""
         addresses = self.today.dead.addresses
         return [
-            service for service in self.today.servers.services if service.is_machine(self.node, addresses)
+            service
+            for service in self.today.infrastructure_guests.services
+            if service.is_machine(self.node, addresses)
         ]
 
     def _loses(self, guest: StoredGuest, disk: Volume, outage: AssumedOutage) -> bool:

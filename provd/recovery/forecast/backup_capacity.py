@@ -61,6 +61,6 @@ async def _job_storages(death: AssumedDeath, guest: StoredGuest) -> set[str]:
 async def _free(death: AssumedDeath, node: str, storage: str) -> int | None:
     """Return the free bytes of a storage on a node, or None if the cluster does not know them."""
     offers = await death.today.probe.ask(death.today.view.online, read_offers, frozenset())
-    if isinstance(offers, NoAnswer) or (node, storage) in offers.members.inactive:
+    if isinstance(offers, NoAnswer) or (node, storage) in offers.migrations.inactive:
         return None
-    return offers.members.room.get((node, storage))
+    return offers.migrations.room.get((node, storage))

@@ -56,7 +56,7 @@ class Causes:
 
     async def backup_places(self) -> tuple[BackupPlace, ...]:
         """Describe each backup storage of the node: its location, servers, and the failures it survives."""
-        node, servers, places = self.death.node, self.death.today.servers, []
+        node, servers, places = self.death.node, self.death.today.infrastructure_guests, []
         for storage in self._storages(node):
             name, parsed = storage.storage, storage.parsed()
             inside = f", namespace {storage.namespace}" if storage.namespace else ""
@@ -69,7 +69,9 @@ class Causes:
                 kind=storage.type,
                 location=location,
                 survives=tuple([failure for failure in Failure if await self._survives(name, node, failure)]),
-                servers=tuple(servers.candidates[vmid].label for vmid in sorted(servers.needed_for(name))),
+                infrastructure_guests=tuple(
+                    servers.candidates[vmid].label for vmid in sorted(servers.needed_for(name))
+                ),
                 is_encrypted=bool(storage.encryption_key),
             )
             places.append(place)
@@ -148,7 +150,8 @@ class Causes:
             if await self._is_safe(storage.storage, guest)
         ]
         usable = sorted(
-            set(safe).difference(unread), key=lambda name: (len(today.servers.needed_for(name)), name)
+            set(safe).difference(unread),
+            key=lambda name: (len(today.infrastructure_guests.needed_for(name)), name),
         )
         jobs = await self._jobs(guest)
         # A script often enables a storage only while its server is awake.
@@ -250,7 +253,7 @@ class Causes:
         Two servers could each keep the backup of the other, so a server relies on none that stops with the
         node.
         """
-        if self.death.today.servers.of_guest(guest.vmid) and self._needs_node(storage, guest):
+        if self.death.today.infrastructure_guests.of_guest(guest.vmid) and self._needs_node(storage, guest):
             return False
         if guest.node != self.death.node and not self.death.today.storages[storage].is_shared:
             return False  # It would die with the guest's own node.

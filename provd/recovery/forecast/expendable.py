@@ -8,11 +8,11 @@ from provd.domain.recovery.forecast.expendable import Mark, guests_in, identity_
 from provd.domain.recovery.forecast.result import GuestForecast, VolumeForecast
 from provd.domain.text.wording import listed
 from provd.store.database import Db
-from provd.store.host_changes import Change, Fleet
+from provd.store.host_changes import AppState, Change
 from provd.store.recovery import forecast
 
 
-async def mark(fleet: Fleet, vmid: int, volume: str | None, by: str) -> None:
+async def mark(app_state: AppState, vmid: int, volume: str | None, by: str) -> None:
     """Mark a guest, or one of its volumes, as expendable, so that the forecast accepts its loss.
 
     `volume` is its key or its name. Raises `NotFound` and `Invalid`.
@@ -32,10 +32,10 @@ async def mark(fleet: Fleet, vmid: int, volume: str | None, by: str) -> None:
         for added in new:
             note(change, f"{by} marked {added.label} as expendable.")
 
-    await fleet.change(write)
+    await app_state.change(write)
 
 
-async def unmark(fleet: Fleet, vmid: int, volume: str | None, by: str) -> None:
+async def unmark(app_state: AppState, vmid: int, volume: str | None, by: str) -> None:
     """Remove the expendable mark of a volume, or without `volume` all marks of the guest.
 
     Raises `NotFound`.
@@ -56,7 +56,7 @@ async def unmark(fleet: Fleet, vmid: int, volume: str | None, by: str) -> None:
         for removed in ended:
             note(change, f"{by} no longer counts {removed.label} as expendable.")
 
-    await fleet.change(write)
+    await app_state.change(write)
 
 
 def note(change: Change, message: str) -> None:

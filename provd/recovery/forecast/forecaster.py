@@ -139,11 +139,11 @@ class Forecaster:
         try:
             dead = await self._as_dead(host, node)
             reader = evolve(reader, node=node.name, dead=dead)
-            if not any(service.node == host.hostname for service in reader.servers.services):
+            if not any(service.node == host.hostname for service in reader.infrastructure_guests.services):
                 servers = known_servers(
-                    reader.servers, (), reader.storages.values(), node.name, dead.settings
+                    reader.infrastructure_guests, (), reader.storages.values(), node.name, dead.settings
                 )
-                reader = evolve(reader, servers=servers)
+                reader = evolve(reader, infrastructure_guests=servers)
             return await self._of_node(host, AssumedDeath(survey=survey, today=reader, guests=guests), own)
         except (ClusterFailed, SshFailed, ProfileFailed, NotFound) as exc:
             return NodeForecast(node=node.name, at=survey.at, problem=str(exc))

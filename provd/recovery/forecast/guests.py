@@ -99,7 +99,11 @@ class RecoverySimulation:
         await self._follow_stage(Way.REPLACEMENT)
         await self._follow_stage(Way.BY_HAND)
         await self._complete(_with_older_backups)
-        servers = (guest for guest in self.known.values() if self.death.today.servers.of_guest(guest.vmid))
+        servers = (
+            guest
+            for guest in self.known.values()
+            if self.death.today.infrastructure_guests.of_guest(guest.vmid)
+        )
         if any(volume.older_backup for server in servers for volume in server.volumes):
             await self._follow_stage(Way.BY_HAND, opens_older_backups=True)
         await self._complete(_with_doubts)
@@ -113,7 +117,7 @@ class RecoverySimulation:
             await read_ahead(moment, waiting)
             found = await each(partial(self._after_replacement, moment), waiting)
             gained = [result for result in found if self._keep_if_better(result)]
-            if not any(moment.servers.of_guest(result.vmid) for result in gained):
+            if not any(moment.infrastructure_guests.of_guest(result.vmid) for result in gained):
                 break
 
     async def _complete(
@@ -139,7 +143,11 @@ class RecoverySimulation:
 
         A guest is entered anew when it finds a better way, so it stands behind its servers.
         """
-        servers = [guest for guest in self.known.values() if self.death.today.servers.of_guest(guest.vmid)]
+        servers = [
+            guest
+            for guest in self.known.values()
+            if self.death.today.infrastructure_guests.of_guest(guest.vmid)
+        ]
         return (*servers, *(guest for _, guest in sorted(self.known.items()) if guest not in servers))
 
     async def _after_replacement(self, moment: SimulatedRecoveryReader, guest: StoredGuest) -> GuestForecast:
@@ -147,7 +155,7 @@ class RecoverySimulation:
 
         A server with a backup within reach waits for no other server that comes back with the node.
         """
-        if moment.way is Way.REPLACEMENT and moment.servers.of_guest(guest.vmid):
+        if moment.way is Way.REPLACEMENT and moment.infrastructure_guests.of_guest(guest.vmid):
             rescued = {
                 vmid: guest
                 for vmid, guest in self.known.items()
@@ -180,7 +188,7 @@ class RecoverySimulation:
             is_better = (_drawbacks(new), not is_newer) < (_drawbacks(old), True)
             if is_newer and new.way is Way.REPLACEMENT and old.backup and new.backup:
                 # It gets the newest backup, even if that lacks a volume. Only a server waits for none.
-                is_better = not self.death.today.servers.of_guest(new.vmid)
+                is_better = not self.death.today.infrastructure_guests.of_guest(new.vmid)
             if not is_better:
                 return False
             del self.known[new.vmid]

@@ -29,7 +29,7 @@ from provd.store.background_jobs.deferrals import cluster_deferral, node_deferra
 from provd.store.background_jobs.registry import ScheduledJob
 from provd.store.database import now
 from provd.store.guests import known_guests
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 from provd.store.recovery import forecast as forecasts
 
 ROUND_SECONDS = 840.0
@@ -61,7 +61,7 @@ FORECAST = BackgroundJob(
 class Forecasts:
     """Schedules and runs the recovery forecast, and serves its last result."""
 
-    fleet: Fleet
+    app_state: AppState
     watch: NodeWatch
     config_backups: DailyConfigBackups
     observe: Callable[[Sequence[Host]], Awaitable[list[NodeForecast]]]
@@ -73,16 +73,18 @@ class Forecasts:
 
     def __attrs_post_init__(self) -> None:
         """Register the daily forecast as a background job."""
-        is_wanted = EarlyRunTrigger(self.fleet.store).take
+        is_wanted = EarlyRunTrigger(self.app_state.store).take
         daily = ScheduledJob(FORECAST, self._attempt, self._subjects, self._deferral, is_wanted)
-        self.fleet.background_jobs.add(evolve(daily, pause=PAUSE_SECONDS, is_awaited=self._is_just_connected))
+        self.app_state.background_jobs.add(
+            evolve(daily, pause=PAUSE_SECONDS, is_awaited=self._is_just_connected)
+        )
 
     def current(self) -> list[NodeForecast]:
         """Return each node's last forecast, with the expendable marks applied and the reason if it is stale.
 
         It queries no other machine.
         """
-        last, nodes, marks = self.fleet.store.read_cached(forecasts.everyone), self._nodes(), self.marks()
+        last, nodes, marks = self.app_state.store.read_cached(forecasts.everyone), self._nodes(), self.marks()
         found = (last.get(name) or NodeForecast(node=name, at=now()) for name in sorted({*last, *nodes}))
         return [
             evolve(with_marks(forecast, marks), problem=self._why_stale(forecast, nodes))
@@ -104,7 +106,7 @@ class Forecasts:
 
     def marks(self) -> Sequence[Mark]:
         """Return the marks with which the owner has declared guests or volumes expendable."""
-        return self.fleet.store.read_cached(forecasts.record).marks
+        return self.app_state.store.read_cached(forecasts.record).marks
 
     async def check(self) -> None:
         """Run the forecast now, and record that as a run of its background job.
@@ -112,14 +114,14 @@ class Forecasts:
         `current` then shows what could not be read. Raises `Conflict` and `StoreUnavailable`.
         """
         began = now()
-        await self.fleet.background_jobs.report(FORECAST, error=await self._attempt(), began=began)
+        await self.app_state.background_jobs.report(FORECAST, error=await self._attempt(), began=began)
 
     def _nodes(self) -> dict[str, NodeReport]:
         """Return the health reports of the nodes that the forecast covers, by name.
 
         A node that the cluster does not list only counts while an operation works on it.
         """
-        busy = {operation.hostname for operation in self.fleet.store.read_cached(operations.active)}
+        busy = {operation.hostname for operation in self.app_state.store.read_cached(operations.active)}
         found = self.watch.reports().items() if self.watch.monitor.can_check else ()
         return {
             name: report
@@ -137,7 +139,7 @@ class Forecasts:
 
         The nodes are imported one by one. It also requires that configuration backups are on.
         """
-        if not self.config_backups.is_on or self.fleet.store.read_cached(forecasts.everyone):
+        if not self.config_backups.is_on or self.app_state.store.read_cached(forecasts.everyone):
             return False
         online = [report for report in self._nodes().values() if report.reading.contact is Contact.ONLINE]
         since = now() - timedelta(seconds=PAUSE_SECONDS)
@@ -146,7 +148,7 @@ class Forecasts:
 
     def _deferral(self, subject: str) -> str:
         """Return why the scheduled forecast should wait, or an empty string."""
-        return self._refusal() or cluster_deferral(self.fleet.store, subject)
+        return self._refusal() or cluster_deferral(self.app_state.store, subject)
 
     def _refusal(self) -> str:
         """Return why no forecast can run now (no cluster access, or a running operation), or ""."""
@@ -154,7 +156,9 @@ class Forecasts:
             return "provd has no access to a cluster. Run `provd cluster connect` first"
         # An installation can wait for its machine for ever.
         active = (
-            operation for operation in self.fleet.store.read_cached(operations.active) if not operation.paused
+            operation
+            for operation in self.app_state.store.read_cached(operations.active)
+            if not operation.paused
         )
         if running := [
             operation.id for operation in active if abs(now() - operation.started_at) < LONGEST_OPERATION
@@ -171,7 +175,7 @@ class Forecasts:
             return NO_HOST if node.reading.contact is Contact.ONLINE else AWAY
         if self.watch.admin.key is None:
             return "provd was given no SSH key"
-        return node_deferral(self.fleet.store, node.name)
+        return node_deferral(self.app_state.store, node.name)
 
     def _why_stale(self, last: NodeForecast, nodes: Mapping[str, NodeReport]) -> str:
         """Return why a node's last forecast is missing or out of date, or "" if it is current."""
@@ -188,7 +192,7 @@ class Forecasts:
         offline = (report for report in nodes.values() if report.health.status is Status.OFFLINE)
         if gone := [report.name for report in offline if (report.reading.away_since or last.at) > last.at]:
             return f"{listed(gone)} went offline after the last check"
-        read, name = self.fleet.store.read_cached, last.node.lower()
+        read, name = self.app_state.store.read_cached, last.node.lower()
         before = read(forecasts.record).homes
         seen = {guest.vmid for guest in guests_in([last]) if guest.node == last.node}
         present = (guest for guest in read(known_guests.everyone) if guest.node.lower() == name)
@@ -212,7 +216,7 @@ class Forecasts:
 
         Raises `Conflict` if it cannot run. An operation that begins meanwhile ends it that way.
         """
-        refusal, read = self._refusal(), self.fleet.store.read
+        refusal, read = self._refusal(), self.app_state.store.read
         if refusal:
             raise Conflict(refusal)
 
@@ -220,7 +224,7 @@ class Forecasts:
             """Cancel the run as soon as there is a reason to refuse it, such as a new operation."""
             nonlocal refusal
             while not (refusal := self._refusal()):
-                await self.fleet.change_signal.next().wait()
+                await self.app_state.change_signal.next().wait()
             nursery.cancel_scope.cancel()
 
         found: dict[str, NodeForecast] = {}
@@ -231,7 +235,7 @@ class Forecasts:
                 nursery.start_soon(give_way)
                 try:
                     hosts = await self._prepare()
-                    unread = await self.watch.servers.read_now() if hosts else ""
+                    unread = await self.watch.infrastructure_guests.read_now() if hosts else ""
                     outline = read(homes), read(activity.bounds)[1]
                     for forecast in await self.observe(hosts) if hosts else ():
                         found[forecast.node.lower()] = (
@@ -248,7 +252,7 @@ class Forecasts:
         results = {
             name: found.get(name) or NodeForecast(node=name, at=now(), problem=failure) for name in nodes
         }
-        await self.fleet.change(partial(save_results, list(results.values()), *outline))
+        await self.app_state.change(partial(save_results, list(results.values()), *outline))
         failed = [
             forecast
             for name, forecast in results.items()

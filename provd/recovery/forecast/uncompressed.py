@@ -50,7 +50,7 @@ class UncompressedRoom:
             return MissingRoom(message, "", is_known=False)
         for key, dataset in datasets.items():
             self._taken[row.target, row.storages[key]] += sizes.image_for(logical[dataset])
-        room = self.facts.offers.members.room
+        room = self.facts.offers.migrations.room
         lacking = {
             storage: self._taken[row.target, storage] - room.get((row.target, storage), 0)
             for storage in sorted({row.storages[key] for key in datasets})

@@ -25,8 +25,8 @@ def _start(
     services: Services, change: Change, host: Host, operation: Operation, options: OperationOptions
 ) -> None:
     """Record the node's departure and safeguards when a move starts, and begin its configuration backup."""
-    assert options.member is not None, "the checks require it"
-    departures.put(change.db, operation.id, Departure.of(options.member, options))
+    assert options.cluster_node is not None, "the checks require it"
+    departures.put(change.db, operation.id, Departure.of(options.cluster_node, options))
     safeguards.put(change.db, operation.id, options.safeguards)
     save_config.begin_config_backup(change, host, operation, options)
     message = f"{operation.noun} started by {operation.started_by}: no disk is erased"

@@ -44,7 +44,9 @@ class MoveStarter:
             host_id,
             drain=True,
             restart_guests=request.restart_guests,
-            sit_out=FinalBackupPlan.asked(request.backup_storage, is_allowed=request.back_up_guests),
+            final_backup_plan=FinalBackupPlan.asked(
+                request.backup_storage, is_allowed=request.back_up_guests
+            ),
             restore=Restore.EVERYTHING,
             is_move=True,
         )

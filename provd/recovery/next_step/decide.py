@@ -12,7 +12,7 @@ from provd.domain.recovery.rescue import RescuePlan
 from provd.domain.text.wording import counted, listed
 from provd.recovery.next_step.guests import is_as_before, recommended_order
 
-STEP_KINDS = (Kind.GUESTS, Kind.REPLACE, Kind.REJOIN, Kind.HOMECOMING, Kind.REPAIR)
+STEP_KINDS = (Kind.RESCUE, Kind.REPLACE, Kind.REJOIN, Kind.FAILBACK, Kind.REPAIR)
 """The kinds of the operations that a recovery starts."""
 
 

@@ -19,7 +19,7 @@ from provd.store.background_jobs.deferrals import host_deferral
 from provd.store.background_jobs.registry import ScheduledJob
 from provd.store.cluster import maintenance, nodes
 from provd.store.database import Db
-from provd.store.host_changes import Change, Fleet
+from provd.store.host_changes import AppState, Change
 
 DOWNLOADS = BackgroundJob(
     name="downloads",
@@ -38,14 +38,14 @@ DOWNLOADS = BackgroundJob(
 class LateDownloads:
     """The background job that repairs nodes which were installed offline, once they are online again."""
 
-    fleet: Fleet
+    app_state: AppState
     admin: ClusterAdmin
     operations: Operations
 
     @property
     def scheduled_job(self) -> ScheduledJob:
         """Return the job that checks each waiting node for a reachable package repository."""
-        store = self.fleet.store
+        store = self.app_state.store
         subjects = partial(store.read_cached, _waiting)
         return ScheduledJob(
             DOWNLOADS, self._repair_if_online, subjects, partial(host_deferral, store), pause=5, at_start=True
@@ -53,7 +53,7 @@ class LateDownloads:
 
     async def _repair_if_online(self, name: str) -> None:
         """If the node reaches a package repository, start a repair of the steps that need downloads."""
-        spelled = {node.name.lower(): node.name for node in self.fleet.store.read(nodes.everyone)}
+        spelled = {node.name.lower(): node.name for node in self.app_state.store.read(nodes.everyone)}
         ask = partial(self.admin.ask, spelled.get(name, name), seconds=uplink.REPOSITORY_SECONDS)
         if await uplink.reaches_repository(ask):
             options = RepairOptions(only=offline_install.NEED_PACKAGES)

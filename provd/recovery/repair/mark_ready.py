@@ -18,7 +18,7 @@ from provd.provisioning.rebuild.steps.join import FINISH_JOIN, cannot_be_added_a
 from provd.proxmox.access import ClusterAccess
 from provd.recovery.repair.operation import REPAIRS
 from provd.store import hosts, operations, steps
-from provd.store.host_changes import Change, Fleet
+from provd.store.host_changes import AppState, Change
 
 
 @frozen(kw_only=True, eq=False)
@@ -26,7 +26,7 @@ class ReadyMarker:
     """Marks a failed host as ready when an operator reports that it works."""
 
     access: ClusterAccess
-    fleet: Fleet
+    app_state: AppState
     registry: Registry
     inventory: InfrastructureSection
     survey: Callable[[], Awaitable[Survey]]
@@ -37,8 +37,8 @@ class ReadyMarker:
         Raises `Conflict` if it is not failed, is busy, or is not online in the cluster although it belongs
         there.
         """
-        must_be_failed(self.fleet.host(host_id))
-        evidence = await self._evidence(self.fleet.host(host_id))
+        must_be_failed(self.app_state.host(host_id))
+        evidence = await self._evidence(self.app_state.host(host_id))
 
         def write(change: Change) -> Host:
             host = hosts.get(change.db, host_id)
@@ -51,7 +51,7 @@ class ReadyMarker:
             unpin_if_restored(self.registry, change.db, host_id)
             return host
 
-        return await self.fleet.change(write)
+        return await self.app_state.change(write)
 
     def _take_over_rest(self, change: Change, host: Host) -> None:
         """Leave the steps after the join to a repair, and register the host in the inventory."""
@@ -80,7 +80,7 @@ class ReadyMarker:
             advice = f"start it and try again. If it is dead, replace it. {MAY_STAY_OFF}"
             if node is None:
                 advice = "it is not listed there. Repeat its rebuild, replacement or addition"
-                if self.fleet.store.read(lambda db: cannot_be_added_again(db, host.id)):
+                if self.app_state.store.read(lambda db: cannot_be_added_again(db, host.id)):
                     advice = "it is not listed there. Remove this host, install the machine again, and add it"
             raise Conflict(f"{host.hostname} is not online in the cluster: {advice}")
         return "it is online in the cluster"

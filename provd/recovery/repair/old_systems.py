@@ -117,7 +117,7 @@ class OldSystems:
             partial(_later_operation, context.host_id, record)
         ):
             if is_in_use and not record.is_back:  # The owner has enabled it. The rest waits for a repair.
-                await context.fleet.change(partial(_accept_return, context, record))
+                await context.app_state.change(partial(_accept_return, context, record))
             await _tell_owner(context, obstacle=obstacle)
         elif system is not None and not is_about_to_reboot(record, system):
             try:
@@ -157,7 +157,7 @@ async def _keep_quorum(context: Context, record: WayBack) -> bool:
             await update(context, is_disabled=False)
         return True
     if entry is None and cluster.quorate and not cluster.is_standalone:
-        await context.fleet.change(partial(_accept_removal, context))
+        await context.app_state.change(partial(_accept_removal, context))
     with suppress(HostKeyMismatch):
         await keep_quorum(admin, context, record, cluster)
     return False
@@ -172,7 +172,7 @@ async def _report_if_held(context: Context, record: WayBack) -> None:
                 f"{record.node} runs its old system, which starts no guest while its rebuild is paused. "
                 f"To get it back, run `provd operation cancel {record.operation_id}`"
             )
-            await context.fleet.note_once(
+            await context.app_state.note_once(
                 context.activity(Event.HOST_OLD_SYSTEM_BOOTED, message, Level.WARNING)
             )
 
@@ -196,7 +196,7 @@ def _accept_removal(context: Context, change: Change) -> None:
 
 async def _forget(context: Context) -> None:
     """Drop the way back of a node that works with a new system. It is from an old backup of provd."""
-    await context.fleet.change(lambda change: way_back.forget(change.db, context.host_id))
+    await context.app_state.change(lambda change: way_back.forget(change.db, context.host_id))
 
 
 async def _tell_owner(context: Context, **reason: str) -> None:
@@ -210,7 +210,7 @@ async def _tell_owner(context: Context, **reason: str) -> None:
         if (record := way_back.of(change.db, context.host_id)) is not None and not record.is_back:
             change.note(context.activity(Event.HOST_OLD_SYSTEM_WAITS, record.message, Level.WARNING))
 
-    await context.fleet.change(write)
+    await context.app_state.change(write)
 
 
 def _last_operation(db: Db, host_id: HostId) -> Operation:

@@ -68,7 +68,7 @@ async def _catch_up(context: Context) -> None:
     except ClusterFailed as exc:
         if system.is_disabled or not system.is_same(record) or not await _has_quorum(context):
             await _enable_alone(context, record, system, exc)
-        await context.fleet.change(partial(record_return, context, record))
+        await context.app_state.change(partial(record_return, context, record))
         return
     advice = [f"Switch it off, and run `provd host replace {context.host.hostname}`."]
     if entry is None:
@@ -125,7 +125,7 @@ async def _mark_ready(context: Context) -> None:
             message = f"marked as ready by {context.operation.started_by}; its old system is in the cluster"
             change.fact(context.host_id, Fact.MARKED_READY, message)
 
-    await context.fleet.change(write)
+    await context.app_state.change(write)
 
 
 def _is_by_owner(situation: Situation) -> bool:

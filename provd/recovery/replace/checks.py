@@ -47,7 +47,7 @@ def old_system(facts: ReplacementFacts) -> Check | None:
     """
     if facts.last_node is not None and not facts.declared_off and not facts.life.answers:
         return None  # The check `last node` asks for the confirmation.
-    if facts.move is not None and facts.member is not None and facts.member.online:
+    if facts.move is not None and facts.cluster_node is not None and facts.cluster_node.online:
         return impossible(OLD_SYSTEM, f"{facts.name} runs again.", advice=prepare_again(facts.name))
     if facts.newcomer.lookup.is_only_node(facts.name):
         message = f"{facts.name} is online in the cluster."
@@ -55,8 +55,12 @@ def old_system(facts: ReplacementFacts) -> Check | None:
             OLD_SYSTEM, message, advice=f"{reinstall_only_node(facts.name)} {forecast_hint(facts.name)}"
         )
     is_off, is_other = facts.declared_off, facts.candidate is not None
-    check = is_dead(facts.name, facts.member, facts.life, declared_off=is_off, other_machine=is_other)
-    if facts.life.answers and facts.request.onto is None and not (facts.member and facts.member.online):
+    check = is_dead(facts.name, facts.cluster_node, facts.life, declared_off=is_off, other_machine=is_other)
+    if (
+        facts.life.answers
+        and facts.request.manual_install is None
+        and not (facts.cluster_node and facts.cluster_node.online)
+    ):
         command = f"provd host replace {facts.name} --onto ADDRESS"
         advice = f"If you have just installed that system, choose “USB stick”, or run `{command}`."
         return evolve(check, advice=f"{check.advice} {advice}")
@@ -90,7 +94,7 @@ def access(facts: ReplacementFacts) -> Check | None:
     if facts.cluster is None and facts.last_node is None:
         message = "The cluster does not respond, and provd has no saved configuration of it with this node."
         return impossible("member", message, advice="Start a node, and run `provd cluster check`.")
-    if facts.member is None and facts.snapshot is None:
+    if facts.cluster_node is None and facts.config_backup is None:
         message = f"The cluster does not list {facts.name}, and provd has no configuration backup of it."
         return impossible("member", message, advice="Rebuild it instead.")
     if not facts.newcomer.credentials.ssh_key:
@@ -217,7 +221,7 @@ def configuration_backup(facts: ReplacementFacts) -> Check:
 
     It blocks if there is no readable one, and warns if it is incomplete, outdated or not the newest.
     """
-    if facts.snapshot is None or facts.old is None:
+    if facts.config_backup is None or facts.old is None:
         problem = f"cannot be read: {facts.unread}" if facts.unread else "is missing"
         return blocked(
             "snapshot",
@@ -225,10 +229,10 @@ def configuration_backup(facts: ReplacementFacts) -> Check:
             "profile back.",
             advice="Before you override this, set its option `address` and the `network` of its profile.",
         )
-    unconfirmed = facts.newcomer.at - (facts.current_at or facts.snapshot.taken_at)
+    unconfirmed = facts.newcomer.at - (facts.current_at or facts.config_backup.taken_at)
     age = duration(max(0, unconfirmed.total_seconds()))
-    gets = f"{facts.name} gets configuration backup {facts.snapshot.id}, which was current {age} ago."
-    if facts.snapshot.facts.half_restored:
+    gets = f"{facts.name} gets configuration backup {facts.config_backup.id}, which was current {age} ago."
+    if facts.config_backup.facts.half_restored:
         message = f"{gets} They were saved while it was only half restored."
         return warning(
             "snapshot",
@@ -238,12 +242,16 @@ def configuration_backup(facts: ReplacementFacts) -> Check:
     if facts.unread:
         message = f"{gets} They are the newest readable ones: {facts.unread}."
         return warning("snapshot", message, advice="Repeat later changes on the new system.")
-    if facts.snapshot.lost:
-        message = f"{gets} They lack essential files of those before: {listed(facts.snapshot.lost)}."
+    if facts.config_backup.lost:
+        message = f"{gets} They lack essential files of those before: {listed(facts.config_backup.lost)}."
         return warning(
             "snapshot", message, advice="To get them back, choose older ones with `--saved-settings`."
         )
-    if (newest := facts.newest) and newest.facts.half_restored and newest.taken_at >= facts.snapshot.taken_at:
+    if (
+        (newest := facts.newest)
+        and newest.facts.half_restored
+        and newest.taken_at >= facts.config_backup.taken_at
+    ):
         message = (
             f"{gets} Configuration backup {newest.id} is newer, but the node was only half restored then."
         )
@@ -292,11 +300,13 @@ def nic_mapping(facts: ReplacementFacts) -> Check | None:
         if seen
         else "Inspect the machine first, or enter the addresses of its network cards."
     )
-    configured = None if isinstance(newcomer.plan, NoPlan) or newcomer.onto else newcomer.plan.management_nic
+    configured = (
+        None if isinstance(newcomer.plan, NoPlan) or newcomer.manual_install else newcomer.plan.management_nic
+    )
     ports = sorted(network.management_nics(facts.old) & {nic.name for nic in facts.old_nics})
     carriers = [facts.cards[name] for name in ports if name in facts.cards]
     if ports and not configured and newcomer.host.mac not in carriers:
-        if newcomer.onto is not None:
+        if newcomer.manual_install is not None:
             message = (
                 f"The network card {newcomer.host.mac} has the cable, so it must be {' or '.join(ports)}."
             )
@@ -428,8 +438,10 @@ def data_disks(facts: ReplacementFacts) -> Check | None:
     data = [disk for disk in facts.old_disks if disk.contents and not disk.system]
     if not data:
         return None
-    onto = facts.newcomer.onto
-    if onto is not None and (erased := overwritten_disks(data, facts.old_disks, onto.disks)):
+    manual_install = facts.newcomer.manual_install
+    if manual_install is not None and (
+        erased := overwritten_disks(data, facts.old_disks, manual_install.disks)
+    ):
         return blocked(
             "data disks",
             f"Proxmox VE was installed over these data disks: {listed([disk.detailed for disk in erased])}.",
@@ -442,10 +454,11 @@ def data_disks(facts: ReplacementFacts) -> Check | None:
                 "data disks",
                 f"The machine lacks {listed([disk.detailed for disk in missing])}. The guests that wait for "
                 f"{facts.name} may have their final backups or volumes there.",
-                advice=f"Connect those disks{'' if onto else ', and inspect it again'}. Override this check "
+                advice=f"Connect those disks{'' if manual_install else ', and inspect it again'}. "
+                f"Override this check "
                 "only if no guest needs them.",
             )
-        if onto is not None:
+        if manual_install is not None:
             message = (
                 f"These data disks are not in the machine: {listed([disk.detailed for disk in missing])}."
             )
@@ -464,7 +477,7 @@ def ha(facts: ReplacementFacts) -> Check | None:
     Warn if HA could start them on the new system as soon as it joins. Return None if there is nothing to
     report.
     """
-    survey, node = facts.survey, facts.member
+    survey, node = facts.survey, facts.cluster_node
     if not isinstance(survey, Survey) or (node is not None and node.online):
         return None
     if survey.ha_services is None and node is not None:
@@ -531,7 +544,7 @@ JOINING = tuple(check for check in CHECKS if check not in INSTALLING)
 
 def run_replacement_checks(facts: ReplacementFacts) -> PreflightReport:
     """Run the replacement's own checks and the rebuild checks that still apply, and return the report."""
-    checks = JOINING if facts.newcomer.onto else CHECKS
+    checks = JOINING if facts.newcomer.manual_install else CHECKS
     own = [result for check in checks if (result := check(facts)) is not None]
     names = _RUNNING_NODE | {check.name for check in own}
     if facts.candidate is not None:

@@ -57,7 +57,7 @@ class ReplacementReader:
     preflight: Preflight
     old_system: SystemReader
     old_machines: OldMachines
-    onto: ManualInstallReader
+    manual_install: ManualInstallReader
 
     async def collect(self, host_id: HostId, request: ReplaceRequest) -> ReplacementFacts:
         """Read the facts for replacing a host, including its guests and what the last forecast saw of them.
@@ -83,9 +83,11 @@ class ReplacementReader:
 
         The facts stay as they are if the cluster does not answer or the node is online.
         """
-        if not isinstance(facts.survey, Survey) or (facts.member is not None and facts.member.online):
+        if not isinstance(facts.survey, Survey) or (
+            facts.cluster_node is not None and facts.cluster_node.online
+        ):
             return facts
-        former = facts.snapshot.facts.guests if facts.snapshot is not None else ()
+        former = facts.config_backup.facts.guests if facts.config_backup is not None else ()
         run, view = partial(run_on, self.old_system.admin), ClusterObservation.of(facts.survey)
         view = evolve(view, paused=self.old_system.admin.paused_replication)
         try:
@@ -117,15 +119,19 @@ class ReplacementReader:
         move = read(lambda db: moves.of(db, host_id))
         if move is not None and not move.has_run_again:
             request = evolve(request, old_system_is_off=True, lower_expected_votes=True)
-        if read(partial(node_machines.is_member, host=host)):
-            host = evolve(host, options=as_member(host.options))
+        if read(partial(node_machines.is_node, host=host)):
+            host = evolve(host, options=as_node(host.options))
         backup, old, unread = await open_first_readable(
-            self.old_system, read(lambda db: candidate_backups(db, host, request.snapshot))
+            self.old_system, read(lambda db: candidate_backups(db, host, request.config_backup_id))
         )
         dated = read(lambda db: config_backup.dated_history(db, host_id))
         times = {saved.id: at for at, saved in dated}
         old_nics = [Link(name, Mac(mac)) for mac, name in network.nic_names(old).items()] if old else []
-        if (target := await self.onto.read(request.onto) if request.onto else None) is None:
+        if (
+            target := await self.manual_install.read(request.manual_install)
+            if request.manual_install
+            else None
+        ) is None:
             candidate = read(lambda db: find_candidate(db, host, request.mac))
         else:
             candidate = read(partial(_candidate_of, target, host, request, old))
@@ -135,10 +141,10 @@ class ReplacementReader:
         else:
             facts = await self.preflight.foresee(host, assumed)
         # The address is always set, because another NIC would get another one from DHCP.
-        choice = choose_address(host, old, backup, facts.member)
+        choice = choose_address(host, old, backup, facts.cluster_node)
         new_host = self._new_host(choice.given_to(host), request, old)
         if target is not None:
-            target = self.onto.for_host(target, new_host)
+            target = self.manual_install.for_host(target, new_host)
             new_host = evolve(target.system.given_to(new_host), mac=(candidate or host).mac)
         newcomer = self._as_newcomer(
             evolve(facts, addressing=evolve(facts.addressing, address_choice=choice)),
@@ -152,7 +158,9 @@ class ReplacementReader:
             macs = {name: str(mac) for name, mac in cards.items()}
             restore = request.restore or (backup.facts.restore if backup.pinned else Restore.EVERYTHING)
             mapped = old if candidate is None else network.with_nics(old, macs)
-            links = facts.member.links if facts.member is not None else backup.facts.membership.links
+            links = (
+                facts.cluster_node.links if facts.cluster_node is not None else backup.facts.membership.links
+            )
             plan = evolve(self.old_system.plan(new_host, mapped, restore, archive_room=0), is_saved=True)
             restoration = Restoration(
                 restore=restore,
@@ -173,7 +181,7 @@ class ReplacementReader:
             life=SignsOfLife()
             if assumed
             else await self.old_machines.observe(host, target.system if target else None),
-            snapshot=backup,
+            config_backup=backup,
             current_at=times.get(backup.id, backup.taken_at) if backup is not None else None,
             newest=next((saved for _, saved in dated if saved.is_regular), None),
             old=old,
@@ -182,7 +190,7 @@ class ReplacementReader:
             old_nics=old_nics,
             cards=cards,
             guests=NoAnswer("the cluster does not respond"),
-            servers=self.old_system.admin.servers,
+            infrastructure_guests=self.old_system.admin.infrastructure_guests,
             rescued=read(lambda db: failback.of(db, host_id)),
         )
         if isinstance(facts.survey, NoAnswer) and old is not None:
@@ -197,7 +205,7 @@ class ReplacementReader:
         """
         request, newcomer = facts.request, facts.newcomer
         newest = self.old_system.store.read(lambda db: candidate_backups(db, facts.host, None))[0]
-        chosen = request.snapshot if request.snapshot != newest.id else None
+        chosen = request.config_backup_id if request.config_backup_id != newest.id else None
         last = await read_last_node(self.old_system, self.old_machines, facts.host, chosen)
         if last is None:
             return facts
@@ -218,7 +226,7 @@ class ReplacementReader:
                 facts.node,
                 DeadNode(facts.old, facts.new_disks),
                 newcomer.at,
-                facts.servers,
+                facts.infrastructure_guests,
             ),
         )
 
@@ -294,7 +302,7 @@ class ReplacementReader:
 
 def _old_node(facts: ReplacementFacts) -> DeadNode:
     """Return what the search for guests needs to know of the dead node: settings, disks and addresses."""
-    return DeadNode(facts.old, facts.new_disks, known_addresses(facts.host, facts.member, facts.old))
+    return DeadNode(facts.old, facts.new_disks, known_addresses(facts.host, facts.cluster_node, facts.old))
 
 
 def find_candidate(db: Db, host: Host, mac: Mac | None) -> OtherMachine | None:
@@ -360,14 +368,14 @@ def _cards(
     return propose_nic_mapping(old_nics, used, seen or [boot], boot)
 
 
-def as_member(options: HostOptions) -> HostOptions:
+def as_node(options: HostOptions) -> HostOptions:
     """Return the host options without `cluster: none`, since a replacement rejoins the node's cluster."""
     return evolve(options, cluster=None) if options.cluster is Membership.NONE else options
 
 
 def _check_request(host: Host, request: ReplaceRequest) -> None:
     """Raise `Invalid` if the request has fields that do not fit its case, or an unstable disk name."""
-    if request.onto is not None:
+    if request.manual_install is not None:
         for field in ("mac", "serial", "disks"):
             if getattr(request, field):
                 raise Invalid("is not for a system that you have installed: provd reads it there", field)

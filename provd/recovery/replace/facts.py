@@ -6,6 +6,7 @@ from datetime import datetime
 from typing import Annotated
 
 from attrs import Factory, evolve, frozen
+from cattrs import override
 
 from provd.cluster.dead_node.disks import disks_of, node_name
 from provd.cluster.dead_node.power_check import SignsOfLife
@@ -30,12 +31,12 @@ from provd.domain.text.secrets import Secret
 from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.provisioning.manual_install.target import ManualLogin
 from provd.provisioning.preflight.facts import RebuildFacts
-from provd.recovery.replace.guest_outlook import GuestOutlook
+from provd.recovery.replace.guest_outlook import GuestPrediction
 
 
 @frozen(kw_only=True)
 class ReplaceRequest:
-    onto: ManualLogin | None = None
+    manual_install: Annotated[ManualLogin | None, override(rename="onto")] = None
     """Use this system, which you have installed. Default: provd installs one by PXE boot."""
     mac: Mac | None = None
     """The card from which another machine boots. Default: the same machine, with a new system disk."""
@@ -61,7 +62,7 @@ class ReplaceRequest:
     """Start those guests, unless their backups lack a volume. Servers start without this."""
     start_as_before: bool = False
     """Like `start_restored`, but leave off the guests that were off and have no `onboot`."""
-    snapshot: int | None = None
+    config_backup_id: Annotated[int | None, override(rename="snapshot")] = None
     """The ID of the configuration backup to restore. Default: the newest."""
     restore: Restore | None = None
     """What the node gets back. Default: `everything`, or the choice of an attempt that is not complete."""
@@ -98,7 +99,7 @@ class ReplacementFacts:
     newcomer: RebuildFacts
     """The facts for the rebuild checks: the host with its new machine, and the cluster without the node."""
     life: SignsOfLife
-    snapshot: ConfigBackup | None
+    config_backup: ConfigBackup | None
     current_at: datetime | None = None
     """When the configuration backup was saved, or last found unchanged."""
     newest: ConfigBackup | None = None
@@ -113,7 +114,7 @@ class ReplacementFacts:
     """The MAC address for each old NIC name: as requested, else as proposed."""
     guests: Sequence[GuestRecovery] | NoAnswer
     """The recovery options of the node's guests, or why they are unknown."""
-    servers: InfrastructureGuests = Factory(InfrastructureGuests)
+    infrastructure_guests: InfrastructureGuests = Factory(InfrastructureGuests)
     """The infrastructure guests, as provd has recorded them."""
     rescued: Mapping[int, RescuedGuest] = Factory(dict)
     backed_up_guests: Mapping[int, BackedUpGuest] = Factory(dict)
@@ -131,7 +132,7 @@ class ReplacementFacts:
     @property
     def node(self) -> str:
         """Return the node's name as the cluster spells it. Its guests are in the directory with this name."""
-        return self.member.name if self.member is not None else node_name(self.host, self.old)
+        return self.cluster_node.name if self.cluster_node is not None else node_name(self.host, self.old)
 
     @property
     def declared_off(self) -> bool:
@@ -144,7 +145,7 @@ class ReplacementFacts:
         return self.survey.cluster if isinstance(self.survey, Survey) else None
 
     @property
-    def member(self) -> Node | None:
+    def cluster_node(self) -> Node | None:
         """Return the node's entry in the cluster, or None if that is unreadable or does not list it."""
         return self.cluster.node(self.name) if self.cluster is not None else None
 
@@ -154,16 +155,16 @@ class ReplacementFacts:
 
         There are none for the last node: without another node, Ceph has no monitor to join.
         """
-        if self.old is None or self.snapshot is None or self.last_node is not None:
+        if self.old is None or self.config_backup is None or self.last_node is not None:
             return CephServices()
-        return self.old.ceph | self.snapshot.facts.ceph
+        return self.old.ceph | self.config_backup.facts.ceph
 
     @property
-    def outlook(self) -> GuestOutlook:
+    def prediction(self) -> GuestPrediction:
         """Return the prediction of which guests this request brings back, and in which order."""
-        return GuestOutlook(
-            fates=() if isinstance(self.guests, NoAnswer) else self.guests,
-            record=self.servers,
+        return GuestPrediction(
+            recoveries=() if isinstance(self.guests, NoAnswer) else self.guests,
+            record=self.infrastructure_guests,
             backed_up_guests=self.backed_up_guests,
             chosen=self.request.restore_guests,
             starts_chosen=self.request.start_restored,
@@ -181,8 +182,8 @@ class ReplacementFacts:
 
         After a manual installation, its system disks are left out.
         """
-        if (onto := self.newcomer.onto) is not None:
-            return onto.other_disks
+        if (manual_install := self.newcomer.manual_install) is not None:
+            return manual_install.other_disks
         inspected = self.candidate.inspected if self.candidate is not None else None
         return inspected.disks if inspected is not None else None
 

@@ -15,7 +15,7 @@ from provd.domain.updates.versions import may_lack_machine
 from provd.host_os.restore.apt.packages import installed
 from provd.host_os.restore.network import uses_open_vswitch
 from provd.recovery.replace.facts import ReplacementFacts
-from provd.recovery.replace.guest_outlook import GuestOutlook, has_its_disks
+from provd.recovery.replace.guest_outlook import GuestPrediction, has_its_disks
 
 MOST_NAMED = 20
 KEEP_DISK = "If the old system disk still works, keep it."
@@ -28,7 +28,9 @@ def guests(facts: ReplacementFacts) -> Check | None:
 
     Return None if the node is online, or if the cluster is neither readable nor saved.
     """
-    if (facts.cluster is None and facts.last_node is None) or (facts.member and facts.member.online):
+    if (facts.cluster is None and facts.last_node is None) or (
+        facts.cluster_node and facts.cluster_node.online
+    ):
         return None
     if isinstance(facts.guests, NoAnswer):
         message = f"provd could not read the guests of {facts.name}."
@@ -36,12 +38,12 @@ def guests(facts: ReplacementFacts) -> Check | None:
     behind = _left_on_system_disk(facts)
     if not facts.guests and not behind:
         return ok("guests", f"{facts.name} has no guests.")
-    plan, groups = facts.outlook, defaultdict[str, list[GuestRecovery]](list)
-    intact = [found for found in facts.guests if found.fate in _INTACT]
+    plan, groups = facts.prediction, defaultdict[str, list[GuestRecovery]](list)
+    intact = [found for found in facts.guests if found.recovery_option in _INTACT]
     if len(intact) == len(facts.guests):
         condition = (
             " if the data disks work"
-            if any(found.fate is RecoveryOption.KEPT_DISK for found in intact)
+            if any(found.recovery_option is RecoveryOption.KEPT_DISK for found in intact)
             else ""
         )
         if behind:
@@ -50,7 +52,7 @@ def guests(facts: ReplacementFacts) -> Check | None:
             "guests", f"No guest is lost{condition}: {counted(intact, 'guest')} can run without a restore."
         )
     for found in facts.guests:
-        groups[_outlook(plan, found)].append(found)
+        groups[_heading(plan, found)].append(found)
     coming = [
         found
         for found in facts.guests
@@ -76,7 +78,7 @@ def final_backups(facts: ReplacementFacts) -> Check | None:
     """
     if facts.move is None or facts.move.has_run_again:  # The check `move` has that case.
         return None
-    plan, storages = facts.outlook, facts.survey.storages if isinstance(facts.survey, Survey) else None
+    plan, storages = facts.prediction, facts.survey.storages if isinstance(facts.survey, Survey) else None
     shared = {storage.id for storage in storages or () if storage.shared}
 
     def lacks_it(found: GuestRecovery) -> bool:
@@ -87,7 +89,9 @@ def final_backups(facts: ReplacementFacts) -> Check | None:
 
     saved = {guest.vmid for guest in facts.backed_up_guests.values() if guest.erased}
     if not (
-        names := [found.guest.label for found in plan.fates if found.guest.vmid in saved and lacks_it(found)]
+        names := [
+            found.guest.label for found in plan.recoveries if found.guest.vmid in saved and lacks_it(found)
+        ]
     ):
         return None
     return blocked(
@@ -104,7 +108,7 @@ def restore_room(facts: ReplacementFacts) -> Check | None:
     """
     short = {
         found.guest.label: missing
-        for found in facts.outlook.fates
+        for found in facts.prediction.recoveries
         if found.backup and (missing := found.guest.missing_room)
     }
     if not short:
@@ -126,15 +130,15 @@ def _left_on_system_disk(facts: ReplacementFacts) -> str:
     )
 
 
-def _outlook(plan: GuestOutlook, found: GuestRecovery) -> str:
+def _heading(plan: GuestPrediction, found: GuestRecovery) -> str:
     """Return the heading for how a guest comes back, such as "Restored from a backup" or "Lost"."""
-    if found.fate in (RecoveryOption.RECOVERED, RecoveryOption.MOVED):
+    if found.recovery_option in (RecoveryOption.RECOVERED, RecoveryOption.MOVED):
         return "Already on another node"
-    if found.fate in _INTACT:
+    if found.recovery_option in _INTACT:
         return "Without a restore"
     if plan.final_backup(found):
         return "Restored from a final backup"
-    if found.fate is RecoveryOption.UNKNOWN and plan.keeps_its_disks(found):
+    if found.recovery_option is RecoveryOption.UNKNOWN and plan.keeps_its_disks(found):
         return "Without a restore, once provd has found their disks"
     is_chosen = found.guest.vmid in plan.chosen
     if found.backup is not None:
@@ -146,13 +150,15 @@ def _outlook(plan: GuestOutlook, found: GuestRecovery) -> str:
         return "Restored if provd finds a backup later"
     if plan.can_restore(found):
         return "Waiting for a server that is not chosen" if is_chosen else "Not chosen, and not known yet"
-    return "Lost" if found.fate is RecoveryOption.LOST else "provd cannot bring back"
+    return "Lost" if found.recovery_option is RecoveryOption.LOST else "provd cannot bring back"
 
 
 def _age(some: Sequence[GuestRecovery], at: datetime) -> str:
     """Return a clause with the age of the oldest copy that these guests need, or "" if they need none."""
     times = [
-        copy.at for found in some if found.fate not in _INTACT and (copy := found.backup or found.replica)
+        copy.at
+        for found in some
+        if found.recovery_option not in _INTACT and (copy := found.backup or found.replica)
     ]
     if not times:
         return ""
@@ -171,10 +177,10 @@ def servers(facts: ReplacementFacts) -> Check | None:
 
     It never blocks, because the node can join without them. Return None if there are none.
     """
-    plan = facts.outlook
-    if not plan.servers:
+    plan = facts.prediction
+    if not plan.infrastructure_guests:
         return None
-    by_id, sentences, advice = {server.guest.vmid: server for server in plan.servers}, [], []
+    by_id, sentences, advice = {server.guest.vmid: server for server in plan.infrastructure_guests}, [], []
     if order := [
         f"{'starts' if has_its_disks(by_id[vmid]) else 'restores and starts'} {_with_jobs(by_id[vmid])}"
         for vmid in plan.starts
@@ -182,7 +188,7 @@ def servers(facts: ReplacementFacts) -> Check | None:
         sentences.append(
             f"After the join, provd {', then '.join(order)}. What needs a server waits until it answers."
         )
-    for server in plan.servers:
+    for server in plan.infrastructure_guests:
         if server.guest.vmid not in plan.starts:
             verdict, step = _stays_off(facts, server)
             is_network = any(role.role in NETWORK for role in server.guest.serves)
@@ -194,7 +200,7 @@ def servers(facts: ReplacementFacts) -> Check | None:
 
 def _stays_off(facts: ReplacementFacts, found: GuestRecovery) -> tuple[str, str]:
     """Return why an infrastructure guest does not start after the replacement, and what the owner can do."""
-    vmid, label, plan = found.guest.vmid, found.guest.label, facts.outlook
+    vmid, label, plan = found.guest.vmid, found.guest.label, facts.prediction
     if vmid in plan.could_start and (vmid in plan.chosen or has_its_disks(found)):
         return "needs a server that is not chosen", f"Choose the server of {label} too."
     if vmid in plan.could_start:
@@ -213,11 +219,11 @@ def _beforehand(facts: ReplacementFacts) -> Iterator[str]:
 
     PXE boot needs DHCP, and Open vSwitch needs its package, before any guest of the node can start.
     """
-    roles = {role.role for server in facts.outlook.servers for role in server.guest.serves}
+    roles = {role.role for server in facts.prediction.infrastructure_guests for role in server.guest.serves}
     if roles.isdisjoint(NETWORK):
         return
     first = "connect another router" if facts.last_node else f"run `provd host rescue {facts.name}`"
-    if facts.newcomer.onto is None:
+    if facts.newcomer.manual_install is None:
         yield f"PXE boot needs DHCP: if such a guest is also your DHCP server, {first} first."
     if facts.old is not None and uses_open_vswitch(facts.old):
         yield f"In any case, {first} first, because its bridges need the package of Open vSwitch."
@@ -229,16 +235,20 @@ def machine_types(facts: ReplacementFacts) -> Check | None:
     It warns, or blocks if a router or DNS server is affected, which also keeps the node from downloading the
     update. Return None if nothing is affected.
     """
-    if (onto := facts.newcomer.onto) is None:
+    if (manual_install := facts.newcomer.manual_install) is None:
         return None
     had = (
         {name: package.version for name, package in installed(facts.old).items()}
         if facts.old is not None
         else {}
     )
-    own = (found for found in facts.outlook.fates if not found.guest.has_moved)
+    own = (found for found in facts.prediction.recoveries if not found.guest.has_moved)
     if not (
-        stuck := [found for found in own if may_lack_machine(found.guest.machine, onto.fresh.versions, had)]
+        stuck := [
+            found
+            for found in own
+            if may_lack_machine(found.guest.machine, manual_install.fresh.versions, had)
+        ]
     ):
         return None
     names = listed([f"{found.guest.label} with {found.guest.machine}" for found in stuck], MOST_NAMED)

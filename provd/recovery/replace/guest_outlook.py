@@ -16,10 +16,10 @@ from provd.recovery.forecast.not_backed_up import has_no_data
 
 
 @frozen(kw_only=True, slots=False)
-class GuestOutlook:
+class GuestPrediction:
     """Predicts which guests a replacement restores and starts, given those that the owner has chosen."""
 
-    fates: Sequence[GuestRecovery]
+    recoveries: Sequence[GuestRecovery]
     record: InfrastructureGuests
     chosen: Collection[int] = ()
     backed_up_guests: Mapping[int, BackedUpGuest] = Factory(dict)
@@ -27,9 +27,9 @@ class GuestOutlook:
     is_last_node: bool = False
 
     @cached_property
-    def servers(self) -> Sequence[GuestRecovery]:
+    def infrastructure_guests(self) -> Sequence[GuestRecovery]:
         """Return the infrastructure guests that have died with the node, in the order of their roles."""
-        found = filter(self._is_dead_server, self.fates)
+        found = filter(self._is_dead_server, self.recoveries)
         return sorted(found, key=lambda server: list(InfrastructureRole).index(server.guest.serves[0].role))
 
     @cached_property
@@ -40,7 +40,7 @@ class GuestOutlook:
     @cached_property
     def could_start(self) -> tuple[int, ...]:
         """Return the IDs of the servers that would come back if the owner chose them all, in start order."""
-        return self._in_order([server.guest.vmid for server in self.servers])
+        return self._in_order([server.guest.vmid for server in self.infrastructure_guests])
 
     def can_restore(self, found: GuestRecovery) -> bool:
         """Whether provd could restore the guest if the owner chose it and all servers.
@@ -53,7 +53,7 @@ class GuestOutlook:
         """Return the guests that provd can restore, except those for which another source may be better."""
         return tuple(
             found.guest.vmid
-            for found in self.fates
+            for found in self.recoveries
             if self.can_restore(found)
             and not self.final_backup(found)
             and not found.had_no_backup
@@ -88,7 +88,7 @@ class GuestOutlook:
     def is_lost(self, found: GuestRecovery) -> bool:
         """Whether provd knows of nothing outside the old system with which the guest could come back."""
         has_no_copy = bool(self.only_on_old_system(found)) and not self.is_partly_saved(found)
-        return has_no_copy or found.fate is RecoveryOption.LOST
+        return has_no_copy or found.recovery_option is RecoveryOption.LOST
 
     def leaves_needed_data(self, found: GuestRecovery, marks: Collection[Mark]) -> bool:
         """Whether only the old system has data of the guest that is not marked as expendable."""
@@ -131,14 +131,14 @@ class GuestOutlook:
                 guest.vmid in chosen and is_complete and self._has_source(found, back)
             )
 
-        while found := next(filter(comes, self.servers), None):
+        while found := next(filter(comes, self.infrastructure_guests), None):
             back.append(found.guest.vmid)
         return tuple(back)
 
     def _has_source(self, found: GuestRecovery, back: Collection[int]) -> bool:
         """Whether the guest has a backup, or its data may be reachable once the servers in `back` run."""
         guest = found.guest
-        if found.backup is not None or found.fate is not RecoveryOption.UNKNOWN:
+        if found.backup is not None or found.recovery_option is not RecoveryOption.UNKNOWN:
             return found.backup is not None
         if guest.has_moved or any(server.vmid not in back for server in guest.disks_wait_for):
             return False

@@ -34,7 +34,7 @@ def _start(
 
     Without a backup, an empty one is pinned. It gets the node's ID, votes and links.
     """
-    db, node, replacement = change.db, options.member, options.replacement
+    db, node, replacement = change.db, options.cluster_node, options.replacement
     assert node is not None
     future = evolve(host, server_type=replacement.server_type)
     if replacement.machine is not None:
@@ -44,8 +44,8 @@ def _start(
     departures.put(db, operation.id, Departure.of(node, options))
     safeguards.put(db, operation.id, options.safeguards)
     votes = own_votes(db, host.id, node.votes)
-    if replacement.snapshot_id is not None:
-        own = config_backup.copy(db, replacement.snapshot_id, operation.id)
+    if replacement.config_backup_id is not None:
+        own = config_backup.copy(db, replacement.config_backup_id, operation.id)
     else:
         own = config_backup.add(db, host.id, operation.id, NodeFacts(), change.at)
     config_backup.pin(db, host.id, own)

@@ -13,7 +13,7 @@ class ReplaceOptions(RebuildOptions):
     @property
     def starts_servers(self) -> bool:
         """Whether the replacement has to start infrastructure guests that died with the node."""
-        return bool(self.replacement.servers)
+        return bool(self.replacement.infrastructure_guests)
 
     @property
     def is_last_node(self) -> bool:

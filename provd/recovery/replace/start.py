@@ -25,7 +25,7 @@ from provd.recovery.replace.collect import ReplacementReader
 from provd.recovery.replace.facts import ReplacementFacts, ReplaceRequest
 from provd.recovery.replace.options import ReplaceOptions
 from provd.store import operations
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 from provd.store.monitoring import node_readings
 
 
@@ -33,7 +33,7 @@ from provd.store.monitoring import node_readings
 class ReplaceStarter:
     """Checks and starts the replacement of a dead node."""
 
-    fleet: Fleet
+    app_state: AppState
     reader: ReplacementReader
     passwords: ClusterPasswords
     operations: Operations
@@ -57,10 +57,10 @@ class ReplaceStarter:
             raise Invalid(
                 f"confirm which network card takes which old name. provd proposes {proposal}", "cards"
             )
-        stopped = self.fleet.store.read(lambda db: node_readings.stopped_guests(db, facts.host.hostname))
+        stopped = self.app_state.store.read(lambda db: node_readings.stopped_guests(db, facts.host.hostname))
         options = options_of(report, facts, _restores(facts, stopped), stopped)
         await self._end_inspection(facts, by)
-        async with with_temporary_key(self.reader.onto, request.onto, options) as ready:
+        async with with_temporary_key(self.reader.manual_install, request.manual_install, options) as ready:
             operation = await self.operations.start(host_id, Kind.REPLACE, by, ready)
             if request.cluster_password is not None:
                 self.passwords.give(operation.id, request.cluster_password)
@@ -72,7 +72,7 @@ class ReplaceStarter:
         Raises `Conflict` if it is otherwise busy.
         """
         spare = facts.candidate.spare if facts.candidate is not None else None
-        running = self.fleet.store.read(lambda db: operations.active_on(db, spare.id)) if spare else None
+        running = self.app_state.store.read(lambda db: operations.active_on(db, spare.id)) if spare else None
         if running is not None and running.kind is not Kind.INSPECTION:
             raise Conflict(f"{running.noun} {running.id} is in progress on the new machine")
         if running is not None:
@@ -87,7 +87,7 @@ def options_of(
 ) -> ReplaceOptions:
     """Build the options of the replace operation from the checked facts and the guests to restore."""
     request, host = facts.request, facts.newcomer.host
-    saved = facts.snapshot.facts.membership if facts.snapshot is not None else ClusterEntry()
+    saved = facts.config_backup.facts.membership if facts.config_backup is not None else ClusterEntry()
     removed = Node(
         name=facts.node, nodeid=saved.nodeid or 0, votes=saved.votes, online=False, links=saved.links
     )
@@ -95,8 +95,10 @@ def options_of(
     root_key = facts.old.read(ROOT_KEY).split()[1:2] if facts.old is not None else []
     jobs = facts.survey.replication if isinstance(facts.survey, Survey) else None
     return ReplaceOptions(
-        member=facts.member or removed,
-        manual_install=facts.newcomer.onto.system if facts.newcomer.onto is not None else None,
+        cluster_node=facts.cluster_node or removed,
+        manual_install=facts.newcomer.manual_install.system
+        if facts.newcomer.manual_install is not None
+        else None,
         qdevice=facts.cluster is not None and facts.cluster.qdevice_votes > 0,
         replication=any(job.target.lower() == facts.name for job in jobs or ()),
         machine=machine.identity if machine is not None and machine.identity.has(host.mac) else None,
@@ -114,7 +116,9 @@ def options_of(
         replacement=Replacement(
             machine=_new_machine(facts),
             server_type=host.server_type,
-            snapshot_id=facts.snapshot.id if facts.snapshot is not None and facts.old is not None else None,
+            config_backup_id=facts.config_backup.id
+            if facts.config_backup is not None and facts.old is not None
+            else None,
             disks=request.disks,
             declared_off=facts.declared_off,
             # The new corosync key comes with a reload, which ends the lowered votes of a rescue.
@@ -123,8 +127,10 @@ def options_of(
             root_key="".join(root_key),
             restores=tuple(restores),
             stopped=tuple(sorted(stopped)),
-            servers=tuple(role for server in facts.outlook.servers for role in server.guest.serves),
-            starts=facts.outlook.starts,
+            infrastructure_guests=tuple(
+                role for server in facts.prediction.infrastructure_guests for role in server.guest.serves
+            ),
+            starts=facts.prediction.starts,
             revival=facts.last_node.revival if facts.last_node is not None else None,
         ),
     )
@@ -160,7 +166,7 @@ def _restores(facts: ReplacementFacts, stopped: Collection[int]) -> Sequence[Gue
     for vmid in dict.fromkeys(facts.request.restore_guests):
         if (guest := recoveries.get(vmid)) is None:
             raise Invalid(f"provd found no guest {vmid} of {facts.name}", "restore_guests")
-        if not facts.outlook.can_restore(guest):
+        if not facts.prediction.can_restore(guest):
             raise Invalid(f"provd does not restore {guest.guest.label}. {guest.message}", "restore_guests")
         # A server that is down, or a data disk of the node, can have a newer one. Without a name, a guest
         # with a final backup would get that one, even if it is gone.

@@ -32,7 +32,7 @@ from provd.provisioning.hosts.hardware_history import replace_hardware
 from provd.proxmox.read.guests import output_of
 from provd.recovery.replace import commands
 from provd.recovery.replace.checks import has_quorum
-from provd.recovery.replace.collect import as_member, find_candidate
+from provd.recovery.replace.collect import as_node, find_candidate
 from provd.recovery.replace.corosync_key import KeyUnchanged, catch_up, renew_key, uses_key
 from provd.store import hosts, operations, unfinished_steps
 from provd.store.baremetal import hardware, identities, manual_installs
@@ -110,7 +110,7 @@ def _take_over(context: Context, replacement: Replacement, change: Change) -> No
     replace.set_former(db, context.operation.id, _current_state(context, db))
     departures.set_stage(db, context.operation.id, Stage.LEFT if replacement.revival else Stage.RELEASED)
     hosts.set_server_type(db, context.host_id, replacement.server_type)
-    hosts.set_options(db, context.host_id, as_member(hosts.get(db, context.host_id).options))
+    hosts.set_options(db, context.host_id, as_node(hosts.get(db, context.host_id).options))
     if replacement.machine is not None:
         _change_machine(context, change, replacement.machine)
     if replacement.disks:
@@ -130,7 +130,7 @@ def _take_over(context: Context, replacement: Replacement, change: Change) -> No
         )
     for step in (RESTORE_GUESTS.name, uplink.START_NETWORK, uplink.START_SERVERS):
         unfinished_steps.resolve(db, context.host_id, step)  # Only the last request counts.
-    uplink.mark_servers_unfinished(db, context.host_id, replacement.servers)
+    uplink.mark_servers_unfinished(db, context.host_id, replacement.infrastructure_guests)
     asked = ", ".join(str(restore.vmid) for restore in replacement.restores)
     message = f"These guests are to be restored: {asked}." if asked else "Its guests have not been checked."
     unfinished_steps.put(db, context.host_id, RESTORE_GUESTS.name, message)
@@ -146,7 +146,7 @@ def _current_state(context: Context, db: Db) -> FormerHost:
         memory_mib=host.memory_mib,
         options=options_to_json(host.options),
         cards=pinned.facts.cards if pinned is not None else None,
-        leftovers=tuple(unfinished_steps.steps(db, host.id)),
+        unfinished=tuple(unfinished_steps.steps(db, host.id)),
         system=_system_of(db, host) if manual_installs.of(db, context.operation.id) else None,
     )
 
@@ -176,7 +176,7 @@ def _to_put_back(context: Context) -> FormerHost | None:
 def _has_switched_key(context: Context) -> bool:
     """Whether this operation may have locked the old system out."""
     former = _former(context)
-    was_locked_out = former is not None and replace.LOCKED_OUT in former.leftovers
+    was_locked_out = former is not None and replace.LOCKED_OUT in former.unfinished
     return context.has_done(RENEW_KEY.name) or (
         context.has_unfinished(replace.LOCKED_OUT) and not was_locked_out
     )
@@ -190,7 +190,7 @@ def _former(context: Context) -> FormerHost | None:
 async def _undo_take_over(context: Context) -> None:
     """Give the host its former machine and settings back, if the replacement can still be undone."""
     if (former := _to_put_back(context)) is not None:
-        await context.fleet.change(partial(_put_back, context, former))
+        await context.app_state.change(partial(_put_back, context, former))
 
 
 def _put_back(context: Context, former: FormerHost, change: Change) -> None:
@@ -209,7 +209,7 @@ def _put_back(context: Context, former: FormerHost, change: Change) -> None:
             replace_hardware(change, host_id, system.hardware)
     if (pinned := config_backup.pinned(db, host_id)) is not None:
         config_backup.set_facts(db, pinned.id, evolve(pinned.facts, cards=former.cards))
-    for step in unfinished_steps.steps(db, host_id) - set(former.leftovers):
+    for step in unfinished_steps.steps(db, host_id) - set(former.unfinished):
         if not unfinished_steps.is_paused_replication(step):  # The background job has added it meanwhile.
             unfinished_steps.resolve(db, host_id, step)
     message = f"{context.node} has its former machine ({former.mac}), disks and power drivers again"

@@ -48,7 +48,9 @@ def best_option(
     guest, config = affected.guest, affected.stored.config
     if node in facts.closed:
         return NoPlan(facts.closed[node])
-    if isinstance(capacity := facts.offers.members.capacities.get(node, NoAnswer("no response")), NoAnswer):
+    if isinstance(
+        capacity := facts.offers.migrations.capacities.get(node, NoAnswer("no response")), NoAnswer
+    ):
         return NoPlan(f"provd could not ask {node} ({capacity})")
     is_bound = guest.is_whole or any(volume.place is Place.PRESENT for volume in guest.volumes)
     if guest.is_node_online and is_bound and node != guest.node:
@@ -77,13 +79,15 @@ def _with_servers_back(facts: RescueFacts, affected: AffectedGuest, node: str) -
     """
     if not (awaited := [volume for volume in affected.guest.volumes if volume.place is Place.UNREACHABLE]):
         return facts
-    inactive = facts.offers.members.inactive - {(node, volume.name.partition(":")[0]) for volume in awaited}
+    inactive = facts.offers.migrations.inactive - {
+        (node, volume.name.partition(":")[0]) for volume in awaited
+    }
     shares = {
         (node, volume.name)
         for volume in awaited
-        if volume.is_path and facts.servers.of_path(volume.name, node)
+        if volume.is_path and facts.infrastructure_guests.of_path(volume.name, node)
     }
-    offers = evolve(facts.offers, members=evolve(facts.offers.members, inactive=inactive))
+    offers = evolve(facts.offers, migrations=evolve(facts.offers.migrations, inactive=inactive))
     return evolve(facts, offers=offers, present=facts.present | shares)
 
 
@@ -207,7 +211,7 @@ def missing_room(
     """Return the space that a planned restore lacks for its temporary copies, or None if it lacks none."""
     if backup is None:
         return None
-    free = {storage: room for (name, storage), room in facts.offers.members.room.items() if name == node}
+    free = {storage: room for (name, storage), room in facts.offers.migrations.room.items() if name == node}
     fitting = RestoreCandidate(
         guest=guest, backup=backup, storages=storages, node=node, defined=facts.storages, free=free
     )
@@ -225,7 +229,7 @@ def _storages(facts: RescueFacts, affected: AffectedGuest, disk: Volume, node: s
         storage
         for storage in facts.storages.values()
         if takes_disks_of(affected.guest.kind, storage.content)
-        and not facts.servers.of_storage(storage.storage, node)
+        and not facts.infrastructure_guests.of_storage(storage.storage, node)
     ]
     others.sort(
         key=lambda storage: (

@@ -156,7 +156,7 @@ class RescueReader:
             cluster=view.cluster,
             guests=[evolve(guest, task=tasks.get(guest.vmid)) for guest in guests],
             storages=reader.storages,
-            servers=reader.servers,
+            infrastructure_guests=reader.infrastructure_guests,
             layout=reader.layout,
             offers=offered,
             closed=read(partial(_closed_nodes, nodes=view.online)),
@@ -191,21 +191,21 @@ class RescueReader:
             node, storage = place
             if reader.has_died(storage, node):
                 return None
-            if place in offers.members.inactive:
+            if place in offers.migrations.inactive:
                 return await reader.probe.ask([node], _room_if_active, storage)
-            return offers.members.room[place]
+            return offers.migrations.room[place]
 
-        places = [place for place in offers.members.room if place[0] in nodes]
+        places = [place for place in offers.migrations.room if place[0] in nodes]
         answers = list(zip(places, await each(free, places), strict=True))
         room = {place: usable(answer) for place, answer in answers if isinstance(answer, int)}
-        members = evolve(
-            offers.members,
+        cluster_nodes = evolve(
+            offers.migrations,
             capacities=capacities,
             room=room,
             inactive=frozenset(places).difference(room),
             shared=frozenset(name for name, storage in reader.storages.items() if storage.is_shared),
         )
-        return evolve(offers, members=members, unread={**offers.unread, **_unread(answers)})
+        return evolve(offers, migrations=cluster_nodes, unread={**offers.unread, **_unread(answers)})
 
 
 async def _with_reversed_job(admin: ClusterAdmin, view: ClusterObservation, node: str) -> set[int]:

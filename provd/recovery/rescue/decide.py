@@ -79,7 +79,9 @@ def decide(facts: RescueFacts, request: RescueRequest) -> RescuePlan:
     )
     if old_data and not (plan.accepted() or plan.lowers_votes):
         return plan  # No guest moves or starts, so the old system may run.
-    return evolve(plan, checks=(dead, *plan.checks), needs_word=dead.blocks and not facts.life.answers)
+    return evolve(
+        plan, checks=(dead, *plan.checks), needs_confirmation=dead.blocks and not facts.life.answers
+    )
 
 
 def _other_nodes(name: str, cluster: Cluster) -> Iterator[Check]:
@@ -373,11 +375,11 @@ def _confirmed_copies(
 
 def _place(facts: RescueFacts, candidates: Mapping[int, _Candidate]) -> Sequence[Placement]:
     """Assign the candidates to the surviving nodes, taking capacity and HA rules into account."""
-    rules = facts.offers.members.services
+    rules = facts.offers.migrations.services
     migrations = [
         _migration(candidate, rules.get(vmid, Affinity())) for vmid, candidate in candidates.items()
     ]
-    return placement.plan(evolve(facts.offers.members, each=migrations), facts.survivors)
+    return placement.plan(evolve(facts.offers.migrations, each=migrations), facts.survivors)
 
 
 def _passed_over_by_ha(guest: GuestCondition, nodes: Collection[str], rules: Affinity) -> dict[str, str]:
@@ -412,7 +414,7 @@ def _migration(candidate: _Candidate, rules: Affinity) -> Migration:
         needs=Needs(memory=memory),
         obstacle=obstacle,
         overcommits=candidate.overcommits,
-        turn=(
+        priority=(
             not candidate.affected.has_its_room,
             not candidate.starts,
             not (guest.is_whole and guest.is_managed_by_ha),  # HA takes its room without asking.

@@ -64,7 +64,7 @@ class RescueFacts:
     life: SignsOfLife = field(factory=SignsOfLife)
     guests: Sequence[AffectedGuest] = ()
     storages: Mapping[str, StorageDefinition] = field(factory=dict)
-    servers: InfrastructureGuests = field(factory=InfrastructureGuests)
+    infrastructure_guests: InfrastructureGuests = field(factory=InfrastructureGuests)
     layout: ClusterLayout = field(factory=ClusterLayout)
     offers: Offers = field(factory=Offers)
     closed: Mapping[str, str] = field(factory=dict)
@@ -108,4 +108,4 @@ class RescueFacts:
 
     def is_active(self, node: str, storage: str) -> bool:
         """Whether the storage is enabled on this node and is not reported as inactive there."""
-        return self.is_configured(node, storage) and (node, storage) not in self.offers.members.inactive
+        return self.is_configured(node, storage) and (node, storage) not in self.offers.migrations.inactive

@@ -105,7 +105,7 @@ async def _recover(context: Context) -> str:
     problems = await carry_out(context, orders.guests, declared_off=declared_off)
     problems += await _keep_old_data(context, orders.keep_old_data)
     rescued = {order.vmid for order in orders.guests if order.target}
-    await context.fleet.change(partial(_mark_unmoved, context, rescued))
+    await context.app_state.change(partial(_mark_unmoved, context, rescued))
     advice = [_next_step(context)] if problems and rescued else []
     progress = read(lambda db: guest_progress.of(db, operation))
     labels = read(lambda db: {guest.vmid: known_guests.label(db, guest.vmid) for guest in progress})

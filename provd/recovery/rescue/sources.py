@@ -91,7 +91,10 @@ def _behind_servers(
     for storage in guest.unsearched:
         needed = {
             server.vmid
-            for server in (*facts.servers.of_storage(storage), *facts.servers.on_the_way_to(storage))
+            for server in (
+                *facts.infrastructure_guests.of_storage(storage),
+                *facts.infrastructure_guests.on_the_way_to(storage),
+            )
         }
         if awaited := _awaited(
             [server for server in guest.backups_wait_for if server.vmid in needed], coming
@@ -105,7 +108,8 @@ def _behind_servers(
 
 
 def _awaited(servers: Sequence[GuestRole], coming: Collection[int]) -> list[int]:
-    """Return the IDs of the `servers` that are coming, or an empty list unless they cover every role.
+    """Return the IDs of the `infrastructure_guests` that are coming, or an empty list unless they cover every
+    role.
 
     One of two DNS servers is enough.
     """

@@ -24,7 +24,7 @@ from provd.recovery.rescue.facts import RescueFacts
 from provd.recovery.rescue.options import RescueOptions
 from provd.store import hosts, operations
 from provd.store.guests import guest_orders
-from provd.store.host_changes import Change, Fleet
+from provd.store.host_changes import AppState, Change
 from provd.store.recovery import failback
 
 
@@ -32,7 +32,7 @@ from provd.store.recovery import failback
 class Rescues:
     """The entry point for planning and starting rescues, and for ordering actions on single guests."""
 
-    fleet: Fleet
+    app_state: AppState
     reader: RescueReader
     operations: Operations
 
@@ -42,7 +42,7 @@ class Rescues:
         It changes nothing. Raises `Invalid` and `NotFound`.
         """
         plan = decide(await self._facts(host_id, request), request)
-        if busy := self.fleet.store.read(lambda db: operations.busy(db, hosts.get(db, host_id))):
+        if busy := self.app_state.store.read(lambda db: operations.busy(db, hosts.get(db, host_id))):
             return evolve(plan, checks=(impossible("operation", f"{busy}."), *plan.checks))
         return plan
 
@@ -66,7 +66,7 @@ class Rescues:
         if not moved:
             running = await self._already_running(host_id, orders)
             options = RescueOptions(orders=evolve(orders, guests=plain), already_running=running)
-            return await self.operations.start(host_id, Kind.GUESTS, by, options)
+            return await self.operations.start(host_id, Kind.RESCUE, by, options)
         request = RescueRequest(
             guests=tuple(
                 GuestChoice(vmid=order.vmid, target=order.target, backup=order.backup, without=order.without)
@@ -94,7 +94,7 @@ class Rescues:
 
     async def _already_running(self, host_id: HostId, orders: GuestOrders) -> tuple[GuestProgress, ...]:
         """Find the guests to start that are not on the list, and that their node reports as running."""
-        listed = {task.vmid for task in self.fleet.store.read(lambda db: guest_orders.of(db, host_id))}
+        listed = {task.vmid for task in self.app_state.store.read(lambda db: guest_orders.of(db, host_id))}
         unlisted = {order.vmid for order in orders.guests if order.action is GuestAction.START} - listed
         admin, running = self.reader.old_system.admin, []
         with suppress(ClusterFailed, SshFailed):  # The operation refuses the others.
@@ -106,8 +106,8 @@ class Rescues:
 
     async def _facts(self, host_id: HostId, request: RescueRequest) -> RescueFacts:
         """Read the rescue facts of a host, including the guests that it is known to have had."""
-        known = self.fleet.store.read(lambda db: {*known_guests(db, host_id), *failback.of(db, host_id)})
-        return await self.reader.collect(self.fleet.host(host_id), request, known)
+        known = self.app_state.store.read(lambda db: {*known_guests(db, host_id), *failback.of(db, host_id)})
+        return await self.reader.collect(self.app_state.host(host_id), request, known)
 
     async def _start(
         self, host_id: HostId, facts: RescueFacts, plan: RescuePlan, orders: GuestOrders, by: str
@@ -139,7 +139,7 @@ class Rescues:
             stay_behind=tuple(staying),
             discarded=tuple(old.vmid for old in plan.decided_old_data if not old.is_kept),
         )
-        return await self.operations.start_on(list_guests, Kind.GUESTS, by, options)
+        return await self.operations.start_on(list_guests, Kind.RESCUE, by, options)
 
 
 def _stage_behind(plan: RescuePlan, guest: PlannedGuest) -> GuestStage:

@@ -55,7 +55,7 @@ class ClusterFacts:
     nodes: Sequence[RunbookNode]
     size: int
     """The number of nodes in the cluster, including those that are not registered as hosts."""
-    servers: Sequence[GuestRole]
+    infrastructure_guests: Sequence[GuestRole]
     """The infrastructure guests, in the order in which they start."""
     homes: Mapping[int, str]
     """The node of each guest."""

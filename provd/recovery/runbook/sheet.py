@@ -126,7 +126,7 @@ def _unsaved(forecast: NodeForecast) -> Iterator[str]:
 def _servers(facts: ClusterFacts) -> Iterator[str]:
     """Yield one line per infrastructure guest, with its node, its roles and its addresses."""
     guests = defaultdict[int, list[GuestRole]](list)
-    for server in facts.servers:
+    for server in facts.infrastructure_guests:
         guests[server.vmid].append(server)
     for vmid, roles in guests.items():
         jobs = [("probably " if role.proof is RoleEvidence.NAME else "") + role.job for role in roles]
@@ -143,7 +143,7 @@ def _backups(facts: ClusterFacts) -> Iterator[str]:
                 (node.name, place)
             )
     for line, seen in places.items():
-        if servers := dict.fromkeys(server for _, place in seen for server in place.servers):
+        if servers := dict.fromkeys(server for _, place in seen for server in place.infrastructure_guests):
             line += f"; needs {listed(servers)}"
         if nodes := dict.fromkeys(name for name, place in seen if Failure.MACHINE not in place.survives):
             line += f"; can die with {listed(nodes)}"

@@ -60,7 +60,11 @@ def steps_for(facts: ClusterFacts) -> list[RecoveryStep]:
         _step(
             "guests",
             "Restore and start the guests" + ("" if is_alone else " that are left"),
-            ("Begin with the infrastructure guests, in the order below. " if facts.servers else "")
+            (
+                "Begin with the infrastructure guests, in the order below. "
+                if facts.infrastructure_guests
+                else ""
+            )
             + "This shows what you can do for each guest:",
             f"provd host guests {node}",
         ),
@@ -102,7 +106,7 @@ def _restore_provd_step(facts: ClusterFacts) -> RecoveryStep:
     title = "If provd is gone too, get it back"
     text = f"It stops with {listed(homes)}. " if homes else ""
     text += f"Use another machine with provd {__version__} or later. "
-    if any(server.role in NETWORK for server in facts.servers):
+    if any(server.role in NETWORK for server in facts.infrastructure_guests):
         text += "DHCP and DNS may be down, so give it a free address in the network of the nodes. "
     kept = [copy for copy in facts.copies if copy.is_elsewhere]
     holders = {copy.name.lower() for copy in kept if copy.kind is DestinationKind.NODE}.difference(homes)
@@ -122,7 +126,9 @@ def _restore_provd_step(facts: ClusterFacts) -> RecoveryStep:
 
 def _rescue_text(facts: ClusterFacts) -> str:
     """Return the text of the step that rescues the guests, with advice on quorum where it is needed."""
-    text = "They start on the other nodes" + (", infrastructure guests first. " if facts.servers else ". ")
+    text = "They start on the other nodes" + (
+        ", infrastructure guests first. " if facts.infrastructure_guests else ". "
+    )
     if any(node.forecast.lowers_votes for node in facts.nodes):
         text += (
             "The surviving node needs lowered votes. If it reboots while the dead one is off, run "

@@ -20,7 +20,7 @@ def find(db: Db, key: Key) -> Record | None:
 
 
 def put(db: Db, key: Key, record: Record) -> None:
-    times = (record.owed_since, record.tried_at, record.succeeded_at, record.late_since)
+    times = (record.due_since, record.tried_at, record.succeeded_at, record.late_since)
     db.execute(
         "INSERT OR REPLACE INTO duties VALUES (?, ?, ?, ?, ?, ?, ?, ?)",
         (*key, *(timestamp(at) if at else None for at in times), record.failures, record.error),

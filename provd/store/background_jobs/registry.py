@@ -52,7 +52,7 @@ class ScheduledJob:
     at_once: int = 4
     """How many subjects are attempted at the same time."""
 
-    def is_owed(self, subject: str) -> bool:
+    def is_due(self, subject: str) -> bool:
         """Whether the subject needs this job and is not deferred. It need not be due."""
         return subject in self.subjects() and not self.deferral(subject)
 
@@ -88,7 +88,7 @@ class JobRegistry:
     ) -> None:
         """Record an attempt. Without `error`, it was a complete success."""
         key, at = (job.name, subject), began or now()
-        before = self._records.get(key) or Record(owed_since=at)
+        before = self._records.get(key) or Record(due_since=at)
         record = self._records[key] = before.after_attempt(at, one_line(error, ERROR_LIMIT) if error else "")
         if not self._is_refused and (job.every > SAVE_EVERY or _is_news(self._saved.get(key), record)):
             await self.save()
@@ -117,7 +117,7 @@ class JobRegistry:
             status = job_status(
                 scheduled_job.job,
                 subject,
-                before or Record(owed_since=at),
+                before or Record(due_since=at),
                 at,
                 scheduled_job.deferral(subject),
             )

@@ -14,7 +14,7 @@ from provd.domain.text.wording import duration
 from provd.store.background import keep_running, report_failure
 from provd.store.background_jobs.registry import ScheduledJob
 from provd.store.database import now
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 
 LONGEST_SLEEP = 600.0
 """The most seconds between two searches for due subjects, because nothing signals a jump of the clock."""
@@ -23,20 +23,22 @@ SLOT_SECONDS = 60.0
 """After this time, an attempt no longer keeps other subjects waiting."""
 
 
-async def run_background_jobs(fleet: Fleet) -> None:
+async def run_background_jobs(app_state: AppState) -> None:
     """Run all jobs that have no loop of their own, and save the records of all, until cancelled."""
     async with trio.open_nursery() as nursery:
-        nursery.start_soon(keep_running, fleet, "the record of background jobs", fleet.background_jobs.serve)
-        for name, scheduled in fleet.background_jobs.scheduled_jobs.items():
+        nursery.start_soon(
+            keep_running, app_state, "the record of background jobs", app_state.background_jobs.serve
+        )
+        for name, scheduled in app_state.background_jobs.scheduled_jobs.items():
             nursery.start_soon(
                 keep_running,
-                fleet,
+                app_state,
                 f"the background job {name}",
-                partial(run_background_job, fleet, scheduled),
+                partial(run_background_job, app_state, scheduled),
             )
 
 
-async def run_background_job(fleet: Fleet, scheduled_job: ScheduledJob) -> None:
+async def run_background_job(app_state: AppState, scheduled_job: ScheduledJob) -> None:
     """Attempt a job for each subject whenever it is due, until cancelled.
 
     A subject gets no second attempt while its first one has not returned. Returns at once for a job without
@@ -50,8 +52,8 @@ async def run_background_job(fleet: Fleet, scheduled_job: ScheduledJob) -> None:
 
     async def attempt(subject: str, ended: trio.Event) -> None:
         """Run the job for a subject that still needs it, then wake the scheduling loop."""
-        if scheduled_job.is_owed(subject):
-            await _attempt(fleet, scheduled_job, subject, partial(work, subject))
+        if scheduled_job.is_due(subject):
+            await _attempt(app_state, scheduled_job, subject, partial(work, subject))
         ended.set()
         running.remove(subject)
         waiting.cancel()
@@ -66,10 +68,10 @@ async def run_background_job(fleet: Fleet, scheduled_job: ScheduledJob) -> None:
 
     async with trio.open_nursery() as nursery:
         if not is_forced:
-            await _pause(fleet, scheduled_job)
+            await _pause(app_state, scheduled_job)
         while True:
-            changed, sleep = fleet.change_signal.next(), LONGEST_SLEEP
-            for status in fleet.background_jobs.statuses_of(job):
+            changed, sleep = app_state.change_signal.next(), LONGEST_SLEEP
+            for status in app_state.background_jobs.statuses_of(job):
                 if status.deferral or status.subject in running:
                     continue
                 remaining = due_in(job, status.record, now()).total_seconds()
@@ -81,22 +83,22 @@ async def run_background_job(fleet: Fleet, scheduled_job: ScheduledJob) -> None:
             is_forced = False
             with trio.move_on_after(max(0, sleep - scheduled_job.pause)) as waiting:
                 await changed.wait()
-            await _pause(fleet, scheduled_job)
+            await _pause(app_state, scheduled_job)
 
 
-async def _pause(fleet: Fleet, scheduled_job: ScheduledJob) -> None:
+async def _pause(app_state: AppState, scheduled_job: ScheduledJob) -> None:
     """Sleep for the job's pause. It ends after `SHORTEST_PAUSE` once someone waits for the result."""
     if scheduled_job.is_awaited is None:
         await trio.sleep(scheduled_job.pause)
         return
     with trio.move_on_after(scheduled_job.pause):
         while not scheduled_job.is_awaited():
-            await fleet.change_signal.next().wait()
+            await app_state.change_signal.next().wait()
         await trio.sleep(SHORTEST_PAUSE)
 
 
 async def _attempt(
-    fleet: Fleet, scheduled_job: ScheduledJob, subject: str, work: Callable[[], Awaitable[str | None]]
+    app_state: AppState, scheduled_job: ScheduledJob, subject: str, work: Callable[[], Awaitable[str | None]]
 ) -> None:
     """Run `work` within the job's deadline, and record the result.
 
@@ -111,7 +113,7 @@ async def _attempt(
         except* ProvdError as group:
             error = str(flatten_errors(group)[0]) or "it failed"
         except* Exception as group:
-            error = report_failure(fleet, f"the background job {job.name}", group)
-    if not error or scheduled_job.is_owed(subject):
+            error = report_failure(app_state, f"the background job {job.name}", group)
+    if not error or scheduled_job.is_due(subject):
         # The clock may have been set back meanwhile.
-        await fleet.background_jobs.report(job, subject, error=error, began=min(began, now()))
+        await app_state.background_jobs.report(job, subject, error=error, began=min(began, now()))

@@ -118,7 +118,7 @@ def affected(db: Db) -> frozenset[str]:
             WHERE outcome IS NULL AND stage = ?
             UNION
            SELECT hostname FROM operations WHERE outcome IS NULL AND kind IN (?, ?)""",
-        (Stage.ASKED, Kind.GUESTS, Kind.HOMECOMING),
+        (Stage.ASKED, Kind.RESCUE, Kind.FAILBACK),
     )
     return frozenset(row["node"] for row in rows) | changing(db)
 

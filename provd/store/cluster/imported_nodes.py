@@ -10,6 +10,6 @@ def names(db: Db) -> set[str]:
     return {row["name"] for row in db.execute("SELECT name FROM hosted_members")}
 
 
-def replace_all(db: Db, members: Iterable[str]) -> None:
+def replace_all(db: Db, nodes: Iterable[str]) -> None:
     db.execute("DELETE FROM hosted_members")
-    db.executemany("INSERT INTO hosted_members (name) VALUES (?)", [(name,) for name in members])
+    db.executemany("INSERT INTO hosted_members (name) VALUES (?)", [(name,) for name in nodes])

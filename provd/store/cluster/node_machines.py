@@ -34,7 +34,7 @@ def current(db: Db) -> list[NodeMachine]:
     return [node for node in everyone(db) if not node.former]
 
 
-def is_member(db: Db, host: Host) -> bool:
+def is_node(db: Db, host: Host) -> bool:
     """Whether the cluster last listed a node with its name that is not known to be another machine."""
     machines = (node.machine for node in current(db) if node.is_called(host.hostname))
     return any(not machine.links or machine.has(host.mac) for machine in machines)
@@ -46,25 +46,25 @@ def of_host(db: Db, host: Host) -> Recognized | None:
     return recognize(everyone(db), host.hostname, host.mac, identities.get(db, host.id).known, addresses)
 
 
-def put(db: Db, member: NodeMachine) -> None:
+def put(db: Db, node: NodeMachine) -> None:
     """Store a node's machine, in place of the current node with this name."""
     db.execute(
         """INSERT OR REPLACE INTO member_machines (name, cluster, addresses, machine, read_at, former)
            VALUES (?, ?, ?, ?, ?, ?)""",
         (
-            member.name,
-            member.cluster,
-            json.dumps(member.addresses),
-            to_json(member.machine),
-            timestamp(member.read_at) if member.read_at is not None else None,
-            member.former,
+            node.name,
+            node.cluster,
+            json.dumps(node.addresses),
+            to_json(node.machine),
+            timestamp(node.read_at) if node.read_at is not None else None,
+            node.former,
         ),
     )
 
 
-def replace_all(db: Db, members: Iterable[NodeMachine]) -> None:
+def replace_all(db: Db, nodes: Iterable[NodeMachine]) -> None:
     db.execute("DELETE FROM member_machines")
-    for node in members:
+    for node in nodes:
         put(db, node)
 
 

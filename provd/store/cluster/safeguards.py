@@ -10,7 +10,7 @@ from provd.store.json_columns import from_json, set_from_json, set_to_json, to_j
 
 
 def put(db: Db, operation_id: OperationId, wanted: Safeguards) -> None:
-    overridden, given_up = " ".join(wanted.overridden), " ".join(map(str, sorted(wanted.given_up)))
+    overridden, discarded = " ".join(wanted.overridden), " ".join(map(str, sorted(wanted.discarded)))
     unread = " ".join(wanted.unread) if wanted.unread is not None else None
     flags = (wanted.ceph, wanted.saved_settings, wanted.no_guests)
     db.execute(
@@ -20,15 +20,15 @@ def put(db: Db, operation_id: OperationId, wanted: Safeguards) -> None:
             operation_id,
             *flags,
             overridden,
-            given_up,
+            discarded,
             unread,
             wanted.archive_room,
             set_to_json(wanted.unarchived),
         ),
     )
-    if wanted.sit_out is not None:
+    if wanted.final_backup_plan is not None:
         query = "UPDATE safeguards SET sit_out = ? WHERE operation_id = ?"
-        db.execute(query, (to_json(wanted.sit_out), operation_id))
+        db.execute(query, (to_json(wanted.final_backup_plan), operation_id))
 
 
 def set_stayed(db: Db, operation_id: OperationId, vmids: Iterable[int]) -> None:
@@ -49,8 +49,8 @@ def of(db: Db, operation_id: OperationId) -> Safeguards:
         unarchived=set_from_json(row["unarchived"]),
         no_guests=bool(row["no_guests"]),
         overridden=tuple(row["overridden"].split()),
-        given_up=frozenset(map(int, row["given_up"].split())),
-        sit_out=from_json(row["sit_out"], FinalBackupPlan) if row["sit_out"] else None,
+        discarded=frozenset(map(int, row["given_up"].split())),
+        final_backup_plan=from_json(row["sit_out"], FinalBackupPlan) if row["sit_out"] else None,
         unread=tuple(row["unread"].split()) if row["unread"] is not None else None,
         stayed=frozenset(map(int, row["stayed"].split())) if row["stayed"] is not None else None,
     )

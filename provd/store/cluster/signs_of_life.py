@@ -41,7 +41,7 @@ def _needs_node_off(db: Db, operation: Operation) -> bool:
     That holds for guest orders that move a guest or state that it is off, and for a replacement until the
     node has left the cluster.
     """
-    if operation.kind is Kind.GUESTS:
+    if operation.kind is Kind.RESCUE:
         orders = guest_orders.orders(db, operation.id)
         return orders.old_system_is_off or any(order.target for order in orders.guests)
     departure = departures.of(db, operation.id) if operation.kind is Kind.REPLACE else None

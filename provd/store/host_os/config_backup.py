@@ -35,7 +35,7 @@ def add(db: Db, host_id: HostId, operation_id: OperationId | None, facts: NodeFa
     return cursor.lastrowid or 0
 
 
-def copy(db: Db, snapshot_id: int, operation_id: OperationId) -> int:
+def copy(db: Db, config_backup_id: int, operation_id: OperationId) -> int:
     """Copy a backup for an operation, which can then change its facts, and return the new ID. Raises
     `NotFound`.
     """
@@ -44,10 +44,10 @@ def copy(db: Db, snapshot_id: int, operation_id: OperationId) -> int:
                   (host_id, operation_id, taken_at, facts, seal_context, sealed_archive, tree_id)
            SELECT host_id, ?, taken_at, facts, seal_context, sealed_archive, tree_id
              FROM snapshots WHERE id = ?""",
-        (operation_id, snapshot_id),
+        (operation_id, config_backup_id),
     )
     if not cursor.rowcount:
-        raise NotFound(f"configuration backup {snapshot_id} was deleted")
+        raise NotFound(f"configuration backup {config_backup_id} was deleted")
     return cursor.lastrowid or 0
 
 
@@ -79,31 +79,31 @@ def _to_keep(newest_first: Sequence[ConfigBackup]) -> Iterator[ConfigBackup]:
         yield from list(newest.values())[:count]
 
 
-def set_facts(db: Db, snapshot_id: int, facts: NodeFacts) -> None:
-    db.execute("UPDATE snapshots SET facts = ? WHERE id = ?", (to_plain_json(facts), snapshot_id))
+def set_facts(db: Db, config_backup_id: int, facts: NodeFacts) -> None:
+    db.execute("UPDATE snapshots SET facts = ? WHERE id = ?", (to_plain_json(facts), config_backup_id))
 
 
-def set_missing(db: Db, snapshot_id: int, missing: str) -> None:
+def set_missing(db: Db, config_backup_id: int, missing: str) -> None:
     """Store, as JSON, what the new system lacks after a restore from this backup."""
-    db.execute("UPDATE snapshots SET missing = ? WHERE id = ?", (missing, snapshot_id))
+    db.execute("UPDATE snapshots SET missing = ? WHERE id = ?", (missing, config_backup_id))
 
 
-def set_changes(db: Db, snapshot_id: int, changes: Sequence[str]) -> None:
+def set_changes(db: Db, config_backup_id: int, changes: Sequence[str]) -> None:
     """Store what differs from the regular backup before this one."""
-    db.execute("UPDATE snapshots SET changes = ? WHERE id = ?", (json.dumps(changes), snapshot_id))
+    db.execute("UPDATE snapshots SET changes = ? WHERE id = ?", (json.dumps(changes), config_backup_id))
 
 
-def set_lost(db: Db, snapshot_id: int, lost: Sequence[str], before: int) -> None:
+def set_lost(db: Db, config_backup_id: int, lost: Sequence[str], before: int) -> None:
     """Record the essential files that a backup lacks, and hold the backup `before`, which still has them."""
-    db.execute("UPDATE snapshots SET lost = ? WHERE id = ?", (json.dumps(lost), snapshot_id))
+    db.execute("UPDATE snapshots SET lost = ? WHERE id = ?", (json.dumps(lost), config_backup_id))
     db.execute("UPDATE snapshots SET held = 1 WHERE id = ?", (before,))
 
 
-def set_tree(db: Db, snapshot_id: int, tree: int) -> None:
+def set_tree(db: Db, config_backup_id: int, tree: int) -> None:
     """Attach a content tree to a backup, in place of any tar.gz file of an earlier release."""
     db.execute(
         "UPDATE snapshots SET tree_id = ?, seal_context = NULL, sealed_archive = NULL WHERE id = ?",
-        (tree, snapshot_id),
+        (tree, config_backup_id),
     )
 
 
@@ -112,14 +112,14 @@ def trees(db: Db) -> set[int]:
     return {row["tree_id"] for row in db.execute("SELECT tree_id FROM snapshots WHERE tree_id IS NOT NULL")}
 
 
-def files(db: Db, snapshot_id: int) -> int | tuple[bytes, str]:
+def files(db: Db, config_backup_id: int) -> int | tuple[bytes, str]:
     """Return the ID of a backup's tree, or the sealed tar.gz file of an earlier release with its context.
 
     Raises `ContentDamaged`.
     """
     query = f"SELECT tree_id, sealed_archive, seal_context FROM snapshots WHERE id = ? AND {_HAS_FILES}"
-    if (row := db.execute(query, (snapshot_id,)).fetchone()) is None:
-        raise ContentDamaged(f"configuration backup {snapshot_id} was deleted")
+    if (row := db.execute(query, (config_backup_id,)).fetchone()) is None:
+        raise ContentDamaged(f"configuration backup {config_backup_id} was deleted")
     tree: int | None = row["tree_id"]
     return tree if tree is not None else (row["sealed_archive"], row["seal_context"])
 
@@ -129,24 +129,24 @@ def of_earlier_releases(db: Db) -> list[ConfigBackup]:
     return _select(db, "seal_context IS NOT NULL")
 
 
-def pin(db: Db, host_id: HostId, snapshot_id: int) -> None:
+def pin(db: Db, host_id: HostId, config_backup_id: int) -> None:
     """Make this backup the host's only pinned one, which `prune` does not delete."""
     unpin(db, host_id)
-    db.execute("UPDATE snapshots SET pinned = 1 WHERE id = ?", (snapshot_id,))
+    db.execute("UPDATE snapshots SET pinned = 1 WHERE id = ?", (config_backup_id,))
 
 
 def unpin(db: Db, host_id: HostId) -> None:
     db.execute("UPDATE snapshots SET pinned = 0 WHERE host_id = ? AND pinned", (host_id,))
 
 
-def find(db: Db, snapshot_id: int) -> ConfigBackup | None:
-    return _newest(db, "snapshots.id = ?", snapshot_id)
+def find(db: Db, config_backup_id: int) -> ConfigBackup | None:
+    return _newest(db, "snapshots.id = ?", config_backup_id)
 
 
-def saved_by(db: Db, snapshot_id: int) -> str:
+def saved_by(db: Db, config_backup_id: int) -> str:
     """Return the name of the host that a backup is of, or an empty text if the backup is gone."""
     query = "SELECT hostname FROM snapshots JOIN hosts ON hosts.id = host_id WHERE snapshots.id = ?"
-    return next((str(row["hostname"]) for row in db.execute(query, (snapshot_id,))), "")
+    return next((str(row["hostname"]) for row in db.execute(query, (config_backup_id,))), "")
 
 
 def pinned(db: Db, host_id: HostId) -> ConfigBackup | None:

@@ -5,7 +5,7 @@ from collections.abc import Iterable
 from attrs import evolve
 
 from provd.domain.hosts import HostId, OperationId
-from provd.domain.recovery.failback import OldVolume, RescuedGuest, ReturnOrders, Spare
+from provd.domain.recovery.failback import OldVolume, RescuedGuest, ReturnOrders, UnusedVolume
 from provd.store.database import Db
 from provd.store.json_columns import from_json, to_ascii_json
 
@@ -36,28 +36,28 @@ def forget(db: Db, host_id: HostId, vmid: int) -> None:
 
 def release(db: Db, host_id: HostId, guest: RescuedGuest) -> None:
     """Record that a rescued guest does not have to return. Its old volumes stay protected, as spares."""
-    put_spares(db, host_id, guest.spares(guest.volumes))
+    put_unused_volumes(db, host_id, guest.unused_volumes(guest.volumes))
     forget(db, host_id, guest.vmid)
 
 
-def spares(db: Db, host_id: HostId) -> list[Spare]:
+def unused_volumes(db: Db, host_id: HostId) -> list[UnusedVolume]:
     """Return the host's old volumes that their guests do not use, sorted by name."""
     rows = db.execute("SELECT record FROM spare_volumes WHERE host_id = ? ORDER BY name", (host_id,))
-    return [from_json(row["record"], Spare) for row in rows]
+    return [from_json(row["record"], UnusedVolume) for row in rows]
 
 
-def put_spares(db: Db, host_id: HostId, found: Iterable[Spare]) -> None:
-    rows = [(host_id, spare.volume.name, to_ascii_json(spare)) for spare in found]
+def put_unused_volumes(db: Db, host_id: HostId, found: Iterable[UnusedVolume]) -> None:
+    rows = [(host_id, unused.volume.name, to_ascii_json(unused)) for unused in found]
     db.executemany("INSERT OR REPLACE INTO spare_volumes VALUES (?, ?, ?)", rows)
 
 
-def forget_spare(db: Db, host_id: HostId, name: str) -> None:
+def forget_unused_volume(db: Db, host_id: HostId, name: str) -> None:
     db.execute("DELETE FROM spare_volumes WHERE host_id = ? AND name = ?", (host_id, name))
 
 
 def forget_volume(db: Db, host_id: HostId, name: str) -> None:
     """Remove an old volume from the host's spares and from the records of its rescued guests."""
-    forget_spare(db, host_id, name)
+    forget_unused_volume(db, host_id, name)
     for guest in of(db, host_id).values():
         if (rest := tuple(volume for volume in guest.volumes if volume.name != name)) != guest.volumes:
             put(db, host_id, evolve(guest, volumes=rest))
@@ -65,18 +65,18 @@ def forget_volume(db: Db, host_id: HostId, name: str) -> None:
 
 def put_volume(db: Db, host_id: HostId, volume: OldVolume) -> None:
     """Replace what is recorded about the old volume with this name."""
-    same = [spare for spare in spares(db, host_id) if spare.volume.name == volume.name]
-    put_spares(db, host_id, [evolve(spare, volume=volume) for spare in same])
+    same = [unused for unused in unused_volumes(db, host_id) if unused.volume.name == volume.name]
+    put_unused_volumes(db, host_id, [evolve(unused, volume=volume) for unused in same])
     for guest in of(db, host_id).values():
         volumes = tuple(volume if old.name == volume.name else old for old in guest.volumes)
         if volumes != guest.volumes:
             put(db, host_id, evolve(guest, volumes=volumes))
 
 
-def old_volumes(db: Db, host_id: HostId) -> list[Spare]:
+def old_volumes(db: Db, host_id: HostId) -> list[UnusedVolume]:
     """Return the host's spare volumes, and the old volumes of its guests that have not returned."""
-    waiting = (spare for guest in of(db, host_id).values() for spare in guest.spares(guest.volumes))
-    return [*spares(db, host_id), *waiting]
+    waiting = (unused for guest in of(db, host_id).values() for unused in guest.unused_volumes(guest.volumes))
+    return [*unused_volumes(db, host_id), *waiting]
 
 
 def hosts(db: Db) -> dict[HostId, str]:
@@ -90,8 +90,8 @@ def hosts(db: Db) -> dict[HostId, str]:
 
 def kept(db: Db) -> frozenset[tuple[str, int, OldVolume]]:
     """Return all old volumes, each with the name of its host and the ID of its guest."""
-    named = ((name, spare) for host_id, name in hosts(db).items() for spare in old_volumes(db, host_id))
-    return frozenset((name, spare.guest.vmid, spare.volume) for name, spare in named)
+    named = ((name, unused) for host_id, name in hosts(db).items() for unused in old_volumes(db, host_id))
+    return frozenset((name, unused.guest.vmid, unused.volume) for name, unused in named)
 
 
 def put_orders(db: Db, operation_id: OperationId, orders: ReturnOrders) -> None:

@@ -104,7 +104,7 @@ def latest(db: Db) -> Rollout | None:
         accept_untested=tuple(map(Untested, row["accept_untested"].split())),
         paused=row["paused"],
         accepted_troubles=set_from_json(row["accepted_troubles"]) or frozenset(),
-        turns=tuple(_rollout_nodes(db, row["id"], Kind(row["kind"]))),
+        nodes=tuple(_rollout_nodes(db, row["id"], Kind(row["kind"]))),
     )
 
 
@@ -189,7 +189,7 @@ def resume(db: Db) -> None:
     row = db.execute("SELECT * FROM renewals ORDER BY id DESC LIMIT 1").fetchone()
     accepted = rollout.accepted_troubles.union(set_from_json(row["paused_for_troubles"]) or ())
     db.execute("UPDATE renewals SET accepted_troubles = ? WHERE id = ?", (set_to_json(accepted), row["id"]))
-    for node in rollout.turns:
+    for node in rollout.nodes:
         if node.operation is not None and node.operation.id == row["paused_for_operation"]:
             db.execute(
                 "UPDATE renewal_hosts SET accepted_operation = ? WHERE host_id = ?",

@@ -126,7 +126,7 @@ async def _install(context: Context) -> str:
         if not found.packages:
             return "there are none"
         before = await read_working_state(context, with_guests=True)
-        await context.fleet.change(
+        await context.app_state.change(
             lambda change: updates.set_before_apt(change.db, context.operation.id, before)
         )
         await context.mark_unfinished(INSTALL_UPDATES.name, UNFINISHED)

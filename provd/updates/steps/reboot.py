@@ -100,7 +100,7 @@ async def _arm(context: Context) -> None:
         message = f"if kernel {trial.new_kernel} fails, it cannot return to {trial.old_kernel} by itself"
         await context.report(Event.UPDATE_NOTE, message, Level.WARNING)
     elif trial.state is kernel_trial.TrialState.ARMED:
-        await context.fleet.change(
+        await context.app_state.change(
             lambda change: pending.set_trial(
                 change.db, context.operation.id, trial.old_kernel, reset_helps=trial.reset_helps
             )
@@ -117,7 +117,7 @@ async def _withdraw(context: Context, before: Running) -> bool:
     if not await restart_of(context).withdraw(before.boot_id):
         return False
     await kernel_trial.end(partial(context.ask, seconds=SLOW_SECONDS))
-    await context.fleet.change(lambda change: pending.withdraw_restart(change.db, context.operation.id))
+    await context.app_state.change(lambda change: pending.withdraw_restart(change.db, context.operation.id))
     return True
 
 
@@ -266,7 +266,7 @@ async def _check_kernel(context: Context) -> str:
             f"kernel {progress.next_kernel} did not work, so {node} has returned to {current.kernel}{pinned}."
         )
         failure = context.incomplete(Event.UPDATE_FELL_BACK, f"{message}{journal}")
-        await context.fleet.write_pending()
+        await context.app_state.write_pending()
         await kernel_trial.end(ask)
         raise failure
     await kernel_trial.end(ask)

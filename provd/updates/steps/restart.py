@@ -91,7 +91,7 @@ async def _decide_reboot(context: Context, *, anyway: bool = False) -> str:
         raise context.incomplete(Event.UPDATE_NOTE, message)
     if update_progress(context).unpin_kernel:
         updates = updates.unpinned
-    await context.fleet.change(
+    await context.app_state.change(
         lambda change: pending.set_next_kernel(change.db, context.operation.id, updates.next_kernel)
     )
     await context.include(
@@ -108,7 +108,7 @@ async def _take_over_installation(context: Context, cancelled: Sequence[pending.
     if first := next((attempt.before_apt for attempt in reversed(cancelled) if attempt.before_apt), None):
         own = update_progress(context).before_apt
         before = evolve(first, guests=own.guests if own is not None else ())
-        await context.fleet.change(
+        await context.app_state.change(
             lambda change: pending.set_before_apt(change.db, context.operation.id, before)
         )
 
@@ -129,7 +129,7 @@ async def _take_over_restart(context: Context, cancelled: Sequence[pending.Updat
         pending.set_next_kernel(change.db, own, last.next_kernel)
         pending.set_trial(change.db, own, last.old_kernel, reset_helps=False)
 
-    await context.fleet.change(write)
+    await context.app_state.change(write)
     await context.include(reboot.CHECK_KERNEL.name)
     return True
 

@@ -87,7 +87,9 @@ def _result(context: Context) -> UpdateResult:
 
 async def _put(context: Context, result: UpdateResult, observed: Observations | None) -> None:
     """Store the operation's result with the observations behind it. Without them, the result is final."""
-    await context.fleet.change(lambda change: results.put(change.db, context.operation.id, result, observed))
+    await context.app_state.change(
+        lambda change: results.put(change.db, context.operation.id, result, observed)
+    )
 
 
 async def _note_state(context: Context) -> str:

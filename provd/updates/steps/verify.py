@@ -98,7 +98,7 @@ def _has_update_failed(db: Db, host_id: HostId) -> bool:
 
 async def _require_finished_packages(context: Context) -> None:
     """Refuse to give guests to a node on which a failed update has left packages half installed."""
-    is_return = context.operation.kind in (Kind.REPAIR, Kind.RETURN)
+    is_return = context.operation.kind in (Kind.REPAIR, Kind.END_MAINTENANCE)
     if not is_return or not context.store.read(lambda db: _has_update_failed(db, context.host_id)):
         return
     if unfinished := parse_unfinished(await context.ask(AUDIT_COMMAND)):

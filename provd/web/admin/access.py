@@ -13,7 +13,7 @@ from provd.domain.roles import Role
 from provd.domain.text.secrets import Secret
 from provd.store.admin.auth import BrowserSession, Token, User
 from provd.store.database import now
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 from provd.web.admin.accounts import account_views
 from provd.web.admin.command_logins import Logins, login_view, parse_token_name
 from provd.web.http import auth
@@ -94,17 +94,17 @@ class LinkView(TypedDict):
     """Of provd's own certificate, to compare with the browser's warning. Empty if it is not in use."""
 
 
-def blueprint(config: Config, fleet: Fleet, pages: Pages, logins: Logins) -> Blueprint:
+def blueprint(config: Config, app_state: AppState, pages: Pages, logins: Logins) -> Blueprint:
     """Return the routes of the access page, and of the API for sessions, tokens and sign-in links."""
     access = Blueprint("access", __name__)
 
     def sessions() -> list[SessionView]:
         """Return the valid browser sessions as JSON."""
-        return [session_view(session) for session in auth.list_sessions(fleet.store, now())]
+        return [session_view(session) for session in auth.list_sessions(app_state.store, now())]
 
     def tokens() -> list[TokenView]:
         """Return all API tokens as JSON, without their secrets."""
-        return [token_view(token) for token in auth.list_tokens(fleet.store)]
+        return [token_view(token) for token in auth.list_tokens(app_state.store)]
 
     @access.get("/api/sessions")
     @endpoint
@@ -116,7 +116,7 @@ def blueprint(config: Config, fleet: Fleet, pages: Pages, logins: Logins) -> Blu
     @endpoint
     async def end_session(session_id: int) -> None:
         """Sign a browser out."""
-        await auth.end_session(fleet, session_id, g.actor)
+        await auth.end_session(app_state, session_id, g.actor)
 
     @access.get("/api/tokens")
     @endpoint
@@ -129,7 +129,7 @@ def blueprint(config: Config, fleet: Fleet, pages: Pages, logins: Logins) -> Blu
     async def create_token(body: TokenRequest) -> Created[NewTokenView]:
         """Create an API token."""
         lifetime = timedelta(hours=body.hours) if body.hours is not None else None
-        token = await auth.create_token(fleet, body.name, by=g.actor, role=body.role, lifetime=lifetime)
+        token = await auth.create_token(app_state, body.name, by=g.actor, role=body.role, lifetime=lifetime)
         return Created({"name": body.name, "role": body.role, "token": token.reveal()})
 
     @access.post("/api/sign-in-links")
@@ -137,30 +137,30 @@ def blueprint(config: Config, fleet: Fleet, pages: Pages, logins: Logins) -> Blu
     async def create_sign_in_link(body: LinkRequest) -> Created[LinkView]:
         """Create a link that signs in one browser."""
         user = User(name=body.user or "", role=body.role)
-        link = await auth.create_sign_in_link(fleet.store, config.dashboard_url, user=user)
+        link = await auth.create_sign_in_link(app_state.store, config.dashboard_url, user=user)
         return Created({"url": link.reveal(), "fingerprint": fingerprint_to_compare(config)})
 
     @access.delete("/api/tokens/<id:token_id>")
     @endpoint
     async def revoke_token(token_id: int) -> None:
         """Revoke an API token."""
-        names = [token.name for token in auth.list_tokens(fleet.store) if token.id == token_id]
+        names = [token.name for token in auth.list_tokens(app_state.store) if token.id == token_id]
         if not names:
             raise NotFound(f"there is no token {token_id}")
-        await auth.revoke_token(fleet, names[0], g.actor)
+        await auth.revoke_token(app_state, names[0], g.actor)
 
     @access.delete("/api/tokens/own")
     @endpoint
     async def revoke_own_token() -> None:
         """Revoke the token of this request."""
-        await auth.revoke_token(fleet, g.visitor.token, g.actor)
+        await auth.revoke_token(app_state, g.visitor.token, g.actor)
 
     @access.get("/access")
     async def show_page() -> Response:
         page = pages.open("service/access.html")
         own = g.visitor.session.id if g.visitor.session is not None else None
         waiting = [login_view(login) for login in logins.waiting()]
-        accounts = fleet.store.read(account_views)
+        accounts = app_state.store.read(account_views)
         return page.draw(
             accounts=accounts,
             accounts_on=config.proxmox.sign_in,

@@ -12,7 +12,7 @@ from provd.domain.errors import Conflict, Invalid, NotFound
 from provd.domain.roles import Role
 from provd.store.admin import accounts
 from provd.store.database import Db
-from provd.store.host_changes import Change, Fleet
+from provd.store.host_changes import AppState, Change
 from provd.web.http.endpoints import endpoint
 
 
@@ -34,7 +34,7 @@ class AccountList(TypedDict):
     """Empty without a cluster. Otherwise root@pam comes first, and cannot be changed."""
 
 
-def blueprint(fleet: Fleet) -> Blueprint:
+def blueprint(app_state: AppState) -> Blueprint:
     """Return the API routes that list, set and remove the roles of Proxmox VE accounts."""
     routes = Blueprint("accounts", __name__)
 
@@ -42,7 +42,7 @@ def blueprint(fleet: Fleet) -> Blueprint:
     @endpoint
     async def list_accounts() -> AccountList:
         """List the Proxmox VE accounts that can sign in."""
-        return {"accounts": fleet.store.read(account_views)}
+        return {"accounts": app_state.store.read(account_views)}
 
     @routes.put("/api/accounts/<name>")
     @endpoint
@@ -63,7 +63,7 @@ def blueprint(fleet: Fleet) -> Blueprint:
                 message = f"{by} gave the account {name} the role {body.role}"
                 change.note(NewActivity(event=Event.ACCESS_ROLE_CHANGED, message=message))
 
-        await fleet.change(work)
+        await app_state.change(work)
         return {"name": name, "role": body.role}
 
     @routes.delete("/api/accounts/<name>")
@@ -83,7 +83,7 @@ def blueprint(fleet: Fleet) -> Blueprint:
             message = f"{by} removed the role of the account {name}"
             change.note(NewActivity(event=Event.ACCESS_ROLE_CHANGED, message=message))
 
-        await fleet.change(work)
+        await app_state.change(work)
 
     return routes
 

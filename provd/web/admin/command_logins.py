@@ -13,7 +13,7 @@ from quart import Blueprint, g, request
 from provd.domain.errors import Conflict, NotFound
 from provd.domain.roles import Role
 from provd.domain.text.secrets import Secret
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 from provd.web.http import auth
 from provd.web.http.endpoints import Created, endpoint
 
@@ -128,7 +128,7 @@ class LoginView(TypedDict):
     address: str
 
 
-def blueprint(fleet: Fleet, logins: Logins) -> Blueprint:
+def blueprint(app_state: AppState, logins: Logins) -> Blueprint:
     """Return the API routes that request, confirm and refuse a login, and that hand out its token."""
     routes = Blueprint("command_logins", __name__)
 
@@ -154,7 +154,7 @@ def blueprint(fleet: Fleet, logins: Logins) -> Blueprint:
     async def confirm_login(code: str, body: ConfirmRequest) -> None:
         """Give a waiting command a token."""
         login = logins.with_code(code)
-        login.token = await _create_token(fleet, login.name, body.role, g.actor)
+        login.token = await _create_token(app_state, login.name, body.role, g.actor)
 
     @routes.delete("/api/logins/<code>")
     @endpoint
@@ -169,7 +169,7 @@ def login_view(login: Login) -> LoginView:
     return {"code": login.code, "name": login.name, "address": login.address}
 
 
-async def _create_token(fleet: Fleet, name: str, role: Role, by: str) -> Secret:
+async def _create_token(app_state: AppState, name: str, role: Role, by: str) -> Secret:
     """Create an API token, with a number after its name if the name is taken.
 
     Anyone can choose the name, so an existing token is not replaced. Raises `Conflict` if 99 names are taken.
@@ -177,7 +177,7 @@ async def _create_token(fleet: Fleet, name: str, role: Role, by: str) -> Secret:
     for number in range(1, 100):
         try:
             suffix = f" {number}" if number > 1 else ""
-            return await auth.create_token(fleet, name[:60] + suffix, by=by, role=role)
+            return await auth.create_token(app_state, name[:60] + suffix, by=by, role=role)
         except Conflict:
             continue
     raise Conflict(f"there are too many tokens with the name {name}. Revoke some of them")

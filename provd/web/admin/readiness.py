@@ -302,7 +302,7 @@ def background_tasks(parts: Parts) -> Check | None:
     """Return a warning that lists the background tasks that have failed in the last hour, or None."""
     failures = [
         f"{capitalized(what)} failed {duration(max(0, (now() - at).total_seconds()))} ago: {reason}."
-        for what, (at, reason) in parts.fleet.failed_tasks.items()
+        for what, (at, reason) in parts.app_state.failed_tasks.items()
         if now() - at < FAILURES_SHOWN
     ]
     if not failures:
@@ -316,7 +316,7 @@ def vital_jobs(parts: Parts) -> Check | None:
 
     It does not use the alerts, because a failure of the alerting can be the cause.
     """
-    background_jobs = parts.fleet.background_jobs
+    background_jobs = parts.app_state.background_jobs
     for job in (
         scheduled.job for scheduled in background_jobs.scheduled_jobs.values() if scheduled.job.is_vital
     ):
@@ -342,7 +342,7 @@ def authority(parts: Parts) -> Check | None:
 
     Such a provd starts no operation.
     """
-    return parts.admin.self_backup.check() if parts.fleet.authority.refusal else None
+    return parts.admin.self_backup.check() if parts.app_state.authority.refusal else None
 
 
 HEALTH: tuple[Callable[[Parts], Check | None], ...] = (

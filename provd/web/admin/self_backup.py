@@ -252,7 +252,7 @@ def recovery_view(parts: Parts) -> RecoveryView:
         "other_access": state.other_access,
         "recovered_at": timestamp(state.recovered_at) if state.recovered_at else None,
         "notes": state.notes,
-        "handover_owed": parts.admin.self_backup.handover.is_owed,
+        "handover_owed": parts.admin.self_backup.handover.is_due,
         "needed_offline": NEEDED_OFFLINE,
     }
 

@@ -82,7 +82,7 @@ def _overdue_job_checks(parts: Parts) -> list[Check]:
     """
     names = {
         status.job.name
-        for status in parts.fleet.background_jobs.statuses()
+        for status in parts.app_state.background_jobs.statuses()
         if status.verdict is JobVerdict.OVERDUE
     }
     return [as_check(alert) for alert in alerts_of(parts) if alert.name in names] if names else []

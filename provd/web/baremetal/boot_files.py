@@ -35,12 +35,12 @@ def blueprint(
     *,
     base_url: Callable[[], str],
     mac_of: Callable[[IPv4Address], Mac | None],
-    heard: Callable[[BootContact], None],
+    on_contact: Callable[[BootContact], None],
 ) -> Blueprint:
     """Return the routes that serve boot files over HTTP, and the one that lists an unregistered machine.
 
-    `base_url` returns this server's URL for machines. `heard` is told about each complete download. `mac_of`
-    and `heard` must not block.
+    `base_url` returns this server's URL for machines. `on_contact` is told about each complete download.
+    `mac_of` and `on_contact` must not block.
     """
     machines = Blueprint("boot_files", __name__)
 
@@ -70,7 +70,7 @@ def blueprint(
         mac = mac_of(address) if isinstance(address, IPv4Address) else None
         if mac is not None:
             message = f"downloaded {one_line(name, LONGEST_WORD)} by HTTP"
-            heard(
+            on_contact(
                 BootContact(mac=mac, hop=file.hop, message=message, address=str(address), loader=file.loader)
             )
 

@@ -43,7 +43,7 @@ def blueprint(power: PowerControl) -> Blueprint:
     @endpoint
     async def show_power(host_id: HostId) -> PowerView:
         """Ask the power drivers of a host for its state."""
-        host = power.fleet.host(host_id)
+        host = power.app_state.host(host_id)
         drivers: list[PowerDriverView] = []
         for driver in power.drivers(host):
             state, problem = PowerState.UNKNOWN, None

@@ -55,7 +55,7 @@ class PlannedView(TypedDict):
     hostname: str
 
 
-class RenewableView(TypedDict):
+class RebuildableView(TypedDict):
     """A member that a renewal can rebuild."""
 
     id: HostId
@@ -164,7 +164,7 @@ def planned_view(parts: Parts) -> PlannedView | None:
     planned = parts.proxmox.access.created
     if planned is None or planned.exists:
         return None
-    first = parts.fleet.host(planned.first_host) if planned.first_host is not None else None
+    first = parts.app_state.host(planned.first_host) if planned.first_host is not None else None
     return {
         "name": planned.name,
         "first_host": planned.first_host,
@@ -172,7 +172,7 @@ def planned_view(parts: Parts) -> PlannedView | None:
     }
 
 
-def rebuildable_node_views(parts: Parts) -> list[RenewableView]:
+def rebuildable_node_views(parts: Parts) -> list[RebuildableView]:
     """Return the registered hosts that are nodes of the cluster, which a rollout can rebuild."""
     last = parts.monitoring.cluster_monitor.last
     cluster = last.survey.cluster if last is not None and last.survey is not None else None

@@ -67,14 +67,16 @@ def blueprint(parts: Parts) -> Blueprint:
     async def correct_server_guest(vmid: int, body: CorrectionRequest) -> ServerGuestList:
         """Say that a guest has a role, or does not have it."""
         last = parts.monitoring.cluster_monitor.last
-        await corrections.correct(parts.fleet, last.survey if last is not None else None, vmid, body, g.actor)
+        await corrections.correct(
+            parts.app_state, last.survey if last is not None else None, vmid, body, g.actor
+        )
         return infrastructure_guests_view(parts)
 
     @routes.delete("/<id:vmid>")
     @endpoint
     async def reset_server_guest(vmid: int) -> ServerGuestList:
         """Remove the corrections of a guest."""
-        await corrections.reset(parts.fleet, vmid, g.actor)
+        await corrections.reset(parts.app_state, vmid, g.actor)
         return infrastructure_guests_view(parts)
 
     return routes
@@ -92,7 +94,7 @@ def infrastructure_guests_context(parts: Parts) -> Mapping[str, object]:
 
 def infrastructure_guests_view(parts: Parts) -> ServerGuestList:
     """Return the infrastructure guests with their roles, and the owner's corrections, for the API."""
-    record = parts.proxmox.connection.servers
+    record = parts.proxmox.connection.infrastructure_guests
     return {
         "servers": [
             {

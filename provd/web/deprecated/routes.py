@@ -50,7 +50,7 @@ def blueprint(parts: Parts) -> Blueprint:
 
         Use `GET /api/hosts/{host_id}`, with its `/lateness` and `/hardware`.
         """
-        return host_standing(parts, parts.fleet.host(host_id))
+        return host_standing(parts, parts.app_state.host(host_id))
 
     @api.get("/operations/<id:operation_id>/standing")
     @endpoint
@@ -68,7 +68,7 @@ def blueprint(parts: Parts) -> Blueprint:
 
         Use `POST /api/hosts/{host_id}/power`.
         """
-        host = parts.fleet.host(host_id)
+        host = parts.app_state.host(host_id)
         if parts.baremetal.power.find_lan() is None:
             raise Conflict(NO_LAN)
         await parts.baremetal.power.perform(host, WakeOnLan(), PowerAction.ON)

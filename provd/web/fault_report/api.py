@@ -60,8 +60,8 @@ async def _sources(parts: Parts) -> ReportSources:
 
     daemon = Daemon(
         survey=last.survey if last is not None else None,
-        expected_hops=parts.baremetal.trail.expected_hops,
-        contacts=lambda mac: trio.from_thread.run_sync(parts.baremetal.trail.trail_of, mac),
+        expected_hops=parts.baremetal.boot_tracker.expected_hops,
+        contacts=lambda mac: trio.from_thread.run_sync(parts.baremetal.boot_tracker.contacts_of, mac),
         secrets=secrets,
     )
     return ReportSources(

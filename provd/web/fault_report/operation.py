@@ -103,7 +103,7 @@ def step_lines(db: Db, operation: Operation) -> Iterator[str]:
         yield _row("profile", step.outcome or "not started", step.title, step.detail)
 
 
-def boot_trail(db: Db, operation: Operation, expected: tuple[Hop, ...] | None) -> Iterator[str]:
+def boot_tracker(db: Db, operation: Operation, expected: tuple[Hop, ...] | None) -> Iterator[str]:
     """Yield a report line for each boot step that the operation has seen or, after a failure, has missed.
 
     The steps come from the log, so that it is the boot of this operation. `expected` is None if the expected
@@ -126,9 +126,9 @@ def boot_trail(db: Db, operation: Operation, expected: tuple[Hop, ...] | None) -
             yield _row(None, "not seen", station["title"], "")
 
 
-def contacts(heard: Sequence[TimedContact]) -> Iterator[str]:
+def contacts(seen: Sequence[TimedContact]) -> Iterator[str]:
     """Yield a report line for each boot request of a machine: time, address, boot step and message."""
-    for timed in heard:
+    for timed in seen:
         yield _row(rfc3339(timed.at), timed.contact.address, TITLES[timed.contact.hop], timed.contact.message)
 
 

@@ -52,7 +52,7 @@ class SavedSnapshotList(TypedDict):
 def config_backups_view(parts: Parts, host: Host) -> SavedSnapshotList:
     """Return a host's configuration backups and archives, with the state of the backup job."""
     read = parts.store.read
-    attempt = parts.fleet.background_jobs.record(CONFIG_BACKUP_JOB, host.hostname)
+    attempt = parts.app_state.background_jobs.record(CONFIG_BACKUP_JOB, host.hostname)
     paused = read(lambda db: parts.host_os.config_backups.obstacle(db, host))
     return {
         "snapshots": [
@@ -89,14 +89,14 @@ def blueprint(parts: Parts) -> Blueprint:
     @endpoint
     async def list_snapshots(host_id: HostId) -> SavedSnapshotList:
         """List the configuration backups from which a dead node can be replaced."""
-        return config_backups_view(parts, parts.fleet.host(host_id))
+        return config_backups_view(parts, parts.app_state.host(host_id))
 
     @api.post("/hosts/<id:host_id>/snapshots")
     @endpoint
     async def take_snapshot(host_id: HostId) -> SavedSnapshotList:
         """Save the settings of a running node now. They are stored if they differ from the last ones."""
         await parts.host_os.config_backups.take(host_id)
-        view = config_backups_view(parts, parts.fleet.host(host_id))
+        view = config_backups_view(parts, parts.app_state.host(host_id))
         if view["error"]:
             raise Conflict(f"the settings were not saved: {view['error']}")
         return view

@@ -132,7 +132,7 @@ def sources_view(files: SavedFiles, host: Host) -> FileSourceList:
         archives, error = files.archives(host), None
     except StoreError as exc:
         archives, error = [], str(exc)
-    everything: list[Saved] = [*archives, *files.snapshots(host)]
+    everything: list[Saved] = [*archives, *files.config_backups(host)]
     return {"sources": [source_view(saved) for saved in everything], "error": error}
 
 
@@ -195,7 +195,7 @@ async def matches_view(
     try:
         among, unread = sources(files, host, source), []
     except StoreError as exc:
-        among, unread = [] if source else [*files.snapshots(host)], [str(exc)]
+        among, unread = [] if source else [*files.config_backups(host)], [str(exc)]
     found = await search(files, among, unescaped(name), limit)
     matches = [_match_view(host, f"/{escaped(path)}", found.paths[path]) for path in sorted(found.paths)]
     return {"matches": matches, "has_more": found.has_more, "unread": [*unread, *found.unread]}

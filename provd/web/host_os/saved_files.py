@@ -49,7 +49,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
     @endpoint
     async def list_file_sources(host_id: HostId) -> FileSourceList:
         """List the configuration backups and archives that have files of a host."""
-        return sources_view(files, parts.fleet.host(host_id))
+        return sources_view(files, parts.app_state.host(host_id))
 
     @routes.get("/api/hosts/<id:host_id>/files")
     @endpoint
@@ -62,7 +62,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         limit: Limit = ROWS,
     ) -> SavedFileListing:
         """Show a saved file, or list one level of a saved folder."""
-        return await listing_view(files, parts.fleet.host(host_id), path, source, after, limit)
+        return await listing_view(files, parts.app_state.host(host_id), path, source, after, limit)
 
     @routes.get("/api/hosts/<id:host_id>/files/search")
     @endpoint
@@ -74,7 +74,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         limit: Limit = ROWS,
     ) -> FileMatchList:
         """Find files by their name in all configuration backups and archives, also deleted ones."""
-        return await matches_view(files, parts.fleet.host(host_id), name, source, limit)
+        return await matches_view(files, parts.app_state.host(host_id), name, source, limit)
 
     @routes.get("/api/hosts/<id:host_id>/files/changes")
     @endpoint
@@ -89,7 +89,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
 
         Without `source` and `against`, it shows the last change.
         """
-        return await changes_view(files, parts.fleet.host(host_id), path, source, against)
+        return await changes_view(files, parts.app_state.host(host_id), path, source, against)
 
     @routes.get("/api/hosts/<id:host_id>/files/download")
     @endpoint
@@ -100,7 +100,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
 
         It can contain secrets. provd verifies the content first, so a large download takes time to start.
         """
-        host = parts.fleet.host(host_id)
+        host = parts.app_state.host(host_id)
         found = await find(files, sources(files, host, source), unescaped(path))
         saved, item = found.saved, found.item
         name = re.sub(r"[^A-Za-z0-9.+-]", "_", item.path.rpartition("/")[2] or host.hostname)[-200:]
@@ -118,7 +118,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
     async def show_saved_files(host_id: HostId) -> Response:
         page = pages.open("hosts/files.html")
         try:
-            host = parts.fleet.host(host_id)
+            host = parts.app_state.host(host_id)
         except NotFound as exc:
             return await pages.missing(exc)
         asked = [request.args.get(name) or None for name in ("path", "source", "after", "against")]

@@ -122,13 +122,13 @@ def blueprint(parts: Parts) -> Blueprint:
     @endpoint
     async def show_host(host_id: HostId) -> HostView:
         """Show a host."""
-        return single_host_view(parts, parts.fleet.host(host_id))
+        return single_host_view(parts, parts.app_state.host(host_id))
 
     @api.get("/hosts/<id:host_id>/hardware")
     @endpoint
     async def list_hardware(host_id: HostId) -> HardwareList:
         """Show the hardware of a host, and what it was before, newest first."""
-        host = parts.fleet.host(host_id)
+        host = parts.app_state.host(host_id)
         return {"hardware": hardware_views(read(lambda db: hardware.history(db, host.id)))}
 
     @api.get("/hosts/<id:host_id>/present-options")
@@ -138,14 +138,14 @@ def blueprint(parts: Parts) -> Blueprint:
 
         Nothing is stored. With these options, a rebuild restores the settings.
         """
-        present = await parts.host_os.system_reader.present(parts.fleet.host(host_id))
+        present = await parts.host_os.system_reader.present(parts.app_state.host(host_id))
         return {"options": json.loads(options_to_json(present.options)), "problems": present.problems}
 
     @api.get("/hosts/<id:host_id>/lateness")
     @endpoint
     async def show_lateness(host_id: HostId) -> DelayView:
         """Explain why a host takes longer than usual."""
-        host = parts.fleet.host(host_id)
+        host = parts.app_state.host(host_id)
         operation = read(lambda db: operations.active_on(db, host.id))
         return delay_view(delay_of(parts, host, operation))
 
@@ -220,7 +220,7 @@ def blueprint(parts: Parts) -> Blueprint:
 
         With `cluster=remove` this starts an operation, otherwise provd forgets the host at once.
         """
-        host = parts.fleet.host(host_id)
+        host = parts.app_state.host(host_id)
         if cluster is Removal.REMOVE:
             if wipe not in (None, host.hostname):
                 raise Invalid(f"must be the name of the host, {host.hostname}", "wipe")
@@ -233,7 +233,7 @@ def blueprint(parts: Parts) -> Blueprint:
             raise Invalid(
                 "needs cluster=remove. To erase the disks of another host, start a disk erasure", "wipe"
             )
-        if cluster is None and await parts.provisioning.decommission_starter.is_member(host):
+        if cluster is None and await parts.provisioning.decommission_starter.is_node(host):
             raise Conflict(
                 f"{host.hostname} is in the cluster: set cluster=remove to also remove it from the "
                 "cluster and the inventory, or cluster=keep to remove it from provd only"

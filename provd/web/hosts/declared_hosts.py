@@ -48,7 +48,7 @@ Inventory = Mapping[str, object]
 def blueprint(parts: Parts) -> Blueprint:
     """Return the API routes that export and apply the definitions of all hosts, and export them for tools."""
     api = Blueprint("declared_hosts", __name__, url_prefix="/api/hosts")
-    declared = DeclaredHosts(parts.provisioning.registry, parts.fleet)
+    declared = DeclaredHosts(parts.provisioning.registry, parts.app_state)
 
     @api.get("/export")
     @endpoint

@@ -25,7 +25,7 @@ def blueprint(parts: Parts) -> Blueprint:
             config=parts.config,
             server_types=parts.server_types,
             access=parts.proxmox.access,
-            fleet=parts.fleet,
+            app_state=parts.app_state,
         )
         if body.hostname is not None or body.mac is not None:
             await parts.proxmox.node_machines.refresh()

@@ -34,7 +34,7 @@ from provd.web.hosts.machine_questions import undecided_machines
 from provd.web.hosts.running_system import running_system
 from provd.web.json_views import View, activity_view, operation_view, rfc3339
 from provd.web.operations.unfinished_steps import unfinished_steps_view
-from provd.web.provisioning.boot_progress import trail_view
+from provd.web.provisioning.boot_progress import boot_progress_view
 from provd.web.provisioning.remove import ends_replacement, removal_warnings
 from provd.web.provisioning.wipe import certificates
 from provd.web.recovery.dead_node import cost_of, next_step_of, outage_of
@@ -76,7 +76,10 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
 
     @routes.get("/hosts/<id:host_id>")
     async def show_host(host_id: int) -> Response:
-        page, host = pages.open("hosts/host.html"), displayed_host(parts, parts.fleet.host(HostId(host_id)))
+        page, host = (
+            pages.open("hosts/host.html"),
+            displayed_host(parts, parts.app_state.host(HostId(host_id))),
+        )
         server_type = parts.server_types.of(host)
         plan, reported = plan_of(parts, host), read(lambda db: hardware.get(db, host.id))
         facts = facts_of(parts, host, plan)
@@ -123,9 +126,9 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             else "",
             clustered=parts.proxmox.access.exists,
             can_apply_profile=parts.proxmox.access.can_log_in(host),
-            trail=trail_view(
+            trail=boot_progress_view(
                 host,
-                parts.baremetal.trail,
+                parts.baremetal.boot_tracker,
                 parts.baremetal.boot.recorder,
                 read(lambda db: last_attempt(db, host.id)),
             ),
@@ -164,7 +167,7 @@ def facts_of(parts: Parts, host: Host, plan: InstallPlan | NoPlan) -> StatusFact
         plan_problem=plan.reason if isinstance(plan, NoPlan) else "",
         protected=parts.baremetal.protection.reason(host),
         lacks_password=lacks_password(parts, host, past[0] if past and past[0].active else None),
-        is_foreign_member=is_foreign_node(parts, host),
+        is_foreign_node=is_foreign_node(parts, host),
         has_joined=host.state is State.FAILED and parts.store.read(lambda db: has_joined(db, host.id)),
         way_back=parts.store.read(lambda db: way_back.of(db, host.id)),
     )

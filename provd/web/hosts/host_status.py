@@ -27,7 +27,7 @@ class StatusFacts:
     """Why it must not be erased."""
     lacks_password: bool = False
     """Whether its operation needs the cluster's root password."""
-    is_foreign_member: bool = False
+    is_foreign_node: bool = False
     """Whether it is a running cluster node that provd has not installed."""
     has_joined: bool = False
     """Whether it has failed after its latest system had joined the cluster."""
@@ -74,13 +74,13 @@ def status_line(facts: StatusFacts) -> StatusLine:
         )
     match host.state:
         case State.FAILED:
-            return _failed_outlook(facts)
+            return _failed_status(facts)
         case State.READY:
-            return _ready_outlook(facts)
+            return _ready_status(facts)
     ended, ahead = facts.ended, "" if facts.plan_problem else "Press Install to set up this host."
     if ended is not None and ended.kind is Kind.WIPE and ended.outcome is Outcome.DONE:
         return StatusLine(text="erased its disks", operation=ended, at=ended.finished_at, next=ahead)
-    if facts.is_foreign_member:
+    if facts.is_foreign_node:
         again = ahead and "A rebuild installs it anew, and joins it again."
         return StatusLine(
             text="A node of the cluster. provd has not installed it.", why=_last_failure(ended), next=again
@@ -98,7 +98,7 @@ def _hint_while_running(facts: StatusFacts, running: Operation) -> str:
     return " ".join(filter(None, [unchanged, asks if facts.lacks_password else ""]))
 
 
-def _failed_outlook(facts: StatusFacts) -> StatusLine:
+def _failed_status(facts: StatusFacts) -> StatusLine:
     """Return the status line of a failed host: the operation that failed, why, and what to press next."""
     ended = facts.ended
     if facts.way_back is not None:
@@ -130,7 +130,7 @@ def _failed_outlook(facts: StatusFacts) -> StatusLine:
     )
 
 
-def _ready_outlook(facts: StatusFacts) -> StatusLine:
+def _ready_status(facts: StatusFacts) -> StatusLine:
     """Return the status line of a ready host: how long its installation took, and a later failed attempt."""
     built, ended = facts.built_by, facts.ended
     if built is None:

@@ -142,7 +142,7 @@ async def check_password(parts: Parts, host_id: HostId, password: Secret | None)
 
     Every route that takes `cluster_password` calls this first, so `force` cannot cover a wrong one.
     """
-    await parts.proxmox.connection.check_password(password, parts.fleet.host(host_id).hostname)
+    await parts.proxmox.connection.check_password(password, parts.app_state.host(host_id).hostname)
 
 
 def _view(parts: Parts, record: HostRecord) -> HostView:

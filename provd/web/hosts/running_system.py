@@ -78,7 +78,7 @@ def blueprint(parts: Parts) -> Blueprint:
     @endpoint
     async def show_system(host_id: HostId) -> SystemStatus:
         """Show the release and the guests of a host, from the last check of the cluster."""
-        system = running_system(parts, host := parts.fleet.host(host_id))
+        system = running_system(parts, host := parts.app_state.host(host_id))
         if system is not None and (report := parts.store.read_cached(nodes.reports).get(host.hostname)):
             system = _with_contact(system, report.reading.contact)
         return {"system": _view(system) if system is not None else None}

@@ -21,7 +21,7 @@ from provd.store.admin import accounts
 from provd.store.admin import auth as rows
 from provd.store.admin.auth import BrowserSession, Token, User
 from provd.store.database import Db, Store, now
-from provd.store.host_changes import Change, Fleet
+from provd.store.host_changes import AppState, Change
 from provd.system.rate_limit import RateLimit
 
 log = logging.getLogger("provd.web.http.auth")
@@ -70,7 +70,7 @@ NOBODY = Actor(name="nobody (auth off)")
 
 
 async def create_token(
-    fleet: Fleet, name: str, *, by: str, role: Role = Role.ADMIN, lifetime: timedelta | None = None
+    app_state: AppState, name: str, *, by: str, role: Role = Role.ADMIN, lifetime: timedelta | None = None
 ) -> Secret:
     """Create an API token. It is shown only once. Raises `Invalid` or `Conflict` for the name."""
     check_name(name)
@@ -85,7 +85,7 @@ async def create_token(
         message = f"token {name} with the role {role} created by {by}{until}"
         change.note(NewActivity(event=Event.ACCESS_TOKEN_CREATED, message=message))
 
-    await fleet.change(work)
+    await app_state.change(work)
     return token
 
 
@@ -102,7 +102,7 @@ def check_name(name: str) -> None:
         )
 
 
-async def accept_token(fleet: Fleet, name: str, token: Secret) -> bool:
+async def accept_token(app_state: AppState, name: str, token: Secret) -> bool:
     """Store a token from the configuration as an admin token. Repeating this changes nothing.
 
     It replaces another token of that name. A token from `create_token` keeps its own name and role. Returns
@@ -113,10 +113,10 @@ async def accept_token(fleet: Fleet, name: str, token: Secret) -> bool:
         raise ConfigError(
             f"the token {name!r} must be 32 to 200 visible ASCII characters; try: openssl rand -hex 32"
         )
-    known = fleet.store.read(lambda db: rows.token_of(db, token.digest()))
+    known = app_state.store.read(lambda db: rows.token_of(db, token.digest()))
     if known is not None:
         if known.name != name:
-            await end_token(fleet, name)
+            await end_token(app_state, name)
         return known.revoked_at is None
 
     def work(change: Change) -> None:
@@ -124,16 +124,16 @@ async def accept_token(fleet: Fleet, name: str, token: Secret) -> bool:
         message = f"token {name} with the role {Role.ADMIN} set by the configuration"
         change.note(NewActivity(event=Event.ACCESS_TOKEN_CREATED, message=message))
 
-    await fleet.change(work)
+    await app_state.change(work)
     return True
 
 
-async def end_token(fleet: Fleet, name: str) -> None:
+async def end_token(app_state: AppState, name: str) -> None:
     """Delete the token `name`, which the configuration does not have any more, and log that.
 
     It can be configured again, unless it was revoked. A revoked or unknown token is left alone.
     """
-    if not any(token.name == name and token.revoked_at is None for token in list_tokens(fleet.store)):
+    if not any(token.name == name and token.revoked_at is None for token in list_tokens(app_state.store)):
         return
 
     def work(change: Change) -> None:
@@ -141,14 +141,14 @@ async def end_token(fleet: Fleet, name: str) -> None:
         message = f"token {name} ended: it is no longer configured"
         change.note(NewActivity(event=Event.ACCESS_TOKEN_REVOKED, message=message))
 
-    await fleet.change(work)
+    await app_state.change(work)
 
 
 def list_tokens(store: Store) -> list[Token]:
     return store.read(rows.tokens)
 
 
-async def revoke_token(fleet: Fleet, name: str, by: str) -> None:
+async def revoke_token(app_state: AppState, name: str, by: str) -> None:
     """Revoke a token from the next request on. Raises `NotFound`."""
 
     def work(change: Change) -> None:
@@ -156,7 +156,7 @@ async def revoke_token(fleet: Fleet, name: str, by: str) -> None:
         message = f"token {name} revoked by {by}"
         change.note(NewActivity(event=Event.ACCESS_TOKEN_REVOKED, message=message))
 
-    await fleet.change(work)
+    await app_state.change(work)
 
 
 async def create_sign_in_link(
@@ -186,7 +186,7 @@ def is_valid(session: BrowserSession, at: datetime) -> bool:
     return at - session.created_at <= SESSION_LIFETIME and at - session.last_seen_at <= SESSION_IDLE
 
 
-async def end_session(fleet: Fleet, session_id: int, by: str = "") -> None:
+async def end_session(app_state: AppState, session_id: int, by: str = "") -> None:
     """Sign a browser out, and log that. `by` is who did it, if not the user. Raises `NotFound`."""
 
     def work(change: Change) -> None:
@@ -195,7 +195,7 @@ async def end_session(fleet: Fleet, session_id: int, by: str = "") -> None:
         message = ended if by else f"{session.name} signed out"
         change.note(NewActivity(event=Event.ACCESS_SIGNED_OUT, message=message))
 
-    await fleet.change(work)
+    await app_state.change(work)
 
 
 # --- for request_security.py ----------------------------------------------------------------------
@@ -204,9 +204,9 @@ async def end_session(fleet: Fleet, session_id: int, by: str = "") -> None:
 class Authenticator:
     """Identifies users, and starts sessions."""
 
-    def __init__(self, fleet: Fleet, *, auth: bool, clock: Callable[[], datetime] = now) -> None:
+    def __init__(self, app_state: AppState, *, auth: bool, clock: Callable[[], datetime] = now) -> None:
         self.auth = auth
-        self.fleet = fleet
+        self.app_state = app_state
         self._clock = clock
         self._touch_after: datetime | None = None
         self._refusals = RateLimit(burst=1, seconds=600)
@@ -266,13 +266,13 @@ class Authenticator:
             change.note(NewActivity(event=Event.ACCESS_SIGNED_IN, message=message))
             return True
 
-        return secret if await self.fleet.change(work) else None
+        return secret if await self.app_state.change(work) else None
 
     def report_refusal(self, who: str, what: str) -> None:
         """Write a refusal to the activity log, at most once in ten minutes for each `who`."""
         if self._refusals.allows(who):
             message = f"refused {who}: {what}"
-            self.fleet.note_soon(
+            self.app_state.note_soon(
                 NewActivity(event=Event.ACCESS_REFUSED, message=message, level=Level.WARNING)
             )
 
@@ -289,7 +289,7 @@ class Authenticator:
 
     def _token(self, secret: Secret) -> Token | None:
         """Return the stored token with this secret, even if it has expired or is revoked, or None."""
-        return self.fleet.store.read_cached(rows.token_of, secret.digest())
+        return self.app_state.store.read_cached(rows.token_of, secret.digest())
 
     async def _by_token(self, secret: Secret) -> Actor | None:
         """Return the actor for a valid API token and record its use, or None if the token is not valid."""
@@ -316,7 +316,7 @@ class Authenticator:
         digest = Secret(text).digest()
 
         def valid_session() -> BrowserSession | None:
-            session = self.fleet.store.read_cached(rows.session, digest)
+            session = self.app_state.store.read_cached(rows.session, digest)
             return session if session is not None and is_valid(session, self._clock()) else None
 
         session = valid_session()
@@ -341,7 +341,7 @@ class Authenticator:
         if self._touch_after is not None and at < self._touch_after:
             return
         try:
-            await self.fleet.store.write(work)
+            await self.app_state.store.write(work)
         except StoreError as exc:
             # Do not delay every request if the database is locked.
             self._touch_after = at + TOUCH_EVERY

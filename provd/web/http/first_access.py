@@ -14,7 +14,7 @@ from provd.proxmox.connection import ClusterConnection
 from provd.store.admin import accounts
 from provd.store.admin import auth as auth_rows
 from provd.store.database import Store
-from provd.store.host_changes import Change, Fleet
+from provd.store.host_changes import AppState, Change
 from provd.system.installation import own_command
 from provd.web.http import auth
 from provd.web.http.tls import fingerprint_to_compare
@@ -27,15 +27,15 @@ API_TOKEN_VARIABLE = "PROVD_API_TOKEN"  # noqa: S105  # its name, not its value
 FIRST_LINK_LIFETIME = timedelta(days=1)
 
 
-async def accept_environment_token(fleet: Fleet, environ: Mapping[str, str]) -> None:
+async def accept_environment_token(app_state: AppState, environ: Mapping[str, str]) -> None:
     """Accept `PROVD_API_TOKEN` as an admin token, or delete its stored token if the variable is not set."""
     if (token := environ.get(API_TOKEN_VARIABLE)) is not None:
-        await auth.accept_token(fleet, auth.ENVIRONMENT, Secret(token))
+        await auth.accept_token(app_state, auth.ENVIRONMENT, Secret(token))
     else:
-        await auth.end_token(fleet, auth.ENVIRONMENT)
+        await auth.end_token(app_state, auth.ENVIRONMENT)
 
 
-async def follow_configured_cluster(fleet: Fleet, connection: ClusterConnection) -> None:
+async def follow_configured_cluster(app_state: AppState, connection: ClusterConnection) -> None:
     """Bind the account roles to the configured cluster, and remove those of a previous cluster.
 
     provisioning.yaml can name another cluster at each start. Nothing changes if the roles already belong to
@@ -43,7 +43,7 @@ async def follow_configured_cluster(fleet: Fleet, connection: ClusterConnection)
     """
     fingerprint = connection.section.join_fingerprint
     # At the first start after an upgrade, the configured certificate can be one that a rebuild has replaced.
-    known = () if fleet.store.read(accounts.certificates) else connection.remembered()
+    known = () if app_state.store.read(accounts.certificates) else connection.remembered()
 
     def work(change: Change) -> None:
         lost = [name for name in accounts.roles(change.db) if name != ROOT]
@@ -55,8 +55,8 @@ async def follow_configured_cluster(fleet: Fleet, connection: ClusterConnection)
             )
             change.note(NewActivity(event=Event.ACCESS_ROLE_CHANGED, message=message, level=Level.WARNING))
 
-    if not fleet.store.read(lambda db: accounts.belong_to(db, fingerprint)):
-        await fleet.change(work)
+    if not app_state.store.read(lambda db: accounts.belong_to(db, fingerprint)):
+        await app_state.change(work)
 
 
 async def log_sign_in_links(config: Config, store: Store) -> None:

@@ -23,7 +23,7 @@ from werkzeug.wrappers import Response as WerkzeugResponse
 
 from provd.domain.roles import Role
 from provd.proxmox.account_login import AccountLogin
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 from provd.system.own_machine import is_own
 from provd.web.http import sign_in
 from provd.web.http.anonymous_limit import AnonymousLimit, App
@@ -189,7 +189,9 @@ class SecurityConfig:
     auth: bool = True
 
 
-def install(app: Quart, config: SecurityConfig, fleet: Fleet, cluster: AccountLogin | None = None) -> None:
+def install(
+    app: Quart, config: SecurityConfig, app_state: AppState, cluster: AccountLogin | None = None
+) -> None:
     """Add the request checks, the security headers and the sign-in pages to `app`.
 
     `cluster` checks passwords. Handlers get `g.actor` (the user, for the activity log), `g.visitor`,
@@ -200,7 +202,7 @@ def install(app: Quart, config: SecurityConfig, fleet: Fleet, cluster: AccountLo
     public = urlsplit(config.public_url)
     hosts = allowed_names([*config.allowed_hosts, public.netloc])
     own_origin = f"{public.scheme}://{public.netloc}".lower()
-    authenticator = Authenticator(fleet, auth=config.auth)
+    authenticator = Authenticator(app_state, auth=config.auth)
     anonymous = AnonymousLimit()
 
     # Outside of Quart, which parses the Host header before its hooks run, and fails for some values.

@@ -162,7 +162,7 @@ def blueprint(
     async def sign_out() -> ResponseReturnValue:
         visitor = await authenticator.authenticate(None, request.cookies.get(COOKIE))
         if visitor is not None and visitor.session is not None:
-            await end_session(authenticator.fleet, visitor.session.id)
+            await end_session(authenticator.app_state, visitor.session.id)
         response = redirect("/sign-in", 303)
         response.delete_cookie(COOKIE, path="/", secure=secure(), httponly=True, samesite="Lax")
         return response

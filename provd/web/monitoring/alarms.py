@@ -12,7 +12,7 @@ from provd.web.monitoring import heartbeat
 def connect_alarms(parts: Parts) -> None:
     """Let the notifier list the current alerts, and add the background job of the heartbeat."""
     parts.monitoring.notifier.standing = partial(_standing, parts)
-    parts.fleet.background_jobs.add(heartbeat.scheduled_job(parts))
+    parts.app_state.background_jobs.add(heartbeat.scheduled_job(parts))
 
 
 def _standing(parts: Parts) -> list[NewActivity]:
@@ -20,6 +20,6 @@ def _standing(parts: Parts) -> list[NewActivity]:
     delivered.
     """
     alerts = []
-    with reporting_errors(parts.fleet, "the search for problems"):  # The known ones are delivered anyway.
+    with reporting_errors(parts.app_state, "the search for problems"):  # The known ones are delivered anyway.
         alerts = alerts_of(parts)
     return [*parts.monitoring.node_watch.standing(), *parts.monitoring.alerting.standing(alerts)]

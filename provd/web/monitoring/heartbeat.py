@@ -27,7 +27,7 @@ def blueprint(parts: Parts) -> Blueprint:
             await beat(parts)
         except NotificationFailed as exc:
             failure = exc
-        await parts.fleet.background_jobs.report(HEARTBEAT, error=str(failure or ""))
+        await parts.app_state.background_jobs.report(HEARTBEAT, error=str(failure or ""))
         if failure is not None:
             raise failure
 

@@ -133,7 +133,7 @@ def about_background_jobs(parts: Parts) -> Iterator[Metric]:
         "When a background job last succeeded; 0 if never. A late job is in provd_concern.",
         labels=["name", "subject"],
     )
-    for status in parts.fleet.background_jobs.statuses():
+    for status in parts.app_state.background_jobs.statuses():
         at = status.record.succeeded_at
         successes.add_metric([status.job.name, status.subject], at.timestamp() if at else 0)
     yield successes

@@ -42,7 +42,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         operation = read(lambda db: operations.get(db, OperationId(operation_id)))
         lines = read(lambda db: activity.latest(db, DRAWN, operation_id=operation.id))[::-1]
         count, first = read(lambda db: activity.count_and_first_id(db, operation.id))
-        host = parts.fleet.host(operation.host_id) if operation.host_id is not None else None
+        host = parts.app_state.host(operation.host_id) if operation.host_id is not None else None
         level = request.args.get("level")
         return page.draw(
             **progress(parts, operation),

@@ -172,7 +172,7 @@ def _result(
     lost guests.
     """
     read, host_id, result = parts.store.read, operation.host_id, result_of(operation, rows)
-    if operation.kind is Kind.GUESTS and operation.outcome in (Outcome.DONE, Outcome.FAILED):
+    if operation.kind is Kind.RESCUE and operation.outcome in (Outcome.DONE, Outcome.FAILED):
         guests = read(lambda db: guest_progress.of(db, operation.id))
         result = partly_rescued(guests, read(lambda db: _known_guests(db, guests))) or result
     if result and is_latest and host_id is not None and _is_rescue_of_offline_node(parts, operation):
@@ -184,7 +184,7 @@ def _is_rescue_of_offline_node(parts: Parts, operation: Operation) -> bool:
     """Whether the operation rescues guests, and their node is still offline."""
     report = (
         parts.monitoring.node_watch.reports().get(operation.hostname)
-        if operation.kind is Kind.GUESTS
+        if operation.kind is Kind.RESCUE
         else None
     )
     return report is not None and report.reading.contact is Contact.OFFLINE

@@ -51,13 +51,13 @@ def blueprint(parts: Parts) -> Blueprint:
     @endpoint
     async def list_leftovers(host_id: HostId) -> LeftoverList:
         """List what operations have left behind: guests on other nodes, HA maintenance, failed steps."""
-        return unfinished_steps_view(parts, parts.fleet.host(host_id))
+        return unfinished_steps_view(parts, parts.app_state.host(host_id))
 
     @api.delete("/hosts/<id:host_id>/leftovers/<step>")
     @endpoint
     async def dismiss_leftover(host_id: HostId, step: str) -> None:
         """Forget an unfinished step that you have resolved or accept. This changes nothing in the cluster."""
-        await parts.fleet.change(
+        await parts.app_state.change(
             partial(dismiss, parts.sequencer.registry, host_id=host_id, step=step, by=g.actor)
         )
 

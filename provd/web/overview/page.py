@@ -136,7 +136,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         choice = HostFilter.read(request.args, request.cookies.get("view", ""))
         if wants_fragment():
             # After an event, all open pages send a request at the same time.
-            moment = int(trio.current_time()), parts.fleet.page_signal.count
+            moment = int(trio.current_time()), parts.app_state.page_signal.count
             return respond(parts.store.read_cached(content, choice, g.visitor.role, moment))
         return respond(render(choice))
 
@@ -187,7 +187,9 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             last_page=-(-len(matching) // ON_A_PAGE),
             paused=[
                 paused_view(
-                    parts, operation, everyone.get(operation.host_id) or parts.fleet.host(operation.host_id)
+                    parts,
+                    operation,
+                    everyone.get(operation.host_id) or parts.app_state.host(operation.host_id),
                 )
                 for operation in busy.values()
                 if operation.paused and operation.host_id

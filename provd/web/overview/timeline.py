@@ -18,7 +18,7 @@ MOST_OPERATIONS = 40
 MOST_LISTED = 20
 _NARROWEST = 0.6
 """The minimum width of an outage or a loss of contact, so that a short one stays visible."""
-_SHAPES = {**dict.fromkeys(BUILDS, "rebuild"), Kind.UPDATE: "update", Kind.RESTART: "update"}
+_SHAPES = {**dict.fromkeys(BUILDS, "rebuild"), Kind.UPDATE: "update", Kind.REBOOT: "update"}
 
 
 @frozen

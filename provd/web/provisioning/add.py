@@ -118,7 +118,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
     @endpoint
     async def show_inspection(host_id: HostId) -> InspectionView:
         """Show what the inspection has found, if it is the last operation of the host."""
-        host = parts.fleet.host(host_id)
+        host = parts.app_state.host(host_id)
         if (current := parts.store.read(lambda db: inspections.current(db, host_id))) is None:
             raise NotFound(
                 f"{host.hostname} has no current inspection: run `provd host inspect {host.hostname}`"
@@ -149,7 +149,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
     async def show_page(host_id: HostId) -> Response:
         page = pages.open("hosts/add.html")
         try:
-            host = parts.fleet.host(host_id)
+            host = parts.app_state.host(host_id)
         except NotFound as exc:
             return await pages.missing(exc)
         current = parts.store.read(lambda db: inspections.current(db, host_id))
@@ -177,7 +177,7 @@ def _can_create_cluster(parts: Parts, host: Host) -> bool:
 
 def _has_booted(parts: Parts, host: Host, operation: Operation) -> bool:
     """Whether the machine has made a PXE boot request since the operation started."""
-    last = parts.baremetal.trail.last_of(host.mac)
+    last = parts.baremetal.boot_tracker.last_of(host.mac)
     return last is not None and last.at > operation.started_at
 
 

@@ -50,7 +50,7 @@ def answer_view(parts: Parts, host_id: HostId) -> AnswerView:
 
     The password hash is masked. If there can be no answer file, `problem` says why.
     """
-    host = parts.fleet.host(host_id)
+    host = parts.app_state.host(host_id)
     reported = parts.store.read(lambda db: hardware.get(db, host_id))
     known = reported.hardware if reported is not None else None
     image = parts.store.read(lambda db: images.default(db, parts.server_types.product_of(host)))

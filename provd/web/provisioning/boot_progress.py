@@ -15,7 +15,7 @@ from provd.baremetal.images.downloads import DownloadProgress
 from provd.baremetal.pxe.boot_progress import (
     ORDER,
     BootStep,
-    BootTrail,
+    BootTracker,
     CurrentBoot,
     MissingContact,
     TimedContact,
@@ -28,7 +28,7 @@ from provd.domain.lifecycle import BOOTS, SETTLED, Boots, State
 from provd.domain.operations import Outcome
 from provd.provisioning.progress.last_attempt import STEP_INDEX, Attempt, Goal, Stop, last_attempt
 from provd.store.database import now
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 from provd.web.http.endpoints import Media, endpoint
 from provd.web.json_views import OperationView, Time, operation_view, rfc3339
 
@@ -113,50 +113,52 @@ class DownloadView(TypedDict):
     """Seconds. null while nothing moves."""
 
 
-def blueprint(fleet: Fleet, trail: BootTrail, recorder: PacketRecorder) -> Blueprint:
+def blueprint(app_state: AppState, boot_tracker: BootTracker, recorder: PacketRecorder) -> Blueprint:
     """Return the API routes for the steps of a host's PXE boot and for the packet captures."""
-    trails = Blueprint("trail", __name__, url_prefix="/api")
+    contact_lists = Blueprint("trail", __name__, url_prefix="/api")
 
-    @trails.get("/hosts/<id:host_id>/trail")
+    @contact_lists.get("/hosts/<id:host_id>/trail")
     @endpoint
     async def show_trail(host_id: HostId) -> TrailView:
         """Show the steps of a host's last PXE boot."""
-        host = fleet.host(host_id)
-        attempt = fleet.store.read(lambda db: last_attempt(db, host.id))
-        return trail_view(host, trail, recorder, attempt)
+        host = app_state.host(host_id)
+        attempt = app_state.store.read(lambda db: last_attempt(db, host.id))
+        return boot_progress_view(host, boot_tracker, recorder, attempt)
 
-    @trails.get("/hosts/<id:host_id>/packets.pcap")
+    @contact_lists.get("/hosts/<id:host_id>/packets.pcap")
     @endpoint
     async def download_host_packets(host_id: HostId) -> Annotated[Response, Media(CAPTURE)]:
         """Download the last packets of a host."""
-        host = fleet.host(host_id)
+        host = app_state.host(host_id)
         return _pcap_response(recorder, host.mac, host.hostname)
 
-    @trails.get("/sightings/<mac>/packets.pcap")
+    @contact_lists.get("/sightings/<mac>/packets.pcap")
     @endpoint
     async def download_sighting_packets(mac: Mac) -> Annotated[Response, Media(CAPTURE)]:
         """Download the last packets of a discovered machine."""
         return _pcap_response(recorder, mac, str(mac).replace(":", "-"))
 
-    return trails
+    return contact_lists
 
 
-def trail_view(host: Host, trail: BootTrail, recorder: PacketRecorder, attempt: Attempt | None) -> TrailView:
+def boot_progress_view(
+    host: Host, boot_tracker: BootTracker, recorder: PacketRecorder, attempt: Attempt | None
+) -> TrailView:
     """Return the steps of a host from PXE boot to its new system: done, expected and missing.
 
     `attempt` is its last rebuild, whose log supplies the steps unless the installer is booting now.
     """
-    last, boot = trail.last_of(host.mac), trail.boot_of(host.mac)
+    last, boot = boot_tracker.last_of(host.mac), boot_tracker.boot_of(host.mac)
     if last is not None and host.state is State.PXE_READY and last.at < host.state_since:
         boot = None  # from before the rebuild
     installs = BOOTS[host.state] is Boots.INSTALLER
     rehearses = not installs and host.armed_until is not None
     missing = boot.missing if boot is not None and (installs or rehearses) else None
     if attempt is None or rehearses or (installs and boot is not None):
-        steps = boot_step_views(boot, trail.expected_hops if installs else ())
+        steps = boot_step_views(boot, boot_tracker.expected_hops if installs else ())
         steps += [boot_step_view(stop, "ahead") for stop in AFTER_ANSWER] if installs else []
     else:
-        steps = attempt_step_views(attempt, boot, trail.expected_hops, waits=host.state in SETTLED)
+        steps = attempt_step_views(attempt, boot, boot_tracker.expected_hops, waits=host.state in SETTLED)
     return {
         "host_id": host.id,
         "mac": str(host.mac),
@@ -164,7 +166,7 @@ def trail_view(host: Host, trail: BootTrail, recorder: PacketRecorder, attempt: 
         "stations": steps,
         "missing": {"message": missing.message, "at": rfc3339(missing.at)} if missing else None,
         "last": contact_view(last) if last is not None else None,
-        "contacts": [contact_view(heard) for heard in trail.trail_of(host.mac)],
+        "contacts": [contact_view(seen) for seen in boot_tracker.contacts_of(host.mac)],
         "packets": recorder.count(host.mac),
     }
 
@@ -176,11 +178,11 @@ def attempt_step_views(
 
     `waits`: the operation has not changed its host's state, so no step is expected yet.
     """
-    operation, heard = attempt.operation, boot.stations if boot is not None else {}
+    operation, seen = attempt.operation, boot.stations if boot is not None else {}
     views = []
     for stop in sorted(attempt.passed, key=STEP_INDEX.__getitem__):
         here = operation.active and STEP_INDEX[stop] == attempt.reached
-        counted = _with_repetitions(attempt.passed[stop], heard.get(stop) if isinstance(stop, Hop) else None)
+        counted = _with_repetitions(attempt.passed[stop], seen.get(stop) if isinstance(stop, Hop) else None)
         views.append(boot_step_view(stop, "here" if here else "done", counted))
     if operation.outcome is Outcome.DONE:
         return views
@@ -255,13 +257,13 @@ def _missing_message(place: Place, missing: MissingContact | None) -> str:
     return missing.message if missing is not None and place == "missing" else ""
 
 
-def contact_view(heard: TimedContact) -> ContactView:
+def contact_view(seen: TimedContact) -> ContactView:
     """Return the API view of one request that a booting machine made."""
     return {
-        "at": rfc3339(heard.at),
-        "hop": heard.contact.hop,
-        "message": heard.contact.message,
-        "address": heard.contact.address or None,
+        "at": rfc3339(seen.at),
+        "hop": seen.contact.hop,
+        "message": seen.contact.message,
+        "address": seen.contact.address or None,
     }
 
 

@@ -54,7 +54,8 @@ def join_view(request: AddRequest, report: PreflightReport, facts: RebuildFacts)
     node = facts.name + (f", with the address {address.cidr}" if address is not None else "")
     return {
         "hostname": facts.name,
-        "plan": f"The system at {request.onto.address} joins the cluster as {node}. No disk is erased.",
+        "plan": f"The system at {request.manual_install.address} joins the "
+        f"cluster as {node}. No disk is erased.",
         "verdict": report.verdict,
         "message": report.message,
         "overridable": report.overridable,
@@ -84,7 +85,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         snapshot: Annotated[int | None, "The ID of the configuration backup. Default: the newest."] = None,
     ) -> InstallerSheet | Response:
         """Show what to enter in the installer for this node, and which disks to leave alone."""
-        host = parts.fleet.host(host_id)
+        host = parts.app_state.host(host_id)
         sheet = installer_sheet(await collect.for_host(parts.host_os.system_reader, survey(), host, snapshot))
         return fragment("hosts/onto/sheet.html", sheet=sheet) if wants_fragment() else sheet
 

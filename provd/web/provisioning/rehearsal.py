@@ -54,13 +54,13 @@ def rehearsal_view(parts: Parts, operation_id: OperationId) -> RehearsalView:
 
 
 def _check_view(report: PreflightReport) -> RehearsalCheckView:
-    outlook = report.outlook
+    update_preview = report.update_preview
     sentences = [f"{report.hostname} boots the installer, which gets no answer file. No disk is erased."]
-    if outlook.restarts:
+    if update_preview.restarts:
         sentences.append("For the cluster, that is a reboot.")
     for effect, guests in (
-        ("restart twice", outlook.moved_with_restart),
-        ("are off meanwhile", outlook.shut_down),
+        ("restart twice", update_preview.moved_with_restart),
+        ("are off meanwhile", update_preview.shut_down),
     ):
         if guests:
             sentences.append(

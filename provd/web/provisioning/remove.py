@@ -111,7 +111,7 @@ async def removal_view(parts: Parts, host_id: HostId, request: RemovalCheckReque
 
     If it cannot be removed, `problem` says why.
     """
-    host = parts.fleet.host(host_id)
+    host = parts.app_state.host(host_id)
     view = RemovalView(
         hostname=host.hostname,
         problem=None,
@@ -130,7 +130,7 @@ async def removal_view(parts: Parts, host_id: HostId, request: RemovalCheckReque
         return {
             **view,
             "problem": busy,
-            "member": await parts.provisioning.decommission_starter.is_member(host),
+            "member": await parts.provisioning.decommission_starter.is_node(host),
         }
     try:
         check_idle_and_unprotected(host, parts.baremetal.protection)
@@ -140,7 +140,7 @@ async def removal_view(parts: Parts, host_id: HostId, request: RemovalCheckReque
     except (Conflict, ClusterFailed) as exc:
         return {**view, "problem": f"{str(exc).removesuffix('.')}."}
     view["steps"] = [row.title for row in parts.sequencer.plan(Kind.DECOMMISSION, host, options)]
-    departing = options.member
+    departing = options.cluster_node
     if departing is None or survey is None or survey.cluster is None:
         return view
     labels = {guest.id_and_name: guest.label for guest in survey.guests or () if guest.node == departing.name}

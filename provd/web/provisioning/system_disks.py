@@ -96,7 +96,7 @@ def system_disks_view(parts: Parts, operation_id: OperationId) -> SystemDisksVie
     question, erased = selection.question if operation.active else "", selection.erased
     obstacles, key = selection.obstacles if question else (), selection.latest.key
     wanted = parts.store.read(lambda db: safeguards.of(db, operation_id))
-    stayed = (wanted.stayed or frozenset()) - wanted.given_up if question else ()
+    stayed = (wanted.stayed or frozenset()) - wanted.discarded if question else ()
     return {
         "question": question,
         "count": len(selection.names),

@@ -66,7 +66,7 @@ def outage_of(parts: Parts, host: Host, running: Operation | None) -> NodeOutage
     """
     reports = parts.monitoring.node_watch.reports()
     report = reports.get(host.hostname)
-    if report is None or not report.health.is_trouble or (running and running.kind is not Kind.GUESTS):
+    if report is None or not report.health.is_trouble or (running and running.kind is not Kind.RESCUE):
         return None
     reading = report.reading
     if reading.contact not in (Contact.OFFLINE, Contact.SILENT):

@@ -12,7 +12,7 @@ from provd.cluster.rescued_guests.record import save_observation
 from provd.domain.errors import Conflict
 from provd.domain.hosts import Host, HostId
 from provd.domain.operations import Kind
-from provd.domain.recovery.failback import ReturnOrders, Spare
+from provd.domain.recovery.failback import ReturnOrders, UnusedVolume
 from provd.domain.recovery.old_volume_names import is_dated
 from provd.domain.text.wording import listed
 from provd.parts import Parts
@@ -88,9 +88,9 @@ def return_card(parts: Parts, host: Host) -> dict[str, object]:
     read = parts.store.read
     if host.id not in parts.store.read_cached(failback.hosts) or host.hostname not in online_nodes(parts):
         return {}
-    guests, spares = read(lambda db: (failback.of(db, host.id), failback.spares(db, host.id)))
+    guests, unused_volumes = read(lambda db: (failback.of(db, host.id), failback.unused_volumes(db, host.id)))
     names = listed([guest.label for guest in guests.values()])
-    return {"guests": len(guests), "names": names, "volumes": len(spares)}
+    return {"guests": len(guests), "names": names, "volumes": len(unused_volumes)}
 
 
 async def plan_failback(parts: Parts, host: Host, vmids: Sequence[int]) -> ReturnView:
@@ -112,25 +112,27 @@ async def plan_failback(parts: Parts, host: Host, vmids: Sequence[int]) -> Retur
         require_idle(change.db)  # A return that has begun meanwhile renames volumes.
         save_observation(change.db, host.id, observation)
 
-    guests, spares = read(lambda db: (failback.of(db, host.id), failback.spares(db, host.id)))
+    guests, unused_volumes = read(lambda db: (failback.of(db, host.id), failback.unused_volumes(db, host.id)))
     try:
         read(require_idle)
-        observation = await observe_home(admin, host, [*guests.values(), *(spare.guest for spare in spares)])
+        observation = await observe_home(
+            admin, host, [*guests.values(), *(unused.guest for unused in unused_volumes)]
+        )
     except Conflict as exc:
-        if recorded := [spare.volume.name for spare in read(lambda db: failback.old_volumes(db, host.id))]:
+        if recorded := [unused.volume.name for unused in read(lambda db: failback.old_volumes(db, host.id))]:
             note = f"provd has recorded these old volumes on it: {listed(recorded, 20)}"
             raise Conflict(f"{str(exc).removesuffix('.')}. {note}") from exc
         raise
-    await parts.fleet.change(save)
+    await parts.app_state.change(save)
     planner = read(lambda db: record.planner_for(db, host.id, observation, admin, parts.baremetal.protection))
-    names = {spare.volume.name for spare in read(lambda db: failback.spares(db, host.id))}
+    names = {unused.volume.name for unused in read(lambda db: failback.unused_volumes(db, host.id))}
     old = read(lambda db: failback.old_volumes(db, host.id))
     return {
         "guests": [
             _guest_view(planned)
             for planned in await planner.planned_failbacks([guests[vmid] for vmid in vmids])
         ],
-        "volumes": [_volume_view(spare, planner, is_spare=spare.volume.name in names) for spare in old],
+        "volumes": [_volume_view(unused, planner, is_unused=unused.volume.name in names) for unused in old],
     }
 
 
@@ -144,28 +146,28 @@ def _guest_view(planned_failback: PlannedFailback) -> ReturningGuestView:
         "can_return": not planned_failback.obstacle,
         "restarts": planned_failback.restarts,
         "clients": planned_failback.clients,
-        "attaches": planned_failback.belongings.returned,
-        "lacks": planned_failback.belongings.lacks,
+        "attaches": planned_failback.devices.returned,
+        "lacks": planned_failback.devices.lacks,
         "message": planned_failback.message,
     }
 
 
-def _volume_view(spare: Spare, planner: Planner, *, is_spare: bool) -> OldVolumeView:
+def _volume_view(unused: UnusedVolume, planner: Planner, *, is_unused: bool) -> OldVolumeView:
     """Return the API view of a rescued guest's old volume: what replaces it, and whether it can be used."""
-    guest, old, observation = spare.guest, spare.volume, planner.observation
+    guest, old, observation = unused.guest, unused.volume, planner.observation
     stored = observation.stored(guest)
     in_use = next((disk.name for disk in (stored.disks if stored else ()) if disk.key == old.key), None)
     can_use = (
-        is_spare
+        is_unused
         and stored is not None
         and stored.node == observation.home.node
         and bool(observation.home.has(old.name))
     )
-    message = _comparison(spare, observation, in_use)
+    message = _comparison(unused, observation, in_use)
     if can_use and (vmids := planner.clients(guest.vmid)):
         clients = ", ".join(observation.configs[vmid].label for vmid in vmids)
         message += f" A change also restarts the guests that use its storage: {clients}."
-    if is_spare and stored is not None and stored.node != observation.home.node:
+    if is_unused and stored is not None and stored.node != observation.home.node:
         paused, home = observation.view.paused.get(guest.vmid), observation.home.node
         room = "make room, and " if paused is not None and home in paused.full_nodes else ""
         message += f" To use the old one, first {room}migrate the guest to {home}."
@@ -184,13 +186,13 @@ def _volume_view(spare: Spare, planner: Planner, *, is_spare: bool) -> OldVolume
     }
 
 
-def _comparison(spare: Spare, observed: HomeObservation, in_use: str | None) -> str:
+def _comparison(unused: UnusedVolume, observed: HomeObservation, in_use: str | None) -> str:
     """Return the sentences that compare a rescued guest's old volume with the volume that it uses now."""
-    guest, stored = spare.guest, observed.stored(spare.guest)
+    guest, stored = unused.guest, observed.stored(unused.guest)
     failure = f"has the data from the time when {observed.home.node} failed, before"
-    state = "was created or changed after" if spare.volume.is_newer else failure
-    old = f"{spare.volume.name} on {observed.home.node} {state} the rescue of {guest.at:%F %R} UTC."
-    if not observed.home.has(spare.volume.name):
+    state = "was created or changed after" if unused.volume.is_newer else failure
+    old = f"{unused.volume.name} on {observed.home.node} {state} the rescue of {guest.at:%F %R} UTC."
+    if not observed.home.has(unused.volume.name):
         old += " Its storage does not answer, so it may be gone."
     if stored is None or in_use is None:
         return f"{old} The guest {'has nothing in its place' if stored else 'no longer exists'}."
@@ -211,9 +213,9 @@ def add_routes(api: Blueprint, parts: Parts) -> None:
         """Return the rescued guests of a node, with what they had to leave. This can restart them."""
         if not dry_run:
             options = FailbackOptions(orders=body)
-            operation = await parts.operations.start(host_id, Kind.HOMECOMING, g.actor, options)
+            operation = await parts.operations.start(host_id, Kind.FAILBACK, g.actor, options)
             return Accepted(operation_view(operation), f"/api/operations/{operation.id}")
-        host = parts.fleet.host(host_id)
+        host = parts.app_state.host(host_id)
         view = await plan_failback(
             parts, host, parts.store.read(lambda db: resolve_orders(db, host, body)).guests
         )
@@ -227,7 +229,7 @@ def add_routes(api: Blueprint, parts: Parts) -> None:
     @endpoint
     async def let_rescued_guest_stay(host_id: HostId, vmid: int) -> None:
         """Let a rescued guest stay as it is. Changes nothing in the cluster."""
-        await parts.fleet.change(partial(record.let_stay, host_id=host_id, vmid=vmid, by=g.actor))
+        await parts.app_state.change(partial(record.let_stay, host_id=host_id, vmid=vmid, by=g.actor))
 
     @api.post("/hosts/<id:host_id>/return/give-up")
     @endpoint
@@ -237,7 +239,7 @@ def add_routes(api: Blueprint, parts: Parts) -> None:
         Replication may then overwrite those that provd has not renamed. Only `delete` deletes any.
         """
         if body.delete:
-            host = parts.fleet.host(host_id)
-            await delete_old_volumes(parts.fleet, parts.proxmox.admin, host, body.volumes, g.actor)
+            host = parts.app_state.host(host_id)
+            await delete_old_volumes(parts.app_state, parts.proxmox.admin, host, body.volumes, g.actor)
             return
-        await parts.fleet.change(partial(record.discard, host_id=host_id, words=body.volumes, by=g.actor))
+        await parts.app_state.change(partial(record.discard, host_id=host_id, words=body.volumes, by=g.actor))

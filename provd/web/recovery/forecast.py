@@ -60,14 +60,14 @@ def blueprint(parts: Parts) -> Blueprint:
 
         No check of an operation changes.
         """
-        await expendable.mark(parts.fleet, vmid, volume, g.actor)
+        await expendable.mark(parts.app_state, vmid, volume, g.actor)
         return _view(parts)
 
     @routes.delete("/expendable/<id:vmid>")
     @endpoint
     async def unmark_expendable(vmid: int, *, volume: VolumeName = None) -> RecoveryForecastView:
         """Remove the mark of a volume, or all marks of a guest."""
-        await expendable.unmark(parts.fleet, vmid, volume, g.actor)
+        await expendable.unmark(parts.app_state, vmid, volume, g.actor)
         return _view(parts)
 
     return routes

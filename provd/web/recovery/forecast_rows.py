@@ -68,7 +68,7 @@ class ShownGuest:
     """One guest in the forecast of a node."""
 
     guest: GuestForecast
-    fates: Sequence[tuple[str, ShownRecovery]]
+    recoveries: Sequence[tuple[str, ShownRecovery]]
     """Its recoveries, each with the failure after which it applies. Empty text: after both."""
     outcome: GuestOutcome
     """The worse of its outcomes after the two failures."""
@@ -97,7 +97,9 @@ class ShownNode:
         """The guests by the line that they share: those that need no action and have the same result."""
         lines = defaultdict[object, list[ShownGuest]](list)
         for row in self.guests:
-            result = tuple((failure, evolve(shown, age=Age(shown.age.text))) for failure, shown in row.fates)
+            result = tuple(
+                (failure, evolve(shown, age=Age(shown.age.text))) for failure, shown in row.recoveries
+            )
             is_alone = row.is_exposed or row.guest.is_expendable or any(shown.volumes for _, shown in result)
             lines[row.guest.vmid if is_alone else result].append(row)
         return list(lines.values())
@@ -171,7 +173,11 @@ def _guest_row(
     )
     gap = next((gap for gap in gaps if guest.vmid in gap.guests), None)
     return ShownGuest(
-        guest=guest, fates=recoveries, outcome=outcome, is_exposed=is_exposed, gap=gap if is_exposed else None
+        guest=guest,
+        recoveries=recoveries,
+        outcome=outcome,
+        is_exposed=is_exposed,
+        gap=gap if is_exposed else None,
     )
 
 

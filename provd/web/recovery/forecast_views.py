@@ -288,7 +288,7 @@ def _backup_place_view(place: BackupPlace) -> BackupPlaceView:
         "kind": place.kind,
         "location": place.location,
         "survives": place.survives,
-        "servers": place.servers,
+        "servers": place.infrastructure_guests,
         "is_encrypted": place.is_encrypted,
     }
 

@@ -83,7 +83,7 @@ def task_view(task: GuestTask, node: str, with_old_volumes: Collection[int]) -> 
         "node": finding.node,
         "template": finding.is_template,
         "was_off": finding.was_off,
-        "fate": finding.fate,
+        "fate": finding.recovery_option,
         "message": finding.message,
         "checked_at": rfc3339(task.checked_at),
         "actions": finding.actions,
@@ -115,7 +115,7 @@ def add_routes(api: Blueprint, parts: Parts) -> None:
     @endpoint
     async def list_guest_tasks(host_id: HostId) -> GuestTaskList:
         """List the guests of a dead or replaced node that need attention, as of their last check."""
-        return guest_tasks_view(parts, parts.fleet.host(host_id))
+        return guest_tasks_view(parts, parts.app_state.host(host_id))
 
     @api.post("/hosts/<id:host_id>/guests/check")
     @endpoint
@@ -124,7 +124,7 @@ def add_routes(api: Blueprint, parts: Parts) -> None:
     ) -> GuestTaskList:
         """Look at the cluster again. Guests that run or were deleted leave the list."""
         await parts.recovery.task_list.refresh(host_id, adds=not listed_only)
-        return guest_tasks_view(parts, parts.fleet.host(host_id))
+        return guest_tasks_view(parts, parts.app_state.host(host_id))
 
     @api.post("/hosts/<id:host_id>/guests")
     @endpoint

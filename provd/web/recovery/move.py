@@ -69,7 +69,7 @@ def blueprint(parts: Parts) -> Blueprint:
     @endpoint
     async def show_move(host_id: HostId) -> MoveView:
         """Show whether a node waits for its new disk or machine, and what to do next."""
-        return move_view(parts, parts.fleet.host(host_id))
+        return move_view(parts, parts.app_state.host(host_id))
 
     @api.post("/hosts/<id:host_id>/move")
     @endpoint
@@ -102,7 +102,7 @@ def blueprint(parts: Parts) -> Blueprint:
     @endpoint
     async def go_back_to_old_disk(host_id: HostId) -> Accepted[OperationView]:
         """End a prepared move, and bring the guests back. Start the node from its old disk first."""
-        host = parts.fleet.host(host_id)
+        host = parts.app_state.host(host_id)
         if not (view := move_view(parts, host))["can_go_back"]:
             raise Conflict(" ".join(view["next_steps"]) or f"no move of {host.hostname} is prepared")
         operation = await parts.updates.update_starter.end_maintenance(host_id, g.actor)

@@ -58,12 +58,12 @@ class NextStepView(TypedDict):
 
 async def _check(parts: Parts, host_id: HostId, request: NextStepRequest) -> NextStepView:
     """Ask the cluster for what the decision needs, and return the next step."""
-    facts = recovery_facts(parts, parts.fleet.host(host_id))
+    facts = recovery_facts(parts, parts.app_state.host(host_id))
     failback: ReturnView = {"guests": [], "volumes": []}
     unrescuable = []
     if not next_step(facts, request).is_begun:
         await parts.monitoring.node_watch.check_everything()
-        facts = recovery_facts(parts, parts.fleet.host(host_id))
+        facts = recovery_facts(parts, parts.app_state.host(host_id))
     found = next_step(facts, request)
     if found.step is StepName.RESCUE:
         plan = await parts.recovery.rescues.plan(host_id, RescueRequest())
@@ -73,7 +73,7 @@ async def _check(parts: Parts, host_id: HostId, request: NextStepRequest) -> Nex
         ]
     elif facts.presence is NodePresence.ONLINE and not found.is_begun:
         await parts.recovery.task_list.refresh(host_id, adds=True)
-        host = parts.fleet.host(host_id)
+        host = parts.app_state.host(host_id)
         failback = await plan_failback(parts, host, tuple(facts.rescued))
         stuck = [guest["vmid"] for guest in failback["guests"] if not guest["can_return"]]
         facts = evolve(recovery_facts(parts, host), cannot_return=stuck)

@@ -141,7 +141,7 @@ def replacement_view(parts: Parts, report: PreflightReport, facts: ReplacementFa
     used = network.used_nics(facts.old) if facts.old is not None else frozenset()
     seen = facts.candidate.inspected if facts.candidate is not None else None
     disks = facts.new_disks or ()
-    is_alive = facts.life.answers or (facts.member is not None and facts.member.online)
+    is_alive = facts.life.answers or (facts.cluster_node is not None and facts.cluster_node.online)
     marks = parts.recovery.forecasts.marks()
     plan = parts.sequencer.plan(Kind.REPLACE, facts.newcomer.host, options_of(report, facts))
     return {
@@ -150,8 +150,8 @@ def replacement_view(parts: Parts, report: PreflightReport, facts: ReplacementFa
         "message": report.message,
         "overridable": report.overridable,
         "checks": [preflight_check_view(check) for check in report.checks],
-        "snapshot": facts.snapshot.id if facts.snapshot is not None else None,
-        "snapshot_at": rfc3339(facts.snapshot.taken_at) if facts.snapshot is not None else None,
+        "snapshot": facts.config_backup.id if facts.config_backup is not None else None,
+        "snapshot_at": rfc3339(facts.config_backup.taken_at) if facts.config_backup is not None else None,
         "snapshot_current_at": rfc3339(facts.current_at) if facts.current_at is not None else None,
         "restore": facts.newcomer.restoration.restore,
         "root_password": root_password_view(facts.newcomer),
@@ -171,8 +171,8 @@ def replacement_view(parts: Parts, report: PreflightReport, facts: ReplacementFa
             for disk in disks
             if (serial := stable_name(disk, disks))
         },
-        "guests": [_guest_recovery_view(facts, guest, marks) for guest in facts.outlook.fates],
-        "recommended_guests": facts.outlook.recommended(report.at),
+        "guests": [_guest_recovery_view(facts, guest, marks) for guest in facts.prediction.recoveries],
+        "recommended_guests": facts.prediction.recommended(report.at),
         "needs_word": not is_alive and facts.life.power is not PowerState.OFF and not facts.last_node,
         "last_node": facts.last_node is not None and not is_alive and not facts.last_node.running,
         "standalone": facts.last_node is not None and not facts.last_node.revival.cluster,
@@ -186,27 +186,27 @@ def _guest_recovery_view(
     facts: ReplacementFacts, recovery: GuestRecovery, marks: Sequence[Mark]
 ) -> GuestFateView:
     """Return the API view of how a guest and each of its volumes would come back in a replacement."""
-    guest, final = recovery.guest, facts.outlook.final_backup(recovery)
+    guest, final = recovery.guest, facts.prediction.final_backup(recovery)
     doubts = rank_sources(guest).doubts_against_restore(now())
-    is_removed = facts.cluster is not None and facts.member is None
+    is_removed = facts.cluster is not None and facts.cluster_node is None
     return {
         "vmid": guest.vmid,
         "name": guest.name,
         "label": guest.label,
-        "fate": recovery.fate,
+        "fate": recovery.recovery_option,
         "message": f"{recovery.message} provd restores its final backup {final}."
         if final
         else recovery.message,
         "backup": recovery.backup.volume if recovery.backup is not None else None,
-        "restorable": facts.outlook.can_restore(recovery) and not final,
+        "restorable": facts.prediction.can_restore(recovery) and not final,
         "had_no_backup": recovery.had_no_backup,
         "may_have_newer_data": bool(doubts),
         "warning": " ".join(doubt.value for doubt in doubts),
         "replica": recovery.replica.node if recovery.replica is not None else None,
-        "only_on_old_system": facts.outlook.only_on_old_system(recovery),
-        "partly_saved": facts.outlook.is_partly_saved(recovery),
-        "lost": facts.outlook.is_lost(recovery),
-        "leaves_data": not is_removed and facts.outlook.leaves_needed_data(recovery, marks),
+        "only_on_old_system": facts.prediction.only_on_old_system(recovery),
+        "partly_saved": facts.prediction.is_partly_saved(recovery),
+        "lost": facts.prediction.is_lost(recovery),
+        "leaves_data": not is_removed and facts.prediction.leaves_needed_data(recovery, marks),
         "has_disks_left": bool(guest.disks_left),
         "volumes": [
             {
@@ -244,7 +244,7 @@ def _candidates(db: Db, host: Host) -> Mapping[str, tuple[str, HostId | None]]:
 async def _confirming_rescue(parts: Parts, facts: ReplacementFacts) -> Operation | None:
     """Return the rescue whose confirmation that the node is off counts, unless the request has an answer."""
     if facts.life.answers or facts.life.power is PowerState.ON:
-        await parts.fleet.change(lambda change: confirmation.end_after_rescue(change, facts.host))
+        await parts.app_state.change(lambda change: confirmation.end_after_rescue(change, facts.host))
         return None
     is_answered = "old_system_is_off" in (await request.get_json(silent=True) or {})
     if is_answered or facts.move is not None:
@@ -259,7 +259,7 @@ async def _with_recommended_guests(
     """Return the request of the dialog, with the recommended guests unless it has its own list."""
     if "restore_guests" in (await request.get_json(silent=True) or {}):
         return body
-    return evolve(body, restore_guests=facts.outlook.recommended(report.at))
+    return evolve(body, restore_guests=facts.prediction.recommended(report.at))
 
 
 def blueprint(parts: Parts) -> Blueprint:

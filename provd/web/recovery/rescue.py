@@ -127,7 +127,7 @@ def rescue_view(plan: RescuePlan) -> RescueView:
         "message": _conclusion(plan),
         "checks": [preflight_check_view(check) for check in plan.checks],
         "guests": [_guest_view(guest, plan) for guest in plan.guests],
-        "needs_word": plan.needs_word,
+        "needs_word": plan.needs_confirmation,
         "needs_lower_votes": plan.lowers_votes,
         "old_data": [
             {
@@ -235,7 +235,7 @@ def _as_rows(parts: Parts, host_id: HostId, plan: RescuePlan) -> Response:
         vmids=[guest.vmid for guest in plan.guests],
         obstacles=[preflight_check_view(check) for check in blocking],
         is_idle=not (has_choices or plan.lowers_votes or plan.old_data or blocking),
-        next_step=next_step_with(parts, parts.fleet.host(host_id), plan),
+        next_step=next_step_with(parts, parts.app_state.host(host_id), plan),
     )
 
 

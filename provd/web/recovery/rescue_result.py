@@ -39,7 +39,11 @@ def with_lost_guests(result: OperationResult, node: str, tasks: Sequence[GuestTa
     It is for the latest rescue of a node that is still offline. `tasks` include guests that were left out.
     The result is final if all of them are lost.
     """
-    lost = [task for task in tasks if task.finding.fate is RecoveryOption.LOST and not task.finding.actions]
+    lost = [
+        task
+        for task in tasks
+        if task.finding.recovery_option is RecoveryOption.LOST and not task.finding.actions
+    ]
     if not lost:
         return result
     names = listed([task.label for task in lost])

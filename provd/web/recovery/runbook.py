@@ -53,7 +53,7 @@ async def _facts(parts: Parts) -> ClusterFacts:
         ssh_port=parts.config.ssh.port,
         nodes=nodes,
         size=max(len(nodes), len(addresses)),
-        servers=parts.proxmox.connection.servers.all,
+        infrastructure_guests=parts.proxmox.connection.infrastructure_guests.all,
         homes={guest.vmid: guest.node for guest in parts.store.read_cached(known_guests.everyone)},
         copies=[place for place in parts.admin.self_backup.copies.places if place.taken_at is not None],
     )

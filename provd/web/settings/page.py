@@ -51,7 +51,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             types=keys.named(by_key, keys.SERVER_TYPES),
             targets=keys.named(by_key, keys.NOTIFY),
             deliveries={target["name"]: target for target in targets_view(parts.monitoring.notifier)},
-            beat=parts.fleet.background_jobs.record(HEARTBEAT),
+            beat=parts.app_state.background_jobs.record(HEARTBEAT),
             checks=[check_view(check) for check in checks if check.result is not Result.OK],
             member=parts.proxmox.access.section.existing_node,
             state_dir=parts.config.paths.state_dir,

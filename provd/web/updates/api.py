@@ -11,7 +11,7 @@ from provd.domain.hosts import Host, HostId
 from provd.domain.operations import Kind, Operation
 from provd.domain.text.wording import capitalized, listed
 from provd.domain.updates.kernels import Pin
-from provd.domain.updates.packages import Outlook, Updates
+from provd.domain.updates.packages import UpdatePreview, Updates
 from provd.monitoring.health import nodes
 from provd.parts import Parts
 from provd.provisioning.preflight.run import PreflightReport
@@ -128,7 +128,7 @@ def blueprint(parts: Parts) -> Blueprint:
     @endpoint
     async def show_host_updates(host_id: HostId) -> PendingView:
         """Show the pending updates of a node as of the last check, and whether a reboot is due."""
-        return pending_view(parts, parts.fleet.host(host_id))
+        return pending_view(parts, parts.app_state.host(host_id))
 
     @api.get("/cluster/updates")
     @endpoint
@@ -141,7 +141,7 @@ def blueprint(parts: Parts) -> Blueprint:
     async def check_updates() -> PendingList:
         """Let all registered nodes download their package lists now. Installs nothing."""
         await parts.proxmox.connection.api_client()  # This finds the nodes.
-        await pending.ask_all(pending.members())
+        await pending.ask_all(pending.nodes())
         return {"hosts": pending_views(parts)}
 
     @api.post("/hosts/<id:host_id>/update")
@@ -180,7 +180,7 @@ def blueprint(parts: Parts) -> Blueprint:
         if not dry_run:
             return _started(await parts.updates.restart_starter.start_node(host_id, g.actor, body))
         report, _ = await parts.updates.restart_starter.check_node(host_id, body)
-        return checked(report, Kind.RESTART)
+        return checked(report, Kind.REBOOT)
 
     @api.post("/cluster/restart")
     @endpoint
@@ -189,8 +189,8 @@ def blueprint(parts: Parts) -> Blueprint:
     ) -> Accepted[RenewalStatus] | MemberCheckList | Response:
         """Reboot nodes one at a time. `/api/cluster/renewal` shows, pauses, resumes and ends it."""
         if dry_run:
-            return await check_each(body, Kind.RESTART)
-        await parts.updates.rollouts.start(body, g.actor, Kind.RESTART)
+            return await check_each(body, Kind.REBOOT)
+        await parts.updates.rollouts.start(body, g.actor, Kind.REBOOT)
         return Accepted({"renewal": rollout_view(parts)})
 
     @api.post("/hosts/<id:host_id>/maintenance")
@@ -225,9 +225,9 @@ def _checks_fragment(views: Sequence[MemberCheckView], kind: Kind) -> Response |
 
 def check_view(parts: Parts, report: PreflightReport, kind: Kind) -> MemberCheckView:
     """Return a node's preflight checks for an update, reboot or maintenance, with its updates and effects."""
-    pending = pending_view(parts, parts.fleet.host(report.host_id))
+    pending = pending_view(parts, parts.app_state.host(report.host_id))
     installs = pending["summary"] if kind is Kind.UPDATE else ""
-    has_outlook = kind is not Kind.MAINTENANCE and not report.blockers
+    has_preview = kind is not Kind.MAINTENANCE and not report.blockers
     return {
         "host_id": report.host_id,
         "hostname": report.hostname,
@@ -235,36 +235,40 @@ def check_view(parts: Parts, report: PreflightReport, kind: Kind) -> MemberCheck
         "message": report.message,
         "checks": checks_view(report.checks),
         "pending": pending,
-        "outlook": _outlook_view(report.outlook, installs, pending["old_kernels"]) if has_outlook else None,
+        "outlook": _preview_view(report.update_preview, installs, pending["old_kernels"])
+        if has_preview
+        else None,
     }
 
 
-def _outlook_view(outlook: Outlook, installs: str, old_kernels: Sequence[str] = ()) -> OutlookView:
+def _preview_view(
+    update_preview: UpdatePreview, installs: str, old_kernels: Sequence[str] = ()
+) -> OutlookView:
     """Summarize what an update or reboot would do: what it installs, if it reboots, and which guests stop."""
     interrupted = [
         f"{what}: {listed([guest.label for guest in guests], 10)}"
         for what, guests in (
-            ("Guests that restart", outlook.moved_with_restart),
-            ("Off meanwhile", outlook.shut_down),
+            ("Guests that restart", update_preview.moved_with_restart),
+            ("Off meanwhile", update_preview.shut_down),
         )
         if guests
     ]
     restart = ["It reboots", *(interrupted or ["No guest is interrupted"])]
-    otherwise = "It reboots only if a package requests that" if outlook.may_restart else "No reboot"
-    sentences = [installs, *(restart if outlook.restarts else [otherwise])]
+    otherwise = "It reboots only if a package requests that" if update_preview.may_restart else "No reboot"
+    sentences = [installs, *(restart if update_preview.restarts else [otherwise])]
     if old_kernels:
         sentences.append(f"Old kernels are removed: {listed(old_kernels)}")
     return {
         "summary": " ".join(f"{sentence}." for sentence in sentences if sentence),
-        "restarts": outlook.restarts,
-        "moved_with_restart": [guest.vmid for guest in outlook.moved_with_restart],
-        "shut_down": [guest.vmid for guest in outlook.shut_down],
+        "restarts": update_preview.restarts,
+        "moved_with_restart": [guest.vmid for guest in update_preview.moved_with_restart],
+        "shut_down": [guest.vmid for guest in update_preview.shut_down],
     }
 
 
 def pending_views(parts: Parts) -> list[PendingView]:
     """Return the pending updates of all registered nodes, as of their last check."""
-    return [pending_view(parts, host) for host in parts.updates.pending.members()]
+    return [pending_view(parts, host) for host in parts.updates.pending.nodes()]
 
 
 def node_updates_view(parts: Parts, host: Host) -> PendingView | None:

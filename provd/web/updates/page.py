@@ -60,7 +60,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
 def _nodes(parts: Parts) -> list[NodeReport]:
     """Return a report for each cluster node, sorted by name, even if the health monitor has not seen it."""
     known = parts.store.read_cached(reports)
-    hosts = {host.hostname: host for host in parts.updates.pending.members()}
+    hosts = {host.hostname: host for host in parts.updates.pending.nodes()}
 
     def unwatched(name: str) -> NodeReport:
         """Return a report with unknown health for a node that the health monitor has not seen yet."""

@@ -130,7 +130,7 @@ def rollout_view(parts: Parts) -> RenewalView | None:
     end = None
     if rollout.active and not rollout.paused and rollout.kind is Kind.REBUILD:
         usual = [
-            parts.provisioning.usual_times.rebuild_seconds(parts.fleet.host(node.host_id))
+            parts.provisioning.usual_times.rebuild_seconds(parts.app_state.host(node.host_id))
             for node in rollout.waiting
         ]
         left = remaining_seconds(parts, rollout.current)
@@ -152,7 +152,7 @@ def rollout_view(parts: Parts) -> RenewalView | None:
         "accept_untested": rollout.accept_untested,
         "paused": rollout.paused or None,
         "waiting": (rollout.active and not rollout.paused and parts.updates.rollouts.wait.reason) or None,
-        "hosts": [rollout_node_view(node) for node in rollout.turns],
+        "hosts": [rollout_node_view(node) for node in rollout.nodes],
     }
 
 
@@ -160,7 +160,7 @@ def remaining_seconds(parts: Parts, current: RolloutNode | None) -> float | None
     """Estimate the seconds left in the rollout's current rebuild. 0 if none runs, None if unknown."""
     if current is None or current.operation is None:
         return 0.0
-    usual = parts.provisioning.usual_times.rebuild_seconds(parts.fleet.host(current.host_id))
+    usual = parts.provisioning.usual_times.rebuild_seconds(parts.app_state.host(current.host_id))
     return max(0.0, usual - (now() - current.operation.started_at).total_seconds()) if usual else None
 
 

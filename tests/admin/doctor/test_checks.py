@@ -100,11 +100,11 @@ PROXY = evolve(PLAIN, address=None, vendor_class="PXEClient", next_server=None)
 
 
 def judged(*servers: tuple[str, Sequence[DhcpOffer]]) -> list[Check]:
-    heard = [
+    seen = [
         DhcpServer(source=IPv4Address(source), mac="aa:bb:cc:dd:ee:ff", offers=offers)
         for source, offers in servers
     ]
-    return list(dhcp.check_replies(heard, [OURS], SUBNET, "eth0"))
+    return list(dhcp.check_replies(seen, [OURS], SUBNET, "eth0"))
 
 
 def test_a_plain_dhcp_server_is_ok() -> None:
@@ -391,7 +391,7 @@ async def test_compares_time_and_certificate_with_a_member(tmp_path: Path) -> No
     context.load_cert_chain(node / "pveproxy-ssl.pem", node / "pveproxy-ssl.key")
     pin = served_certificate.fingerprint_of(ssl.PEM_cert_to_DER_cert((node / "pveproxy-ssl.pem").read_text()))
     now = datetime(2026, 3, 1, 12, 0, tzinfo=UTC)
-    async with member(context, now) as port:
+    async with cluster_node(context, now) as port:
         section = ProxmoxSection(existing_node=ip_address("127.0.0.1"), join_fingerprint=pin, api_port=port)
         assert results(await addresses.check_node(section, now)) == [Result.OK, Result.OK]
         late = await addresses.check_node(section, now + timedelta(minutes=10))
@@ -403,7 +403,7 @@ async def test_compares_time_and_certificate_with_a_member(tmp_path: Path) -> No
 
 
 @asynccontextmanager
-async def member(context: ssl.SSLContext, now: datetime) -> AsyncIterator[int]:
+async def cluster_node(context: ssl.SSLContext, now: datetime) -> AsyncIterator[int]:
     """A web server with that certificate and that time."""
     date = now.strftime("%a, %d %b %Y %H:%M:%S GMT").encode()
 

@@ -81,12 +81,12 @@ def test_dnsmasq_selects_the_right_file(tmp_path: Path) -> None:
     with open_lan(tmp_path) as lan:
         router, machine = lan.add(ROUTER), lan.add(PROVD)
         lan.dnsmasq(router, "dhcp-range=10.77.0.100,10.77.0.200,1h", snippet_for("dnsmasq").text)
-        heard = {each["firmware"]: each for each in ask(machine, offers=3)}
-    assert {name: each["file"] for name, each in heard.items()} == {
+        seen = {each["firmware"]: each for each in ask(machine, offers=3)}
+    assert {name: each["file"] for name, each in seen.items()} == {
         "BIOS": "undionly.kpxe",
         "UEFI x64": "snponly.efi",
         "UEFI x64 by HTTP": "http://192.168.1.10:8080/loaders/snponly.efi",
     }
-    assert {each["next"] for each in heard.values()} == {"192.168.1.10"}
-    assert heard["UEFI x64 by HTTP"]["class"] == "HTTPClient"
-    assert heard["UEFI x64"]["class"] in ("", "PXEClient")
+    assert {each["next"] for each in seen.values()} == {"192.168.1.10"}
+    assert seen["UEFI x64 by HTTP"]["class"] == "HTTPClient"
+    assert seen["UEFI x64"]["class"] in ("", "PXEClient")

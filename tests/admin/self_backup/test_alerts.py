@@ -24,11 +24,11 @@ from provd.store.database import now, open_store
     ("days", "place", "is_outdated", "expected"),
     [
         (1, {}, False, {}),
-        (1, {"problem": "off", "is_offline": True}, False, {"recovery": Event.CONCERN_BEGAN}),
-        (1, {"problem": "hangs"}, False, {"recovery:failing": Event.CONCERN_BEGAN}),
+        (1, {"problem": "off", "is_offline": True}, False, {"recovery": Event.ALERT_BEGAN}),
+        (1, {"problem": "hangs"}, False, {"recovery:failing": Event.ALERT_BEGAN}),
         (1, {"problem": "sleeps", "kind": DestinationKind.DIRECTORY}, False, {"recovery:failing": None}),
         (3, {"problem": "hangs"}, False, {"recovery:overdue": Event.RECOVERY_OVERDUE}),
-        (3, {}, True, {"recovery:outdated": Event.CONCERN_BEGAN}),
+        (3, {}, True, {"recovery:outdated": Event.ALERT_BEGAN}),
     ],
 )
 def test_one_cause_is_one_concern(tmp_path, days, place, is_outdated, expected):
@@ -40,9 +40,9 @@ async def test_a_failing_node_that_goes_offline_is_not_solved(tmp_path, lab, moc
     async def told(**place):
         return await lab.lasts(*backup_alerts(recovery_with(tmp_path, 1, place)), minutes=45)
 
-    assert await told(problem="full") == [Event.CONCERN_BEGAN]
+    assert await told(problem="full") == [Event.ALERT_BEGAN]
     assert await told(problem="off", is_offline=True) == []
-    assert await told(name="spare", problem="off", is_offline=True) == [Event.CONCERN_ENDED]
+    assert await told(name="spare", problem="off", is_offline=True) == [Event.ALERT_ENDED]
 
 
 def recovery_with(tmp_path, days, place, is_outdated=False):
@@ -58,7 +58,7 @@ def recovery_with(tmp_path, days, place, is_outdated=False):
         lockout=SimpleNamespace(is_locked_out=False),
         contents=SimpleNamespace(access=SimpleNamespace(exists=True, is_lost=False)),
     )
-    return SelfBackup(copies=copies, search=None, restorer=None, handover=SimpleNamespace(is_owed=False))
+    return SelfBackup(copies=copies, search=None, restorer=None, handover=SimpleNamespace(is_due=False))
 
 
 @pytest.mark.parametrize(("failing", "is_shown"), [("pve1", True), ("/nas", False)])
@@ -67,6 +67,6 @@ def test_only_a_concern_that_names_the_directory_covers_its_duty(tmp_path, faili
         others = list(backup_alerts(recovery_with(tmp_path, days, {"name": failing, "problem": "hangs"})))
         assert failing in others[0].message
         late = JobStatus(
-            job=COPY_DIRECTORY, subject="/nas", record=Record(owed_since=now()), verdict=JobVerdict.OVERDUE
+            job=COPY_DIRECTORY, subject="/nas", record=Record(due_since=now()), verdict=JobVerdict.OVERDUE
         )
         assert [isinstance(one, Alert) for one in of_background_jobs([late], [], others)] == [is_shown]

@@ -56,14 +56,14 @@ async def parts(tmp_path):
 
 async def test_each_way_to_a_machine_looks_first(parts):
     await record_rebuild(parts)
-    host = parts.fleet.host(1)
+    host = parts.app_state.host(1)
     for script, more in (
         (parts.provisioning.callbacks.boot_scripts.script, [None]),
         (parts.provisioning.callbacks.boot_scripts.grub_script, []),
     ):
-        parts.fleet.authority = NotYetKnown()
+        parts.app_state.authority = NotYetKnown()
         await script(str(MAC), "192.0.2.9", *more)
-        assert parts.fleet.host(1).state is State.PXE_READY
+        assert parts.app_state.host(1).state is State.PXE_READY
         assert not await is_offered_the_installer(parts)
     await lead_to(parts, State.PXE_BOOTED)
     for error, action, *arguments in (
@@ -74,25 +74,25 @@ async def test_each_way_to_a_machine_looks_first(parts):
         *((Superseded, parts.operations.start, host.id, kind, "a test") for kind in Kind),
         (MachineRefused, parts.provisioning.callbacks.installer_requests.answer, REQUEST, "192.0.2.9"),
     ):
-        parts.fleet.authority = NotYetKnown()
+        parts.app_state.authority = NotYetKnown()
         with pytest.raises(error, match="taken over"):
             await action(*arguments)
 
 
 async def test_a_running_operation_pauses_before_an_irreversible_step(parts):
     operation = await start_rebuild(parts)
-    parts.fleet.authority = NotYetKnown()
+    parts.app_state.authority = NotYetKnown()
     await until_paused(parts)
     with pytest.raises(Superseded):
         await parts.operations.resume_paused(operation.id, "a test")
-    parts.fleet.authority = Authority()
+    parts.app_state.authority = Authority()
     assert not await is_offered_the_installer(parts)
     await parts.operations.resume_paused(operation.id, "a test")
     assert await is_offered_the_installer(parts)
 
 
 @pytest.mark.parametrize(
-    ("members", "is_locked_out"),
+    ("nodes", "is_locked_out"),
     [
         ([REFUSED, "hangs"], True),
         ([NO_QUORUM, REFUSED], True),
@@ -103,21 +103,21 @@ async def test_a_running_operation_pauses_before_an_irreversible_step(parts):
         (["dead", "dead", "dead", REFUSED], False),
     ],
 )
-async def test_who_decides_that_provd_is_locked_out(autojump_clock, monkeypatch, members, is_locked_out):
+async def test_who_decides_that_provd_is_locked_out(autojump_clock, monkeypatch, nodes, is_locked_out):
     """provd is installing the fourth member."""
 
-    async def ask(_, member, *credentials):
-        if member.answer == "hangs":
+    async def ask(_, node, *credentials):
+        if node.answer == "hangs":
             await trio.sleep_forever()
-        if member.answer == "dead":
+        if node.answer == "dead":
             raise ClusterFailed("no route")
-        return member.answer
+        return node.answer
 
     monkeypatch.setattr(Lockout, "ask", ask)
-    known = [SimpleNamespace(name=f"pve{n}", answer=one) for n, one in enumerate(members, 1)]
-    fleet = AsyncMock(store=Mock(read=lambda _: {"pve4"}))
+    known = [SimpleNamespace(name=f"pve{n}", answer=one) for n, one in enumerate(nodes, 1)]
+    app_state = AsyncMock(store=Mock(read=lambda _: {"pve4"}))
     assert (
-        await Lockout(Mock(), Mock(remembered=lambda: known), Mock(), Mock(), fleet).observe()
+        await Lockout(Mock(), Mock(remembered=lambda: known), Mock(), Mock(), app_state).observe()
         is is_locked_out
     )
     assert trio.current_time() <= lockout.SECONDS
@@ -140,7 +140,7 @@ async def test_the_first_look_finds_newer_copies_although_a_place_hangs(autojump
 @pytest.mark.parametrize(("kind", "seconds"), [(Kind.REBUILD, 60), (Kind.REPLACE, 15)])
 async def test_a_copy_that_hangs_only_delays_its_step(autojump_clock, kind, seconds):
     context = AsyncMock(host=Mock(is_test=False))
-    context.fleet.authority.save_copy = trio.sleep_forever
+    context.app_state.authority.save_copy = trio.sleep_forever
     await copy_first.copy_first(context, "Join", is_urgent=KINDS[kind].is_urgent)
     assert (trio.current_time(), context.report.call_args.args[0]) == (seconds, "operation.not_copied")
 
@@ -149,9 +149,9 @@ async def test_the_first_look_finds_newer_copies_although_a_member_hangs(parts, 
     copies = parts.admin.self_backup.copies
     newer = {file_name(now(), copies.owner): 1}
     monkeypatch.setattr(BackupWriter, "key", "a key")
-    monkeypatch.setattr(BackupWriter, "members", ["pve2"])
+    monkeypatch.setattr(BackupWriter, "nodes", ["pve2"])
     monkeypatch.setattr("provd.admin.self_backup.authority.SURVEY_SECONDS", 0)
     monkeypatch.setattr("provd.admin.self_backup.nodes.list_copies", AsyncMock(return_value=newer))
     copies.connection, copies.admin = Mock(reach=trio.sleep_forever), MagicMock()
     with pytest.raises(Superseded, match="newer state"):
-        await parts.fleet.authority.require()
+        await parts.app_state.authority.require()

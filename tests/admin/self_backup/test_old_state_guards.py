@@ -62,7 +62,7 @@ async def test_a_superseded_provd_only_names_what_is_left(parts, monkeypatch):
     await parts.store.write(lambda db: steps.put(db, operation.id, rows))
     await parts.sequencer.services.context(operation).mark_unfinished(END_NOOUT.name, NOOUT_IS_SET)
     await parts.operations.pause("a test")
-    parts.fleet.authority = NotYetKnown()
+    parts.app_state.authority = NotYetKnown()
     left = str(await parts.sequencer.undo(operation, Outcome.CANCELLED, Reason("cancelled")))
     assert [call.args[1].name for call in undo.call_args_list] == ["snapshot"]
     assert all(one in left for one in ("noout", "pvecm delnode pve1", "systemctl enable"))
@@ -86,7 +86,7 @@ async def test_a_state_without_copies_finds_newer_ones_before_it_resumes(parts, 
     admin.cluster.return_value = UNLISTED
     newer = {file_name(now(), copies.owner): 1}
     monkeypatch.setattr(BackupWriter, "_survey", AsyncMock(return_value=({"pve2"}, set())))
-    monkeypatch.setattr(BackupWriter, "members", ["pve2"])
+    monkeypatch.setattr(BackupWriter, "nodes", ["pve2"])
     monkeypatch.setattr("provd.admin.self_backup.nodes.list_copies", AsyncMock(return_value=newer))
     copies.admin = MagicMock()
     await parts.operations.pause("a test")
@@ -98,7 +98,7 @@ async def test_a_superseded_provd_boots_no_tool(parts):
     host, starter = await register(parts, "pve1"), evolve(parts.baremetal.tool_starter, tool_access=Mock())
     options = {"initrd": None, "arguments": "", "minutes": 60, "by": "a test"}
     await starter.set(host.id, "memtest.efi", **options)
-    parts.fleet.authority = NotYetKnown()
+    parts.app_state.authority = NotYetKnown()
     with pytest.raises(Superseded):
         await starter.set(host.id, "rescue.efi", **options)
     assert await starter.script(host, "192.0.2.9") is None
@@ -112,17 +112,17 @@ async def test_a_superseded_provd_does_not_repeat_an_order_to_erase(monkeypatch)
     wipe.met.return_value = wipe
     reports = WipeReports(Mock(store=Mock(read=lambda _: wipe)), Mock(), AsyncMock())
     for refusal, answer in (("", "erase sda\n"), ("another provd has taken over", WAIT)):
-        reports.fleet.authority.refusal = refusal
+        reports.app_state.authority.refusal = refusal
         assert await reports.report(Mock(operation=Mock(paused="")), "disks", b"", "192.0.2.9") == answer
 
 
 async def test_a_machine_that_is_another_member_now_is_not_erased(parts, admin, monkeypatch):
     operation = await recorded(parts, Kind.REBUILD, Stage.LEFT)
     admin.cluster.return_value = UNLISTED
-    member = Mock(former=True, is_called=lambda name: name == "pve3", __str__=lambda _: "pve3")
-    found = Mock(certain=True, member=member)
+    node = Mock(former=True, is_called=lambda name: name == "pve3", __str__=lambda _: "pve3")
+    found = Mock(certain=True, cluster_node=node)
     monkeypatch.setattr("provd.store.cluster.node_machines.of_host", lambda *_: found)
     await parts.sequencer.before_resume(operation)
-    member.former = False
+    node.former = False
     with pytest.raises(Conflict, match="The machine of pve1 is now pve3"):
         await parts.sequencer.before_resume(operation)

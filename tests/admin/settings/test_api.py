@@ -30,7 +30,7 @@ class Api:
 
     async def call(self, method, path, body=None, role=Role.ADMIN):
         token = await auth.create_token(
-            self.parts.fleet, f"t{Secret.random().digest().hex()[:8]}", by="", role=role
+            self.parts.app_state, f"t{Secret.random().digest().hex()[:8]}", by="", role=role
         )
         headers = {"Authorization": f"Bearer {token.reveal()}"}
         more = {} if body is None else {"json": body}

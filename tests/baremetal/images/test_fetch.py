@@ -18,7 +18,7 @@ from provd.domain.errors import ClusterFailed, NotFound
 from provd.domain.provisioning.products import Product
 from provd.domain.text.secrets import Secret
 from provd.store.change_signal import ChangeSignal
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 from provd.web.baremetal import image_downloads
 from provd.web.http import errors, request_security
 from timeouts import TIMEOUT
@@ -125,7 +125,7 @@ class Api:
         app = QuartTrio("test", static_folder=None)
         errors.install(app)
         security = request_security.SecurityConfig(public_url="http://localhost", auth=False)
-        request_security.install(app, security, self.jobs.library.fleet)
+        request_security.install(app, security, self.jobs.library.app_state)
         app.register_blueprint(image_downloads.blueprint(self.config, self.jobs, self.survey))
         return await (await app.test_client().open(path, method=method, **more)).get_json()
 
@@ -158,7 +158,7 @@ async def stalled(api):
 
 @pytest.fixture
 async def api(config, store):
-    async with open_image_jobs(config, Fleet(store, ChangeSignal())) as jobs:
+    async with open_image_jobs(config, AppState(store, ChangeSignal())) as jobs:
         yield Api(config, jobs)
 
 
@@ -231,17 +231,17 @@ async def test_gives_up_without_progress_and_continues_from_another_url(api, mir
 
 async def test_continues_after_a_restart_but_not_after_a_cancellation(config, store, mirror):
     mirror.faults = ["stall", "stall"]
-    fleet = Fleet(store, ChangeSignal())
-    async with open_image_jobs(config, fleet) as jobs:
+    app_state = AppState(store, ChangeSignal())
+    async with open_image_jobs(config, app_state) as jobs:
         job = await stalled(Api(config, jobs))
         assert (await Api(config, jobs).start())["id"] == job.id
     mirror.stalled = trio.Event()
-    async with open_image_jobs(config, fleet) as jobs:
+    async with open_image_jobs(config, app_state) as jobs:
         with trio.fail_after(TIMEOUT):
             await mirror.stalled.wait()
         assert mirror.ranges == ["", "bytes=5000-"]
         await jobs.cancel(jobs.get(1), "anna")
-    async with open_image_jobs(config, fleet) as jobs:
+    async with open_image_jobs(config, app_state) as jobs:
         assert jobs.everything() == ()
 
 

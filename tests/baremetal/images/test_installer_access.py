@@ -25,7 +25,7 @@ from provd.domain.text.secrets import Secret
 from provd.store import hosts, images, operations
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import Db, Store, now, open_store, transaction
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 from provd.store.images import Image, NewImage
 from provd.system.keys import Seal
 from provd.web.http import image_server
@@ -109,7 +109,7 @@ def house(tmp_path: Path) -> Iterator[World]:
     (tmp_path / "provisioning.yaml").write_text((EXAMPLES / "provisioning.yaml").read_text())
     config = load_config(tmp_path / "provisioning.yaml", {"STATE_DIRECTORY": str(tmp_path / "state")})
     with open_store(tmp_path / "provd.db") as store:
-        yield World(config, store, InstallerAccess(config, Fleet(store, ChangeSignal()), SEAL, mode_file))
+        yield World(config, store, InstallerAccess(config, AppState(store, ChangeSignal()), SEAL, mode_file))
 
 
 def first_bytes(served: Served | None) -> bytes:
@@ -146,7 +146,7 @@ def test_each_operation_has_its_own_stable_url(house: World) -> None:
     _, two = house.armed(2, image)
     assert house.token(one) == house.token(one)
     assert house.token(one).partition("-")[2] != house.token(two).partition("-")[2]
-    other = InstallerAccess(house.config, Fleet(house.store, ChangeSignal()), Seal(bytes(32)), mode_file)
+    other = InstallerAccess(house.config, AppState(house.store, ChangeSignal()), Seal(bytes(32)), mode_file)
     assert other.base_url(one) != house.installer_access.base_url(one)
     assert other.find(house.token(one), "vmlinuz") is None
 
@@ -215,7 +215,7 @@ def test_reports_a_damaged_image_only_for_a_valid_url(house: World) -> None:
         raise Invalid("the address is too long")
 
     _, operation = house.armed(2, house.image("pve-8"))
-    installer_access = InstallerAccess(house.config, Fleet(house.store, ChangeSignal()), SEAL, unfit)
+    installer_access = InstallerAccess(house.config, AppState(house.store, ChangeSignal()), SEAL, unfit)
     with pytest.raises(BadImage, match=r"pve-8.* the address is too long"):
         installer_access.find(house.token(operation), "vmlinuz")
 
@@ -251,8 +251,8 @@ class NoStore:
 )
 def test_invalid_tokens_do_not_query_the_database(token: str) -> None:
     """Any token that this daemon did not create returns None."""
-    fleet = Fleet(NoStore(), ChangeSignal())  # type: ignore[arg-type]
-    assert InstallerAccess(EXAMPLE, fleet, SEAL, mode_file).find(token, "vmlinuz") is None
+    app_state = AppState(NoStore(), ChangeSignal())  # type: ignore[arg-type]
+    assert InstallerAccess(EXAMPLE, app_state, SEAL, mode_file).find(token, "vmlinuz") is None
 
 
 # --- through an HTTP cache ---

@@ -28,7 +28,7 @@ from provd.domain.errors import BadImage, Conflict, Invalid, NotFound, ProvdErro
 from provd.store import activity
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import now, open_store
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 from provd.store.images import NewImage, add
 from timeouts import TIMEOUT
 
@@ -44,7 +44,7 @@ def config_in(folder: Path) -> Config:
 async def open_jobs(folder: Path) -> AsyncIterator[ImageJobs]:
     config = config_in(folder)
     with open_store(config.paths.state_dir / "provd.db") as store:
-        async with open_image_jobs(config, Fleet(store, ChangeSignal())) as jobs:
+        async with open_image_jobs(config, AppState(store, ChangeSignal())) as jobs:
             yield jobs
 
 
@@ -67,7 +67,7 @@ def iso(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 
 def told(library: ImageLibrary) -> list[str]:
-    return [line.event for line in library.fleet.store.read(lambda db: activity.latest(db, 100))][::-1]
+    return [line.event for line in library.app_state.store.read(lambda db: activity.latest(db, 100))][::-1]
 
 
 def hidden(library: ImageLibrary) -> list[str]:
@@ -228,7 +228,7 @@ import os, signal, sys, trio
 from pathlib import Path
 from provd.config.provisioning import load_config
 from provd.store.change_signal import ChangeSignal
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 from provd.baremetal.images.library import ImageLibrary
 from provd.baremetal.images.import_progress import Progress
 from provd.store.database import open_store
@@ -240,7 +240,7 @@ class Die(Progress):
 
 config = load_config(Path(sys.argv[1]), {"STATE_DIRECTORY": sys.argv[2]})
 with open_store(config.paths.state_dir / "provd.db") as store:
-    library = ImageLibrary(config, Fleet(store, ChangeSignal()))
+    library = ImageLibrary(config, AppState(store, ChangeSignal()))
     async def go():
         await library.import_iso(Path(sys.argv[3]), by="x", progress=Die())
     trio.run(go)
@@ -291,7 +291,9 @@ async def test_undoes_the_import_if_the_name_was_taken_in_the_meantime(
 
     def enter() -> None:
         if not entered:
-            entered.append(trio.from_thread.run(library.fleet.store.write, lambda db: add(db, new, now())))
+            entered.append(
+                trio.from_thread.run(library.app_state.store.write, lambda db: add(db, new, now()))
+            )
 
     with pytest.raises(Conflict):
         await library.import_iso(iso, by="anna", progress=StopAt(bytes_=1, act=enter))

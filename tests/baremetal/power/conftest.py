@@ -9,18 +9,18 @@ from provd.domain.hosts import HostOptions, Mac
 from provd.store import hosts
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import open_store
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 
 
 @pytest.fixture
 async def control(tmp_path: Path) -> AsyncIterator[Control]:
     with open_store(tmp_path / "provd.db") as store:
-        fleet = Fleet(store, ChangeSignal())
+        app_state = AppState(store, ChangeSignal())
         mac = Mac("52:54:00:00:00:01")
-        host = await fleet.change(
+        host = await app_state.change(
             lambda change: hosts.register(change.db, "nuc1", mac, "nuc", HostOptions(), change.at)
         )
-        yield lambda settings: Machine(tmp_path, fleet, host, settings)
+        yield lambda settings: Machine(tmp_path, app_state, host, settings)
 
 
 @pytest.fixture

@@ -11,7 +11,7 @@ from provd.baremetal.power.passwords import PowerPasswords
 from provd.config.server_types import ServerTypes
 from provd.domain.baremetal.power import PowerAction, PowerState
 from provd.domain.hosts import Host
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 from provd.system.keys import Seal
 
 Json = dict[str, Any]
@@ -21,7 +21,7 @@ Control = Callable[[Json], "Machine"]
 class Machine:
     """A host with one power driver, set for its server type."""
 
-    def __init__(self, directory: Path, fleet: Fleet, host: Host, settings: Json) -> None:
+    def __init__(self, directory: Path, app_state: AppState, host: Host, settings: Json) -> None:
         settings = dict(settings)
         if password := settings.pop("password", None):
             settings["password_file"] = str(directory / "password")
@@ -30,7 +30,7 @@ class Machine:
         nuc = {"display_name": "NUC", "boot_disk": "/dev/sda", "hostname_prefix": "nuc", "power": [settings]}
         (directory / "types.yaml").write_text(yaml.safe_dump({"server_types": {"nuc": nuc}}))
         types, passwords = ServerTypes(directory / "types.yaml"), PowerPasswords(Seal(bytes(32)), None)
-        self.power, self.host = PowerControl(fleet, types, passwords, lambda: None), host
+        self.power, self.host = PowerControl(app_state, types, passwords, lambda: None), host
 
     async def state(self) -> PowerState:
         return await self.power.state(self.host, self.power.drivers(self.host)[0])

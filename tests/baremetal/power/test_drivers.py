@@ -54,7 +54,7 @@ async def test_redfish(control: Control, redfish: Bmc) -> None:
     assert redfish.orders[-1] == "boot pxe"
 
     # Nothing else gets the password, until an operator accepts the new certificate.
-    url, store = redfish.settings["url"], machine.power.fleet.store
+    url, store = redfish.settings["url"], machine.power.app_state.store
     await store.write(lambda db: [power.unpin(db, url), power.pin(db, url, "AB:" * 31 + "AB", now())])
     with pytest.raises(PowerFailed, match="expected was AB:AB"):
         await machine.act(PowerAction.ON)

@@ -31,9 +31,9 @@ async def test_sends_the_packet_several_times() -> None:
         port = sleeper.getsockname()[1]
         await wake(MAC, broadcast=BROADCAST, source=LOOPBACK, port=port)
         with trio.fail_after(TIMEOUT):
-            heard = [await sleeper.recvfrom(2048) for _ in range(2 * TIMES)]
-    assert {packet for packet, _ in heard} == {build_magic_packet(MAC)}
-    assert {sender[0] for _, sender in heard} == {"127.0.0.1"}
+            seen = [await sleeper.recvfrom(2048) for _ in range(2 * TIMES)]
+    assert {packet for packet, _ in seen} == {build_magic_packet(MAC)}
+    assert {sender[0] for _, sender in seen} == {"127.0.0.1"}
 
 
 @pytest.mark.parametrize("listening_at", ["127.255.255.255", "255.255.255.255"])
@@ -43,8 +43,8 @@ async def test_uses_both_broadcast_addresses(listening_at: str) -> None:
         await sleeper.bind((listening_at, 0))
         await wake(MAC, broadcast=BROADCAST, source=LOOPBACK, port=sleeper.getsockname()[1])
         with trio.fail_after(TIMEOUT):
-            heard = [await sleeper.recv(2048) for _ in range(TIMES)]
-    assert heard == [build_magic_packet(MAC)] * TIMES
+            seen = [await sleeper.recv(2048) for _ in range(TIMES)]
+    assert seen == [build_magic_packet(MAC)] * TIMES
 
 
 async def test_sends_no_duplicates_without_a_broadcast_address() -> None:
@@ -59,8 +59,8 @@ async def test_sends_no_duplicates_without_a_broadcast_address() -> None:
             await last.bind(("127.0.0.1", 0))
             await last.sendto(b"last", ("255.255.255.255", port))
         with trio.fail_after(TIMEOUT):
-            heard = [await sleeper.recv(2048) for _ in range(TIMES + 1)]
-    assert heard == [build_magic_packet(MAC)] * TIMES + [b"last"]
+            seen = [await sleeper.recv(2048) for _ in range(TIMES + 1)]
+    assert seen == [build_magic_packet(MAC)] * TIMES + [b"last"]
 
 
 async def test_reports_a_send_error() -> None:

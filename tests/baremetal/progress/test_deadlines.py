@@ -17,7 +17,7 @@ from provd.domain.lifecycle import State
 from provd.store import hosts
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import open_store
-from provd.store.host_changes import Change, Fleet
+from provd.store.host_changes import AppState, Change
 from timeouts import TIMEOUT
 
 MAC = Mac("02:00:00:00:00:01")
@@ -34,7 +34,7 @@ async def test_a_changed_deadline_applies_to_a_host_that_waits(tmp_path: Path) -
     with open_store(tmp_path / "provd.db") as store:
         at = datetime(2026, 11, 22, tzinfo=UTC)
         host = await store.write(lambda db: hosts.register(db, "nuc1", MAC, "nuc", HostOptions(), at))
-        deadlines = HostDeadlines(config, server_types, Fleet(store, ChangeSignal()))
+        deadlines = HostDeadlines(config, server_types, AppState(store, ChangeSignal()))
 
         async def wait() -> None:
             with deadlines.deadline(host.id, State.JOINING):
@@ -60,14 +60,14 @@ async def test_the_end_of_the_offer_is_a_deadline(tmp_path: Path) -> None:
     types = tmp_path / "server-types.yaml"
     types.write_text(TYPE % "pxe_ready: 1h")
     with open_store(tmp_path / "provd.db") as store:
-        fleet = Fleet(store, ChangeSignal())
+        app_state = AppState(store, ChangeSignal())
 
         def arm(change: Change) -> HostId:
             host = hosts.register(change.db, "nuc1", MAC, "nuc", HostOptions(), change.at)
             change.offer_installer(host.id, change.at, "a test")
             return host.id
 
-        host_id = await fleet.change(arm)
-        deadlines = HostDeadlines(config, ServerTypes(types), fleet)
+        host_id = await app_state.change(arm)
+        deadlines = HostDeadlines(config, ServerTypes(types), app_state)
         with trio.fail_after(TIMEOUT), pytest.raises(DeadlinePassed, match="The installer was offered until"):
             await deadlines.wait_while(host_id, State.PXE_READY)

@@ -8,8 +8,8 @@ import trio
 import trio.testing
 from attrs import define, field
 
-from provd.baremetal.pxe import boot_progress as trails
-from provd.baremetal.pxe.boot_progress import BootTrail
+from provd.baremetal.pxe import boot_progress
+from provd.baremetal.pxe.boot_progress import BootTracker
 from provd.domain.activity import Activity, Level, NewActivity
 from provd.domain.baremetal.machine_contacts import BootContact, Hop
 from provd.domain.errors import Reason, StoreError
@@ -19,18 +19,18 @@ from provd.domain.operations import Kind, Outcome
 from provd.store import activity, hosts, operations
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import Store, now
-from provd.store.host_changes import Change, Fleet
+from provd.store.host_changes import AppState, Change
 
-MAC, STRANGER = Mac("52:54:00:00:00:01"), Mac("52:54:00:00:00:99")
+MAC, UNKNOWN_MACHINE = Mac("52:54:00:00:00:01"), Mac("52:54:00:00:00:99")
 
 
 @define
 class World:
-    """A fleet with one host and its running boot trail."""
+    """One host and its running boot tracker."""
 
     store: Store
-    fleet: Fleet
-    trail: BootTrail
+    app_state: AppState
+    boot_tracker: BootTracker
     host: Host
     downloading: set[HostId] = field(factory=set)
 
@@ -39,7 +39,9 @@ class World:
     ) -> None:
         for hop in hops:
             said = message or f"was at {hop}"
-            self.trail.heard(BootContact(mac=mac, hop=hop, message=said, address=address, firmware=firmware))
+            self.boot_tracker.on_contact(
+                BootContact(mac=mac, hop=hop, message=said, address=address, firmware=firmware)
+            )
 
     async def written(self) -> None:
         """Wait until all contacts are written and the trail is idle."""
@@ -48,8 +50,8 @@ class World:
             with suppress(StoreError):  # behind whoever writes now; a write that fails sends no signal
                 await self.store.write(lambda db: None)
             await trio.testing.wait_all_tasks_blocked(0.001)
-        await self.fleet.write_pending()
-        await self.trail.discovered_machines.write()
+        await self.app_state.write_pending()
+        await self.boot_tracker.discovered_machines.write()
 
     def lines(self, event: str = "boot.") -> list[Activity]:
         lines = self.store.read(lambda db: activity.after(db, 0, 10_000))
@@ -67,7 +69,7 @@ class World:
             for fact in facts:
                 change.fact(self.host.id, fact, "a test")
 
-        await self.fleet.change(begin)
+        await self.app_state.change(begin)
 
     async def end(self) -> None:
         def close(change: Change) -> None:
@@ -76,23 +78,23 @@ class World:
             change.fact(self.host.id, Fact.BROKEN_OFF, "a test")
             operations.close(change.db, operation.id, Outcome.CANCELLED, Reason(), change.at)
 
-        await self.fleet.change(close)
+        await self.app_state.change(close)
 
 
 @pytest.fixture
 async def world(store: Store, nursery: trio.Nursery) -> World:
-    fleet = Fleet(store, ChangeSignal())
+    app_state = AppState(store, ChangeSignal())
     host = await store.write(lambda db: hosts.register(db, "pve1", MAC, "nuc", HostOptions(), now()))
     downloading: set[HostId] = set()
-    trail = BootTrail(
-        fleet,
+    boot_tracker = BootTracker(
+        app_state,
         public_url="http://provd:8080",
         installer_url="http://provd:8081/images",
         own_images=True,
         downloading=downloading.__contains__,
     )
-    nursery.start_soon(trail.serve)
-    return World(store, fleet, trail, host, downloading)
+    nursery.start_soon(boot_tracker.serve)
+    return World(store, app_state, boot_tracker, host, downloading)
 
 
 @pytest.fixture
@@ -130,7 +132,7 @@ async def test_repeated_steps_have_one_row_per_minute(world: World, clock: trio.
     world.contact(Hop.DISCOVER)
     await world.written()
     assert world.told() == ["discover", "discover"]
-    boot = world.trail.boot_of(MAC)
+    boot = world.boot_tracker.boot_of(MAC)
     assert boot is not None
     assert boot.stations[Hop.DISCOVER].times == 5
 
@@ -155,23 +157,23 @@ async def test_state_changes_have_their_own_row(world: World) -> None:
     world.contact(Hop.SCRIPT, Hop.KERNEL, Hop.ANSWER)
     await world.written()
     assert world.told() == ["kernel"]
-    boot = world.trail.boot_of(MAC)
+    boot = world.boot_tracker.boot_of(MAC)
     assert boot is not None
     assert list(boot.stations) == [Hop.SCRIPT, Hop.KERNEL, Hop.ANSWER]
 
 
 async def test_an_unregistered_machine_is_listed_once(world: World) -> None:
     """With its last step and address."""
-    world.contact(Hop.DISCOVER, mac=STRANGER)
+    world.contact(Hop.DISCOVER, mac=UNKNOWN_MACHINE)
     await world.written()
-    world.contact(Hop.LOADER, mac=STRANGER, message="read snponly.efi\nand more", address="192.0.2.7")
-    world.contact(Hop.IPXE, mac=STRANGER)
+    world.contact(Hop.LOADER, mac=UNKNOWN_MACHINE, message="read snponly.efi\nand more", address="192.0.2.7")
+    world.contact(Hop.IPXE, mac=UNKNOWN_MACHINE)
     await world.written()
     [seen] = world.store.read(hosts.sightings)
-    assert (seen.mac, seen.address, seen.via, seen.times) == (STRANGER, "192.0.2.7", "was at ipxe", 3)
+    assert (seen.mac, seen.address, seen.via, seen.times) == (UNKNOWN_MACHINE, "192.0.2.7", "was at ipxe", 3)
     assert len(world.lines("machine.sighted")) == 1
-    assert world.trail.trail_of(STRANGER)[1].contact.message == r"read snponly.efi\nand more"
-    assert [one.contact.hop for one in world.trail.trail_of(STRANGER)] == [
+    assert world.boot_tracker.contacts_of(UNKNOWN_MACHINE)[1].contact.message == r"read snponly.efi\nand more"
+    assert [one.contact.hop for one in world.boot_tracker.contacts_of(UNKNOWN_MACHINE)] == [
         Hop.DISCOVER,
         Hop.LOADER,
         Hop.IPXE,
@@ -193,7 +195,7 @@ async def test_an_unregistered_machine_is_listed_with_its_firmware(
 ) -> None:
     """Until its next boot. iPXE counts only if nothing else is known."""
     for hop, firmware in said:
-        world.contact(hop, mac=STRANGER, firmware=firmware)
+        world.contact(hop, mac=UNKNOWN_MACHINE, firmware=firmware)
         await world.written()
     [seen] = world.store.read(hosts.sightings)
     assert seen.firmware == known
@@ -216,11 +218,11 @@ async def test_a_full_disk_does_not_stop_the_boot_servers(world: World) -> None:
     for size in (400, 40, 4):
         with suppress(StoreError):
             while True:
-                await world.fleet.change(
+                await world.app_state.change(
                     lambda change, size=size: change.note(NewActivity(event="filler", message="x" * size))
                 )
     world.contact(Hop.DISCOVER, message="x" * 400)
-    world.contact(Hop.DISCOVER, mac=STRANGER, message="x" * 190)
+    world.contact(Hop.DISCOVER, mac=UNKNOWN_MACHINE, message="x" * 190)
     await world.written()
     await world.store.write(lambda db: db.execute("PRAGMA max_page_count = 100000").fetchone())
     world.contact(Hop.LOADER)
@@ -237,8 +239,8 @@ async def test_limits_forged_macs(world: World) -> None:
     count = 10_000
     for number in range(count):
         world.contact(Hop.DISCOVER, mac=Mac(f"02:00:00:00:{number >> 8:02x}:{number & 255:02x}"))
-    assert len(world.trail._machines) == trails.MACHINES
-    assert world.trail.trail_of(MAC), "a registered host is not forgotten for strangers"
+    assert len(world.boot_tracker._machines) == boot_progress.MACHINES
+    assert world.boot_tracker.contacts_of(MAC), "a registered host is not forgotten for strangers"
     await world.written()
     assert len(world.store.read(hosts.sightings)) == hosts.SIGHTINGS_KEPT
     [line] = world.lines("machine.")
@@ -253,10 +255,10 @@ async def test_limits_the_rows_of_each_host(world: World) -> None:
         world.contact(Hop.DISCOVER, Hop.LOADER)
     world.contact(Hop.DISCOVER, mac=other)
     await world.written()
-    assert len([line for line in world.lines() if line.hostname == "pve1"]) == trails.HOST_LINES
+    assert len([line for line in world.lines() if line.hostname == "pve1"]) == boot_progress.HOST_LINES
     assert len([line for line in world.lines() if line.hostname == "pve2"]) == 1
-    assert world.trail.lost == 1000 - trails.HOST_LINES
-    assert len(world.trail.trail_of(MAC)) == trails.CONTACTS
+    assert world.boot_tracker.lost == 1000 - boot_progress.HOST_LINES
+    assert len(world.boot_tracker.contacts_of(MAC)) == boot_progress.CONTACTS
 
 
 # --- missed once ---
@@ -270,7 +272,7 @@ async def test_warns_once_about_a_missing_step(world: World, clock: trio.testing
     await world.start_rebuild()
     world.contact(*REBUILD_STATES[: REBUILD_STATES.index(hop) + 1])
     await world.written()
-    boot = world.trail.boot_of(MAC)
+    boot = world.boot_tracker.boot_of(MAC)
     assert boot is not None
     assert boot.watch is not None
     seconds = boot.watch.expectation.seconds
@@ -281,7 +283,7 @@ async def test_warns_once_about_a_missing_step(world: World, clock: trio.testing
     await world.written()
     [line] = world.lines("boot.missing_hop")
     assert (line.level, line.host_id, line.operation_id is not None) == (Level.WARNING, world.host.id, True)
-    boot = world.trail.boot_of(MAC)
+    boot = world.boot_tracker.boot_of(MAC)
     assert boot is not None
     assert boot.missing is not None
     assert line.message == boot.missing.message
@@ -299,7 +301,7 @@ async def test_no_warning_if_steps_are_in_time(world: World, clock: trio.testing
     for hop in REBUILD_STATES:
         world.contact(hop)
         await world.written()
-        boot = world.trail.boot_of(MAC)
+        boot = world.boot_tracker.boot_of(MAC)
         assert boot is not None
         assert boot.watch is not None
         clock.jump(boot.watch.expectation.seconds - 1)
@@ -331,7 +333,7 @@ async def test_every_boot_has_its_own_warnings(world: World, clock: trio.testing
         await world.written()
     assert len(world.lines("boot.missing_hop")) == 2
     world.contact(Hop.IPXE)
-    boot = world.trail.boot_of(MAC)
+    boot = world.boot_tracker.boot_of(MAC)
     assert boot is not None
     assert (boot.missing, boot.latest) == (None, Hop.IPXE)
 
@@ -339,7 +341,7 @@ async def test_every_boot_has_its_own_warnings(world: World, clock: trio.testing
 async def test_no_warnings_outside_an_installation(world: World, clock: trio.testing.MockClock) -> None:
     """For settled hosts, hosts with their answer, and unregistered machines."""
     world.contact(Hop.DISCOVER)
-    world.contact(Hop.DISCOVER, mac=STRANGER)
+    world.contact(Hop.DISCOVER, mac=UNKNOWN_MACHINE)
     await world.written()
     clock.jump(1000)
     await world.start_rebuild(Fact.SCRIPT_FETCHED, Fact.ANSWER_SENT)
@@ -380,7 +382,7 @@ async def test_waits_for_running_downloads(world: World, clock: trio.testing.Moc
 async def test_a_machine_that_boots_the_live_system_in_a_loop_is_reported_once(world: World) -> None:
     await world.start_rebuild()
     warnings = []
-    for _ in range(trails.LOOP_BOOTS + 1):
+    for _ in range(boot_progress.LOOP_BOOTS + 1):
         world.contact(Hop.SCRIPT, Hop.KERNEL, Hop.LIVE_SYSTEM)
         await world.written()
         warnings.append(sum("found no network card" in line.message for line in world.lines()))

@@ -29,7 +29,7 @@ from provd.domain.hosts import HostId, HostOptions, Mac, OperationId
 from provd.store import hosts
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import now, open_store
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 from timeouts import TIMEOUT
 
 MAC = Mac("02:00:00:00:00:01")
@@ -50,7 +50,7 @@ def boot(tmp_path: Path) -> NetworkBoot:
     )
     loaders = Loaders(directory=Path(), by_name={loader.name: loader}, usual={Architecture.X64: loader})
     neighbours = Neighbours()
-    neighbours.heard(IPv4Address(PEER), MAC)
+    neighbours.on_contact(IPv4Address(PEER), MAC)
     return NetworkBoot(
         address=IPv4Interface("192.0.2.2/24"),
         loaders=loaders,
@@ -108,8 +108,8 @@ def test_reports_a_failed_tftp_download(boot: NetworkBoot) -> None:
 async def test_reports_downloads_of_installer_files(tmp_path: Path) -> None:
     """The kernel and the ISO are reported when complete; an interrupted download with its progress."""
     with open_store(tmp_path / "provd.db") as store:
-        fleet = Fleet(store, ChangeSignal())
-        host = await fleet.change(
+        app_state = AppState(store, ChangeSignal())
+        host = await app_state.change(
             lambda change: hosts.register(change.db, "nuc1", MAC, "nuc", HostOptions(), change.at)
         )
         told: list[BootContact] = []
@@ -127,7 +127,7 @@ async def test_reports_downloads_of_installer_files(tmp_path: Path) -> None:
                 since=now(),
                 complete=sent == 1000,
             )
-            boot_servers.report_download(fleet, told.append, progress)
+            boot_servers.report_download(app_state, told.append, progress)
             return told[0] if told else None
 
         kernel, image, cut = tell("vmlinuz", 1000), tell("installer.img", 1000), tell("proxmox.iso", 430)

@@ -23,10 +23,10 @@ from provd.domain.lifecycle import BOOTS, Boots, State
 from provd.store import hosts
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import Store, now
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 
 NOW = datetime(2026, 11, 23, tzinfo=UTC)
-MAC, STRANGER = Mac("02:00:00:00:00:01"), Mac("02:00:00:00:00:02")
+MAC, UNKNOWN_MACHINE = Mac("02:00:00:00:00:01"), Mac("02:00:00:00:00:02")
 
 
 def policy_of(
@@ -42,8 +42,8 @@ def policy_of(
         for name in ("snponly.efi", "ipxe.efi", *((SHIM, GRUB) if has_shim else ()))
     }
     loaders = Loaders(directory=Path(), by_name=by_name, usual={Architecture.X64: by_name["snponly.efi"]})
-    fleet = Fleet(store, ChangeSignal())
-    return HostBootPolicy(fleet, unknown, tell, lambda: loaders, records or LoaderRecords(store))
+    app_state = AppState(store, ChangeSignal())
+    return HostBootPolicy(app_state, unknown, tell, lambda: loaders, records or LoaderRecords(store))
 
 
 def contact(mac: Mac) -> BootContact:
@@ -60,29 +60,29 @@ async def test_the_state_decides_what_a_host_boots(store: Store, state: State) -
     boot_policy = policy_of(store)
     expected = Policy(boots=BOOTS[state], discovery=Discovery.BOOT_SERVER, loader="ipxe.efi")
     assert boot_policy.policy(MAC) == expected
-    assert boot_policy.policy(STRANGER) == Policy(boots=None)
+    assert boot_policy.policy(UNKNOWN_MACHINE) == Policy(boots=None)
 
 
-@pytest.mark.parametrize(("unknown", "told"), [("ignore", [MAC]), ("log", [MAC, STRANGER])])
+@pytest.mark.parametrize(("unknown", "told"), [("ignore", [MAC]), ("log", [MAC, UNKNOWN_MACHINE])])
 async def test_pxe_unknown_decides_whether_unregistered_machines_are_reported(
     store: Store, unknown: str, told: list[Mac]
 ) -> None:
     """`ignore` drops them; registered hosts are always reported."""
     store.read(lambda db: hosts.register(db, "nuc1", MAC, "nuc", HostOptions(), NOW))
-    heard: list[BootContact] = []
-    boot_policy = policy_of(store, Unknown(unknown), heard.append)
-    for mac in (MAC, STRANGER):
-        boot_policy.heard(contact(mac))
-    assert [one.mac for one in heard] == told
+    seen: list[BootContact] = []
+    boot_policy = policy_of(store, Unknown(unknown), seen.append)
+    for mac in (MAC, UNKNOWN_MACHINE):
+        boot_policy.on_contact(contact(mac))
+    assert [one.mac for one in seen] == told
 
 
 async def test_answers_the_probe_of_the_doctor_without_reporting_it(store: Store) -> None:
     """`provd doctor` expects an answer from provd, but is not a machine."""
-    heard: list[BootContact] = []
-    boot_policy = policy_of(store, Unknown.LOG, heard.append)
+    seen: list[BootContact] = []
+    boot_policy = policy_of(store, Unknown.LOG, seen.append)
     assert boot_policy.policy(PROBE_MAC).boots is Boots.LOCAL_DISK
-    boot_policy.heard(contact(PROBE_MAC))
-    assert heard == []
+    boot_policy.on_contact(contact(PROBE_MAC))
+    assert seen == []
 
 
 async def test_only_downloads_of_ipxe_count_as_a_boot_loop(store: Store, autojump_clock: MockClock) -> None:
@@ -92,13 +92,13 @@ async def test_only_downloads_of_ipxe_count_as_a_boot_loop(store: Store, autojum
 
     def reach(*hops: Hop) -> bool:
         for hop in hops:
-            boot_policy.heard(evolve(contact(MAC), hop=hop))
+            boot_policy.on_contact(evolve(contact(MAC), hop=hop))
         return boot_policy.policy(MAC).looping
 
     assert not reach(*[Hop.DISCOVER] * 100)
     assert not any(reach(Hop.DISCOVER, Hop.LOADER, Hop.IPXE) for _ in range(10))
     assert [reach(Hop.DISCOVER, Hop.LOADER) for _ in range(3)] == [False, False, True]
-    assert not boot_policy.policy(STRANGER).looping
+    assert not boot_policy.policy(UNKNOWN_MACHINE).looping
     await trio.sleep(119)
     assert boot_policy.policy(MAC).looping, "the firmware asks for a minute before it boots from disk"
     await trio.sleep(1)

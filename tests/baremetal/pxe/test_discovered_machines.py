@@ -13,7 +13,7 @@ from provd.domain.hosts import HostOptions, Mac
 from provd.store import activity, hosts
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import Store, now, open_store
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 from provd.wiring import open_parts
 
 
@@ -27,7 +27,7 @@ def told(store: Store) -> list[str]:
 
 async def test_writes_many_machines_in_one_transaction(store: Store) -> None:
     """One activity row lists the first five. Each machine keeps its last contact."""
-    discovered_machines = DiscoveredMachines(Fleet(store, ChangeSignal()))
+    discovered_machines = DiscoveredMachines(AppState(store, ChangeSignal()))
     for _ in range(3):
         for number in range(7):
             discovered_machines.sighted(mac(number), "192.0.2.7", f"asked {number}", "BIOS" if number else "")
@@ -43,7 +43,7 @@ async def test_writes_many_machines_in_one_transaction(store: Store) -> None:
 
 async def test_collects_machines_for_a_second(store: Store, autojump_clock: MockClock) -> None:
     """Each commit takes as long as the disk needs."""
-    discovered_machines = DiscoveredMachines(Fleet(store, ChangeSignal()))
+    discovered_machines = DiscoveredMachines(AppState(store, ChangeSignal()))
     commits: list[str] = []
     await store.write(lambda db: db.set_trace_callback(commits.append))
     async with trio.open_nursery() as nursery:
@@ -59,7 +59,7 @@ async def test_collects_machines_for_a_second(store: Store, autojump_clock: Mock
 
 async def test_keeps_the_batch_while_the_database_is_locked(store: Store) -> None:
     """Contacts from before and during the lock are written afterwards."""
-    discovered_machines = DiscoveredMachines(Fleet(store, ChangeSignal()))
+    discovered_machines = DiscoveredMachines(AppState(store, ChangeSignal()))
     discovered_machines.sighted(mac(1), "192.0.2.7", "first")
     await store.write(lambda db: db.execute("PRAGMA busy_timeout = 0"))
     with locked(store.path):
@@ -72,7 +72,7 @@ async def test_keeps_the_batch_while_the_database_is_locked(store: Store) -> Non
 
 async def test_skips_machines_that_were_registered_in_the_meantime(store: Store) -> None:
     """A machine that is registered between its contact and the write is not recorded."""
-    discovered_machines = DiscoveredMachines(Fleet(store, ChangeSignal()))
+    discovered_machines = DiscoveredMachines(AppState(store, ChangeSignal()))
     discovered_machines.sighted(mac(1), "192.0.2.7", "first")
     await store.write(lambda db: hosts.register(db, "pve1", mac(1), "nuc", HostOptions(), now()))
     assert await discovered_machines.write()
@@ -83,8 +83,8 @@ async def test_shutdown_writes_pending_contacts(tmp_path: Path) -> None:
     """Contacts and activity rows that are still pending are on disk after a clean shutdown."""
     config = example_config(tmp_path)
     async with open_parts(config, {}) as parts:
-        parts.baremetal.trail.discovered_machines.sighted(mac(1), "192.0.2.7", "first")
-        parts.fleet.note_soon(NewActivity(event="x", message="last words"))
+        parts.baremetal.boot_tracker.discovered_machines.sighted(mac(1), "192.0.2.7", "first")
+        parts.app_state.note_soon(NewActivity(event="x", message="last words"))
     with open_store(config.paths.database) as store:
         assert [one.mac for one in store.read(hosts.sightings)] == [mac(1)]
         assert "last words" in told(store)

@@ -5,7 +5,7 @@ from datetime import timedelta
 import pytest
 from attrs import evolve
 
-from baremetal.pxe.test_database_policy import MAC, STRANGER, policy_of
+from baremetal.pxe.test_database_policy import MAC, UNKNOWN_MACHINE, policy_of
 from provd.baremetal.pxe.loader_records import LoaderRecords
 from provd.domain.baremetal.boot_loaders import GRUB, SHIM, LoaderRecord
 from provd.domain.baremetal.hardware import Hardware, Link
@@ -36,7 +36,7 @@ class Machine:
         policy = policy_of(self.store, records=self.records, has_shim=has_shim)
         offered = (policy.policy(MAC).http_loader if http else policy.policy(MAC).loader) or SNP
         for hop, loader in steps(offered, secure, hangs):
-            policy.heard(BootContact(mac=MAC, hop=hop, message="", loader=loader))
+            policy.on_contact(BootContact(mac=MAC, hop=hop, message="", loader=loader))
         return offered
 
 
@@ -123,8 +123,8 @@ async def test_describes_the_last_boot_of_this_machine_only(machine):
         machine.boot()
         assert machine.records.of(machine.host).description == description
     await machine.records.save()
-    assert machine.records.of(evolve(machine.host, mac=STRANGER)) == LoaderRecord()
-    machine.records.heard(BootContact(mac=MAC, hop=Hop.IPXE, message="iPXE in a ROM"))
+    assert machine.records.of(evolve(machine.host, mac=UNKNOWN_MACHINE)) == LoaderRecord()
+    machine.records.on_contact(BootContact(mac=MAC, hop=Hop.IPXE, message="iPXE in a ROM"))
     assert machine.records.of(machine.host).description == ""
 
 
@@ -147,7 +147,9 @@ async def test_http_boot_gets_no_shim_while_secure_boot_was_last_off(machine):
 
 
 async def test_the_installation_of_another_machine_does_not_count(machine, store):
-    dead = Hardware(identity="a", product="", installer=(9, 2), links=(Link("lan", STRANGER),), disks=())
+    dead = Hardware(
+        identity="a", product="", installer=(9, 2), links=(Link("lan", UNKNOWN_MACHINE),), disks=()
+    )
     store.read(lambda db: hardware.keep(db, machine.host.id, dead, now()))
     assert machine.records.of(machine.host).secure_boot is None
 

@@ -30,7 +30,7 @@ def test_the_latest_packet_wins(neighbours: Neighbours) -> None:
     """If another machine takes over an address. The ARP table is only a fallback."""
     address = IPv4Address("10.9.0.7")
     for last in ("52:54:00:00:00:aa", "52:54:00:00:00:bb"):
-        neighbours.heard(address, Mac(last))
+        neighbours.on_contact(address, Mac(last))
         assert neighbours.mac_of(address) == Mac(last)
 
 
@@ -68,9 +68,9 @@ def test_drops_the_least_recently_seen_address_above_the_limit(neighbours: Neigh
     """Forged addresses cannot fill the memory."""
     first = IPv4Address("172.16.0.0")
     for number in range(CAPACITY):
-        neighbours.heard(first + number, Mac("52:54:00:00:00:01"))
-    neighbours.heard(first, Mac("52:54:00:00:00:02"))
-    neighbours.heard(first + CAPACITY, Mac("52:54:00:00:00:03"))
+        neighbours.on_contact(first + number, Mac("52:54:00:00:00:01"))
+    neighbours.on_contact(first, Mac("52:54:00:00:00:02"))
+    neighbours.on_contact(first + CAPACITY, Mac("52:54:00:00:00:03"))
     assert neighbours.mac_of(first) == Mac("52:54:00:00:00:02")
     assert neighbours.mac_of(first + 1) is None
     assert neighbours.mac_of(first + 2) is not None

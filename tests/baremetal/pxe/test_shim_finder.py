@@ -19,7 +19,7 @@ from provd.domain.errors import ClusterFailed
 from provd.store import images
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import now, open_store
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 from provd.store.images import NewImage
 
 
@@ -66,13 +66,13 @@ async def test_finds_shim(tmp_path: Path, on_image: str | None, on_node: str | N
         prepared_sha256="a" * 64,
     )
     with open_store(tmp_path / "provd.db") as store:
-        fleet = Fleet(store, ChangeSignal())
-        finder = ShimFinder(fleet=fleet, boot=boot, images_dir=tmp_path, read_file=read_file)
+        app_state = AppState(store, ChangeSignal())
+        finder = ShimFinder(app_state=app_state, boot=boot, images_dir=tmp_path, read_file=read_file)
         async with trio.open_nursery() as nursery:
             nursery.start_soon(finder.serve)
             await wait_all_tasks_blocked()
             assert boot.shim_problem
-            await fleet.change(lambda change: images.add(change.db, new, now()))
+            await app_state.change(lambda change: images.add(change.db, new, now()))
             await wait_all_tasks_blocked()
             nursery.cancel_scope.cancel()
     assert problem in boot.shim_problem

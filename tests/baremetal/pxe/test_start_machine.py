@@ -18,7 +18,7 @@ from provd.baremetal.power.control import BY_HAND, PowerControl
 from provd.baremetal.power.passwords import PowerPasswords
 from provd.baremetal.power.wake_on_lan import TIMES, Lan, build_magic_packet
 from provd.baremetal.pxe import start_machine
-from provd.baremetal.pxe.boot_progress import BootTrail
+from provd.baremetal.pxe.boot_progress import BootTracker
 from provd.baremetal.pxe.start_machine import NetworkStart
 from provd.config.server_types import ServerTypes
 from provd.domain.activity import Event, NewActivity
@@ -31,7 +31,7 @@ from provd.domain.operations import UNEXPLAINED, Kind, Outcome
 from provd.store import activity, hosts, operations
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import Store, now
-from provd.store.host_changes import Change, Fleet
+from provd.store.host_changes import AppState, Change
 from provd.system.keys import Seal
 from timeouts import TIMEOUT
 
@@ -50,11 +50,13 @@ class World:
 
     def __init__(self, store: Store, directory: Path, lan: Lan | None, power: str = "[]") -> None:
         (directory / "server-types.yaml").write_text(TYPES.format(power=power))
-        self.fleet = Fleet(store, ChangeSignal())
+        self.app_state = AppState(store, ChangeSignal())
         types = ServerTypes(directory / "server-types.yaml")
         passwords = PowerPasswords(Seal(bytes(32)), None)
-        self.power = PowerControl(self.fleet, types, passwords, lambda: lan)
-        self.trail = BootTrail(self.fleet, public_url="http://a", installer_url="http://a", own_images=True)
+        self.power = PowerControl(self.app_state, types, passwords, lambda: lan)
+        self.boot_tracker = BootTracker(
+            self.app_state, public_url="http://a", installer_url="http://a", own_images=True
+        )
 
     async def host(self, *facts: Fact) -> Host:
         def make(change: Change) -> Host:
@@ -65,15 +67,15 @@ class World:
                 change.fact(host.id, fact, "a test")
             return host
 
-        return await self.fleet.change(make)
+        return await self.app_state.change(make)
 
     async def start(self) -> None:
         with trio.fail_after(TIMEOUT):
-            await NetworkStart(self.fleet, self.power, self.trail).run((await self.host()).id)
+            await NetworkStart(self.app_state, self.power, self.boot_tracker).run((await self.host()).id)
 
     def messages(self) -> list[str]:
         """Without those of the test itself, and deprecated ones."""
-        found = self.fleet.store.read(lambda db: activity.after(db, 0, 100))
+        found = self.app_state.store.read(lambda db: activity.after(db, 0, 100))
         return [line.message for line in found if line.message != "a test" and line.event != "host.wake"]
 
 
@@ -87,7 +89,9 @@ async def test_tries_one_driver_after_the_other(store: Store, tmp_path: Path) ->
         async with trio.open_nursery() as nursery:
             nursery.start_soon(world.start)
             assert [await card.recv(200) for _ in range(TIMES)] == [build_magic_packet(MAC)] * TIMES
-            world.trail.heard(BootContact(mac=MAC, hop=Hop.DISCOVER, message="asks for an address"))
+            world.boot_tracker.on_contact(
+                BootContact(mac=MAC, hop=Hop.DISCOVER, message="asks for an address")
+            )
     failed, sent = (line for line in world.messages() if "asks" not in line)
     assert "127.0.0.1" in failed
     assert "does not answer" in failed
@@ -132,7 +136,7 @@ async def test_resets_a_machine_that_hangs(
 
     class Hanging(Switch):
         async def power_off(self) -> None:
-            offered.append(world.fleet.boots(world.fleet.host(host.id)))
+            offered.append(world.app_state.boots(world.app_state.host(host.id)))
 
     async with open_chassis(Hanging(on=True)) as chassis:
         tell = [sys.executable, "-I", str(chassis_control.__file__), str(chassis.socket)]
@@ -145,16 +149,16 @@ async def test_resets_a_machine_that_hangs(
         world = World(store, tmp_path, None, json.dumps([driver]))
         host, start = (
             await world.host(Fact.SCRIPT_FETCHED),
-            NetworkStart(world.fleet, world.power, world.trail),
+            NetworkStart(world.app_state, world.power, world.boot_tracker),
         )
-        assert world.fleet.boots(world.fleet.host(host.id)) is Boots.INSTALLER
+        assert world.app_state.boots(world.app_state.host(host.id)) is Boots.INSTALLER
         await start.recover(host)
         await start.recover(host)
         assert (chassis.orders, offered) == (["reset 1"], [Boots.LOCAL_DISK])
         assert "was reset once through true" in world.messages()[-1]
 
-        await world.fleet.change(lambda change: change.db.execute("DELETE FROM activity"))
-        await world.fleet.change(lambda change: change.fact(host.id, Fact.ANSWER_SENT, "a test"))
+        await world.app_state.change(lambda change: change.db.execute("DELETE FROM activity"))
+        await world.app_state.change(lambda change: change.fact(host.id, Fact.ANSWER_SENT, "a test"))
         await start.recover(host)
         assert chassis.orders == ["reset 1"]
 
@@ -166,8 +170,8 @@ async def test_a_host_is_removed_after_it_hung(store: Store, tmp_path: Path) -> 
     [operation] = store.read(operations.active)
     await store.write(lambda db: operations.close(db, operation.id, Outcome.CANCELLED, UNEXPLAINED, now()))
     await store.write(lambda db: hosts.remove(db, host.id))
-    await NetworkStart(world.fleet, world.power, world.trail)._reset_once(host)
-    assert world.fleet.resetting == set()
+    await NetworkStart(world.app_state, world.power, world.boot_tracker)._reset_once(host)
+    assert world.app_state.resetting == set()
 
 
 @pytest.mark.parametrize("has_hung", [False, True])
@@ -176,7 +180,7 @@ async def test_switches_off_to_set_a_locked_boot_device(store, tmp_path, monkeyp
     with QuirkyBmc(state="On", in_firmware=True) as bmc:
         world = World(store, tmp_path, None, json.dumps([bmc.settings]))
         if has_hung:
-            await NetworkStart(world.fleet, world.power, world.trail).recover(
+            await NetworkStart(world.app_state, world.power, world.boot_tracker).recover(
                 await world.host(Fact.SCRIPT_FETCHED)
             )
         else:
@@ -199,12 +203,12 @@ async def start_until(world, lines):
         nursery.start_soon(world.start)
         with trio.fail_after(TIMEOUT):
             while len(world.messages()) < lines:
-                await world.fleet.change_signal.next().wait()
-        world.trail.heard(BootContact(mac=MAC, hop=Hop.DISCOVER, message="asks for an address"))
+                await world.app_state.change_signal.next().wait()
+        world.boot_tracker.on_contact(BootContact(mac=MAC, hop=Hop.DISCOVER, message="asks for an address"))
 
 
 def host_id_of(world: World) -> HostId:
-    return world.fleet.store.read(hosts.everyone)[0].id
+    return world.app_state.store.read(hosts.everyone)[0].id
 
 
 @pytest.mark.parametrize("event", [Event.REBUILD_WAY_BACK, Event.HOST_OLD_SYSTEM_BOOTED])
@@ -213,8 +217,8 @@ async def test_never_resets_a_machine_whose_old_system_may_run(store, tmp_path, 
     touch = ["/usr/bin/touch", str(tmp_path / "was-switched")]
     driver = {"driver": "command", "on": touch, "state": ["/bin/echo", "on"], "reset": touch}
     world = World(store, tmp_path, None, json.dumps([driver]))
-    host, start = await world.host(), NetworkStart(world.fleet, world.power, world.trail)
-    await world.fleet.note(NewActivity(event=event, message="a test", host_id=host.id, operation_id=1))
+    host, start = await world.host(), NetworkStart(world.app_state, world.power, world.boot_tracker)
+    await world.app_state.note(NewActivity(event=event, message="a test", host_id=host.id, operation_id=1))
     with trio.fail_after(TIMEOUT):
         await start.run(host.id)
         await start.recover(host)

@@ -6,8 +6,8 @@ from browser.pages import open_page
 from deploy.lab.cluster.state import Account
 
 
-def test_an_account_gets_a_role_and_signs_in_with_its_second_factor(lab, visit, witness, screenshots):
-    witness.announce("status of 401")
+def test_an_account_gets_a_role_and_signs_in_with_its_second_factor(lab, visit, browser_errors, screenshots):
+    browser_errors.announce("status of 401")
     with lab.world.cluster.edit() as state:
         state.accounts["anna@pve"] = Account(password="her password", tfa="totp recovery")
     lab.call("POST", "/api/cluster")  # provd has just started, and has not seen the quorum yet.

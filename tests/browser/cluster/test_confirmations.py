@@ -19,11 +19,11 @@ MEASURE = """(dialog) => {
 
 
 def test_the_confirmations_for_a_node_with_a_container(tmp_path, visit):
-    with open_homelab(tmp_path / "lab", members=2, trusted=True) as lab:
+    with open_homelab(tmp_path / "lab", nodes=2, trusted=True) as lab:
         lab.start()
-        machine = lab.world.member_machine(3)
-        host = lab.do(lab.world.register_member, machine)
-        lab.do(lab.world.power_on_member, machine)
+        machine = lab.world.node_machine(3)
+        host = lab.do(lab.world.register_node, machine)
+        lab.do(lab.world.power_on_node, machine)
         offer_updates(machine.root, KERNEL)
         with lab.world.cluster.edit() as state:
             state.guests.append(Guest(vmid=101, node="pve3", name="files", type="lxc"))

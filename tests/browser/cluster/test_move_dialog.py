@@ -8,11 +8,11 @@ from browser.pages import choose, open_page
 
 
 def test_a_prepared_move_leads_to_a_replacement_without_questions(tmp_path, visit, screenshots):
-    with open_homelab(tmp_path / "lab", members=1, trusted=True) as lab:
+    with open_homelab(tmp_path / "lab", nodes=1, trusted=True) as lab:
         lab.start()
-        machine = lab.world.member_machine(2)
-        host = lab.do(lab.world.register_member, machine)
-        lab.do(lab.world.power_on_member, machine)
+        machine = lab.world.node_machine(2)
+        host = lab.do(lab.world.register_node, machine)
+        lab.do(lab.world.power_on_node, machine)
         lab.call("POST", "/api/cluster")
         page = visit(lab)
         open_page(page, f"/hosts/{host['id']}")

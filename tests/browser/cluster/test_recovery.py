@@ -26,7 +26,7 @@ def connect(page, world):
     page.get_by_role("button", name="Connect", exact=True).click()
 
 
-def test_a_single_node_gets_copies_and_a_new_provd_recovers(tmp_path, visit, screenshots, witness):
+def test_a_single_node_gets_copies_and_a_new_provd_recovers(tmp_path, visit, screenshots, browser_errors):
     with open_homelab(tmp_path / "lab") as lab:
         world = lab.world
         as_new_installation(world.lab)
@@ -71,7 +71,7 @@ def test_a_single_node_gets_copies_and_a_new_provd_recovers(tmp_path, visit, scr
         page.locator("#restore-key").fill(text)
         page.get_by_label("Backup from a file").set_input_files(tmp_path / "copy")
         screenshots.observe(page, "recovery: a former provd")
-        witness.tolerate("net::ERR_")  # provd closes its connections for the takeover.
+        browser_errors.tolerate("net::ERR_")  # provd closes its connections for the takeover.
         page.get_by_role("button", name="Recover", exact=True).click()
         expect(page.locator("#recovered")).to_contain_text("What this provd had before")
         page.get_by_label("Discard the newer backups").check()

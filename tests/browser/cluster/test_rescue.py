@@ -22,9 +22,9 @@ GUESTS = {
 
 
 def let_one_of_two_die(lab):
-    machine = lab.world.member_machine(2)
-    host = lab.do(lab.world.register_member, machine)
-    lab.do(lab.world.power_on_member, machine)
+    machine = lab.world.node_machine(2)
+    host = lab.do(lab.world.register_node, machine)
+    lab.do(lab.world.power_on_node, machine)
     backups = {OLD: time.time() - 90000, NEW: time.time() - 3600}
     with lab.world.cluster.edit() as state:
         nas = Storage(storage="nas", type="nfs", content="images,backup", shared=True, backups=backups)
@@ -105,11 +105,11 @@ def test_the_page_keeps_and_later_deletes_the_old_data_of_a_guest_that_ha_has_st
     tmp_path, visit, screenshots
 ):
     disk = "tank:vm-100-disk-0"
-    with open_homelab(tmp_path / "lab", members=2, trusted=True) as lab:
+    with open_homelab(tmp_path / "lab", nodes=2, trusted=True) as lab:
         lab.start()
-        machine = lab.world.member_machine(3)
-        lab.do(lab.world.register_member, machine)
-        lab.do(lab.world.power_on_member, machine)
+        machine = lab.world.node_machine(3)
+        lab.do(lab.world.register_node, machine)
+        lab.do(lab.world.power_on_node, machine)
         with lab.world.cluster.edit() as state:
             state.storages.append(Storage(storage="tank", type="zfspool"))
             state.guests.append(
@@ -143,7 +143,7 @@ def test_the_page_keeps_and_later_deletes_the_old_data_of_a_guest_that_ha_has_st
         lab.do(lab.world.when, partial(lab.world.call, "GET", "/api/operations/1"), itemgetter("outcome"))
         assert lab.world.cluster.read().replication == []
 
-        lab.do(lab.world.power_on_member, machine)
+        lab.do(lab.world.power_on_node, machine)
         lab.call("POST", "/api/cluster")
         unfinished = partial(lab.world.call, "GET", "/api/hosts/1/leftovers")
         lab.do(lab.world.when, unfinished, lambda found: not found["leftovers"])

@@ -10,11 +10,11 @@ from browser.pages import open_page
 
 
 def test_a_schedule_is_set_resumed_and_turned_off(tmp_path, visit):
-    with open_homelab(tmp_path / "lab", members=1, trusted=True) as lab:
+    with open_homelab(tmp_path / "lab", nodes=1, trusted=True) as lab:
         lab.start()
-        machine = lab.world.member_machine(2)
-        lab.do(lab.world.register_member, machine)
-        lab.do(lab.world.power_on_member, machine)
+        machine = lab.world.node_machine(2)
+        lab.do(lab.world.register_node, machine)
+        lab.do(lab.world.power_on_node, machine)
         lab.call("POST", "/api/cluster")
         page = visit(lab)
         page.goto("/cluster#schedule", wait_until="commit")  # Released notifications have this link.

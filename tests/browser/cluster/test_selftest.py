@@ -17,7 +17,7 @@ async def start(world):
 
 
 def test_a_failed_test_keeps_its_machine_and_the_next_one_passes(tmp_path, visit, screenshots):
-    with open_homelab(tmp_path / "lab", members=2, trusted=True) as lab:
+    with open_homelab(tmp_path / "lab", nodes=2, trusted=True) as lab:
         bench = lab.do(partial(start, lab.world))
         page = visit(lab)
         open_page(page, "/hosts/1#rebuild")

@@ -8,7 +8,7 @@ from deploy.lab.cluster.state import Guest
 
 
 def test_a_server_is_denied_added_and_reset(tmp_path, visit):
-    with open_homelab(tmp_path / "lab", members=1, trusted=True) as lab:
+    with open_homelab(tmp_path / "lab", nodes=1, trusted=True) as lab:
         with lab.world.cluster.edit() as state:
             state.guests = [Guest(vmid=100, node="pve1", name="opnsense")]
         lab.start()

@@ -137,7 +137,7 @@ def test_the_api_accepts_a_file_with_a_byte_order_mark():
 async def test_the_work_grows_linearly(apply, parts):
     """Counts the instructions of SQLite, which do not depend on the speed of the machine."""
     steps = []
-    await parts.fleet.change(lambda change: change.db.set_progress_handler(lambda: steps.append(1), 10))
+    await parts.app_state.change(lambda change: change.db.set_progress_handler(lambda: steps.append(1), 10))
     numbers, per_host = count(), []
     for size in (20, 200):
         steps.clear()

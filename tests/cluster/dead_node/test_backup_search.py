@@ -35,12 +35,17 @@ def add_directory(site, **options):
     site.answer("storage/saves/contentbackup", [])
 
 
-@pytest.mark.parametrize(("file_system", "fate"), [("ext4", "unknown"), ("nfs4", "lost")])
-async def test_another_node_only_answers_for_a_directory_that_is_really_shared(site, file_system, fate):
+@pytest.mark.parametrize(("file_system", "recovery_option"), [("ext4", "unknown"), ("nfs4", "lost")])
+async def test_another_node_only_answers_for_a_directory_that_is_really_shared(
+    site, file_system, recovery_option
+):
     add_directory(site, shared=1)
     site.nodes["pve1"].program("findmnt", f"echo {file_system}")
     found = await site.recovery(VM)
-    assert (found.fate, "when it is back" in found.message) == (fate, fate == "unknown")
+    assert (found.recovery_option, "when it is back" in found.message) == (
+        recovery_option,
+        recovery_option == "unknown",
+    )
 
 
 @pytest.mark.parametrize("was_mounted", [False, True])
@@ -48,19 +53,19 @@ async def test_a_backup_in_another_node_is_only_offered_if_that_serves_it(site, 
     add_directory(site, shared=1)
     site.backup(1, SAVED, storage="saves")
     mount = Service(role=InfrastructureRole.STORAGE, host="10.0.0.1", node="pve3", path="/mnt/data")
-    site.view = evolve(site.view, servers=InfrastructureGuests(services=(mount,) * was_mounted))
+    site.view = evolve(site.view, infrastructure_guests=InfrastructureGuests(services=(mount,) * was_mounted))
     found = await site.recovery(VM)
     assert (bool(found.backup), "Only pve1 has it" in found.message) == (was_mounted, not was_mounted)
 
 
-@pytest.mark.parametrize(("status", "fate"), [(0, "lost"), (32, "unknown")])
-async def test_an_unmounted_backup_disk_is_not_an_empty_one(site, status, fate):
+@pytest.mark.parametrize(("status", "recovery_option"), [(0, "lost"), (32, "unknown")])
+async def test_an_unmounted_backup_disk_is_not_an_empty_one(site, status, recovery_option):
     add_directory(site)
     site.view = evolve(site.view, cluster=cluster(3))
     site.has("local-lvm")
     site.put("etc/fstab", "UUID=1 /mnt/data ext4 nofail 0 2\n")
     site.nodes["pve3"].program("mountpoint", f"exit {status}")
-    assert (await site.recovery(VM)).fate == fate
+    assert (await site.recovery(VM)).recovery_option == recovery_option
 
 
 @pytest.mark.parametrize("unfit", [FOREIGN, VM, None], ids=["foreign", "without disks", "another key"])
@@ -86,7 +91,10 @@ async def test_a_search_that_gives_up_says_so(site, monkeypatch):
     site.backup(1, FOREIGN)
     own = site.backup(2, SAVED)
     found = await site.recovery(VM)
-    assert (found.fate, f"{own}, because the search has stopped" in found.message) == ("unknown", True)
+    assert (found.recovery_option, f"{own}, because the search has stopped" in found.message) == (
+        "unknown",
+        True,
+    )
 
 
 @pytest.mark.parametrize(

@@ -99,7 +99,7 @@ class Lab:
             await trio.sleep_forever()
         return await self.nodes[node].run(command)
 
-    async def fates(self, *configs, kind="qemu-server", node="pve3", **more):
+    async def recoveries(self, *configs, kind="qemu-server", node="pve3", **more):
         self.answer("/storagejson", [{"storage": name, **one} for name, one in self.storages.items()])
         for vmid, config in enumerate(configs, 100):
             self.put(f"etc/pve/nodes/{node}/{kind}/{vmid}.conf", config)
@@ -107,7 +107,7 @@ class Lab:
         return await read_recoveries(self.run, self.view, "pve3", [100], dead=dead, **more)
 
     async def recovery(self, config, **more):
-        [found] = await self.fates(config, **more)
+        [found] = await self.recoveries(config, **more)
         return found
 
 
@@ -129,7 +129,7 @@ def lab(tmp_path):
 
 
 @pytest.mark.parametrize(
-    ("storage", "has", "fate", "words"),
+    ("storage", "has", "recovery_option", "words"),
     [
         ({}, {"pve1": ["a"]}, "shared", "found on shared storage"),
         ({}, {"pve1": ["b"]}, "lost", "is not on its storage"),
@@ -144,31 +144,33 @@ def lab(tmp_path):
         ({"type": "lvm", "vgname": "pve"}, {"pve1": []}, "lost", "marked as shared"),
     ],
 )
-async def test_a_shared_disk_counts_only_if_a_survivor_finds_it(lab, storage, has, fate, words):
+async def test_a_shared_disk_counts_only_if_a_survivor_finds_it(lab, storage, has, recovery_option, words):
     lab.storages["it"] = {"type": "nfs", "shared": 1, **storage}
     lab.put("var/lib/vz/file", "")
     for node, names in has.items():
         lab.has("it", *names, nodes=[node])
     found = await lab.recovery("scsi0: it:a\n")
-    assert (found.fate, words in found.message) == (fate, True), found.message
+    assert (found.recovery_option, words in found.message) == (recovery_option, True), found.message
 
 
-@pytest.mark.parametrize(("file_system", "fate"), [("nfs4", "shared"), ("fuse.mergerfs", "lost")])
+@pytest.mark.parametrize(("file_system", "recovery_option"), [("nfs4", "shared"), ("fuse.mergerfs", "lost")])
 @pytest.mark.parametrize("mount", ["it:a,mp=/a", "/srv/share,mp=/a,shared=1"])
-async def test_a_directory_is_shared_if_its_file_system_is(lab, mount, file_system, fate):
+async def test_a_directory_is_shared_if_its_file_system_is(lab, mount, file_system, recovery_option):
     lab.storages["it"] = {"type": "dir", "shared": 1, "path": "/srv/share"}
     lab.has("it", "a")
     lab.put("srv/share/file", "")
     lab.nodes["pve1"].program("findmnt", f"echo autofs; echo {file_system}")
-    assert (await lab.recovery(f"rootfs: nas:vm-100-disk-0\nmp0: {mount}\n", kind="lxc")).fate == fate
+    assert (
+        await lab.recovery(f"rootfs: nas:vm-100-disk-0\nmp0: {mount}\n", kind="lxc")
+    ).recovery_option == recovery_option
 
 
 async def test_a_storage_that_hangs_spoils_no_other_guest(lab, monkeypatch):
     monkeypatch.setattr(probe, "ANSWER_SECONDS", 15)  # It also limits the storage that answers.
     lab.storages["slow"] = {"type": "nfs", "shared": 1}
     lab.hangs, lab.refuses = "slow", "pve1"
-    found = await lab.fates("scsi0: slow:a\n", "scsi0: nas:vm-100-disk-0\n")
-    assert [one.fate for one in found] == ["unknown", "shared"]
+    found = await lab.recoveries("scsi0: slow:a\n", "scsi0: nas:vm-100-disk-0\n")
+    assert [one.recovery_option for one in found] == ["unknown", "shared"]
 
 
 @pytest.mark.parametrize(
@@ -192,7 +194,7 @@ async def test_a_replica_names_what_it_lacks_and_beats_an_older_backup(lab):
     lab.replicate("fast/data/vm-100-disk-0", "fast/data/vm-100-disk-1", "other/vm-100-disk-2")
     lab.backup(144, SAVED)
     found = await lab.recovery(config)
-    assert (found.fate, found.replica.node, found.backup) == ("replica", "pve2", None)
+    assert (found.recovery_option, found.replica.node, found.backup) == ("replica", "pve2", None)
     assert "5 min old. The replica lacks scsi1, scsi2." in found.message
 
 
@@ -323,19 +325,21 @@ def test_a_guessed_server_of_an_unread_storage_leaves_the_choice_to_the_owner(st
 async def test_a_guest_on_a_data_disk_can_start_from_its_replica(lab):
     lab.replicate("tank/vm-100-disk-0")
     found = await lab.recovery("scsi0: tank:vm-100-disk-0\n")
-    assert (found.fate, finding_of(found).actions) == ("kept_disk", ("replica", "rescue"))
+    assert (found.recovery_option, finding_of(found).actions) == ("kept_disk", ("replica", "rescue"))
 
 
 async def test_firmware_settings_alone_are_no_replica(lab):
     lab.replicate("fast/data/vm-100-disk-0")
-    assert (await lab.recovery("efidisk0: fast:vm-100-disk-0\nscsi0: fast:vm-100-disk-1\n")).fate == "lost"
+    assert (
+        await lab.recovery("efidisk0: fast:vm-100-disk-0\nscsi0: fast:vm-100-disk-1\n")
+    ).recovery_option == "lost"
 
 
 async def test_a_target_that_cannot_be_asked_may_have_a_replica(lab):
     lab.replicate("fast/data/vm-100-disk-0")
     lab.refuses = "pve2"
     found = await lab.recovery("scsi0: fast:vm-100-disk-0\n")
-    assert (found.fate, "or replica on pve2" in found.message) == ("unknown", True)
+    assert (found.recovery_option, "or replica on pve2" in found.message) == ("unknown", True)
 
 
 @pytest.mark.parametrize(
@@ -353,29 +357,33 @@ async def test_a_target_that_cannot_be_asked_may_have_a_replica(lab):
 async def test_an_unfit_backup_is_passed_over(lab, config, row, words):
     lab.backup(1, config, **row)
     found = await lab.recovery(VM)
-    assert (found.fate, found.backup, words in found.message) == ("unknown", None, True)
+    assert (found.recovery_option, found.backup, words in found.message) == ("unknown", None, True)
     good = lab.backup(30, SAVED, verification={"state": "ok"})
     found = await lab.recovery(VM)
-    assert (found.fate, found.backup.volume, words in found.message) == ("backup", good, True)
+    assert (found.recovery_option, found.backup.volume, words in found.message) == ("backup", good, True)
 
 
-@pytest.mark.parametrize(("mac", "fate"), [("01", "backup"), ("02", "unknown")])
-async def test_a_container_is_known_by_its_cards_and_its_backup_lacks_mount_points(lab, mac, fate):
+@pytest.mark.parametrize(("mac", "recovery_option"), [("01", "backup"), ("02", "unknown")])
+async def test_a_container_is_known_by_its_cards_and_its_backup_lacks_mount_points(lab, mac, recovery_option):
     mounts = (
         "mp0: local-lvm:b,mp=/b\nmp1: local-lvm:c,mp=/c,backup=1\nmp2: /mnt/data/d,mp=/d\nmp3: /srv,mp=/e\n"
     )
     config = f"hostname: a\nnet0: name=eth0,hwaddr=BC:24:11:00:00:01\nrootfs: local-lvm:a\n{mounts}"
     lab.backup(1, config.replace(":01", f":{mac}"), "lxc")
     found = await lab.recovery(f"{config}mp4: local-lvm:later,mp=/f,backup=1\n", kind="lxc")
-    assert found.fate == fate
-    assert ("The backup lacks mp0, mp3, mp4." in found.message) == bool(found.backup) == (fate == "backup")
+    assert found.recovery_option == recovery_option
+    assert (
+        ("The backup lacks mp0, mp3, mp4." in found.message)
+        == bool(found.backup)
+        == (recovery_option == "backup")
+    )
 
 
 @pytest.mark.parametrize("disk", ["nas:vm-100-disk-0", "tank:vm-100-disk-1"])
 async def test_a_guest_with_a_disk_left_keeps_it(lab, disk):
     lab.backup(1, SAVED)
     found = await lab.recovery(f"{VM}scsi1: {disk}\n")
-    assert (found.fate, found.backup.holds, found.guest.backup_lacks) == ("backup", {"scsi0"}, ())
+    assert (found.recovery_option, found.backup.holds, found.guest.backup_lacks) == ("backup", {"scsi0"}, ())
     assert "restores scsi0 and keeps scsi1" in found.message
     assert split_volumes(found.guest, elsewhere=True).lacking == (("scsi1",) if "tank" in disk else ())
 
@@ -413,15 +421,15 @@ async def test_backups_on_a_data_disk_of_the_dead_member_may_exist(lab):
     lab.storages["dump"] = {"type": "dir", "path": "/mnt/data/dump", "content": "backup"}
     lab.storages["local"] = {"type": "dir", "path": "/var/lib/vz", "content": "backup"}
     found = await lab.recovery(VM)
-    assert (found.fate, found.guest.unsearched) == ("unknown", ["dump"])
+    assert (found.recovery_option, found.guest.unsearched) == ("unknown", ["dump"])
 
 
-@pytest.mark.parametrize(("storage", "fate"), [("local-lvm", "lost"), ("tank", "kept_disk")])
-async def test_ha_can_move_a_configuration_without_its_disk(lab, storage, fate):
+@pytest.mark.parametrize(("storage", "recovery_option"), [("local-lvm", "lost"), ("tank", "kept_disk")])
+async def test_ha_can_move_a_configuration_without_its_disk(lab, storage, recovery_option):
     lab.view = evolve(lab.view, services=[HaService(sid="vm:100", node="pve1", state="error")])
     lab.has(storage)
     found = await lab.recovery(f"scsi0: {storage}:a\n", node="pve1")
-    assert (found.fate, "Only its configuration" in found.message) == (fate, True)
+    assert (found.recovery_option, "Only its configuration" in found.message) == (recovery_option, True)
 
 
 @pytest.mark.parametrize("status", ["running", "stopped"])
@@ -439,10 +447,10 @@ async def test_the_new_node_can_be_the_only_one_to_look_from(lab):
     lab.has("dump")
     (lab.nodes["pve3"].root / "srv/empty").mkdir(parents=True)
     volume = lab.backup(1, SAVED, storage="dump")
-    found = await lab.fates(
+    found = await lab.recoveries(
         VM, "scsi0: local-lvm:here\nscsi1: /srv/empty\n", "scsi0: tank:a\n", "scsi0: dump:a\n"
     )
-    assert [(one.fate, finding_of(one).actions) for one in found] == [
+    assert [(one.recovery_option, finding_of(one).actions) for one in found] == [
         ("backup", ("restore",)),
         ("kept_disk", ("start",)),
         ("unknown", ()),
@@ -461,7 +469,7 @@ async def test_the_new_node_can_be_the_only_one_to_look_from(lab):
 )
 async def test_what_keeps_an_intact_guest_from_starting_is_named(lab, setting, advice):
     found = await lab.recovery(f"{UUID}scsi0: nas:vm-100-disk-0\n{setting}\n")
-    assert (found.fate, advice in found.message) == ("shared", True)
+    assert (found.recovery_option, advice in found.message) == ("shared", True)
 
 
 @pytest.mark.parametrize("in_backup", ["", "mp0: /tank/photos,mp=/data\n"])
@@ -492,7 +500,7 @@ async def test_a_container_on_several_storages_can_be_restored(lab):
     lab.has("local-lvm")
     lab.has("tank")
     found = await lab.recovery(container, kind="lxc")
-    assert (found.fate, found.backup.holds) == ("backup", {"rootfs", "mp0"})
+    assert (found.recovery_option, found.backup.holds) == ("backup", {"rootfs", "mp0"})
 
 
 async def test_a_backup_on_the_own_storage_of_a_survivor_serves_only_a_rescue(lab):
@@ -500,7 +508,7 @@ async def test_a_backup_on_the_own_storage_of_a_survivor_serves_only_a_rescue(la
     volume = lab.backup(1, SAVED, storage="local")
     lab.answer("storage/local/contentbackup", [], ["pve1"])
     found = await lab.recovery(VM)
-    assert (found.fate, found.backup, finding_of(found).actions) == ("backup", None, ("rescue",))
+    assert (found.recovery_option, found.backup, finding_of(found).actions) == ("backup", None, ("rescue",))
     assert "Only pve2 has it" in found.message
     [guest], reader = await RecoveryReader.open(lab.run, lab.view, "pve3", (), dead=DeadNode(OLD))
     assert (await evolve(reader, is_rescue=True).recovery(guest, volume)).backup.volume == volume
@@ -547,7 +555,7 @@ async def test_a_volume_that_was_excluded_lately_is_found_in_an_older_backup(lab
     found = await lab.recovery(VM + second)
     assert (found.backup.volume, f"{older} has scsi1" in found.message) == (newest, True)
     only_the_second_is_lost = await lab.recovery(VM.replace("local-lvm", "nas") + second)
-    assert (only_the_second_is_lost.fate, only_the_second_is_lost.backup) == ("unknown", None)
+    assert (only_the_second_is_lost.recovery_option, only_the_second_is_lost.backup) == ("unknown", None)
     assert f"{older} has scsi1" in only_the_second_is_lost.message
 
 
@@ -556,7 +564,10 @@ async def test_an_older_backup_that_does_not_open_may_have_the_lost_volume(lab):
     lab.backup(1, SAVED + second)
     unread = lab.backup(20, "")
     found = await lab.recovery(VM.replace("local-lvm", "nas") + second)
-    assert (found.fate, f"{unread}, because it cannot be read" in found.message) == ("unknown", True)
+    assert (found.recovery_option, f"{unread}, because it cannot be read" in found.message) == (
+        "unknown",
+        True,
+    )
 
 
 async def test_an_older_backup_is_named_also_behind_a_final_backup(lab):

@@ -8,7 +8,7 @@ from provd.domain.cluster.cluster import Guest
 from provd.domain.failures import NoAnswer
 from provd.domain.guests.migration import Affinity, Capacity, CpuModel, Migration, Migrations, Needs
 
-MEMBERS = ["pve1", "pve2"]
+NODES = ["pve1", "pve2"]
 HOOK = "local:snippets/hook.sh"
 BARE = Capacity(memory=10, processor=CpuModel(vendor="AuthenticAMD", model="21/2"))
 FULL = Capacity(
@@ -21,7 +21,7 @@ FULL = Capacity(
 
 def guest(vmid=100, status="running", **needs):
     one = Guest(vmid=vmid, kind="qemu", node="pve3", name="", status=status)
-    return Migration(guest=one, nodes=frozenset(MEMBERS), needs=Needs(**needs))
+    return Migration(guest=one, nodes=frozenset(NODES), needs=Needs(**needs))
 
 
 def cluster(*guests, pve1=BARE, **more):
@@ -29,7 +29,7 @@ def cluster(*guests, pve1=BARE, **more):
 
 
 def targets(found, **options):
-    return {one.guest.vmid: one.target for one in plan(found, MEMBERS, **options)}
+    return {one.guest.vmid: one.target for one in plan(found, NODES, **options)}
 
 
 @pytest.mark.parametrize(
@@ -80,7 +80,7 @@ def test_guests_share_the_free_memory(sizes, expected):
 
 def test_a_member_that_is_unknown_or_has_refused_takes_nothing():
     found = cluster(guest(), pve1=NoAnswer("no route"))
-    [one] = plan(found, MEMBERS, refusals={(100, "pve2"): "it does not start"})
+    [one] = plan(found, NODES, refusals={(100, "pve2"): "it does not start"})
     assert (one.way, one.reason) == (
         MigrationMode.STAYS,
         "provd could not ask pve1 (no route), pve2: it does not start",

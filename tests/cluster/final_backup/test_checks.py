@@ -19,7 +19,7 @@ from provd.provisioning.preflight.checks.workload import own_guest
 from provisioning.preflight.test_checks import GOOD, cluster, with_facts
 
 read = test_data_locations.read
-CONSENT = evolve(REBUILD, sit_out=FinalBackupPlan())
+CONSENT = evolve(REBUILD, final_backup_plan=FinalBackupPlan())
 ROOTFS = "rootfs: local-lvm:vm-100-disk-0,size=8G"
 FILMS = guest(100, ROOTFS, "mp0: /tank/photos,mp=/a", "mp1: local-lvm:b", "mp2: tank:c,backup=1", kind="lxc")
 FILES = guest(160, disk("local", 160), f"net0: virtio={MAC}")
@@ -45,7 +45,7 @@ async def test_the_refusal_names_the_option_that_lets_the_guest_sit_out(tied):
     assert "`--back-up-guests`" in found(REBUILD, facts, "guests").advice
     assert (blocked(CONSENT, facts), erased(facts)) == ({}, [(100, ("rootfs", "mp1"))])
     assert erased(facts, evolve(CONSENT, guests=Guests.STAY)) == [(101, ()), (100, ("rootfs", "mp1"))]
-    assert (101, ()) in erased(evolve(facts, away=Away(sitting_out=frozenset([101]))))
+    assert (101, ()) in erased(evolve(facts, away=Away(via_backup=frozenset([101]))))
 
 
 async def test_a_guest_that_loses_nothing_needs_no_storage(tied):
@@ -69,9 +69,9 @@ async def test_only_a_storage_that_outlives_the_system_and_the_guests_is_fit(tie
             == "data"
         )
     for name in (*unfit, "typo"):
-        check = found(evolve(REBUILD, sit_out=FinalBackupPlan(storage=name)), facts, NAME)
+        check = found(evolve(REBUILD, final_backup_plan=FinalBackupPlan(storage=name)), facts, NAME)
         assert (check.final, "`--backup-storage nas`" in check.advice) == (True, True)
-    assert not blocked(evolve(REBUILD, sit_out=FinalBackupPlan(storage="nas")), facts)
+    assert not blocked(evolve(REBUILD, final_backup_plan=FinalBackupPlan(storage="nas")), facts)
 
 
 async def test_the_only_node_verifies_its_backups_itself(tied):
@@ -115,7 +115,7 @@ async def test_no_override_lets_a_doubtful_backup_pass(tied):
 async def test_provd_does_not_sit_out_and_the_router_needs_the_owners_word(tied):
     seen = await tied(guest(100, name="opnsense"))
     same = {key: getattr(seen, key) for key in ("survey", "configs", "views", "migrations")}
-    facts = with_facts(GOOD, sit_out=FinalBackupPlan(), drain=True, **same)
+    facts = with_facts(GOOD, final_backup_plan=FinalBackupPlan(), drain=True, **same)
     assert own_guest(with_facts(facts, own_guest="provd runs in guest 100", own_vmid=100)).final
     assert boot_evidence(facts).blocks
     assert not boot_evidence(with_facts(facts, accept_untested=(Untested.NETWORK_BOOT,))).blocks
@@ -124,7 +124,7 @@ async def test_provd_does_not_sit_out_and_the_router_needs_the_owners_word(tied)
 async def test_a_stopped_machine_is_backed_up_when_its_device_is_free(tied):
     card = "hostpci0: 0000:01:00"
     facts = await tied(guest(100, card), guest(101, card, status="stopped"), guest(102, status="stopped"))
-    facts = evolve(facts, away=Away(sitting_out=frozenset([101, 102])))
+    facts = evolve(facts, away=Away(via_backup=frozenset([101, 102])))
     assert [vmid for vmid, _ in erased(facts)] == [102, 100, 101]
 
 

@@ -23,7 +23,7 @@ async def after_move(lab, backup):
     )
     storages = [Storage(id=name, kind=it["type"], shared="shared" in it) for name, it in lab.storages.items()]
     survey = evolve(facts.survey, storages=tuple(storages))
-    return evolve(facts, survey=survey, guests=await lab.fates(VM, backed_up_guests=backed_up_guests))
+    return evolve(facts, survey=survey, guests=await lab.recoveries(VM, backed_up_guests=backed_up_guests))
 
 
 async def test_an_older_backup_does_not_take_the_place_of_one_on_a_data_disk(lab):
@@ -60,6 +60,6 @@ async def test_a_plan_fixes_no_backup_while_a_data_disk_may_have_a_newer_one(lab
         ({"usb": {"type": "dir", "path": "/mnt/data", "content": "backup"}}, ""),
     ):
         lab.storages |= more
-        facts = evolve(dead(restore_guests=(100,)), guests=await lab.fates(VM))
+        facts = evolve(dead(restore_guests=(100,)), guests=await lab.recoveries(VM))
         assert [(one.backup, one.shown.volume) for one in _restores(facts, ())] == [(expected, older)]
     assert [one.backup for one in _restores(await after_move(lab, "removed:backup/a.zst"), ())] == [older]

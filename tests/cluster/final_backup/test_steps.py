@@ -33,7 +33,7 @@ from provd.store.guests import final_backup
 VOLUME = "local-lvm:vm-100-disk-0"
 CONFIG = GuestConfig.parse(f"rootfs: {VOLUME}")
 GUEST = StoredGuest(vmid=100, kind="lxc", node="pve3", config=CONFIG, checksum="")
-PLANNED = BackedUpGuest(vmid=100, kind="lxc", erased=("rootfs",), uses=CONFIG.belongings)
+PLANNED = BackedUpGuest(vmid=100, kind="lxc", erased=("rootfs",), uses=CONFIG.devices)
 
 
 @pytest.fixture
@@ -41,7 +41,7 @@ async def context(monkeypatch):
     """Its guest is off, and has the backup `nas:first`. `answers` stands for all commands on the node."""
     it = AsyncMock(node="pve3", run_name="first", must_leave=True, host=Mock(state=State.PXE_READY), saved={})
     it.services = FakeServices()
-    it.safeguards = Mock(sit_out=FinalBackupPlan(storage="nas", guests=(PLANNED,)))
+    it.safeguards = Mock(final_backup_plan=FinalBackupPlan(storage="nas", guests=(PLANNED,)))
     it.answers.is_running.return_value = False
     it.answers.read_guests.return_value = [GUEST]
     it.answers.read_volumes.return_value = {VOLUME}
@@ -220,7 +220,7 @@ async def test_no_node_goes_without_a_whole_copy_of_the_clusters_files(context, 
     monkeypatch.setattr(last_state, "read_running_node", AsyncMock(return_value=(None, saved | lost, None)))
     monkeypatch.setattr(last_state, "with_cluster_files", Mock())
     monkeypatch.setattr(last_state, "open_cluster_files", AsyncMock(return_value=ClusterFiles(saved)))
-    context.services[SystemReader].snapshots.saving, context.store = nullcontext, Mock()
+    context.services[SystemReader].backup_files.saving, context.store = nullcontext, Mock()
     context.services.admin.guests.return_value = [GUEST]
     with pytest.raises(ProfileFailed, match=cause):
         await last_state.save_last_state(context)

@@ -53,7 +53,7 @@ async def test_only_the_owner_can_order_an_older_backup(parts):
     require_planned_age(context, guest(100), backup("usb:new", 2))
     require_planned_age(context, guest(100), backup("nas:shown", -2))
     require_planned_age(context, guest(101), backup("usb:old", -2))
-    ordered = evolve(context, operation=evolve(context.operation, kind=Kind.GUESTS))
+    ordered = evolve(context, operation=evolve(context.operation, kind=Kind.RESCUE))
     require_planned_age(ordered, guest(100), backup("usb:old", -2))
 
 

@@ -42,10 +42,10 @@ async def test_a_guest_stays_if_its_node_has_just_returned(node, online, place):
     assert ((await move(node, is_dead=True)).exit_status, node.read(place)) == (online, TEXT)
 
 
-@pytest.mark.parametrize("members", [None, "", '{\n"nodename": "pve1",\n"version": 0\n}\n'])
-async def test_a_guest_stays_if_it_is_unknown_whether_its_node_has_returned(node, members):
-    if members is not None:
-        node.put("etc/pve/.members", members)
+@pytest.mark.parametrize("nodes", [None, "", '{\n"nodename": "pve1",\n"version": 0\n}\n'])
+async def test_a_guest_stays_if_it_is_unknown_whether_its_node_has_returned(node, nodes):
+    if nodes is not None:
+        node.put("etc/pve/.members", nodes)
     done = await move(node, is_dead=True)
     assert (done.exit_status, node.read(OLD)) == (1, TEXT)
     assert "it is unknown whether pve3 is online again" in done.stderr

@@ -65,11 +65,13 @@ def run(monkeypatch):
         monkeypatch.setattr(run_orders, "wait_until_answers", wait_until_answers)
         monkeypatch.setattr(run_orders, "run_on_node", AsyncMock(side_effect=ClusterFailed("no answer")))
         context = AsyncMock()
-        context.fleet.store.read = lambda _: []
+        context.app_state.store.read = lambda _: []
         view = SimpleNamespace(service=lambda _: None, replica_nodes=lambda _: set())
         storages = {"nas": StorageDefinition(storage="nas")}
         looks = SimpleNamespace(
-            context=context, guests={}, first=SimpleNamespace(servers=SERVERS, storages=storages, view=view)
+            context=context,
+            guests={},
+            first=SimpleNamespace(infrastructure_guests=SERVERS, storages=storages, view=view),
         )
         jobs = {one.vmid: job(rank, one) for rank, one in enumerate(run_orders.in_order(orders, SERVERS))}
         return started, await run_orders.OrderQueue(context, looks, jobs, {}).run()

@@ -53,14 +53,14 @@ async def test_templates_and_services_of_ha_are_not_started(context):
 
 async def test_only_guests_that_did_not_start_and_were_not_given_up_stay_owed(context):
     add_guests(context, {100: "", 101: DISK, 102: BRIDGE, 666: ""})
-    given_up = Safeguards(given_up=frozenset([102]))
-    await context.fleet.change(lambda change: safeguards.put(change.db, context.operation.id, given_up))
+    discarded = Safeguards(discarded=frozenset([102]))
+    await context.app_state.change(lambda change: safeguards.put(change.db, context.operation.id, discarded))
     with pytest.raises(Incomplete) as caught:
         await autostart.START_GUESTS.do(context)
     assert str(caught.value) == (
         "VM 101 was not started, because pve1 lacks nas:vm-101-disk-0; VM 666 did not start: no such device"
     )
-    assert context.leftovers() == {"start_guests": "These guests still have to start: guest 101, guest 666."}
+    assert context.unfinished() == {"start_guests": "These guests still have to start: guest 101, guest 666."}
     assert (running(context), "VM 102 was not started" in context.log()) == ([100], True)
 
 

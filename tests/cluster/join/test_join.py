@@ -64,14 +64,14 @@ class Scene:
         async with trio.open_nursery() as nursery:
             nursery.start_soon(self.join)
             while True:
-                changed = self.lab.fleet.change_signal.next()
+                changed = self.lab.app_state.change_signal.next()
                 if any(line.event == event for line in self.lab.activity()):
                     break
                 await changed.wait()
             nursery.cancel_scope.cancel(reason="killed")
 
-    def members(self) -> dict[str, bool]:
-        return self.lab.members.online()
+    def nodes(self) -> dict[str, bool]:
+        return self.lab.nodes.online()
 
     def faults(self, **faults: object) -> None:
         with self.lab.cluster.edit() as state:
@@ -100,7 +100,7 @@ async def scene(request: pytest.FixtureRequest, tmp_path: Path) -> AsyncIterator
             hosts.set_address(change.db, host.id, ip_address(IP), None, None)
             return operations.open_(change.db, host, Kind.REBUILD, "a test", NOW)
 
-        operation = await lab.fleet.change(begin)
+        operation = await lab.app_state.change(begin)
         password: Secret | None = None if has_key else PASSWORD
         admin = lab.admin if has_key else lab.admin_with(None)
         yield Scene(
@@ -113,8 +113,8 @@ async def scene(request: pytest.FixtureRequest, tmp_path: Path) -> AsyncIterator
                 key=key,
                 host_keys=tuple(host_keys.values()),
             ),
-            OperationContext(fleet=lab.fleet, operation=operation, password=password),
-            ClusterJoin(MembershipLock(lab.fleet), admin, nobody_is_off),
+            OperationContext(app_state=lab.app_state, operation=operation, password=password),
+            ClusterJoin(MembershipLock(lab.app_state), admin, nobody_is_off),
         )
         stop_daemons(root)
         nursery.cancel_scope.cancel(reason="the test is over")
@@ -136,8 +136,8 @@ every_access = pytest.mark.parametrize(
 async def test_a_host_joins(scene: Scene) -> None:
     """It gets corosync's files, and no credential of the cluster."""
     await scene.join()
-    assert scene.members()["pve50"]
-    assert all(scene.members().values())
+    assert scene.nodes()["pve50"]
+    assert all(scene.nodes().values())
     password = PASSWORD.reveal().encode()
     assert not any(password in path.read_bytes() for path in scene.root.rglob("*") if path.is_file())
     assert scene.lab.admin.key is not None
@@ -152,7 +152,7 @@ async def test_a_join_continues_after_a_kill(scene: Scene) -> None:
     version = scene.lab.cluster.read().config_version
     scene.faults(udp_blocked=False)
     await scene.join()
-    assert scene.members()["pve50"]
+    assert scene.nodes()["pve50"]
     assert scene.lab.cluster.read().config_version == version
 
 
@@ -161,7 +161,7 @@ async def test_a_host_that_was_listed_before_the_kill_is_added_again(scene: Scen
     await scene.lab.admin.add_node("pve50", {"link0": IP}, None)
     before = len(scene.lab.cluster.history())
     await scene.join()
-    assert scene.members()["pve50"]
+    assert scene.nodes()["pve50"]
     assert {moment.expected_votes for moment in scene.lab.cluster.history()[before:]} == {4}
 
 
@@ -171,7 +171,7 @@ async def test_a_cluster_of_one_that_lost_its_quorum_by_a_kill(scene: Scene) -> 
     await scene.lab.admin.add_node("pve50", {"link0": IP}, None)
     assert not scene.lab.cluster.read().quorate
     await scene.join()
-    assert scene.members() == {"pve1": True, "pve50": True}
+    assert scene.nodes() == {"pve1": True, "pve50": True}
 
 
 @pytest.fixture
@@ -198,7 +198,7 @@ async def test_retries_while_the_cluster_refuses_the_host(scene: Scene) -> None:
     assert not (scene.root / "etc/corosync/authkey").exists()
     scene.faults(addnode_errors={})
     await scene.join()
-    assert scene.members()["pve50"]
+    assert scene.nodes()["pve50"]
 
 
 async def test_a_host_with_guests_does_not_join(scene: Scene) -> None:
@@ -206,7 +206,7 @@ async def test_a_host_with_guests_does_not_join(scene: Scene) -> None:
     put_guest(scene.root, "pve50")
     with pytest.raises(JoinFailed, match="pve50 cannot join: it has guest 100"):
         await scene.join()
-    assert "pve50" not in scene.members()
+    assert "pve50" not in scene.nodes()
 
 
 async def test_a_failed_join_leaves_nothing(scene: Scene) -> None:
@@ -214,9 +214,9 @@ async def test_a_failed_join_leaves_nothing(scene: Scene) -> None:
     scene.faults(corosync_fails=True)
     with pytest.raises(JoinFailed, match="corosync did not start"):
         await scene.join()
-    assert scene.members()["pve50"] is False
+    assert scene.nodes()["pve50"] is False
     assert await scene.cluster_join.remove_entry(scene.context) == ""
-    assert "pve50" not in scene.members()
+    assert "pve50" not in scene.nodes()
 
 
 @pytest.mark.usefixtures("no_shell")
@@ -259,7 +259,7 @@ async def test_is_not_added_without_an_address_in_the_corosync_network(scene):
     move_corosync(scene, addresses=())
     with pytest.raises(JoinFailed, match=r"no address in the network of corosync link 0 \(127.78.0.1"):
         await scene.join()
-    assert "pve50" not in scene.members()
+    assert "pve50" not in scene.nodes()
 
 
 async def test_removes_an_entry_without_the_management_address(scene):
@@ -268,7 +268,7 @@ async def test_removes_an_entry_without_the_management_address(scene):
     with pytest.raises(JoinFailed, match="corosync did not start"):
         await scene.join()
     await scene.cluster_join.remove_entry(scene.context)
-    assert "pve50" not in scene.members()
+    assert "pve50" not in scene.nodes()
 
 
 # --- the watchdog -----------------------------------------------------------------------------------
@@ -296,7 +296,7 @@ async def test_the_only_member_survives_a_hanging_join_without_provd(scene, monk
     await scene.join_until(Event.JOIN_STARTED)
     while not scene.lab.cluster.read().quorate:
         await trio.sleep(0.1)
-    assert scene.members() == {"pve1": True, "pve50": False}
+    assert scene.nodes() == {"pve1": True, "pve50": False}
     assert not watchdog_resets(scene.lab.cluster.history(), math.inf)
     scene.faults(udp_blocked=False)
     await scene.join()
@@ -307,7 +307,7 @@ async def test_the_only_member_survives_a_hanging_join_without_provd(scene, monk
 @pytest.mark.parametrize("scene", [(1, True)], indirect=True)
 async def test_the_guard_beside_a_leaving_host_with_quorum_alone_needs_its_corosync_link(scene):
     pid_file = scene.lab.cluster.machine_root("pve1") / "run/provd-quorum-guard/pid"
-    scene.lab.cluster.add_member("pve50", "127.77.0.50", online=False)
+    scene.lab.cluster.add_cluster_node("pve50", "127.77.0.50", online=False)
     with scene.lab.cluster.edit() as state:
         state.nodes["pve50"].votes, state.expected_votes = 2, 3
     cluster = await scene.lab.admin.cluster(None)
@@ -319,7 +319,7 @@ async def test_the_guard_beside_a_leaving_host_with_quorum_alone_needs_its_coros
         state.nodes["pve50"].online = True
     await guard_quorum(scene.context, scene.lab.admin, await scene.lab.admin.cluster(None), votes=2)
     assert pid_file.exists()
-    assert (scene.members(), scene.lab.cluster.read().expected_votes) == ({"pve1": True, "pve50": True}, 3)
+    assert (scene.nodes(), scene.lab.cluster.read().expected_votes) == ({"pve1": True, "pve50": True}, 3)
 
     with scene.lab.cluster.edit() as state:  # The host leaves.
         state.nodes["pve50"].online = False
@@ -343,7 +343,7 @@ async def test_is_not_added_if_the_only_member_cannot_be_guarded(scene):
     use_ha(scene)
     await scene.join_until(Event.JOIN_REFUSED)
     assert "HA would reset pve1" in scene.lab.told()[-1]
-    assert "pve50" not in scene.members()
+    assert "pve50" not in scene.nodes()
 
 
 async def test_a_host_withdraws_if_the_cluster_file_system_does_not_arrive(scene, monkeypatch):
@@ -351,7 +351,7 @@ async def test_a_host_withdraws_if_the_cluster_file_system_does_not_arrive(scene
     (scene.lab.cluster.pve / "pve-root-ca.pem").unlink()
     with pytest.raises(JoinFailed, match="/etc/pve did not arrive"):
         await scene.join()
-    assert not scene.members()["pve50"]
+    assert not scene.nodes()["pve50"]
 
 
 # --- the new certificate ----------------------------------------------------------------------------
@@ -360,7 +360,7 @@ FORMER = CertificateChanged("pve5", "AB", "CD")
 SILENT = ClusterFailed("pve5 does not answer")
 
 
-class Member:
+class ClusterNode:
     """Fails with `failure` for `seconds`, and then in every second comparison for as long again."""
 
     def __init__(self, failure: ClusterFailed, seconds: float) -> None:
@@ -383,24 +383,24 @@ class Member:
 
 async def test_the_former_certificate_means_not_yet(autojump_clock: MockClock) -> None:
     """pveproxy serves it for many seconds after `pvecm add` has ended, and then in turn with the new one."""
-    member = Member(FORMER, 40)
-    await wait_for_certificate("pve5", member.compare, member.report)
+    node = ClusterNode(FORMER, 40)
+    await wait_for_certificate("pve5", node.compare, node.report)
     assert 40 <= trio.current_time() < 45
-    assert member.reported == ["waiting for pveproxy on pve5 to load its new certificate"]
+    assert node.reported == ["waiting for pveproxy on pve5 to load its new certificate"]
 
 
 async def test_another_certificate_for_good_is_a_failure(autojump_clock: MockClock) -> None:
     """Whoever answers at the host's address is not the member that the cluster knows."""
-    member = Member(FORMER, 10**6)
+    node = ClusterNode(FORMER, 10**6)
     with pytest.raises(JoinFailed, match="AB was expected, it presents CD"):
-        await wait_for_certificate("pve5", member.compare, member.report)
+        await wait_for_certificate("pve5", node.compare, node.report)
 
 
 async def test_a_member_that_does_not_answer_is_reported(autojump_clock: MockClock) -> None:
     """The cluster's firewall may not let provd in: the join counts."""
-    member = Member(SILENT, 10**6)
-    await wait_for_certificate("pve5", member.compare, member.report)
+    node = ClusterNode(SILENT, 10**6)
+    await wait_for_certificate("pve5", node.compare, node.report)
     assert trio.current_time() < 15
-    assert member.reported == [
+    assert node.reported == [
         "pve5 is in the cluster, but its certificate could not be compared: pve5 does not answer"
     ]

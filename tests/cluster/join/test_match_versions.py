@@ -90,11 +90,11 @@ async def test_a_lag_that_appears_later_keeps_machines_away_until_the_owner_acce
     context.services.admin.versions.return_value = NEWER
     reason = await why_too_old_for(context, guest)
     assert reason == "pve1 has pve-qemu-kvm 10.1.2-3 instead of 11.0.0-1"
-    assert "older packages than pve2" in context.leftovers()[MATCH.name]
+    assert "older packages than pve2" in context.unfinished()[MATCH.name]
     assert await why_too_old_for(context, guest) == reason
     await context.resolve(MATCH.name)  # A step that succeeds is no consent.
     assert await why_too_old_for(context, guest) == reason
-    await context.fleet.change(
+    await context.app_state.change(
         lambda change: unfinished_steps.dismiss(change.db, context.host_id, MATCH.name)
     )
     assert await why_too_old_for(context, guest) == ""

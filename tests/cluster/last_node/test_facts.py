@@ -13,7 +13,7 @@ from provd.host_os.config_backup.tar import Entry
 LAST = LastNode(
     files=ClusterFiles({"corosync.conf": Entry.of("cluster_name: lab\nname: pve1\nname: pve2\n")}),
     saved_at=datetime(2026, 1, 1, tzinfo=UTC),
-    revival=Revival(cluster="lab", snapshot_id=1, others={"pve2": "127.0.0.2"}),
+    revival=Revival(cluster="lab", config_backup_id=1, others={"pve2": "127.0.0.2"}),
     running=[],
     powered=[],
 )

@@ -183,7 +183,7 @@ def found(stop_request, facts, name):
     return next(one for one in conditions.check(stop_request, facts) if one.name == name)
 
 
-def fate(stop_request, facts):
+def recovery_option(stop_request, facts):
     plan = plan_guests(stop_request, facts)
     return "blocks" if blocked(stop_request, facts) else "stays" if plan.staying else plan.moves[0].way
 
@@ -194,8 +194,8 @@ async def test_the_advice_for_a_container_with_a_bind_mount_lets_it_stay(read):
         return await read(REBUILD, guest(100, *lines, kind="lxc", status=status), fixed=[100])
 
     assert "`provd manual guests`" in found(REBUILD, await container("local-zfs", "running"), "guests").advice
-    assert fate(REBUILD, await container("local-zfs", "stopped")) == "blocks"
-    assert fate(REBUILD, await container("tank", "stopped")) == "stays"
+    assert recovery_option(REBUILD, await container("local-zfs", "stopped")) == "blocks"
+    assert recovery_option(REBUILD, await container("tank", "stopped")) == "stays"
 
 
 @pytest.mark.parametrize(
@@ -211,9 +211,9 @@ async def test_the_advice_for_a_container_with_a_bind_mount_lets_it_stay(read):
 )
 async def test_a_guest_of_the_node(read, storage, stopped_in_rebuild, running_in_restart):
     stopped, running = guest(100, disk(storage), status="stopped"), guest(100, disk(storage))
-    assert fate(REBUILD, await read(REBUILD, stopped)) == stopped_in_rebuild
-    assert fate(RESTART, await read(RESTART, running)) == running_in_restart
-    assert fate(RESTART, await read(RESTART, stopped)) == "stays"
+    assert recovery_option(REBUILD, await read(REBUILD, stopped)) == stopped_in_rebuild
+    assert recovery_option(RESTART, await read(RESTART, running)) == running_in_restart
+    assert recovery_option(RESTART, await read(RESTART, stopped)) == "stays"
 
 
 @pytest.mark.parametrize(
@@ -255,13 +255,16 @@ async def test_one_part_on_an_erased_disk_keeps_a_guest_from_staying(read, lines
 )
 async def test_a_guest_stays_with(read, line, result):
     facts = await read(REBUILD, guest(100, disk("tank"), line, status="stopped"))
-    assert (fate(REBUILD, facts), found(REBUILD, facts, "stopped guests").result) == ("stays", result)
+    assert (recovery_option(REBUILD, facts), found(REBUILD, facts, "stopped guests").result) == (
+        "stays",
+        result,
+    )
 
 
 async def test_a_mapped_directory_only_ties_a_guest_if_it_would_be_lost(read):
     running = guest(100, disk("nas"), "virtiofs0: photos")
-    assert fate(RESTART, await read(RESTART, running)) == "migrates"
-    assert fate(REBUILD, await read(REBUILD, running)) == "blocks"
+    assert recovery_option(RESTART, await read(RESTART, running)) == "migrates"
+    assert recovery_option(REBUILD, await read(REBUILD, running)) == "blocks"
 
 
 async def test_a_shared_volume_group_may_be_on_a_target_of_the_node(read):
@@ -271,7 +274,7 @@ async def test_a_shared_volume_group_may_be_on_a_target_of_the_node(read):
 
 async def test_a_shared_volume_group_may_be_on_a_disk_that_could_not_be_read(read):
     facts = await read(REBUILD, guest(100, disk("san"), status="stopped"))
-    assert fate(REBUILD, evolve(facts, contents={})) == "blocks"
+    assert recovery_option(REBUILD, evolve(facts, contents={})) == "blocks"
 
 
 async def test_a_removed_node_is_not_in_maintenance(read):
@@ -290,7 +293,10 @@ async def test_a_data_disk_is_only_safe_if_it_is_known_to_stay_in_the_cluster(re
 async def test_ha_would_take_a_stopped_service_away_from_its_disk(read, state, expected):
     service = HaService(sid="vm:100", node="pve3", state=state)
     stopped = guest(100, disk("tank"), status="stopped")
-    assert fate(REBUILD, await read(REBUILD, stopped, fixed={100}, ha_services=(service,))) == expected
+    assert (
+        recovery_option(REBUILD, await read(REBUILD, stopped, fixed={100}, ha_services=(service,)))
+        == expected
+    )
 
 
 @pytest.mark.parametrize(
@@ -388,9 +394,9 @@ async def test_a_backup_server_on_the_node(read):
 )
 async def test_devices_and_paths_of_a_container(read, line, running_in_restart, stopped_in_rebuild):
     lines = (line, "lxc.mount.entry: /dev/null dev/null none bind")
-    assert fate(RESTART, await read(RESTART, guest(100, *lines, kind="lxc"))) == running_in_restart
+    assert recovery_option(RESTART, await read(RESTART, guest(100, *lines, kind="lxc"))) == running_in_restart
     stopped = guest(100, *lines, kind="lxc", status="stopped")
-    assert fate(REBUILD, await read(REBUILD, stopped)) == stopped_in_rebuild
+    assert recovery_option(REBUILD, await read(REBUILD, stopped)) == stopped_in_rebuild
 
 
 async def test_an_override_gives_up_only_the_guests_that_it_names(read):
@@ -398,7 +404,7 @@ async def test_an_override_gives_up_only_the_guests_that_it_names(read):
         guest(102),
         guest(103),
     ]
-    due = evolve(REBUILD, is_due=True, given_up=frozenset({100, 102}))
+    due = evolve(REBUILD, is_due=True, discarded=frozenset({100, 102}))
     forced = Safeguards(overridden=("guests", "storage"), unread=())
     waited_for = conditions.obstacles(conditions.check(due, await read(due, *guests)), forced)
     assert {one.name: [it.vmid for it in one.guests] for one in waited_for} == {

@@ -34,7 +34,7 @@ RECORDED = Away(set_aside=frozenset({("pve3", 100)}))
     [
         (REBUILD, "fast", [JOB], RECORDED, "pvesr enable 100-0"),
         (REBUILD, "fast", [JOB], Away(), "pvesr enable 100-0"),
-        (evolve(REBUILD, given_up=None), "fast", [JOB], RECORDED, "pvesr enable 100-0"),
+        (evolve(REBUILD, discarded=None), "fast", [JOB], RECORDED, "pvesr enable 100-0"),
         (REMOVAL, "tank", [JOB], RECORDED, "pvesr enable 100-0"),
         (REBUILD, "fast", [], RECORDED, "pve3 --dismiss replication_100"),
         (REBUILD, "fast", None, RECORDED, "pve3 --dismiss replication_100"),
@@ -125,7 +125,7 @@ async def test_a_guest_is_not_parked_where_that_could_delete_its_old_volume(read
     assert (move.target == "pve1", "`provd host return pve1`" in move.reason) == (is_parked, not is_parked)
     services = [HaService(sid="vm:100", node="pve3", state="started")]
     by_ha = evolve(facts, survey=evolve(facts.survey, ha_services=services))
-    assert (protected_volumes.moved_by_ha(evolve(REBUILD, given_up=None), by_ha) is None) == is_parked
+    assert (protected_volumes.moved_by_ha(evolve(REBUILD, discarded=None), by_ha) is None) == is_parked
 
 
 def test_the_refusal_does_not_read_as_a_permission():

@@ -33,11 +33,11 @@ async def not_needed():
 
 
 async def test_gets_the_certificate_of_another_member_without_a_subscription(tmp_path):
-    member, new = node(tmp_path / "member"), node(tmp_path / "new")
-    member.put(KEY, "secret", 0o660)
+    api, new = node(tmp_path / "member"), node(tmp_path / "new")
+    api.put(KEY, "secret", 0o660)
 
     async def export():
-        return (await member.run(connect.export_command())).stdout
+        return (await api.run(connect.export_command())).stdout
 
     assert parse_votes(await new.run(votes_command())).qdevice_voters == {1}
     await connect.connect(new.run, export)

@@ -28,7 +28,7 @@ async def test_a_cancel_enables_exactly_the_jobs_that_provd_has_disabled(parts, 
     monkeypatch.setattr(steps, "_jobs", AsyncMock(return_value=jobs))
     await steps.SUSPEND_REPLICATION.do(context)
     assert [job.disabled for job in jobs] == [True, True]
-    assert list(context.leftovers()) == [steps.RESUME_REPLICATION.name]
+    assert list(context.unfinished()) == [steps.RESUME_REPLICATION.name]
     await steps._undo(context)
     assert [job.disabled for job in jobs] == [False, True]
-    assert context.leftovers() == {}
+    assert context.unfinished() == {}

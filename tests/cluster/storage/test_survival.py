@@ -108,7 +108,7 @@ def running(servers=SERVERS):
     mounts["/mnt/gluster"] = Mount("localhost:/gv0", "fuse.glusterfs")
     return ClusterLayout(
         storages={name: storage.parsed() for name, storage in STORAGES.items()},
-        servers=servers,
+        infrastructure_guests=servers,
         nodes={"pve3": NodeLayout(addresses=ADDRESSES, mounts=mounts, contents=CONTENTS)},
     )
 

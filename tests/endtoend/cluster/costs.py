@@ -35,7 +35,7 @@ async def _operate(world, kind, **body):
 @asynccontextmanager
 async def _update(directory):
     """Prepare the update of a node with a reboot and two guests, of which HA manages one."""
-    async with cluster_with(directory, 3, members=2) as (world, [machine], _):
+    async with cluster_with(directory, 3, nodes=2) as (world, [machine], _):
         with world.cluster.edit() as state:
             state.guests += [Guest(vmid=vmid, node="pve3") for vmid in (100, 101)]
             state.ha_resources.append(HaResource(sid="vm:100", node="pve3"))
@@ -45,7 +45,7 @@ async def _update(directory):
 
 @asynccontextmanager
 async def _rebuild(directory):
-    async with cluster_with(directory, 3, members=2) as (world, _, _):
+    async with cluster_with(directory, 3, nodes=2) as (world, _, _):
         yield partial(_operate, world, "rebuild")
 
 
@@ -57,7 +57,7 @@ async def _rescue(directory):
 
 @asynccontextmanager
 async def _forecast(directory):
-    async with cluster_with(directory, 3, members=2) as (world, _, _):
+    async with cluster_with(directory, 3, nodes=2) as (world, _, _):
         with world.cluster.edit() as state:
             state.storages += [Storage(storage="local-lvm", type="lvmthin"), share("nas", CONTAINERS)]
             state.guests += map(container, CONTAINERS)

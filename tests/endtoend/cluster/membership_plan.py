@@ -98,12 +98,12 @@ class PowerOn:
 class Down:
     """Stops a member without a machine."""
 
-    member: int
+    cluster_node: int
 
 
 @frozen
 class Up:
-    member: int
+    cluster_node: int
 
 
 @frozen
@@ -147,7 +147,7 @@ Step = (
 
 @frozen
 class Plan:
-    members: int
+    nodes: int
     """The number of members without a machine."""
     node_machines: int
     """The number of machines that are members at the start."""
@@ -220,18 +220,18 @@ class Play:
         world.before = _give_sqlite_the_clock
         await world.start()
         _log_turns(world)
-        first = plan.members + 1
+        first = plan.nodes + 1
         for number in range(first, first + plan.node_machines):
-            machine = world.member_machine(number, disks=_disks(number))
+            machine = world.node_machine(number, disks=_disks(number))
             self.machines.append(machine)
             self._fill_disks(f"pve{number}", machine, osd=plan.ceph)
-            self.hosts.append(await world.register_member(machine))
-            await world.power_on_member(machine)
+            self.hosts.append(await world.register_node(machine))
+            await world.power_on_node(machine)
         for number in range(first + plan.node_machines, first + plan.node_machines + plan.newcomers):
             self.machines.append(world.machine(number, disks=_disks(number)))
             self.hosts.append(await world.register(self.machines[-1]))
             self._fill_disks(self.hosts[-1]["hostname"], self.machines[-1], osd=False)
-        assert all(world.member_states().values())
+        assert all(world.node_states().values())
         if plan.trusted:
             with world.cluster.edit() as state:
                 state.mappings["gpu"] = list(state.nodes)
@@ -267,8 +267,8 @@ class Play:
                     self.forced |= {name} if force else set()
                     self.may_restart |= {name} if restart else set()
             case Renew(restart=restart):
-                if await self._ask("POST", RENEWAL, {"restart_guests": restart}):
-                    for name in [one["hostname"] for one in (await self._renewal())["hosts"]]:
+                if await self._ask("POST", ROLLOUT, {"restart_guests": restart}):
+                    for name in [one["hostname"] for one in (await self._rollout())["hosts"]]:
                         self.accepted[name] = self.accepted.get(name, 0) + 1
                         self.may_restart |= {name} if restart else set()
             case Rejoin(machine=number):
@@ -285,14 +285,14 @@ class Play:
                 self.cut.discard(self._host(number)["hostname"])
                 await self._switch_on(self._machine(number))
             case Down(member=number):
-                name = f"pve{number % self.plan.members + 1}"
+                name = f"pve{number % self.plan.nodes + 1}"
                 if name not in self.cut:
                     begun = true_time()
-                    await world.member_down(name)
+                    await world.node_down(name)
                     self.events.append(PowerEvent(name, begun, true_time()))
                     self.cut.add(name)
             case Up(member=number):
-                await self._bring_up(f"pve{number % self.plan.members + 1}")
+                await self._bring_up(f"pve{number % self.plan.nodes + 1}")
             case KillDaemon():
                 async with self.daemon:
                     await world.restart_killed()
@@ -322,8 +322,8 @@ class Play:
         assert response.json()["detail"], response.text
         return False
 
-    async def _renewal(self) -> Json:
-        found: Json = (await self.world.call("GET", RENEWAL))["renewal"] or {"hosts": [], "ended_at": "never"}
+    async def _rollout(self) -> Json:
+        found: Json = (await self.world.call("GET", ROLLOUT))["renewal"] or {"hosts": [], "ended_at": "never"}
         return found
 
     async def _listen(self, rows: int) -> None:
@@ -357,7 +357,7 @@ class Play:
     async def _bring_up(self, name: str) -> None:
         if name in self.cut:
             self._repair(name)
-            await self.world.member_up(name)
+            await self.world.node_up(name)
             self.cut.discard(name)
 
     def _repair(self, name: str) -> None:
@@ -411,7 +411,7 @@ class Play:
             state.faults.lock_busy = False
             for fault, value in HEALTHY.items():
                 setattr(state.faults, fault, value)
-        for name in sorted(self.cut & set(self.world.members)):
+        for name in sorted(self.cut & set(self.world.nodes)):
             await self._bring_up(name)
         for machine, host in zip(self.machines, self.hosts, strict=True):
             if host["hostname"] in self.cut:
@@ -421,16 +421,16 @@ class Play:
 
     async def _settle(self) -> None:
         """Wait until no operation is active. Cancels operations that make no progress."""
-        heard, since = self._said(), trio.current_time()
+        seen, since = self._said(), trio.current_time()
         with trio.fail_after(2 * TIMEOUT):
-            while (active := self._rows(ACTIVE)) or not (renewal := await self._renewal())["ended_at"]:
+            while (active := self._rows(ACTIVE)) or not (rollout := await self._rollout())["ended_at"]:
                 await trio.sleep(GLANCE)
-                if not active and renewal["paused"]:
-                    await self._ask("DELETE", RENEWAL)
+                if not active and rollout["paused"]:
+                    await self._ask("DELETE", ROLLOUT)
                 for name in self.world.cluster.read().nodes:
                     self._repair(name)
-                if self._said() != heard:
-                    heard, since = self._said(), trio.current_time()
+                if self._said() != seen:
+                    seen, since = self._said(), trio.current_time()
                 elif trio.current_time() - since > QUIET:
                     print(f"--- cancelled without progress: {active}")
                     for (operation,) in active:
@@ -461,7 +461,7 @@ def _disks(number: int) -> tuple[Disk, ...]:
     return gpu_node(f"02:00:00:00:02:{number:02x}", "127.0.0.1").disks
 
 
-RENEWAL = "/api/cluster/renewal"
+ROLLOUT = "/api/cluster/renewal"
 ACTIVE = "SELECT id FROM operations WHERE outcome IS NULL"
 PUBLIC_KEYS = "SELECT public_key FROM operations WHERE public_key IS NOT NULL"
 

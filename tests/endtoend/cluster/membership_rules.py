@@ -22,14 +22,14 @@ WAY_ON = re.compile(r"`[^`]+`|\b(proxmox|credentials|deadlines|ssh)\.\w+|“Cont
 
 def check(play: Play) -> None:
     quorum_is_never_lost_by_provd(play)
-    members_change_one_at_a_time(play)
+    nodes_change_one_at_a_time(play)
     every_failure_can_be_retried(play)
     guests_keep_running(play)
     guests_restart_only_if_allowed(play)
     data_disks_are_intact(play)
     nothing_is_locked(play)
     disks_are_wiped_only_when_asked(play)
-    ready_hosts_are_members(play)
+    ready_hosts_are_nodes(play)
     assert "Traceback" not in play.world.log.read_text()
 
 
@@ -38,13 +38,13 @@ def quorum_is_never_lost_by_provd(play: Play) -> None:
     for number, (before, after) in enumerate(pairwise(history), start=2):
         if before.quorate and not after.quorate:
             is_short = _only_one_left(before, after) and _comes_back(play, history[number:])
-            assert is_short or _is_excused(play, before, after), (
+            assert is_short or _is_deferred(play, before, after), (
                 f"provd cost the cluster its quorum: {after.what}, {dict(before.nodes)} became"
                 f" {dict(after.nodes)}, {after.online_votes} of {after.expected_votes} votes"
             )
 
 
-def _is_excused(play: Play, before: Moment, after: Moment) -> bool:
+def _is_deferred(play: Play, before: Moment, after: Moment) -> bool:
     gone = {name for name in before.nodes if before.nodes[name] == ONLINE != after.nodes.get(name)}
     entered = {name for name in after.nodes if after.nodes[name] == ENTERED != before.nodes.get(name)}
     if _is_caused_by_plan(play, after):
@@ -77,7 +77,7 @@ def _released(play: Play, node: str, before: float) -> float:
     return min((turn.begun for turn in own if turn.operation == own[-1].operation), default=before)
 
 
-def members_change_one_at_a_time(play: Play) -> None:
+def nodes_change_one_at_a_time(play: Play) -> None:
     """While their operation holds the membership lock, until they are online."""
     seen = turns(play.world)
     for earlier, later in pairwise(seen):
@@ -125,11 +125,11 @@ def guests_restart_only_if_allowed(play: Play) -> None:
 def data_disks_are_intact(play: Play) -> None:
     """The new system of a member uses them again."""
     ready = {hostname for (hostname,) in play.world.rows("SELECT hostname FROM hosts WHERE state = 'ready'")}
-    members = [host["hostname"] for host in play.hosts[: play.plan.node_machines]]
+    nodes = [host["hostname"] for host in play.hosts[: play.plan.node_machines]]
     machines = dict(zip([host["hostname"] for host in play.hosts], play.machines, strict=True))
     for (name, disk), data in play.data.items():
         assert read_data(machines[name], disk) == data, f"the data on {disk} of {name} is lost"
-        if name in ready and name in members:
+        if name in ready and name in nodes:
             assert is_in_use(machines[name], disk), f"{name} does not use its data on {disk}"
     assert play.world.cluster.read().ceph_noout == []
 
@@ -145,14 +145,14 @@ def disks_are_wiped_only_when_asked(play: Play) -> None:
     assert not wipes - Counter(play.accepted), f"{wipes}, requested: {play.accepted}"
 
 
-def ready_hosts_are_members(play: Play) -> None:
+def ready_hosts_are_nodes(play: Play) -> None:
     """All ready hosts and all members without an operation are online."""
-    online = play.world.member_states()
+    online = play.world.node_states()
     for hostname, state, touched in play.world.rows(
         "SELECT hostname, state, (SELECT count(*) FROM operations WHERE host_id = hosts.id) FROM hosts"
     ):
-        was_member = hostname in {host["hostname"] for host in play.hosts[: play.plan.node_machines]}
-        if state == "ready" or (was_member and not touched):
+        was_node = hostname in {host["hostname"] for host in play.hosts[: play.plan.node_machines]}
+        if state == "ready" or (was_node and not touched):
             assert online.get(hostname), f"{hostname} is {state}, and the cluster has {online}"
-    for name in play.world.members:
+    for name in play.world.nodes:
         assert online.get(name), f"{name} is no node any more: {online}"

@@ -26,12 +26,12 @@ async def moved(world, operation):
 
 async def test_an_override_gives_up_only_the_guest_that_cannot_move(tmp_path):
     """A stopped guest on a kept disk stays, and needs no override."""
-    async with open_world(tmp_path, members=2, trusted=True) as world:
+    async with open_world(tmp_path, nodes=2, trusted=True) as world:
         await world.start()
-        machine = world.member_machine(3, disks=DISKS)
+        machine = world.node_machine(3, disks=DISKS)
         data = data_disks.write_data(machine, "sda", data_disks.Kind.ZFS, "tank")
-        host = await world.register_member(machine)
-        await world.power_on_member(machine)
+        host = await world.register_node(machine)
+        await world.power_on_node(machine)
         path = f"/api/hosts/{host['id']}/rebuild"
         with world.cluster.edit() as state:
             state.storages.append(Storage(storage="tank", type="zfspool", nodes=["pve3"]))
@@ -62,7 +62,7 @@ async def test_an_override_gives_up_only_the_guest_that_cannot_move(tmp_path):
 
 
 async def test_an_override_of_an_unreadable_cluster_names_the_last_known_guests(tmp_path):
-    async with cluster_with(tmp_path, 3, members=2) as (world, _, [host]):
+    async with cluster_with(tmp_path, 3, nodes=2) as (world, _, [host]):
         with world.cluster.edit() as state:
             state.guests += [Guest(vmid=100, node="pve3", name="db"), Guest(vmid=101, node="pve1")]
         await world.call("POST", "/api/cluster")
@@ -87,7 +87,7 @@ async def test_an_override_of_an_unreadable_cluster_names_the_last_known_guests(
 
 
 async def test_a_parked_guest_has_one_home(tmp_path):
-    async with cluster_with(tmp_path, 2, 3, members=1) as (world, _, hosts):
+    async with cluster_with(tmp_path, 2, 3, nodes=1) as (world, _, hosts):
         with world.cluster.edit() as state:
             state.guests += [Guest(vmid=vmid, node="pve2") for vmid in (100, 101, 102)]
         before, (two, three) = places(world), (f"/api/hosts/{host['id']}/maintenance" for host in hosts)
@@ -100,7 +100,7 @@ async def test_a_parked_guest_has_one_home(tmp_path):
 
 async def test_a_restart_waits_for_the_backup_that_locks_a_guest(tmp_path):
     """Then the guest moves to a member that its negative HA rule allows."""
-    async with cluster_with(tmp_path, 3, members=2) as (world, [machine], [host]):
+    async with cluster_with(tmp_path, 3, nodes=2) as (world, [machine], [host]):
         with world.cluster.edit() as state:
             state.guests += [
                 Guest(vmid=100, node="pve3", config={"lock": "backup"}),
@@ -128,7 +128,7 @@ async def test_a_restart_waits_for_the_backup_that_locks_a_guest(tmp_path):
 
 
 async def test_a_container_moves_only_to_a_member_with_its_devices(tmp_path):
-    async with cluster_with(tmp_path, 3, members=2) as (world, [machine], [host]):
+    async with cluster_with(tmp_path, 3, nodes=2) as (world, [machine], [host]):
         raw = "/dev/ttyUSB0 dev/ttyUSB0 none bind,optional,create=file"
         with world.cluster.edit() as state:
             config = {"dev0": "/dev/dri/renderD128", "lxc.mount.entry": raw}
@@ -136,14 +136,14 @@ async def test_a_container_moves_only_to_a_member_with_its_devices(tmp_path):
         FakeRoot(machine.root).put("dev/dri/renderD128", "")
         path, request = f"/api/hosts/{host['id']}/maintenance", {"restart_guests": True}
         assert "lacks /dev/dri/renderD128" in (await world.call("POST", path, request, expect=409))["detail"]
-        FakeRoot(world.members["pve2"].root).put("dev/dri/renderD128", "")
+        FakeRoot(world.nodes["pve2"].root).put("dev/dri/renderD128", "")
         await run(world, "POST", path, request)
         assert places(world) == {100: "pve2"}
 
 
 async def test_ceph_cannot_do_without_two_of_three_nodes(tmp_path):
     """Five members keep their quorum, and Ceph agrees to each one alone."""
-    async with cluster_with(tmp_path, 4, 5, members=3) as (world, machines, hosts):
+    async with cluster_with(tmp_path, 4, 5, nodes=3) as (world, machines, hosts):
         (world.cluster.pve / "ceph.conf").touch()
         with world.cluster.edit() as state:
             state.ceph_nodes = ["pve1", "pve4", "pve5"]
@@ -160,7 +160,7 @@ async def test_ceph_cannot_do_without_two_of_three_nodes(tmp_path):
 
 
 async def test_an_empty_directory_is_no_ceph(tmp_path):
-    async with cluster_with(tmp_path, 3, members=2) as (world, [machine], [host]):
+    async with cluster_with(tmp_path, 3, nodes=2) as (world, [machine], [host]):
         (machine.root / "var/lib/ceph/osd/ceph-0").mkdir(parents=True)
         await run(world, "POST", f"/api/hosts/{host['id']}/rebuild")
         assert world.rows("SELECT name FROM steps WHERE name LIKE '%ceph%' AND started_at NOTNULL") == []
@@ -168,7 +168,7 @@ async def test_an_empty_directory_is_no_ceph(tmp_path):
 
 
 async def test_a_new_host_waits_to_join_while_a_member_may_be_off(tmp_path):
-    async with open_world(tmp_path, members=3, trusted=True) as world:
+    async with open_world(tmp_path, nodes=3, trusted=True) as world:
         await world.start()
         machine = world.machine(4)
         operation = await world.rebuild(await world.register(machine))
@@ -177,14 +177,14 @@ async def test_a_new_host_waits_to_join_while_a_member_may_be_off(tmp_path):
             state.ha_maintenance = ["pve2"]
         world.power_on(machine)
         await world.reported(operation, Event.OPERATION_WAITS, "end the maintenance of pve2")
-        assert len(world.member_states()) == 3
+        assert len(world.node_states()) == 3
         with world.cluster.edit() as state:
             state.ha_maintenance = []
         assert (await world.until_over(operation))["outcome"] == "done"
 
 
 async def test_nobody_is_asked_to_give_up_a_guest_that_only_has_to_restart(tmp_path):
-    async with cluster_with(tmp_path, 3, members=2) as (world, _, _):
+    async with cluster_with(tmp_path, 3, nodes=2) as (world, _, _):
         with world.cluster.edit() as state:
             state.guests.append(Guest(vmid=100, node="pve3", type="lxc"))
         said = await provd("host", "rebuild", "pve3", "--drain", "--force", config=world.lab.configuration)
@@ -192,7 +192,7 @@ async def test_nobody_is_asked_to_give_up_a_guest_that_only_has_to_restart(tmp_p
 
 
 async def test_the_page_of_a_maintenance_does_not_offer_to_forget_it(tmp_path):
-    async with cluster_with(tmp_path, 3, members=2) as (world, _, [host]):
+    async with cluster_with(tmp_path, 3, nodes=2) as (world, _, [host]):
         over = await run(world, "POST", f"/api/hosts/{host['id']}/maintenance", {})
         page = (await world.client.get(f"/ops/{over['id']}")).text
         assert ('id="end-maintenance-form"' in page, 'id="leftovers"' in page) == (True, False)

@@ -12,7 +12,7 @@ from deploy.lab.cluster.state import Guest, Storage
 from deploy.lab.machine.hardware import Disk
 from endtoend.command import provd
 from endtoend.new_machine import inspect, inspect_beside_a_mirror, inspect_beside_a_qdevice, wipes
-from endtoend.world import Json, World, member_ip, open_world
+from endtoend.world import Json, World, node_ip, open_world
 from provd.domain.provisioning.local_storage import LOCAL_STORAGES
 
 MIRROR = {"filesystem": "zfs", "raid": "raid1"}
@@ -103,7 +103,7 @@ async def test_a_configured_file_system_comes_before_that_of_the_members(world: 
 
 
 async def test_a_fourth_node_beside_a_qdevice_needs_consent(tmp_path) -> None:
-    async with open_world(tmp_path, members=1, trusted=True) as world:
+    async with open_world(tmp_path, nodes=1, trusted=True) as world:
         await world.start()
         machine, _ = await inspect_beside_a_qdevice(world)
         command = ("host", "install", "new", "--yes", "--wait")
@@ -120,11 +120,11 @@ async def test_a_fourth_node_beside_a_qdevice_needs_consent(tmp_path) -> None:
 
 async def test_the_checks_are_about_the_new_name(tmp_path) -> None:
     """A node has joined under the name that the host had at its inspection."""
-    async with open_world(tmp_path, members=1, trusted=True) as world:
+    async with open_world(tmp_path, nodes=1, trusted=True) as world:
         await world.start()
         await inspect(world, world.machine(4))
-        world.cluster.add_member("new", member_ip(2), root_password=world.password)
-        await world.member_up("new")
+        world.cluster.add_cluster_node("new", node_ip(2), root_password=world.password)
+        await world.node_up("new")
         with world.cluster.edit() as state:
             state.guests.append(Guest(vmid=102, node="new"))
         asked = await provd("host", "install", "new", "--name", "pve9", config=world.lab.configuration)

@@ -23,7 +23,7 @@ async def set_option(world, ip):
 
 
 async def test_a_node_that_has_moved_comes_back_at_its_new_address(tmp_path):
-    async with cluster_with(tmp_path, 3, members=2) as (world, [machine], [host]):
+    async with cluster_with(tmp_path, 3, nodes=2) as (world, [machine], [host]):
         await set_option(world, "127.77.1.99")
         for ip in ("127.77.1.99", machine.ip):
             write_network(machine, ip)

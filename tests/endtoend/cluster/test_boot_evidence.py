@@ -16,9 +16,9 @@ from provd.provisioning.preflight.checks import installation
 
 
 async def test_a_boot_entry_or_one_network_boot_ends_the_warning(unconnected):  # noqa: F811
-    world, machine = unconnected, unconnected.member_machine(2)
+    world, machine = unconnected, unconnected.node_machine(2)
     machine.boot_order.put_first(DISK)
-    await world.power_on_member(machine)
+    await world.power_on_node(machine)
     await connect(world)
     path = f"/api/hosts/{(await hosts_of(world))['pve2']['id']}/rebuild?dry_run=true"
 
@@ -32,7 +32,7 @@ async def test_a_boot_entry_or_one_network_boot_ends_the_warning(unconnected):  
 
     await world.power_off(machine)
     machine.boot_order.choose_network_once()
-    await world.power_on_member(machine)
+    await world.power_on_node(machine)
     await world.when(
         partial(world.call, "GET", "/api/activity"),
         lambda found: "host.script_fetched" in {one["event"] for one in found["activity"]},
@@ -42,9 +42,9 @@ async def test_a_boot_entry_or_one_network_boot_ends_the_warning(unconnected):  
 
 @pytest.mark.simulated
 async def test_the_answer_counts_until_a_rebuild_fails(unconnected, tmp_path, monkeypatch):  # noqa: F811
-    world, machine = unconnected, unconnected.member_machine(2)
+    world, machine = unconnected, unconnected.node_machine(2)
     machine.boot_order.put_first(DISK)
-    await world.power_on_member(machine)
+    await world.power_on_node(machine)
     await connect(world)
     monkeypatch.setattr(installation, "switch_needs", lambda facts: "Its port needs LACP fallback.")
     host = (await hosts_of(world))["pve2"]
@@ -70,14 +70,14 @@ async def test_the_answer_counts_until_a_rebuild_fails(unconnected, tmp_path, mo
 async def test_a_node_that_needs_nomodeset_and_boots_from_another_card_comes_back(unconnected):  # noqa: F811
     adapter = Nic(name="enx02000000aa02", mac="02:00:00:00:aa:02", driver="r8152")
     built_in = Nic(name="enp2s0", mac="02:00:00:00:01:02")
-    world, machine = unconnected, unconnected.member_machine(2, nics=(adapter, built_in))
+    world, machine = unconnected, unconnected.node_machine(2, nics=(adapter, built_in))
     machine.faults.needs_argument = "nomodeset"
     (machine.root / "etc/default/grub.d").mkdir(exist_ok=True)
     (machine.root / "etc/default/grub.d/installer.cfg").write_text(
         'GRUB_CMDLINE_LINUX="$GRUB_CMDLINE_LINUX nomodeset vfio-pci.ids=10de:2684"\n'
     )
     await trio.run_process([machine.root / "usr/local/bin/update-grub"])
-    await world.power_on_member(machine)
+    await world.power_on_node(machine)
     discovered = partial(world.call, "GET", "/api/sightings")
     await world.when(discovered, lambda found: found["sightings"])
     await connect(world)

@@ -22,7 +22,7 @@ def exactly(world: World, states: dict[str, bool], *, version: int, kept: tuple[
     Only the nodes in `kept` have a directory without being a member.
     """
     state = world.cluster.read()
-    assert world.member_states() == states
+    assert world.node_states() == states
     assert state.config_version == version
     assert state.expected_votes == len(states)
     assert state.quorate
@@ -43,19 +43,19 @@ async def done(world: World, operation: Json) -> list[str]:
 
 async def test_waits_while_all_other_members_are_down(tmp_path: Path) -> None:
     """The reason is reported. The rebuild continues when they are back."""
-    async with cluster_with(tmp_path, 3, members=2) as (world, [machine], [host]):
+    async with cluster_with(tmp_path, 3, nodes=2) as (world, [machine], [host]):
         version = world.cluster.read().config_version
         world.set_faults(lock_busy=True)
         operation = await world.rebuild(host)
         await world.reported(operation, Event.CLUSTER_REMOVAL_WAITS, "got lock request timeout")
-        await world.member_down("pve1")
-        await world.member_down("pve2")
+        await world.node_down("pve1")
+        await world.node_down("pve2")
         world.set_faults(lock_busy=False)
         await world.reported(operation, Event.CLUSTER_REMOVAL_WAITS, "cannot connect")
-        await world.member_up("pve1")
+        await world.node_up("pve1")
         await world.reported(operation, Event.CLUSTER_REMOVAL_WAITS, "bring pve2 back")
         assert world.cluster.read().config_version == version
-        await world.member_up("pve2")
+        await world.node_up("pve2")
         await done(world, operation)
         exactly(world, WHOLE, version=version + 2)
         assert machine.wipes() == 1
@@ -63,20 +63,20 @@ async def test_waits_while_all_other_members_are_down(tmp_path: Path) -> None:
 
 async def test_other_members_go_down_before_the_node_is_removed(tmp_path: Path) -> None:
     """It stays a member while its vote is needed. provd removes it through any member that it can reach."""
-    async with cluster_with(tmp_path, 5, members=4) as (world, [machine], [host]):
+    async with cluster_with(tmp_path, 5, nodes=4) as (world, [machine], [host]):
         version = world.cluster.read().config_version
         with exclusive(PveRoot(machine.root).document):  # its services cannot be disabled yet
             operation = await world.rebuild(host)
             await world.until(host, "pxe_ready")
-            await world.member_down("pve3")
-            await world.member_down("pve4")
+            await world.node_down("pve3")
+            await world.node_down("pve4")
         await world.reported(operation, Event.CLUSTER_REMOVAL_WAITS, "bring pve3, pve4 back")
         assert world.cluster.read().quorate
         world.set_faults(lock_busy=True)
-        await world.member_up("pve3")
-        await world.member_up("pve4")
+        await world.node_up("pve3")
+        await world.node_up("pve4")
         await world.reported(operation, Event.CLUSTER_REMOVAL_WAITS, "got lock request timeout")
-        await world.member_down("pve1")
+        await world.node_down("pve1")
         world.set_faults(lock_busy=False)
         await world.reported(operation, Event.CLUSTER_NODE_REMOVED)
         await done(world, operation)
@@ -86,7 +86,7 @@ async def test_other_members_go_down_before_the_node_is_removed(tmp_path: Path) 
 
 async def test_an_operator_removes_the_node_first(tmp_path: Path) -> None:
     """provd does not remove it again. It gets its old node ID."""
-    async with cluster_with(tmp_path, 3, members=2, trusted=False) as (world, [machine], [host]):
+    async with cluster_with(tmp_path, 3, nodes=2, trusted=False) as (world, [machine], [host]):
         before = world.cluster.read()
         operation = await world.rebuild(host)
         await world.until(host, "pxe_ready")
@@ -103,8 +103,8 @@ async def test_an_operator_removes_the_node_first(tmp_path: Path) -> None:
 
 async def test_the_configured_member_is_rebuilt(tmp_path: Path) -> None:
     """provd uses the other members, which it knows from an earlier connection."""
-    async with open_world(tmp_path, members=2, trusted=True) as world:
-        machine = world.member_machine(3)
+    async with open_world(tmp_path, nodes=2, trusted=True) as world:
+        machine = world.node_machine(3)
 
         def configured(document: Json) -> None:
             document["proxmox"] |= {
@@ -114,8 +114,8 @@ async def test_the_configured_member_is_rebuilt(tmp_path: Path) -> None:
 
         world.configure(configured)
         await world.start()
-        host = await world.register_member(machine)
-        await world.power_on_member(machine)
+        host = await world.register_node(machine)
+        await world.power_on_node(machine)
         await world.call("POST", "/api/cluster")
         world.begun = len(world.cluster.history())
         version = world.cluster.read().config_version
@@ -139,13 +139,13 @@ async def test_the_configured_member_is_rebuilt(tmp_path: Path) -> None:
 
 async def test_a_removed_node_boots_its_old_disk(tmp_path: Path) -> None:
     """Its owner has removed it after a cancelled rebuild. It does not rejoin, and can be rebuilt again."""
-    async with cluster_with(tmp_path, 3, members=2) as (world, [machine], [host]):
+    async with cluster_with(tmp_path, 3, nodes=2) as (world, [machine], [host]):
         version = world.cluster.read().config_version
         nodeid = world.cluster.read().nodes["pve3"].nodeid
         cancelled = trio.Event()
 
         async def hold_firmware() -> None:
-            if not world.member_states().get("pve3"):
+            if not world.node_states().get("pve3"):
                 await cancelled.wait()
 
         world.proxy.guard = hold_firmware
@@ -183,7 +183,7 @@ async def test_a_removed_node_boots_its_old_disk(tmp_path: Path) -> None:
 
 async def test_a_kept_entry_keeps_number_and_votes(tmp_path: Path) -> None:
     """The cluster's configuration changes once, and the expected votes never do."""
-    async with cluster_with(tmp_path, 4, members=3) as (world, [machine], [host]):
+    async with cluster_with(tmp_path, 4, nodes=3) as (world, [machine], [host]):
         with world.cluster.edit() as state:
             state.nodes["pve4"].nodeid = 9
         before = world.cluster.read()
@@ -203,7 +203,7 @@ async def test_a_kept_entry_keeps_number_and_votes(tmp_path: Path) -> None:
 
 async def test_a_join_can_be_retried_after_the_configuration_changed(tmp_path: Path) -> None:
     """Corosync does not start with an old configuration. The retry adds the host again."""
-    async with open_world(tmp_path, members=2) as world:
+    async with open_world(tmp_path, nodes=2) as world:
         world.set_faults(config_bump_between=True)
         await world.start()
         machine = world.machine()
@@ -219,7 +219,7 @@ async def test_a_join_can_be_retried_after_the_configuration_changed(tmp_path: P
 
 async def test_members_that_went_down_while_the_daemon_was_stopped_are_noticed(tmp_path: Path) -> None:
     """A host is not added while the cluster would lose its quorum, even if it already has the lock."""
-    async with open_world(tmp_path, members=3) as world:
+    async with open_world(tmp_path, nodes=3) as world:
         world.set_faults(udp_blocked=True)
         await world.start()
         first, second = world.machine(1), world.machine(2)
@@ -236,15 +236,15 @@ async def test_members_that_went_down_while_the_daemon_was_stopped_are_noticed(t
         await world.until(host, "joining")
         await world.kill()
         world.set_faults(udp_blocked=False)
-        await world.member_down("pve3")
+        await world.node_down("pve3")
         version = world.cluster.read().config_version
         second.ssh_server.pause(False)
         await world.start()
         await world.reported(operation, Event.JOIN_REFUSED, "only 2 of the cluster's 3 votes")
         assert world.cluster.read().config_version == version
-        await world.member_up("pve3")
+        await world.node_up("pve3")
         await done(world, operation)
         assert all(moment.quorate for moment in world.cluster.history())
-        assert world.member_states() == {**WHOLE, "nuc2": True}
+        assert world.node_states() == {**WHOLE, "nuc2": True}
         assert world.cluster.read().config_version == version + 1
         assert second.wipes() == 1

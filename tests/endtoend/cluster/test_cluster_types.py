@@ -3,12 +3,12 @@
 from deploy.lab.cluster import qdevice
 from deploy.lab.cluster.state import Guest, HaResource, ReplicationJob, Storage
 from endtoend.cluster.test_members import cluster_with, never_below_quorum
-from endtoend.cluster.test_renewal import RENEWAL, until
+from endtoend.cluster.test_renewal import ROLLOUT, until
 
 
 async def test_two_nodes_with_a_qdevice_and_replication_are_renewed(tmp_path):
     """A job that fails pauses the renewal until a repair has completed it. A disabled one stays disabled."""
-    async with cluster_with(tmp_path, 2, members=1) as (world, [machine], [host]):
+    async with cluster_with(tmp_path, 2, nodes=1) as (world, [machine], [host]):
         qdevice.set_up(world.cluster)
         with world.cluster.edit() as state:
             state.storages.append(Storage(storage="tank", type="zfspool", free={"pve1": 1 << 30}))
@@ -26,10 +26,10 @@ async def test_two_nodes_with_a_qdevice_and_replication_are_renewed(tmp_path):
             ]
         removal = await world.call("DELETE", f"/api/hosts/{host['id']}?cluster=remove", expect=409)
         assert "pvecm qdevice remove" in removal["detail"]
-        [checked] = (await world.call("POST", f"{RENEWAL}?dry_run=true", {}))["hosts"]
+        [checked] = (await world.call("POST", f"{ROLLOUT}?dry_run=true", {}))["hosts"]
         assert (checked["verdict"], checked["untested"]) == ("blocked", ["replication"])
-        await world.call("POST", RENEWAL, {"accept_untested": ["ceph"]}, expect=409)
-        await world.call("POST", RENEWAL, {"accept_untested": ["replication"]}, expect=202)
+        await world.call("POST", ROLLOUT, {"accept_untested": ["ceph"]}, expect=409)
+        await world.call("POST", ROLLOUT, {"accept_untested": ["replication"]}, expect=202)
 
         await world.until(host, "installing", "installed", "first_boot")
         await world.kill()
@@ -43,7 +43,7 @@ async def test_two_nodes_with_a_qdevice_and_replication_are_renewed(tmp_path):
             state.replication[1].error = ""
         repair = await world.call("POST", f"/api/hosts/{host['id']}/repair", expect=202)
         assert (await world.until_over(repair))["outcome"] == "done"
-        await world.call("POST", f"{RENEWAL}/resume")
+        await world.call("POST", f"{ROLLOUT}/resume")
         await until(world, "ended_at")
         after = world.cluster.read()
         assert [(job.source, job.disable, job.complete) for job in after.replication] == [
@@ -58,7 +58,7 @@ async def test_two_nodes_with_a_qdevice_and_replication_are_renewed(tmp_path):
 
 
 async def test_a_member_with_replicas_is_removed_only_if_it_is_offline(tmp_path):
-    async with cluster_with(tmp_path, 2, members=1) as (world, [machine], [host]):
+    async with cluster_with(tmp_path, 2, nodes=1) as (world, [machine], [host]):
         with world.cluster.edit() as state:
             state.guests.append(Guest(vmid=100, node="pve1"))
             state.replication.append(ReplicationJob(id="100-0", guest=100, source="pve1", target="pve2"))
@@ -68,7 +68,7 @@ async def test_a_member_with_replicas_is_removed_only_if_it_is_offline(tmp_path)
         await world.power_off(machine)
         over = await world.until_over(await world.call("DELETE", path, expect=202))
         log = " ".join(await world.messages(over))
-        assert (over["outcome"], world.member_states()) == ("done", {"pve1": True})
+        assert (over["outcome"], world.node_states()) == ("done", {"pve1": True})
         assert "`pvesr delete 100-0 --force`" in log
         assert "`pvecm qdevice remove`" in log
         assert never_below_quorum(world)

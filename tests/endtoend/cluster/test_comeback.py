@@ -18,7 +18,7 @@ async def problems(world):
 
 async def test_a_download_that_fails_after_the_checks_keeps_the_member(tmp_path):
     """An operator can override the check. The member then keeps its address."""
-    async with cluster_with(tmp_path, 3, members=2) as (world, [machine], [host]):
+    async with cluster_with(tmp_path, 3, nodes=2) as (world, [machine], [host]):
         # Saving the settings comes between the checks and the departure.
         pvesm = machine.root / "usr/local/bin/pvesm"
         block = (
@@ -29,7 +29,7 @@ async def test_a_download_that_fails_after_the_checks_keeps_the_member(tmp_path)
         assert over["outcome"] == "failed"
         assert "pve3 stays in the cluster" in over["detail"]
         assert Event.CLUSTER_RELEASED not in await world.events(over)
-        assert world.member_states()["pve3"]
+        assert world.node_states()["pve3"]
         assert await blockers(world, host) == ["download"]
 
         over = await world.until_over(await world.rebuild(host, force="pve3"))
@@ -43,7 +43,7 @@ async def test_a_download_that_fails_after_the_checks_keeps_the_member(tmp_path)
 
 
 async def test_a_restore_on_a_new_machine_names_what_is_missing(tmp_path):
-    async with cluster_with(tmp_path, 3, members=2) as (world, _, [host]):
+    async with cluster_with(tmp_path, 3, nodes=2) as (world, _, [host]):
         config, state, backup = world.lab.configuration, world.database.parent, str(tmp_path / "backup.db")
         power = {"driver": "ipmi", "address": "127.0.0.1", "username": "provd", "password": "a-password"}
         await world.register(world.machine(9), options={"power": [power]})

@@ -4,7 +4,7 @@ import shutil
 
 import pytest
 
-from deploy.lab.homelab import member_ip
+from deploy.lab.homelab import node_ip
 from deploy.lab.machine.packages import KERNEL, NEW_KERNEL, offer_updates, running_kernel
 from endtoend.cluster.test_connect import CONNECTION, access_in, connect, hosts_of
 from endtoend.command import provd
@@ -29,9 +29,9 @@ async def restart_with(world, **keys):
 
 async def test_one_password_is_enough_to_update_and_replace_the_named_node_and_to_add_one(named, tmp_path):
     world, config = named, named.lab.configuration
-    await world.more_members(2)
+    await world.more_nodes(2)
     await world.start()
-    await world.power_on_member(machine := world.member_machine(3))
+    await world.power_on_node(machine := world.node_machine(3))
     await restart_with(world, existing_node=machine.ip, join_fingerprint=world.cluster.fingerprint("pve3"))
     for command in ("status", "cluster import", "cluster update --dry-run", "cluster check"):
         said = await provd(*command.split(), config=config)
@@ -61,21 +61,21 @@ async def test_one_password_is_enough_to_update_and_replace_the_named_node_and_t
     operation = await world.rebuild(await world.register(new, server_type="imported", hostname="pve4"))
     world.power_on(new)
     assert (await world.until_over(operation))["outcome"] == "done"
-    assert world.member_states() == dict.fromkeys(("pve1", "pve2", "pve3", "pve4"), True)
+    assert world.node_states() == dict.fromkeys(("pve1", "pve2", "pve3", "pve4"), True)
     assert await world.call("DELETE", CONNECTION) == {"left": []}
-    await world.call("POST", CONNECTION, {"address": member_ip(1), "password": world.password}, expect=201)
+    await world.call("POST", CONNECTION, {"address": node_ip(1), "password": world.password}, expect=201)
 
 
 async def test_token_and_key_belong_only_to_the_named_cluster(named):
     world = named
-    await world.more_members(3)
-    await world.member_down("pve1")
+    await world.more_nodes(3)
+    await world.node_down("pve1")
     await world.start()
-    second = {"address": member_ip(2), "password": world.password}
+    second = {"address": node_ip(2), "password": world.password}
     assert (await world.call("POST", CONNECTION, second, expect=422))["field"] == "fingerprint"
     second["fingerprint"] = world.cluster.fingerprint("pve2")
     await connect(world, **second)
-    await world.member_up("pve1")
+    await world.node_up("pve1")
     await world.call("POST", "/api/cluster/import", {"server_type": ""})
     imported = (await hosts_of(world))["pve2"]
     by_hand = {"mac": imported["mac"], "server_type": "gpu", "hostname": "pve2"}
@@ -96,14 +96,14 @@ async def test_token_and_key_belong_only_to_the_named_cluster(named):
 
 async def test_a_new_provd_with_the_same_file_recovers_without_quorum(named):
     world, login = named, {"password": named.password}
-    await world.more_members(2)
+    await world.more_nodes(2)
     await world.start()
     await world.call("POST", CONNECTION, login, expect=201)
     key = await turn_on(world)
-    await world.member_down("pve2")
+    await world.node_down("pve2")
     await lose_provd(world)
     await restore(world, key, login=login)
-    await world.member_up("pve2")
+    await world.node_up("pve2")
     await until(world, lambda now: not now["handover_owed"])
     assert (await world.call("POST", "/api/cluster"))["failure"] == ""
 
@@ -113,7 +113,7 @@ async def test_a_node_gets_the_only_server_type_if_it_has_that_card(named, card,
     only = f"{{display_name: Only, boot_disk: /dev/sda, hostname_prefix: pve, management_nic: {card}}}"
     (named.lab.directory / "server-types.yaml").write_text(f"server_types: {{only: {only}}}")
     await named.start()
-    await named.power_on_member(named.member_machine(2))
+    await named.power_on_node(named.node_machine(2))
     await named.call("POST", "/api/cluster/connection", {"password": named.password}, expect=201)
     assert (await hosts_of(named))["pve2"]["server_type"] == expected
     registered = await provd("host", "register", "02:00:00:00:01:1e", config=named.lab.configuration)

@@ -55,10 +55,10 @@ async def hosts_of(world):
 
 async def test_connects_with_a_second_factor_imports_members_and_leaves_nothing(unconnected, tmp_path):
     world, config = unconnected, unconnected.lab.configuration
-    member, late = world.member_machine(2), world.member_machine(3)
-    (member.root / "etc/hosts").write_text(f"{member.ip} pve2.lab.example pve2\n")
+    node, late = world.node_machine(2), world.node_machine(3)
+    (node.root / "etc/hosts").write_text(f"{node.ip} pve2.lab.example pve2\n")
     world.cluster.repair_configuration("pve2")
-    await world.power_on_member(member)
+    await world.power_on_node(node)
     with world.cluster.edit() as state:
         state.tfa, state.users["provd@pve"] = "totp", {}
     before = access_in(world)
@@ -90,19 +90,19 @@ async def test_connects_with_a_second_factor_imports_members_and_leaves_nothing(
         assert world.password.encode() not in file.read_bytes()
 
     pve2 = (await hosts_of(world))["pve2"]
-    assert (pve2["state"], pve2["mac"], pve2["ip"]) == ("ready", member.mac, member.ip)
+    assert (pve2["state"], pve2["mac"], pve2["ip"]) == ("ready", node.mac, node.ip)
     [hardware] = (await world.call("GET", f"/api/hosts/{pve2['id']}/hardware"))["hardware"]
-    assert [disk["serial"] for disk in hardware["disks"]] == [disk.serial for disk in member.hardware.disks]
+    assert [disk["serial"] for disk in hardware["disks"]] == [disk.serial for disk in node.hardware.disks]
     assert hardware["memory_mib"]
     assert world.rows("SELECT value FROM settings WHERE key = 'install.domain'") == [('"lab.example"',)]
     await world.call("POST", f"/api/hosts/{pve2['id']}/inspect", expect=409)
     report = await world.call("POST", f"/api/hosts/{pve2['id']}/rebuild?dry_run=true")
     [address] = [check["message"] for check in report["checks"] if check["name"] == "address"]
-    assert f"keeps {member.ip}" in address
+    assert f"keeps {node.ip}" in address
 
     # A member that appears later is imported by itself, and one whose host was removed is not.
     await world.call("DELETE", f"/api/hosts/{pve2['id']}?cluster=keep", expect=204)
-    await world.power_on_member(late)
+    await world.power_on_node(late)
     await world.restart_killed()
     found = await world.when(lambda: hosts_of(world), lambda now: "pve3" in now)
     assert (found["pve3"]["state"], "pve2" in found) == ("ready", False)
@@ -119,7 +119,7 @@ async def test_connects_with_a_second_factor_imports_members_and_leaves_nothing(
 async def test_a_failed_connection_is_undone_and_an_unreachable_cluster_keeps_provd_connected(unconnected):
     world = unconnected
     before = access_in(world)
-    pveum = world.members["pve1"].root / "usr/local/bin/pveum"
+    pveum = world.nodes["pve1"].root / "usr/local/bin/pveum"
     working = pveum.read_text()
     first, rest = working.split("\n", 1)
     pveum.write_text(f'{first}\n[ "$2" != token ] || {{ echo "got lock timeout" >&2; exit 255; }}\n{rest}')
@@ -128,22 +128,22 @@ async def test_a_failed_connection_is_undone_and_an_unreachable_cluster_keeps_pr
     assert access_in(world) == before
 
     pveum.write_text(working)
-    (world.members["pve1"].root / HANGS_UP_ONCE).touch()
+    (world.nodes["pve1"].root / HANGS_UP_ONCE).touch()
     await connect(world)
     [user] = world.cluster.read().users
-    await world.member_down("pve1")
+    await world.node_down("pve1")
     await world.call("DELETE", CONNECTION, expect=502)
     assert f"pveum user delete {user}" in (await world.call("DELETE", f"{CONNECTION}?force=true"))["left"][0]
 
     # The next connection replaces what was left.
-    await world.member_up("pve1")
+    await world.node_up("pve1")
     await connect(world)
     assert await world.call("DELETE", CONNECTION) == {"left": []}
     assert access_in(world) == before
 
 
 async def test_it_finds_the_ssh_port_unless_the_file_names_another(unconnected):
-    world, before, port = unconnected, access_in(unconnected), unconnected.members["pve1"].ssh_port
+    world, before, port = unconnected, access_in(unconnected), unconnected.nodes["pve1"].ssh_port
     world.configure(lambda document: document["ssh"].update(port=1))
     await world.restart_killed()
     assert f"its SSH port is {port}" in (await connect(world, 502))["detail"]
@@ -167,7 +167,7 @@ async def test_a_single_node_becomes_a_cluster_if_the_request_names_one(unconnec
     before = access_in(world)
 
     assert (await connect(world, 422, create_cluster="-a b"))["field"] == "create_cluster"
-    ip = world.members["pve1"].root / "usr/local/bin/ip"
+    ip = world.nodes["pve1"].root / "usr/local/bin/ip"
     working = ip.read_text()
     ip.write_text(f"#!/bin/sh\necho '2: vmbr0 inet {CLUSTER_IP}0/24'\n")
     assert "Correct /etc/hosts" in (await connect(world, 502, create_cluster="home"))["detail"]
@@ -195,7 +195,7 @@ async def test_a_single_node_becomes_a_cluster_if_the_request_names_one(unconnec
 
 @pytest.mark.parametrize("can_undo", [True, False])
 async def test_a_failed_creation_is_undone(unconnected, can_undo):
-    world, root = unconnected, unconnected.members["pve1"].root
+    world, root = unconnected, unconnected.nodes["pve1"].root
     with world.cluster.edit() as state:
         state.name, state.faults.corosync_fails = None, True
         state.guests.append(Guest(vmid=100, node="pve1"))
@@ -254,13 +254,13 @@ async def test_only_the_inspected_machine_and_the_selected_disk_are_erased(uncon
     )
     assert done.status == 0, done
     assert (machine.wipes("nvme0n1"), machine.wipes("nvme1n1")) == (0, 1)
-    assert world.member_states() == {"pve1": True, "new": True}
+    assert world.node_states() == {"pve1": True, "new": True}
     await world.call("POST", f"{path}/install", request | {"hostname": "again"}, expect=409)
 
 
 async def test_an_inspected_machine_creates_a_cluster_and_its_twin_is_refused(tmp_path):
     """The twin has the same MAC address and the same disk. The server type names the management card."""
-    async with open_world(tmp_path / "lab", members=0) as world:
+    async with open_world(tmp_path / "lab", nodes=0) as world:
         await world.start()
         machine, twin = world.machine(2), world.machine(3)
         twin.mac = machine.mac
@@ -285,7 +285,7 @@ async def test_an_inspected_machine_creates_a_cluster_and_its_twin_is_refused(tm
         world.power_on(machine)
         assert (await world.until_over(operation))["outcome"] == "done"
         assert (twin.wipes(disk.slot), machine.wipes(disk.slot)) == (0, 1)
-        assert (world.cluster.read().name, world.member_states()) == ("lab", {"one": True})
+        assert (world.cluster.read().name, world.node_states()) == ("lab", {"one": True})
         assert await world.call("DELETE", CONNECTION) == {"left": []}
 
 
@@ -311,7 +311,7 @@ async def test_only_an_administrator_forgets_a_connected_cluster(unconnected):
 async def test_no_ssh_login_stays_open_after_a_disconnection(unconnected, simulation):
     world = unconnected
     await connect(world)
-    server = simulation.ssh_servers[world.members["pve1"].root]
+    server = simulation.ssh_servers[world.nodes["pve1"].root]
     assert (kept := set(server.sessions))
     await world.call("DELETE", CONNECTION)
     assert not kept & server.sessions

@@ -21,7 +21,7 @@ async def test_no_count_grows_by_a_quarter(simulation, tmp_path, work):
 
 
 async def test_each_program_counts_once(simulation, world, tmp_path):
-    server = simulation.ssh_servers[world.members["pve1"].root]
+    server = simulation.ssh_servers[world.nodes["pve1"].root]
     with counted_programs(simulation, tmp_path / "programs") as count_programs:
         await simulation.execute(server, "(echo a) | /bin/cat; exec /bin/true", b"")
     assert count_programs() == len(["sh", "cat", "true"])

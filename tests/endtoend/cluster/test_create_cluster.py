@@ -12,7 +12,7 @@ from provd.domain.activity import Event
 @pytest.fixture
 async def bare(tmp_path: Path) -> AsyncIterator[World]:
     """A lab without a cluster."""
-    async with open_world(tmp_path / "lab", members=0) as world:
+    async with open_world(tmp_path / "lab", nodes=0) as world:
         yield world
 
 
@@ -34,7 +34,7 @@ async def test_bare_machines_become_a_cluster(bare: World) -> None:
     for operation in begun["operations"]:
         over = await bare.until_over(operation)
         assert over["outcome"] == "done", await bare.messages(operation)
-    assert bare.member_states() == {"nuc1": True, "nuc2": True, "nuc3": True}
+    assert bare.node_states() == {"nuc1": True, "nuc2": True, "nuc3": True}
     assert bare.cluster.read().name == "homelab"
     assert Event.CLUSTER_CREATED in await bare.events(first)
     sources = [machine.root / "etc/apt/sources.list.d" for machine in machines]
@@ -51,7 +51,7 @@ async def test_bare_machines_become_a_cluster(bare: World) -> None:
     assert "Disconnect the cluster homelab?" in (await bare.client.get("/cluster")).text
     await bare.call("DELETE", "/api/cluster/create", expect=422)
     await bare.call("DELETE", "/api/cluster/create?name=homelab", expect=204)
-    assert set(bare.member_states().values()) == {True}
+    assert set(bare.node_states().values()) == {True}
     assert (await bare.call("GET", "/api/cluster"))["remembered"] == []
     another = {**request, "name": "another"}
     refused = await bare.call("POST", "/api/cluster/create", another, expect=409)

@@ -10,7 +10,7 @@ from endtoend.cluster.test_members import cluster_with
 from endtoend.command import provd
 from timeouts import TIMEOUT
 
-RENEWAL = "/api/cluster/renewal"
+ROLLOUT = "/api/cluster/renewal"
 
 
 async def answered(world, answer, *words, terminal=True):
@@ -29,7 +29,7 @@ async def answered(world, answer, *words, terminal=True):
 
 
 async def test_a_renewal_of_all_members_needs_the_name_of_the_cluster(tmp_path):
-    async with cluster_with(tmp_path, 2, 3, members=1) as (world, _, _):
+    async with cluster_with(tmp_path, 2, 3, nodes=1) as (world, _, _):
         name = world.cluster.read().name
         status, said = await answered(world, "y\ny", "cluster", "renew")
         question = said[said.index("This erases /dev/nvme0n1") :]
@@ -40,10 +40,10 @@ async def test_a_renewal_of_all_members_needs_the_name_of_the_cluster(tmp_path):
         assert (status, "of pve2. Rebuild them in this order? [y/N]" in said) == (130, True)
         status, said = await answered(world, name, "cluster", "renew", terminal=False)
         assert (status, "Confirm it with --yes" in said) == (2, True)
-        assert (await world.call("GET", RENEWAL))["renewal"] is None
+        assert (await world.call("GET", ROLLOUT))["renewal"] is None
 
         assert (await answered(world, f"y\n{name}", "cluster", "renew"))[0] == 0
-        await world.call("POST", f"{RENEWAL}/pause")
+        await world.call("POST", f"{ROLLOUT}/pause")
         assert "If you resume, provd erases the system disks of" in (await world.client.get("/cluster")).text
 
 

@@ -14,8 +14,8 @@ from timeouts import TIMEOUT
 NEWER = versions.IMAGE | {"pve-manager": "9.1.9", "pve-qemu-kvm": "11.0.0-1"}
 
 
-def update_members(world):
-    for name in world.member_states():
+def update_nodes(world):
+    for name in world.node_states():
         versions.set_installed(world.cluster.machine_root(name), NEWER)
 
 
@@ -23,7 +23,7 @@ def running(world):
     return [one.vmid for one in world.cluster.read().guests if one.status == "running"]
 
 
-async def leftovers(world, host):
+async def unfinished(world, host):
     found = await world.call("GET", f"/api/hosts/{host['id']}/leftovers")
     return {one["step"]: one["message"] for one in found["leftovers"]}
 
@@ -33,8 +33,8 @@ async def repair(world, host):
 
 
 async def test_running_machines_stay_away_from_a_system_that_is_behind_until_a_repair(tmp_path):
-    async with cluster_with(tmp_path, 3, members=2) as (world, [machine], [host]):
-        update_members(world)
+    async with cluster_with(tmp_path, 3, nodes=2) as (world, [machine], [host]):
+        update_nodes(world)
         with world.cluster.edit() as state:
             state.guests += [Guest(vmid=vmid, node="pve3") for vmid in (100, 101)]
             state.guests.append(Guest(vmid=102, node="pve3", status="stopped"))
@@ -43,7 +43,7 @@ async def test_running_machines_stay_away_from_a_system_that_is_behind_until_a_r
             )
             state.ha_resources.append(HaResource(sid="vm:100", node="pve3"))
         assert (await world.until_over(await world.rebuild(host, drain=True)))["outcome"] == "done"
-        left, cluster = await leftovers(world, host), world.cluster.read()
+        left, cluster = await unfinished(world, host), world.cluster.read()
         assert "pve-manager 9.1.4 instead of 9.1.9" in left["match_versions"]
         for step, vmid in (("end_maintenance", 100), ("return_guests", 101)):
             assert f"{vmid} (guest{vmid}) cannot migrate" in left[step]
@@ -54,23 +54,23 @@ async def test_running_machines_stay_away_from_a_system_that_is_behind_until_a_r
 
         versions.publish(world.cluster.directory, {"broken-mirror": "1", **NEWER})
         assert (await repair(world, host))["outcome"] == "failed"
-        assert "apt failed with exit status 100" in (await leftovers(world, host))["match_versions"]
+        assert "apt failed with exit status 100" in (await unfinished(world, host))["match_versions"]
 
         (machine.root / OFFER / "plan").unlink()
         versions.publish(world.cluster.directory, NEWER)
         assert (await repair(world, host))["outcome"] == "done"
-        assert (versions.installed(machine.root), await leftovers(world, host)) == (NEWER, {})
+        assert (versions.installed(machine.root), await unfinished(world, host)) == (NEWER, {})
         assert world.cluster.read().ha_maintenance == []
 
 
 async def test_a_member_comes_back_updated_under_its_name_and_then_starts_its_guests(tmp_path):
     """The first attempt fails, so the retry has to remember the name."""
-    async with open_world(tmp_path, members=2, trusted=True) as world:
+    async with open_world(tmp_path, nodes=2, trusted=True) as world:
         await world.start()
-        machine = world.member_machine(3, "Pve3")
-        host = await world.register_member(machine)
-        await world.power_on_member(machine)
-        update_members(world)
+        machine = world.node_machine(3, "Pve3")
+        host = await world.register_node(machine)
+        await world.power_on_node(machine)
+        update_nodes(world)
         versions.publish(world.cluster.directory, NEWER | {f"proxmox-kernel-{NEW_KERNEL}-signed": "6.17.4-2"})
         configs = {
             100: {"onboot": "1", "scsi0": "nas:100/vm-100-disk-0.raw,size=1G"},
@@ -88,7 +88,7 @@ async def test_a_member_comes_back_updated_under_its_name_and_then_starts_its_gu
             log = machine.root / "var/log/programs.log"
             with trio.fail_after(TIMEOUT):
                 while running_kernel(machine.root) == NEW_KERNEL and log.read_text().count("list-jobs") < 2:
-                    assert "Pve3" not in world.member_states()
+                    assert "Pve3" not in world.node_states()
                     await trio.sleep(0.05)
 
         machine.before_pveproxy = boot_slowly
@@ -97,10 +97,10 @@ async def test_a_member_comes_back_updated_under_its_name_and_then_starts_its_gu
         world.set_faults(corosync_fails=False)
         over = await world.until_over(await world.call("POST", f"/api/hosts/{host['id']}/rejoin", expect=202))
         assert (over["outcome"], over["hostname"]) == ("done", "pve3")
-        assert world.member_states() == {"pve1": True, "pve2": True, "Pve3": True}
+        assert world.node_states() == {"pve1": True, "pve2": True, "Pve3": True}
         assert (versions.installed(machine.root), running_kernel(machine.root)) == (NEWER, NEW_KERNEL)
         assert running(world) == [100]
-        [(step, message)] = (await leftovers(world, host)).items()
+        [(step, message)] = (await unfinished(world, host)).items()
         assert step == "start_guests"
         assert "VM 101 was not started, because Pve3 lacks the bridge vmbr7" in message
 
@@ -112,7 +112,7 @@ async def test_a_member_comes_back_updated_under_its_name_and_then_starts_its_gu
 
 
 async def test_guests_that_wait_hold_no_lock_and_start_in_a_repair_after_a_cancellation(tmp_path):
-    async with cluster_with(tmp_path, 3, members=2) as (world, [machine], [host]):
+    async with cluster_with(tmp_path, 3, nodes=2) as (world, [machine], [host]):
         config = {"onboot": "1", "net0": "virtio=BC:24:11:00:00:02,bridge=vmbr7"}
         with world.cluster.edit() as state:
             state.guests.append(Guest(vmid=100, node="pve3", status="stopped", config=config))
@@ -125,10 +125,10 @@ async def test_guests_that_wait_hold_no_lock_and_start_in_a_repair_after_a_cance
                 await trio.sleep(0.05)
         assert world.rows("SELECT * FROM locks WHERE name NOT LIKE 'host/%'") == []
         await world.call("POST", f"/api/operations/{operation['id']}/cancel")
-        left = await leftovers(world, host)
+        left = await unfinished(world, host)
         assert list(left) == ["start_guests"]
         assert re.fullmatch(r"These guests still have to start: (guest|VM) 100[^,]*", left["start_guests"])
         await world.call("POST", f"/api/hosts/{host['id']}/ready")
         (machine.root / "sys/class/net/vmbr7").mkdir()
         assert (await repair(world, host))["outcome"] == "done"
-        assert (running(world), await leftovers(world, host)) == ([100], {})
+        assert (running(world), await unfinished(world, host)) == ([100], {})

@@ -119,7 +119,7 @@ class Lab:
 
 @asynccontextmanager
 async def open_lab(directory, kind):
-    async with cluster_with(directory / "lab", 2, 3, members=1) as (world, machines, hosts):
+    async with cluster_with(directory / "lab", 2, 3, nodes=1) as (world, machines, hosts):
         offer_updates(machines[1].root, KERNEL)
         yield Lab(world, *machines, *hosts, kind)
 
@@ -153,7 +153,7 @@ async def test_a_restart_of_one_of_two_waits_while_ha_is_armed(tmp_path, hold):
 @pytest.mark.parametrize("cluster", DURING_THE_SHUTDOWN)
 async def test_a_vote_that_is_lost_during_the_shutdown_stops_the_restart(tmp_path, cluster):
     numbers = (2, 3) if cluster == "three nodes" else (3,)
-    async with cluster_with(tmp_path, *numbers, members=1) as (world, machines, hosts):
+    async with cluster_with(tmp_path, *numbers, nodes=1) as (world, machines, hosts):
         lab = Lab(world, machines[0], machines[-1], hosts[0], hosts[-1], "restart")
         if len(numbers) == 1:
             qdevice.set_up(world.cluster)
@@ -216,7 +216,7 @@ async def test_at_the_last_look(tmp_path, hold, kind):
                 said = await lab.next_look(operation)
             assert (re.search(trouble.words, said) is not None) == (expected == WAITS), (title, said)
             assert expected == WAITS or re.fullmatch(r"[^.]*ended: vzdump[^.]*\.[^.]*\.", said), (title, said)
-        assert (lab.three.boots, lab.three.wipes(), world.member_states()["pve3"]) == (boots, 0, True)
+        assert (lab.three.boots, lab.three.wipes(), world.node_states()["pve3"]) == (boots, 0, True)
         lab.set_backup("")
         over = await world.until_over(operation)
         assert (over["outcome"], over["detail"]) == ("done", "")

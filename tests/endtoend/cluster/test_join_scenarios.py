@@ -10,9 +10,9 @@ from provd.cluster.quorum_guard import STABLE_SECONDS
 from provd.domain.activity import Event
 
 
-def add_members(world: World, **online: bool) -> None:
+def add_cluster_nodes(world: World, **online: bool) -> None:
     for number, (name, is_online) in enumerate(online.items(), start=50):
-        world.cluster.add_member(name, f"127.77.0.{number}", online=is_online)
+        world.cluster.add_cluster_node(name, f"127.77.0.{number}", online=is_online)
 
 
 async def started(world: World) -> tuple[Machine, Json]:
@@ -33,7 +33,7 @@ async def assert_nothing_lingers(world: World, machine: Machine, *, retry: bool 
         assert not file.is_file() or (ours in file.read_text()) is kept, file
     assert bool(world.rows("SELECT * FROM retries")) is retry
     assert ours not in " ".join(world.cluster.authorized_keys())
-    assert (machine.root / "etc/corosync/authkey").exists() is bool(world.member_states().get("nuc1"))
+    assert (machine.root / "etc/corosync/authkey").exists() is bool(world.node_states().get("nuc1"))
     assert world.rows("SELECT * FROM locks") == []
     told = world.rows("SELECT group_concat(message) FROM activity")[0][0] + world.log.read_text()
     assert world.password not in told
@@ -41,7 +41,7 @@ async def assert_nothing_lingers(world: World, machine: Machine, *, retry: bool 
 
 async def test_a_host_waits_until_the_cluster_has_quorum(world: World) -> None:
     """The reason is reported. When the member is back, the host joins."""
-    add_members(world, pve2=True)
+    add_cluster_nodes(world, pve2=True)
     machine, operation = await started(world)
     await world.reported(operation, Event.HOST_SCRIPT_FETCHED)
     world.set_faults(peer_no_quorum=True)
@@ -56,7 +56,7 @@ async def test_a_new_member_behind_a_firewall(world: World) -> None:
     world.set_faults(firewall_on_after_join=True)
     machine, operation = await started(world)
     assert (await world.until_over(operation))["outcome"] == "done", await world.messages(operation)
-    assert world.member_states() == {"pve1": True, "nuc1": True}
+    assert world.node_states() == {"pve1": True, "nuc1": True}
     await assert_nothing_lingers(world, machine)
 
 
@@ -87,7 +87,7 @@ async def test_waits_until_a_member_can_confirm_the_join(world: World) -> None:
 
 async def test_a_cancelled_join_leaves_nothing_before_the_next_one_starts(world: World) -> None:
     """The next host waits until the cancelled one is removed from the cluster."""
-    add_members(world, pve2=True, pve3=True)
+    add_cluster_nodes(world, pve2=True, pve3=True)
     world.set_faults(udp_blocked=True)
     first, operation = await started(world)
     await world.reported(operation, Event.JOIN_WAITS_FOR_QUORUM)
@@ -98,7 +98,7 @@ async def test_a_cancelled_join_leaves_nothing_before_the_next_one_starts(world:
     await world.call("POST", f"/api/operations/{operation['id']}/cancel")
     world.set_faults(udp_blocked=False)
     assert (await world.until_over(later))["outcome"] == "done", await world.messages(later)
-    assert world.member_states() == {"pve1": True, "pve2": True, "pve3": True, "nuc2": True}
+    assert world.node_states() == {"pve1": True, "pve2": True, "pve3": True, "nuc2": True}
     entering = [moment.entering for moment in world.cluster.history()]
     assert frozenset({"nuc1", "nuc2"}) not in entering
     await assert_nothing_lingers(world, first)
@@ -123,7 +123,7 @@ async def test_the_only_node_keeps_its_quorum_if_provd_dies_and_the_host_votes_l
     await world.reported(operation, Event.JOIN_STARTED)
     await world.kill()
     await trio.sleep(WATCHDOG_SECONDS)
-    assert (world.cluster.read().quorate, world.member_states()["nuc1"]) == (True, False)
+    assert (world.cluster.read().quorate, world.node_states()["nuc1"]) == (True, False)
     world.set_faults(udp_blocked=False)
     await world.start()
     assert (await world.until_over(operation))["outcome"] == "done", await world.messages(operation)
@@ -144,4 +144,4 @@ async def test_the_undo_of_a_join_that_has_voted_for_long_leaves_the_quorum(worl
     await trio.sleep(2 * STABLE_SECONDS)
     await world.call("POST", f"/api/operations/{operation['id']}/cancel")
     await trio.sleep(WATCHDOG_SECONDS)
-    assert (world.cluster.read().quorate, world.member_states()["nuc1"]) == (True, False)
+    assert (world.cluster.read().quorate, world.node_states()["nuc1"]) == (True, False)

@@ -28,13 +28,13 @@ async def rebuilt(world: World, machine: Machine, **options: Any) -> tuple[Json,
 
 async def test_a_host_joins_with_ssh_key_and_token_only(tmp_path: Path) -> None:
     """The cluster has the key of the new root once."""
-    async with open_world(tmp_path, members=3, trusted=True) as world:
+    async with open_world(tmp_path, nodes=3, trusted=True) as world:
         world.configure(lambda document: document["credentials"].pop("cluster_password_file"))
         await world.start()
         machine = world.machine()
         host, _ = await rebuilt(world, machine)
         assert host["state"] == "ready"
-        assert world.member_states() == {"pve1": True, "pve2": True, "pve3": True, "nuc1": True}
+        assert world.node_states() == {"pve1": True, "pve2": True, "pve3": True, "nuc1": True}
         assert sum(line.endswith(" root@nuc1") for line in world.cluster.authorized_keys()) == 1
 
 
@@ -47,12 +47,12 @@ def archived(world):
 
 async def test_a_member_is_rebuilt_with_ssh_key_and_token_only(tmp_path: Path) -> None:
     """provd recognizes its machine over SSH, so nobody has to confirm it, and saves its settings."""
-    async with open_world(tmp_path, members=2, trusted=True) as world:
+    async with open_world(tmp_path, nodes=2, trusted=True) as world:
         world.configure(lambda document: document["credentials"].pop("cluster_password_file"))
         await world.start()
-        machine = world.member_machine(3)
-        host = await world.register_member(machine, serial=None)
-        await world.power_on_member(machine)
+        machine = world.node_machine(3)
+        host = await world.register_node(machine, serial=None)
+        await world.power_on_node(machine)
         write_file(machine.root / "etc/cron.d/backup", "0 3 * * * root backup\n")
         write_file(machine.root / "opt/app/data", "for the archive")
         network = machine.root / "etc/network/interfaces"
@@ -65,12 +65,12 @@ async def test_a_member_is_rebuilt_with_ssh_key_and_token_only(tmp_path: Path) -
         assert "/etc/cron.d/backup" in json.dumps(shown["forecast"]["archived"])
         world.database.with_name("archives.db").write_bytes(b"damaged" * 999)
         over = await world.until_over(await world.rebuild(host, restore="clean"))
-        assert (over["outcome"], machine.wipes(), world.member_states()["pve3"]) == ("failed", 0, True)
+        assert (over["outcome"], machine.wipes(), world.node_states()["pve3"]) == ("failed", 0, True)
         assert "were not archived" in over["cause"]
         world.database.with_name("archives.db").unlink()
         over = await world.until_over(await world.rebuild(host))
         assert over["outcome"] == "done", await world.messages(over)
-        assert world.member_states() == {"pve1": True, "pve2": True, "pve3": True}
+        assert world.node_states() == {"pve1": True, "pve2": True, "pve3": True}
         assert machine.wipes() == 1
         assert "iface vmbr0.40 inet static\n\taddress 192.0.2.7/24\n" in network.read_text()
         saved = await world.client.get(f"/api/operations/{over['id']}/old-settings")
@@ -106,7 +106,7 @@ async def test_a_standalone_host_is_ready_without_a_join(tmp_path: Path) -> None
         machine = world.machine()
         host, messages = await rebuilt(world, machine, cluster="none")
         assert host["state"] == "ready"
-        assert world.member_states() == {"pve1": True}
+        assert world.node_states() == {"pve1": True}
         assert "temporary SSH key removed and verified" in messages
         assert not (machine.root / "root/.ssh/authorized_keys2").exists()
 

@@ -35,7 +35,7 @@ async def lab(tmp_path, monkeypatch):
 async def test_a_reboot_causes_no_failure(lab):
     before = await session_of(lab.admin)
     await lab.off("pve2")
-    await lab.members.up("pve2")
+    await lab.nodes.up("pve2")
     assert await session_of(lab.admin) is not before
 
 
@@ -50,7 +50,7 @@ async def test_another_key_or_pinned_host_key_needs_a_new_login(lab):
 
 async def test_another_address_needs_a_new_login(lab):
     [node] = [node for node in lab.connection.remembered() if node.name == "pve2"]
-    moved = evolve(node, address=lab.members.members["pve3"].ip)
+    moved = evolve(node, address=lab.nodes.nodes["pve3"].ip)
     await lab.store.write(lambda db: nodes.remember(db, [moved]))
     with counting() as traffic, suppress(HostKeyMismatch):
         await session_of(lab.admin)

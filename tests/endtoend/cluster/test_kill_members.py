@@ -50,7 +50,7 @@ def send(processes: list[psutil.Process], number: signal.Signals) -> None:
 
 
 def sshd_of(world: World, *names: str) -> list[int]:
-    pids = [world.members[name].ssh_server.pid for name in names]
+    pids = [world.nodes[name].ssh_server.pid for name in names]
     assert all(pids), "no sshd of its own"
     return [pid for pid in pids if pid]
 
@@ -59,7 +59,7 @@ async def assert_rebuilt_once(world: World, machine: Machine, operation: Json, v
     over = await world.until_over(operation)
     messages = await world.messages(over)
     assert over["outcome"] == "done", messages
-    assert world.member_states() == WHOLE
+    assert world.node_states() == WHOLE
     assert world.cluster.read().config_version == version + 2, "one delnode and one addnode"
     assert machine.wipes() == 1
     assert never_below_quorum(world)
@@ -70,7 +70,7 @@ async def assert_rebuilt_once(world: World, machine: Machine, operation: Json, v
 
 async def test_killed_after_each_step(tmp_path: Path) -> None:
     """Until the old system of a drained member restarts."""
-    async with cluster_with(tmp_path, 3, members=2) as (world, [machine], [host]):
+    async with cluster_with(tmp_path, 3, nodes=2) as (world, [machine], [host]):
         version = world.cluster.read().config_version
         with world.cluster.edit() as state:
             state.ha_resources.append(HaResource(sid="vm:100", node="pve3"))
@@ -79,7 +79,7 @@ async def test_killed_after_each_step(tmp_path: Path) -> None:
         operation = await world.rebuild(host, drain=True)
         await world.reported(operation, Event.MAINTENANCE_PROGRESS)
         await world.restart_killed()
-        assert world.member_states() == WHOLE, "it left before its HA services had moved"
+        assert world.node_states() == WHOLE, "it left before its HA services had moved"
 
         with world.cluster.edit() as state:
             state.timings.ha_move = 0.0
@@ -88,7 +88,7 @@ async def test_killed_after_each_step(tmp_path: Path) -> None:
             await world.reported(operation, event)
             await world.restart_killed()
         await world.reported(operation, Event.CLUSTER_REMOVAL_WAITS, "got lock request timeout")
-        assert world.member_states()["pve3"] is False
+        assert world.node_states()["pve3"] is False
         await world.restart_killed()
 
         with stopped(*sshd_of(world, "pve1", "pve2")):
@@ -113,7 +113,7 @@ while echo; do sleep 0.1; done
 
 
 async def test_killed_before_the_reboot_and_after_the_cleanup(tmp_path: Path) -> None:
-    async with cluster_with(tmp_path, 3, members=2) as (world, [machine], [host]):
+    async with cluster_with(tmp_path, 3, nodes=2) as (world, [machine], [host]):
         version = world.cluster.read().config_version
         shell = machine.root / "usr/local/sbin/sh"
         shell.write_text(HANGS_AT_FIRST_REBOOT)
@@ -133,7 +133,7 @@ async def test_killed_before_the_reboot_and_after_the_cleanup(tmp_path: Path) ->
 
 async def test_killed_while_a_rebuild_waits_for_the_lock(tmp_path: Path) -> None:
     """The operation that has the lock keeps it, and the other one follows."""
-    async with cluster_with(tmp_path, 4, 5, members=3) as (world, machines, hosts):
+    async with cluster_with(tmp_path, 4, 5, nodes=3) as (world, machines, hosts):
         version = world.cluster.read().config_version
         world.set_faults(lock_busy=True)
         first = await world.rebuild(hosts[0])
@@ -147,7 +147,7 @@ async def test_killed_while_a_rebuild_waits_for_the_lock(tmp_path: Path) -> None
         for operation in (first, second):
             over = await world.until_over(operation)
             assert over["outcome"] == "done", await world.messages(over)
-        assert world.member_states() == WHOLE | {"pve4": True, "pve5": True}
+        assert world.node_states() == WHOLE | {"pve4": True, "pve5": True}
         assert world.cluster.read().config_version == version + 4
         assert [machine.wipes() for machine in machines] == [1, 1]
         assert never_below_quorum(world)
@@ -155,7 +155,7 @@ async def test_killed_while_a_rebuild_waits_for_the_lock(tmp_path: Path) -> None
 
 async def test_killed_during_a_decommission(tmp_path: Path) -> None:
     """After the node was removed from the cluster, and before it is switched off."""
-    async with cluster_with(tmp_path, 3, members=2) as (world, [machine], [host]):
+    async with cluster_with(tmp_path, 3, nodes=2) as (world, [machine], [host]):
         version = world.cluster.read().config_version
         world.set_faults(lock_busy=True)
         operation = await world.call("DELETE", f"/api/hosts/{host['id']}?cluster=remove", expect=202)
@@ -169,7 +169,7 @@ async def test_killed_during_a_decommission(tmp_path: Path) -> None:
         assert over["outcome"] == "done", await world.messages(over)
         with trio.fail_after(TIMEOUT):
             await machine.wait_phase(Phase.OFF)
-        assert world.member_states() == {"pve1": True, "pve2": True}
+        assert world.node_states() == {"pve1": True, "pve2": True}
         assert world.cluster.read().config_version == version + 1
         assert not (world.cluster.pve / "nodes" / "pve3").exists()
         assert machine.wipes() == 0

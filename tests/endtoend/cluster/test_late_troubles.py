@@ -14,7 +14,7 @@ def on_tank(vmid):
 
 
 async def test_a_failed_read_gives_up_no_further_guest(tmp_path):
-    async with cluster_with(tmp_path, 3, members=2) as (world, [machine], [host]):
+    async with cluster_with(tmp_path, 3, nodes=2) as (world, [machine], [host]):
         with world.cluster.edit() as state:
             state.guests += [
                 Guest(vmid=101, node="pve3"),
@@ -32,7 +32,7 @@ async def test_a_failed_read_gives_up_no_further_guest(tmp_path):
 
 @pytest.mark.usefixtures("hold")
 async def test_an_override_does_not_cover_another_result(tmp_path):
-    async with cluster_with(tmp_path / "lab", 3, members=2) as (world, _, [host]):
+    async with cluster_with(tmp_path / "lab", 3, nodes=2) as (world, _, [host]):
         with world.cluster.edit() as state:
             state.storages.append(TANK)
             state.guests.append(on_tank(4713))
@@ -52,20 +52,20 @@ async def test_an_override_does_not_cover_another_result(tmp_path):
 
 @pytest.mark.usefixtures("hold")
 async def test_an_offline_member_comes_back_before_its_removal(tmp_path):
-    async with cluster_with(tmp_path / "lab", 3, members=2) as (world, [machine], [host]):
+    async with cluster_with(tmp_path / "lab", 3, nodes=2) as (world, [machine], [host]):
         with world.cluster.edit() as state:
             state.guests.append(Guest(vmid=101, node="pve3"))
         await world.power_off(machine)
         operation = await world.call("DELETE", f"/api/hosts/{host['id']}?cluster=remove", expect=202)
         await world.reported(operation, Event.OPERATION_WAITS, HOLDS)
-        await world.power_on_member(machine)
+        await world.power_on_node(machine)
         (tmp_path / "hold").unlink()
         await world.reported(operation, Event.OPERATION_WAITS, "has guests: VM 101")
         assert Event.CLUSTER_RELEASED not in await world.events(operation)
 
 
 async def test_a_guest_that_arrives_after_the_gate_is_not_erased(tmp_path):
-    async with cluster_with(tmp_path, 3, members=2) as (world, [machine], [host]):
+    async with cluster_with(tmp_path, 3, nodes=2) as (world, [machine], [host]):
         operation = await world.rebuild(host, keep_entry=True)
         await world.reported(operation, Event.CLUSTER_RELEASED)
         with world.cluster.edit() as state:
@@ -79,7 +79,7 @@ async def test_a_guest_that_arrives_after_the_gate_is_not_erased(tmp_path):
 
 async def test_a_return_overtakes_an_operation_that_waits_for_it(tmp_path):
     """The maintenance of pve4 waits for the rebuild of pve3, which needs the vote of pve2."""
-    async with cluster_with(tmp_path, 2, 3, 4, members=1) as (world, machines, hosts):
+    async with cluster_with(tmp_path, 2, 3, 4, nodes=1) as (world, machines, hosts):
         two, _, four = (f"/api/hosts/{host['id']}/maintenance" for host in hosts)
         (world.cluster.pve / "ceph.conf").touch()
         for machine, host in zip(machines[1:], hosts[1:], strict=True):
@@ -96,7 +96,7 @@ async def test_a_return_overtakes_an_operation_that_waits_for_it(tmp_path):
 
 
 async def test_ha_ignores_a_service_that_is_given_up_before_its_node_leaves(tmp_path):
-    async with cluster_with(tmp_path, 3, members=2) as (world, _, [host]):
+    async with cluster_with(tmp_path, 3, nodes=2) as (world, _, [host]):
         with world.cluster.edit() as state:
             state.guests.append(Guest(vmid=102, node="pve3", config={"hostpci0": "0000:01:00"}))
             state.ha_resources.append(HaResource(sid="vm:102", node="pve3"))

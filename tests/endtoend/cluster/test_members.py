@@ -22,17 +22,17 @@ from timeouts import TIMEOUT
 
 @asynccontextmanager
 async def cluster_with(
-    directory: Path, *numbers: int, members: int, trusted: bool = True
+    directory: Path, *numbers: int, nodes: int, trusted: bool = True
 ) -> AsyncIterator[tuple[World, list[Machine], list[Json]]]:
-    """A cluster of `members`, and of running machines `pve<number>` that are registered as hosts."""
-    async with open_world(directory, members=members, trusted=trusted) as world:
+    """A cluster of `nodes`, and of running machines `pve<number>` that are registered as hosts."""
+    async with open_world(directory, nodes=nodes, trusted=trusted) as world:
         await world.start()
         machines, hosts = [], []
         for number in numbers:  # one after the other: a member that is off misses changes of the cluster
-            machines.append(world.member_machine(number))
-            hosts.append(await world.register_member(machines[-1]))
-            await world.power_on_member(machines[-1])
-        assert all(world.member_states().values())
+            machines.append(world.node_machine(number))
+            hosts.append(await world.register_node(machines[-1]))
+            await world.power_on_node(machines[-1])
+        assert all(world.node_states().values())
         world.begun = len(world.cluster.history())
         yield world, machines, hosts
 
@@ -43,14 +43,14 @@ def never_below_quorum(world: World) -> bool:
 
 async def test_a_member_is_removed_rebuilt_and_joins_again(tmp_path: Path) -> None:
     """Without an action by the operator. It keeps its node ID, votes and addresses."""
-    async with cluster_with(tmp_path, 3, members=2) as (world, [machine], [host]):
+    async with cluster_with(tmp_path, 3, nodes=2) as (world, [machine], [host]):
         before = world.cluster.read().nodes["pve3"]
         old_key = [line for line in world.cluster.authorized_keys() if line.endswith(" root@pve3")]
         over = await world.until_over(await world.rebuild(host))
         messages = await world.messages(over)
         assert over["outcome"] == "done", messages
         after = world.cluster.read().nodes["pve3"]
-        assert world.member_states() == {"pve1": True, "pve2": True, "pve3": True}
+        assert world.node_states() == {"pve1": True, "pve2": True, "pve3": True}
         assert (after.nodeid, after.votes, after.links) == (before.nodeid, before.votes, before.links)
         assert machine.wipes() == 1
         assert never_below_quorum(world)
@@ -68,21 +68,21 @@ async def test_a_member_is_removed_rebuilt_and_joins_again(tmp_path: Path) -> No
 
 async def test_without_an_ssh_key_the_operator_switches_the_member_off(tmp_path: Path) -> None:
     """Until then, it stays a member."""
-    async with cluster_with(tmp_path, 3, members=2, trusted=False) as (world, [machine], [host]):
+    async with cluster_with(tmp_path, 3, nodes=2, trusted=False) as (world, [machine], [host]):
         operation = await world.rebuild(host)
         await world.until(host, "pxe_ready")
-        assert world.member_states()["pve3"]
+        assert world.node_states()["pve3"]
         await world.power_off(machine)
         world.power_on(machine)
         over = await world.until_over(operation)
         assert over["outcome"] == "done", await world.messages(over)
-        assert world.member_states() == {"pve1": True, "pve2": True, "pve3": True}
+        assert world.node_states() == {"pve1": True, "pve2": True, "pve3": True}
         assert never_below_quorum(world)
 
 
 async def test_a_member_leaves_a_cluster_of_two(tmp_path: Path) -> None:
     """The other one loses its quorum only until provd lowers the expected votes."""
-    async with cluster_with(tmp_path, 2, members=1) as (world, [_], [host]):
+    async with cluster_with(tmp_path, 2, nodes=1) as (world, [_], [host]):
         operation = await world.rebuild(host)
         await world.reported(operation, Event.CLUSTER_NODE_REMOVED)
         history = world.cluster.history()[world.begun :]
@@ -92,24 +92,24 @@ async def test_a_member_leaves_a_cluster_of_two(tmp_path: Path) -> None:
         assert "pve2" not in history[2].nodes
         over = await world.until_over(operation)
         assert over["outcome"] == "done", await world.messages(over)
-        assert world.member_states() == {"pve1": True, "pve2": True}
+        assert world.node_states() == {"pve1": True, "pve2": True}
 
 
 async def test_three_rebuilds_at_once_on_five_nodes(tmp_path: Path) -> None:
     """One member leaves at a time, so the cluster always has quorum."""
-    async with cluster_with(tmp_path, 3, 4, 5, members=2) as (world, machines, hosts):
+    async with cluster_with(tmp_path, 3, 4, 5, nodes=2) as (world, machines, hosts):
         operations = [await world.rebuild(host) for host in hosts]
         for operation in operations:
             over = await world.until_over(operation)
             assert over["outcome"] == "done", await world.messages(operation)
-        assert world.member_states() == {f"pve{number}": True for number in range(1, 6)}
+        assert world.node_states() == {f"pve{number}": True for number in range(1, 6)}
         assert never_below_quorum(world)
         assert [machine.wipes() for machine in machines] == [1, 1, 1]
 
 
 async def test_guests_move_away_and_come_back(tmp_path: Path) -> None:
     """HA moves its services, and provd the other guests. Some have to restart, if the operator allows it."""
-    async with cluster_with(tmp_path, 3, members=2) as (world, [_], [host]):
+    async with cluster_with(tmp_path, 3, nodes=2) as (world, [_], [host]):
         gpu = {"hostpci0": "mapping=gpu", "scsi0": "tank:vm-105-disk-0,size=8G"}
         with world.cluster.edit() as state:
             state.storages.append(Storage(storage="tank", type="zfspool", nodes=["pve1", "pve3"]))
@@ -139,7 +139,7 @@ async def test_guests_move_away_and_come_back(tmp_path: Path) -> None:
 
 async def test_guests_return_after_a_restart(tmp_path: Path) -> None:
     """The host has joined already: others can join, and the rebuild cannot fail any more."""
-    async with cluster_with(tmp_path, 3, members=2) as (world, [machine], [host]):
+    async with cluster_with(tmp_path, 3, nodes=2) as (world, [machine], [host]):
         with world.cluster.edit() as state:
             state.guests.append(Guest(vmid=101, node="pve3"))
         before = world.cluster.read().guests
@@ -161,7 +161,7 @@ async def test_guests_return_after_a_restart(tmp_path: Path) -> None:
 
 async def test_a_guest_is_never_stopped_hard(tmp_path: Path) -> None:
     """If it does not shut down, the rebuild fails before the member leaves."""
-    async with cluster_with(tmp_path, 3, members=2) as (world, [machine], [host]):
+    async with cluster_with(tmp_path, 3, nodes=2) as (world, [machine], [host]):
         with world.cluster.edit() as state:
             state.guests.append(Guest(vmid=101, node="pve3", type="lxc", shuts_down=False))
         before = world.cluster.read().guests
@@ -183,7 +183,7 @@ esac
 
 async def test_a_cancelled_rebuild_gives_ceph_its_node_back(tmp_path: Path) -> None:
     """`noout` is removed, and the monitor is created again."""
-    async with cluster_with(tmp_path, 3, members=2) as (world, [machine], [host]):
+    async with cluster_with(tmp_path, 3, nodes=2) as (world, [machine], [host]):
         with world.cluster.edit() as state:
             state.ceph_nodes = ["pve3"]
         (world.cluster.pve / "ceph.conf").touch()
@@ -195,7 +195,7 @@ async def test_a_cancelled_rebuild_gives_ceph_its_node_back(tmp_path: Path) -> N
         (machine.root / "var/lib/ceph/mon/ceph-pve3").mkdir(parents=True)
         operation = await world.rebuild(host, force="pve3")
         await world.reported(operation, Event.SETTINGS_SAVED)
-        await world.member_down("pve2")
+        await world.node_down("pve2")
         (machine.root / "run/ceph-is-safe").touch()
         await world.reported(operation, Event.OPERATION_WAITS)
         undo = (await world.call("GET", f"/api/operations/{operation['id']}/progress"))["undo"]
@@ -209,7 +209,7 @@ async def test_a_cancelled_rebuild_gives_ceph_its_node_back(tmp_path: Path) -> N
 
 async def test_cancelling_a_waiting_rebuild_changes_nothing(tmp_path: Path) -> None:
     """It waits because only one of three members can be away."""
-    async with cluster_with(tmp_path, 2, 3, members=1, trusted=False) as (world, [_, second], hosts):
+    async with cluster_with(tmp_path, 2, 3, nodes=1, trusted=False) as (world, [_, second], hosts):
         first = await world.rebuild(hosts[0])
         await world.until(hosts[0], "pxe_ready")
         waiting = await world.rebuild(hosts[1])
@@ -219,12 +219,12 @@ async def test_cancelling_a_waiting_rebuild_changes_nothing(tmp_path: Path) -> N
         assert (await world.host(hosts[1]))["state"] == "registered"
         assert second.wipes() == 0
         await world.call("POST", f"/api/operations/{first['id']}/cancel")
-        assert world.member_states() == {"pve1": True, "pve2": True, "pve3": True}
+        assert world.node_states() == {"pve1": True, "pve2": True, "pve3": True}
 
 
 async def test_backups_guests_and_osds_are_not_erased(tmp_path: Path) -> None:
     """The rebuild or removal is refused."""
-    async with cluster_with(tmp_path, 3, members=2) as (world, [machine], [host]):
+    async with cluster_with(tmp_path, 3, nodes=2) as (world, [machine], [host]):
         dump = machine.root / "var/lib/vz/dump"
         dump.mkdir(parents=True)
         for name in (
@@ -244,13 +244,13 @@ async def test_backups_guests_and_osds_are_not_erased(tmp_path: Path) -> None:
             state.guests.append(Guest(vmid=101, node="pve3"))
         await world.power_off(machine)
         assert "offline and has guests: VM 101" in (await world.call("DELETE", path, expect=409))["detail"]
-        assert "pve3" in world.member_states()
+        assert "pve3" in world.node_states()
 
 
 @pytest.mark.parametrize("trusted", [True, False], ids=["key", "password"])
 async def test_a_member_is_decommissioned(tmp_path: Path, trusted: bool) -> None:
     """It leaves the cluster, is switched off, and is deleted in provd. Its disk is not erased."""
-    async with cluster_with(tmp_path, 3, members=2, trusted=trusted) as (world, [machine], [host]):
+    async with cluster_with(tmp_path, 3, nodes=2, trusted=trusted) as (world, [machine], [host]):
         await world.call("DELETE", f"/api/hosts/{host['id']}", expect=409)
         with world.cluster.edit() as state:
             state.guests.append(Guest(vmid=101, node="pve3"))
@@ -265,9 +265,9 @@ async def test_a_member_is_decommissioned(tmp_path: Path, trusted: bool) -> None
             await world.power_off(machine)
         over = await world.until_over(operation)
         assert over["outcome"] == "done", await world.messages(operation)
-        assert world.member_states() == {"pve1": True, "pve2": True}
+        assert world.node_states() == {"pve1": True, "pve2": True}
         [guest] = world.cluster.read().guests
-        assert (guest.status, guest.node in world.member_states()) == ("running", True)
+        assert (guest.status, guest.node in world.node_states()) == ("running", True)
         await world.call("GET", f"/api/hosts/{host['id']}", expect=404)
         assert machine.wipes() == 0
         assert never_below_quorum(world)
@@ -290,7 +290,7 @@ async def test_dialogs_ask_for_no_password_with_token_and_key(tmp_path: Path) ->
 
 async def test_a_host_is_removed_right_after_its_join(tmp_path: Path) -> None:
     """The other members forward no request to it for a minute, and only it can say that it has no Ceph."""
-    async with cluster_with(tmp_path, members=2) as (world, _, _):
+    async with cluster_with(tmp_path, nodes=2) as (world, _, _):
         host, built = await world.whole_rebuild(world.machine(1))
         assert built["outcome"] == "done"
         removal = await world.call("DELETE", f"/api/hosts/{host['id']}?cluster=remove", expect=202)

@@ -36,14 +36,14 @@ EXAMPLES = int(os.environ.get("PROVD_EXAMPLES") or 2)
 
 
 def random_step(random: Random) -> Step:
-    machine, member, flag = random.randrange(3), random.randrange(4), random.random() < 0.5
+    machine, node, flag = random.randrange(3), random.randrange(4), random.random() < 0.5
     rebuild = Rebuild(machine, keep_entry=random.random() < 0.25, force=random.random() < 0.25, restart=flag)
     return random.choice(
         [
             *[rebuild, Listen(random.randint(1, 12))] * 3,  # Plans need many rebuilds and pauses.
             *(step(machine) for step in (Cancel, Rejoin, Decommission, CutPower, PowerOn)),
-            Down(member),
-            Up(member),
+            Down(node),
+            Up(node),
             Renew(flag),
             LockBusy(flag),
             KillDaemon(),
@@ -53,15 +53,15 @@ def random_step(random: Random) -> Step:
 
 
 def random_plan(random: Random) -> Plan:
-    members, node_machines = random.randint(1, 4), random.randint(0, 3)
+    nodes, node_machines = random.randint(1, 4), random.randint(0, 3)
     newcomers = random.randint(0 if node_machines else 1, 1 if node_machines < 3 else 0)
     steps = tuple(random_step(random) for _ in range(random.randint(6, 14)))
     trusted = random.random() < 0.5
-    return Plan(members, node_machines, newcomers, trusted, steps, ceph=trusted and random.random() < 0.25)
+    return Plan(nodes, node_machines, newcomers, trusted, steps, ceph=trusted and random.random() < 0.25)
 
 
 async def play(plan: Plan, directory: Path) -> None:
-    async with open_world(directory, members=plan.members, trusted=plan.trusted) as world:
+    async with open_world(directory, nodes=plan.nodes, trusted=plan.trusted) as world:
         told = Play(world, plan)
         await told.run()
         check(told)

@@ -6,15 +6,15 @@ from endtoend.world import open_world
 
 async def test_guests_follow_their_bridge(tmp_path):
     """The bridge is in no file, so the new system lacks it until the operator adds it."""
-    async with open_world(tmp_path, members=2, trusted=True) as world:
+    async with open_world(tmp_path, nodes=2, trusted=True) as world:
 
         def add_bridge(node):
             (world.cluster.machine_root(node) / "sys/class/net/vmbr7").mkdir(parents=True)
 
         await world.start()
-        machine = world.member_machine(3)
-        host = await world.register_member(machine)
-        await world.power_on_member(machine)
+        machine = world.node_machine(3)
+        host = await world.register_node(machine)
+        await world.power_on_node(machine)
         with world.cluster.edit() as state:
             card = {"net0": "virtio=BC:24:11:00:00:02,bridge=vmbr7"}
             state.ha_resources.append(HaResource(sid="vm:100", node="pve3"))

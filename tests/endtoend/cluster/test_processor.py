@@ -12,12 +12,12 @@ async def checks_of(world: World, host: Json) -> list[tuple[str, str]]:
 
 
 async def test_blocks_a_member_and_warns_a_new_machine(tmp_path: Path) -> None:
-    async with cluster_with(tmp_path, 3, members=2) as (world, _, [member]):
+    async with cluster_with(tmp_path, 3, nodes=2) as (world, _, [cluster_node]):
         new = await world.register(world.machine(4))
-        assert await checks_of(world, member) == []
+        assert await checks_of(world, cluster_node) == []
         with world.cluster.edit() as state:
             state.nodes["pve3"].machine = "aarch64"
-        assert await checks_of(world, member) == [
+        assert await checks_of(world, cluster_node) == [
             ("blocked", "The image is for amd64, but pve3 runs on arm64.")
         ]
         assert await checks_of(world, new) == []

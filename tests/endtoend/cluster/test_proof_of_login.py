@@ -27,15 +27,15 @@ async def parts(tmp_path, simulation):
 
 async def context_of_update(parts):
     """Open an update of the node, which nothing runs."""
-    services, host = parts.sequencer.services, parts.fleet.host(HOST)
-    options = UpdateOptions(member=(await services.admin.cluster(None)).node(NODE))
+    services, host = parts.sequencer.services, parts.app_state.host(HOST)
+    options = UpdateOptions(cluster_node=(await services.admin.cluster(None)).node(NODE))
 
     def begin(change):
         operation = operations.open_(change.db, host, Kind.UPDATE, "a test", change.at)
         parts.sequencer.on_start(change, host, operation, options)
         return operation
 
-    return services.context(await parts.fleet.change(begin))
+    return services.context(await parts.app_state.change(begin))
 
 
 async def next_session(parts):

@@ -13,7 +13,7 @@ from provd.domain.activity import Event
 
 async def failed_join(world: World) -> tuple[Machine, Json]:
     """The machine and its host after a rebuild without a successful join."""
-    alone = len(world.members) == 1
+    alone = len(world.nodes) == 1
     world.set_faults(udp_blocked=alone, corosync_fails=not alone)
     with world.cluster.edit() as state:
         state.guests = [Guest(vmid=100, node="pve1")]
@@ -31,18 +31,18 @@ async def failed_join(world: World) -> tuple[Machine, Json]:
 
 
 @pytest.mark.parametrize(
-    ("members", "trusted"),
+    ("nodes", "trusted"),
     [(3, True), (1, True), (1, False)],
     ids=["three by key", "one by key", "one by password"],
 )
-async def test_a_failed_join_is_cleaned_up_and_retried(tmp_path: Path, members: int, trusted: bool) -> None:
+async def test_a_failed_join_is_cleaned_up_and_retried(tmp_path: Path, nodes: int, trusted: bool) -> None:
     """The cluster is unchanged before the retry, and the host keeps only the temporary key.
 
     The retry finishes, although provd is killed meanwhile.
     """
-    async with open_world(tmp_path, members=members, trusted=trusted) as world:
+    async with open_world(tmp_path, nodes=nodes, trusted=trusted) as world:
         machine, host = await failed_join(world)
-        assert "nuc1" not in world.member_states()
+        assert "nuc1" not in world.node_states()
         assert world.cluster.read().quorate
         await assert_nothing_lingers(world, machine, retry=True)
         assert (host["state"], host["retry_until"] is None) == ("failed", False)
@@ -59,10 +59,10 @@ async def test_a_failed_join_is_cleaned_up_and_retried(tmp_path: Path, members: 
         assert over["outcome"] == "done", await world.messages(again)
         host = await world.host(host)
         assert (host["state"], host["retry_until"]) == ("ready", None)
-        assert all(world.member_states().values())
-        assert "nuc1" in world.member_states()
+        assert all(world.node_states().values())
+        assert "nuc1" in world.node_states()
         assert world.cluster.read().config_version == version + 1
-        assert members == 1 or all(moment.quorate for moment in world.cluster.history())
+        assert nodes == 1 or all(moment.quorate for moment in world.cluster.history())
         assert machine.wipes() == 1
         assert not (machine.root / "root/.ssh/authorized_keys2").exists()
         assert world.rows("SELECT * FROM locks") + world.rows("SELECT * FROM retries") == []
@@ -70,7 +70,7 @@ async def test_a_failed_join_is_cleaned_up_and_retried(tmp_path: Path, members: 
 
 async def test_a_cancelled_rejoin_cannot_be_retried(tmp_path: Path) -> None:
     """It removes the temporary key from the host."""
-    async with open_world(tmp_path, members=3) as world:
+    async with open_world(tmp_path, nodes=3) as world:
         machine, host = await failed_join(world)
         world.set_faults(corosync_fails=False, udp_blocked=True)
         operation = await world.call("POST", f"/api/hosts/{host['id']}/rejoin", expect=202)
@@ -83,7 +83,7 @@ async def test_a_cancelled_rejoin_cannot_be_retried(tmp_path: Path) -> None:
 
 async def test_a_join_cannot_be_retried_after_another_rebuild_began(tmp_path: Path) -> None:
     """The new rebuild deletes provd's copy of the temporary key."""
-    async with open_world(tmp_path, members=3) as world:
+    async with open_world(tmp_path, nodes=3) as world:
         _, host = await failed_join(world)
         operation = await world.rebuild(host)
         await world.call("POST", f"/api/operations/{operation['id']}/cancel")

@@ -15,14 +15,14 @@ from endtoend.world import Json, World, open_world
 from provd.system import clock
 from timeouts import TIMEOUT
 
-RENEWAL = "/api/cluster/renewal"
+ROLLOUT = "/api/cluster/renewal"
 
 
 async def until(world: World, *keys: str) -> Json:
     """The renewal, as soon as one of these fields has a value."""
-    with trio.fail_after(4 * world.patience):
+    with trio.fail_after(4 * world.time_limit):
         found = await world.watch(
-            lambda: world.call("GET", RENEWAL),
+            lambda: world.call("GET", ROLLOUT),
             lambda now: any(now["renewal"][key] for key in keys),
             pause=0.4,
         )
@@ -31,16 +31,16 @@ async def until(world: World, *keys: str) -> Json:
 
 async def test_three_members_are_renewed(tmp_path: Path) -> None:
     """Their guests run all the time, also if provd is killed. A failed rebuild pauses the renewal."""
-    async with cluster_with(tmp_path, 2, 3, 4, members=1) as (world, machines, hosts):
+    async with cluster_with(tmp_path, 2, 3, 4, nodes=1) as (world, machines, hosts):
         with world.cluster.edit() as state:
             state.guests += [Guest(vmid=100 + number, node=f"pve{number}") for number in range(1, 5)]
             state.guests.append(Guest(vmid=110, node="pve3"))
             state.ha_resources.append(HaResource(sid="vm:110", node="pve3"))
         before = {guest.vmid: guest.node for guest in world.cluster.read().guests}
-        await world.call("POST", RENEWAL, {"hosts": []}, expect=422)
-        checked = await world.call("POST", f"{RENEWAL}?dry_run=true", {})
+        await world.call("POST", ROLLOUT, {"hosts": []}, expect=422)
+        checked = await world.call("POST", f"{ROLLOUT}?dry_run=true", {})
         assert [one["hostname"] for one in checked["hosts"]] == ["pve2", "pve3", "pve4"]
-        await world.call("POST", RENEWAL, {}, expect=202)
+        await world.call("POST", ROLLOUT, {}, expect=202)
         await world.until(hosts[0], "installing", "installed", "first_boot")
         await world.restart_killed()
 
@@ -51,7 +51,7 @@ async def test_three_members_are_renewed(tmp_path: Path) -> None:
         paused = await until(world, "paused")
         assert paused["paused"] == "the rebuild of pve3 was cancelled"
         assert [one["state"] for one in paused["hosts"]] == ["done", "cancelled", "waiting"]
-        await world.call("POST", f"{RENEWAL}/resume")
+        await world.call("POST", f"{ROLLOUT}/resume")
         await until(world, "ended_at")
         assert {guest.vmid: guest.node for guest in world.cluster.read().guests} == before
         assert not any(moment.down for moment in world.cluster.history()[world.begun :])
@@ -60,22 +60,22 @@ async def test_three_members_are_renewed(tmp_path: Path) -> None:
 
 
 async def test_nothing_is_erased_that_has_outgrown_its_promised_archive(tmp_path):
-    async with open_world(tmp_path, members=2, trusted=True) as world:
+    async with open_world(tmp_path, nodes=2, trusted=True) as world:
         world.configure(lambda document: document["proxmox"].update(archive_limit="1MiB"))
         await world.start()
-        machine = world.member_machine(3)
-        host = await world.register_member(machine)
-        await world.power_on_member(machine)
+        machine = world.node_machine(3)
+        host = await world.register_node(machine)
+        await world.power_on_node(machine)
         data = machine.root / "srv/data"
         write_file(data, "small")
 
         later = clock.now().astimezone() + timedelta(hours=3)
-        await world.call("POST", RENEWAL, {"window": f"{later:%H}:00-{later:%H}:30"}, expect=202)
-        await world.call("POST", f"{RENEWAL}/pause")
+        await world.call("POST", ROLLOUT, {"window": f"{later:%H}:00-{later:%H}:30"}, expect=202)
+        await world.call("POST", f"{ROLLOUT}/pause")
         os.truncate(data, 2 << 20)
         with closing(sqlite3.connect(world.database, timeout=TIMEOUT)) as db, db:
             db.execute("UPDATE renewals SET window = ''")  # The window opens.
-        await world.call("POST", f"{RENEWAL}/resume")
+        await world.call("POST", f"{ROLLOUT}/resume")
         assert "no longer has room for /srv/data" in (await until(world, "paused"))["paused"]
 
         os.truncate(data, 1)

@@ -75,8 +75,8 @@ async def test_another_machine_takes_the_place_of_a_dead_member(tmp_path):
         assert any(
             "/opt/app/data" in one["message"] for one in report["checks"] if one["result"] == "warning"
         )
-        fates = {one["vmid"]: one["fate"] for one in report["guests"]}
-        assert fates == {100: "recovered", 101: "shared", 102: "backup", 103: "lost"}
+        recoveries = {one["vmid"]: one["fate"] for one in report["guests"]}
+        assert recoveries == {100: "recovered", 101: "shared", 102: "backup", 103: "lost"}
         request["cards"] = {f"nic{number}": nic.mac for number, nic in enumerate(NICS)}
         await world.call("POST", f"{path}/replace", {**request, "restore_guests": [101]}, expect=422)
 
@@ -112,13 +112,13 @@ async def test_another_machine_takes_the_place_of_a_dead_member(tmp_path):
 
 async def test_one_of_two_nodes_gets_a_new_disk_and_keeps_its_pool(tmp_path):
     """It also keeps the spelling of its name, and starts no guest."""
-    async with open_world(tmp_path, members=1, trusted=True) as world:
+    async with open_world(tmp_path, nodes=1, trusted=True) as world:
         await world.start()
-        machine = world.member_machine(2, "Pve2", disks=gpu_node("02:00:00:00:01:02", "127.0.0.1").disks)
+        machine = world.node_machine(2, "Pve2", disks=gpu_node("02:00:00:00:01:02", "127.0.0.1").disks)
         data = data_disks.write_data(machine, "sda", data_disks.Kind.ZFS, "tank")
-        host = await world.register_member(machine)
+        host = await world.register_node(machine)
         path = f"/api/hosts/{host['id']}"
-        await world.power_on_member(machine)
+        await world.power_on_node(machine)
         await world.call("POST", f"{path}/snapshots")
         await world.power_off(machine)
         machine.replace_disk("nvme0n1", serial="NEWDISK1")
@@ -138,21 +138,21 @@ async def test_one_of_two_nodes_gets_a_new_disk_and_keeps_its_pool(tmp_path):
         world.power_on(machine)
         over = await world.until_over(operation)
         assert (over["outcome"], over["detail"]) == ("done", "")
-        assert world.member_states() == {"pve1": True, "Pve2": True}
+        assert world.node_states() == {"pve1": True, "Pve2": True}
         assert world.cluster.read().guests[0].status == "stopped"
         assert (data_disks.read_data(machine, "sda"), data_disks.is_in_use(machine, "sda")) == (data, True)
 
 
 async def test_a_member_that_was_offline_gets_the_new_key_in_a_repair(tmp_path):
-    async with open_world(tmp_path, members=4, trusted=True) as world:
+    async with open_world(tmp_path, nodes=4, trusted=True) as world:
         await world.start()
-        machine = world.member_machine(5)
-        host = await world.register_member(machine)
+        machine = world.node_machine(5)
+        host = await world.register_node(machine)
         path = f"/api/hosts/{host['id']}"
-        await world.power_on_member(machine)
+        await world.power_on_node(machine)
         await world.call("POST", f"{path}/snapshots")
         await world.power_off(machine)
-        await world.member_down("pve4")
+        await world.node_down("pve4")
         machine.replace_disk("nvme0n1", serial="NEWDISK1")
 
         request = {"old_system_is_off": True}
@@ -166,8 +166,8 @@ async def test_a_member_that_was_offline_gets_the_new_key_in_a_repair(tmp_path):
         left = (await world.call("GET", f"{path}/leftovers"))["leftovers"]
         assert "pve4" in {one["step"]: one["message"] for one in left}["share_key"]
 
-        await world.member_up("pve4")
-        assert not world.member_states()["pve4"]
+        await world.node_up("pve4")
+        assert not world.node_states()["pve4"]
         over = await world.until_over(await world.call("POST", f"{path}/repair", expect=202))
         assert over["outcome"] == "done"
-        assert all(world.member_states().values())
+        assert all(world.node_states().values())

@@ -19,9 +19,9 @@ DISKS = {"scsi0": "local-lvm:vm-102-disk-0", "scsi1": "local-lvm:vm-102-disk-1"}
 
 
 @asynccontextmanager
-async def held_replacement(directory, *, members=2, **request):
+async def held_replacement(directory, *, nodes=2, **request):
     """The last member has died, and its replacement is about to take its last look."""
-    async with cluster_with(directory / "lab", members + 1, members=members) as (world, [machine], [host]):
+    async with cluster_with(directory / "lab", nodes + 1, nodes=nodes) as (world, [machine], [host]):
         path = f"/api/hosts/{host['id']}"
         with world.cluster.edit() as state:
             state.storages += [
@@ -56,7 +56,7 @@ def release(hold):  # noqa: F811
 
 async def test_nothing_changes_if_the_old_system_runs_again(tmp_path, release):
     async with held_replacement(tmp_path) as (world, machine, host, operation):
-        await world.power_on_member(machine)
+        await world.power_on_node(machine)
         release()
         over = await world.until_over(operation)
         assert (over["outcome"], "is online in the cluster" in over["cause"]) == ("failed", True)
@@ -80,12 +80,12 @@ async def test_an_old_system_that_returns_late_ends_the_replacement(tmp_path, mo
             step == "renew_key",
             step == "remove_dead",
         )
-        await world.power_on_member(machine)
+        await world.power_on_node(machine)
         held.unlink()
         over = await world.until_over(operation)
         assert "runs again" in over["cause"]
         assert ("stays locked out" in " ".join(over["evidence"])) == (step == "remove_dead")
-        assert "pve3" in world.member_states()
+        assert "pve3" in world.node_states()
         now = await world.host(host)
         if step == "remove_dead":
             assert now["mac"] == spare
@@ -98,7 +98,7 @@ async def test_an_old_system_that_returns_late_ends_the_replacement(tmp_path, mo
 
 async def test_it_waits_while_the_cluster_has_no_quorum(tmp_path, release):
     async with held_replacement(tmp_path) as (world, _, host, operation):
-        await world.member_down("pve2")
+        await world.node_down("pve2")
         release()
         now = await world.when(lambda: world.messages(operation), lambda lines: lines[-1] != HOLDS)
         assert "Bring pve2 back" in now[-1]
@@ -122,15 +122,15 @@ async def test_a_guest_that_has_a_disk_again_keeps_it(tmp_path, release):
 
 
 async def test_a_member_with_an_unknown_host_key_gets_no_corosync_key(tmp_path, release):
-    async with held_replacement(tmp_path, members=4) as (world, machine, host, operation):
-        await world.member_down("pve4")
+    async with held_replacement(tmp_path, nodes=4) as (world, machine, host, operation):
+        await world.node_down("pve4")
         release()
         assert "share_key" in await install(world, machine, host, operation)
         with closing(sqlite3.connect(world.database, timeout=TIMEOUT)) as db, db:
             db.execute("UPDATE cluster_members SET ssh_host_keys = '[]' WHERE name = 'pve4'")
-        key = world.members["pve4"].root / "etc/corosync/authkey"
+        key = world.nodes["pve4"].root / "etc/corosync/authkey"
         before = key.read_bytes()
-        await world.member_up("pve4")
+        await world.node_up("pve4")
         repair = await world.call("POST", f"/api/hosts/{host['id']}/repair", expect=202)
         await world.until_over(repair)
         assert "does not know its SSH host key" in " ".join(await world.messages(repair))

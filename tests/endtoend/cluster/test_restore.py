@@ -7,7 +7,7 @@ from attrs import evolve
 
 from deploy.lab.machine.hardware import Nic, nuc
 from endtoend.cluster.test_members import cluster_with
-from endtoend.cluster.test_renewal import RENEWAL, until
+from endtoend.cluster.test_renewal import ROLLOUT, until
 from endtoend.command import provd
 from endtoend.world import open_world
 from fake_root import FakeRoot
@@ -49,10 +49,10 @@ CRON_JOB = "etc/cron.d/backup"
 @asynccontextmanager
 async def handmade(directory, bridge=LINUX_BRIDGE, *, trusted=True):
     """pve3 has pinned card names, and corosync uses a network from an included file."""
-    async with open_world(directory, members=2, trusted=trusted) as world:
+    async with open_world(directory, nodes=2, trusted=trusted) as world:
         await world.start()
         nics = (Nic(name="enp2s0", mac="02:00:00:00:01:03"), Nic(name="enp3s0", mac="12:00:00:00:00:03"))
-        machine = world.member_machine(3, hardware=evolve(nuc(nics[0].mac, "127.77.1.3"), nics=nics))
+        machine = world.node_machine(3, hardware=evolve(nuc(nics[0].mac, "127.77.1.3"), nics=nics))
         system, gateway = FakeRoot(machine.root), machine.ip.rpartition(".")[0] + ".254"
         files = {
             "etc/network/interfaces": INTERFACES.format(ip=machine.ip, gateway=gateway, bridge=bridge),
@@ -67,8 +67,8 @@ async def handmade(directory, bridge=LINUX_BRIDGE, *, trusted=True):
             files[f"usr/local/lib/systemd/network/50-pmx-nic{number}.link"] = link
         for path, text in files.items():
             system.put(path, text, 0o644)
-        host = await world.register_member(machine)
-        await world.power_on_member(machine)
+        host = await world.register_node(machine)
+        await world.power_on_node(machine)
         with world.cluster.edit() as state:
             for name, node in state.nodes.items():
                 node.links = {"0": f"127.78.0.{name[-1]}", "1": node.links["0"]}
@@ -119,7 +119,7 @@ async def test_without_an_ssh_key_the_api_supplies_the_network(tmp_path):
 
 
 async def test_a_clean_system_gets_no_old_file(tmp_path):
-    async with cluster_with(tmp_path, 3, members=2) as (world, [machine], [host]):
+    async with cluster_with(tmp_path, 3, nodes=2) as (world, [machine], [host]):
         files = dict.fromkeys([FIREWALL, SNIPPET, CRON_JOB, "etc/fstab"], "nas:/a /a nfs nofail 0 0\n")
         for path, text in files.items():
             FakeRoot(machine.root).put(path, text)
@@ -130,16 +130,16 @@ async def test_a_clean_system_gets_no_old_file(tmp_path):
 
 async def test_a_difference_pauses_the_renewal(tmp_path):
     """The script of the profile causes it."""
-    async with cluster_with(tmp_path, 2, 3, members=1) as (world, machines, hosts):
+    async with cluster_with(tmp_path, 2, 3, nodes=1) as (world, machines, hosts):
         FakeRoot(machines[0].root).put(SNIPPET, "#cloud-config\n")
         await world.call(
             "PATCH", f"/api/hosts/{hosts[0]['id']}", {"options": {"profile": {"script": "own.sh"}}}
         )
-        assert "own.sh" in (await world.call("POST", RENEWAL, {}, expect=409))["detail"]
+        assert "own.sh" in (await world.call("POST", ROLLOUT, {}, expect=409))["detail"]
         FakeRoot(world.lab.configuration.parent).put(
             "scripts/own.sh", f'#!/bin/sh\necho >"$PROVD_ROOT/{SNIPPET}"\n'
         )
-        await world.call("POST", RENEWAL, {}, expect=202)
+        await world.call("POST", ROLLOUT, {}, expect=202)
         first, second = (await until(world, "paused"))["hosts"]
         assert f"the new system differs from the old one in files: /{SNIPPET}" in await world.messages(
             {"id": first["operation_id"]}

@@ -11,11 +11,11 @@ from provd.domain.activity import Event
 
 async def test_a_member_stays_if_its_settings_cannot_be_saved(tmp_path):
     """A Ceph node stays even if its rebuild is forced, and it cannot be removed."""
-    async with open_world(tmp_path, members=2, trusted=True) as world:
+    async with open_world(tmp_path, nodes=2, trusted=True) as world:
         await world.start()
-        machine = world.member_machine(3, disks=_disks(3))
-        host = await world.register_member(machine)
-        await world.power_on_member(machine)
+        machine = world.node_machine(3, disks=_disks(3))
+        host = await world.register_node(machine)
+        await world.power_on_node(machine)
         # Only the snapshot asks for the units, so the checks pass.
         full = "[ ! -e run/provd-settings-*/provd/units ] || { echo 'No space left on device' >&2; exit 2; }"
         FakeRoot(machine.root).program("tar", f'{full}\nexec /bin/tar "$@"\n')
@@ -32,11 +32,11 @@ async def test_a_member_stays_if_its_settings_cannot_be_saved(tmp_path):
             assert "No space left on device" in over["detail"]
         refused = await world.call("DELETE", f"/api/hosts/{host['id']}?cluster=remove", expect=409)
         assert "pve3 runs Ceph" in refused["detail"]
-        assert (machine.wipes(), world.member_states()["pve3"]) == (0, True)
+        assert (machine.wipes(), world.node_states()["pve3"]) == (0, True)
 
 
 async def test_a_member_does_not_leave_with_a_guest_that_arrived_after_the_checks(tmp_path):
-    async with cluster_with(tmp_path, 2, 3, members=1, trusted=False) as (world, _, hosts):
+    async with cluster_with(tmp_path, 2, 3, nodes=1, trusted=False) as (world, _, hosts):
         first = await world.rebuild(hosts[0])
         await world.until(hosts[0], "pxe_ready")
         second = await world.rebuild(hosts[1])
@@ -48,7 +48,7 @@ async def test_a_member_does_not_leave_with_a_guest_that_arrived_after_the_check
 
 
 async def test_ceph_nodes_stop_one_at_a_time(tmp_path):
-    async with cluster_with(tmp_path, 2, 3, members=1) as (world, machines, hosts):
+    async with cluster_with(tmp_path, 2, 3, nodes=1) as (world, machines, hosts):
         (world.cluster.pve / "ceph.conf").touch()
         with world.cluster.edit() as state:
             state.ceph_nodes, state.ceph_objection = ["pve1", "pve2", "pve3"], "it recovers"

@@ -17,7 +17,7 @@ pytestmark = pytest.mark.simulated
 
 @asynccontextmanager
 async def joining(directory):
-    async with cluster_with(directory, 2, members=1) as (world, [machine], [host]):
+    async with cluster_with(directory, 2, nodes=1) as (world, [machine], [host]):
         with world.cluster.edit() as state:
             set_votes(state, "pve2", 2)
         operation = await world.rebuild(host)
@@ -33,11 +33,11 @@ async def test_the_other_node_keeps_its_quorum_if_it_connects_and_drops_out_whil
     async with joining(tmp_path) as (world, machine, _, operation):
         await world.kill()
         with trio.fail_after(WATCHDOG_SECONDS):
-            while not world.member_states()["pve2"]:
+            while not world.node_states()["pve2"]:
                 await trio.sleep(1)
         await world.power_off(machine)
         await trio.sleep(WATCHDOG_SECONDS)
-        assert (world.cluster.read().quorate, world.member_states()["pve2"]) == (True, False)
+        assert (world.cluster.read().quorate, world.node_states()["pve2"]) == (True, False)
         await world.start()
         await world.call("POST", f"/api/operations/{operation['id']}/cancel")
         assert votes(world) == {"pve1": 1}
@@ -78,12 +78,12 @@ async def test_a_repair_leaves_lowered_votes_alone(tmp_path):
         world.set_faults(lock_busy=True)
         await world.until_over(operation)
         world.set_faults(lock_busy=False)
-        await world.member_down("pve1")
+        await world.node_down("pve1")
         with world.cluster.edit() as state:
             state.expected_votes = 1
         repair = await world.call("POST", f"/api/hosts/{host['id']}/repair", {}, expect=202)
         assert "the expected votes are lowered" in (await world.until_over(repair))["cause"]
         assert (world.cluster.read().quorate, votes(world)["pve2"]) == (True, 1)
-        await world.member_up("pve1")
+        await world.node_up("pve1")
         await world.until_over(await world.call("POST", f"/api/hosts/{host['id']}/repair", {}, expect=202))
         assert (votes(world)["pve2"], world.rows("SELECT * FROM locks")) == (2, [])

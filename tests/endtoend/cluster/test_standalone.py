@@ -45,9 +45,9 @@ def login(world, machine):
 @pytest.fixture
 async def standalone(unconnected):
     """The connected standalone node pve2 with container 101. Returns the world, its machine and its host."""
-    world, machine = unconnected, unconnected.member_machine(2)
-    await world.power_on_member(machine)
-    await world.member_down("pve1")
+    world, machine = unconnected, unconnected.node_machine(2)
+    await world.power_on_node(machine)
+    await world.node_down("pve1")
     with world.cluster.edit() as state:
         del state.nodes["pve1"]
     dissolve(world, "pve2")
@@ -139,7 +139,7 @@ async def test_a_second_node_joins_after_the_advised_creation_of_a_cluster(stand
     world.power_on(second)
     assert (await world.until_over(operation))["outcome"] == "done"
     assert (world.cluster.read().name, running(world)) == ("home", {101})
-    assert world.member_states() == {"pve2": True, "pve3": True}
+    assert world.node_states() == {"pve2": True, "pve3": True}
     assert "machine" not in (await dry_run(world, f"/api/hosts/{host['id']}/rebuild"))[1]
 
 
@@ -228,9 +228,9 @@ async def test_it_comes_back_standalone_after_the_owner_has_dissolved_its_cluste
 
 async def test_a_node_that_has_left_a_larger_cluster_is_not_taken_for_all_of_it(unconnected):
     world = unconnected
-    await world.more_members(2)
+    await world.more_nodes(2)
     await connect(world)
-    await world.member_down("pve2")
+    await world.node_down("pve2")
     with world.cluster.edit() as state:
         del state.nodes["pve2"]
     dissolve(world, "pve1")

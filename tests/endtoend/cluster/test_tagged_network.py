@@ -32,13 +32,13 @@ async def tagged_node(world):
     """Its first card has a name that a new installation does not know."""
     card = nuc("02:00:00:00:01:02", "127.77.1.2").nics[0]
     nics = (card, evolve(card, name="enp9s0", mac="02:00:00:00:09:02"))
-    machine = world.member_machine(2, nics=nics, stock_ssh_port=free_port())
+    machine = world.node_machine(2, nics=nics, stock_ssh_port=free_port())
     (machine.root / "etc/network/interfaces").write_text(NETWORK)
     link = machine.root / "usr/local/lib/systemd/network/50-pmx-nic0.link"
     link.parent.mkdir(parents=True, exist_ok=True)
     link.write_text(f"[Match]\nMACAddress={card.mac}\n\n[Link]\nName=nic0\n")
     evolve(PORT, boots=False).connect(machine.directory)
-    await world.power_on_member(machine)
+    await world.power_on_node(machine)
     return machine
 
 

@@ -30,14 +30,14 @@ CONSENT = {"drain": True, "restart_guests": True, "back_up_guests": True}
 @asynccontextmanager
 async def node_with_tied_guests(directory):
     """The name server 153 has a stick, and is a service of HA. Each volume is newer than any backup."""
-    async with open_world(directory, members=2, trusted=True) as world:
+    async with open_world(directory, nodes=2, trusted=True) as world:
         await world.start()
-        machine = world.member_machine(3, disks=DISKS)
+        machine = world.node_machine(3, disks=DISKS)
         data_disks.write_data(machine, "sda", data_disks.Kind.ZFS, "tank")
         data_disks.write_file(machine, "sda", "films/first", "a film")
         write_file(machine.root / "etc/resolv.conf", f"search home.arpa\nnameserver {NAMES}\n")
-        host = await world.register_member(machine)
-        await world.power_on_member(machine)
+        host = await world.register_node(machine)
+        await world.power_on_node(machine)
         nas = {"backups": backup_of(140, "nas"), "options": {"prune-backups": "keep-last=1"}}
         with world.cluster.edit() as state:
             state.storages += [
@@ -128,7 +128,7 @@ async def test_a_replacement_brings_them_back_after_a_kill_and_a_failed_rebuild(
 @pytest.mark.simulated
 async def test_a_backup_without_progress_is_reported_and_can_still_finish(tmp_path):
     async with node_with_tied_guests(tmp_path) as (world, machine, host):
-        world.patience = 1500
+        world.time_limit = 1500
         async with held([machine.root], "vzdump", "140*") as reached:
             operation = await world.rebuild(host, **CONSENT)
             await reached()

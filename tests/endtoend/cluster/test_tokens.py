@@ -15,16 +15,16 @@ from endtoend.world import open_world
 
 __all__ = ["unconnected"]
 
-RENEWALS = "SELECT message FROM activity WHERE event = 'cluster.token_renewed'"
+ROLLOUTS = "SELECT message FROM activity WHERE event = 'cluster.token_renewed'"
 
 
 def set_policy(world, policy):
-    (world.members["pve1"].root / "etc/pve/datacenter.cfg").write_text(f"token-policy: {policy}\n")
+    (world.nodes["pve1"].root / "etc/pve/datacenter.cfg").write_text(f"token-policy: {policy}\n")
 
 
-async def renewals(world):
+async def rollout_count(world):
     await trio.lowlevel.checkpoint()
-    return world.rows(RENEWALS)
+    return world.rows(ROLLOUTS)
 
 
 async def failure(world):
@@ -51,10 +51,10 @@ async def test_renews_a_token_while_the_one_before_is_still_valid(unconnected):
     set_policy(world, "max-lifetime=12")
     await connect(world)
     [first] = world.cluster.read().tokens
-    await world.when(partial(renewals, world), bool)
+    await world.when(partial(rollout_count, world), bool)
     assert first in world.cluster.read().tokens
     set_policy(world, "max-lifetime=864000")
-    await world.when(partial(renewals, world), lambda found: len(found) == 2)
+    await world.when(partial(rollout_count, world), lambda found: len(found) == 2)
     tokens = world.cluster.read().tokens
     assert (first in tokens, len(tokens), await failure(world)) == (False, 2, "")
 
@@ -72,10 +72,10 @@ async def test_renews_the_token_of_a_file_that_expired_while_provd_was_off(tmp_p
         set_policy(world, "max-lifetime=86400")
 
         await world.start()
-        [(message,)] = await world.when(partial(renewals, world), bool)
+        [(message,)] = await world.when(partial(rollout_count, world), bool)
         assert "provd@pve!container-100-" in message
         await world.restart_killed()
-        assert (await failure(world), len(await renewals(world))) == ("", 1)
+        assert (await failure(world), len(await rollout_count(world))) == ("", 1)
 
 
 async def test_one_of_two_nodes_is_replaced_although_the_token_has_expired(tmp_path):
@@ -93,9 +93,9 @@ async def test_one_of_two_nodes_is_replaced_although_the_token_has_expired(tmp_p
 
         await world.start()
         await world.when(partial(failure, world), lambda found: not found)
-        assert (world.cluster.read().quorate, await renewals(world)) == (False, [])
+        assert (world.cluster.read().quorate, await rollout_count(world)) == (False, [])
         request = {"old_system_is_off": True, "lower_expected_votes": True}
         operation = await world.call("POST", f"{path}/replace", request, expect=202)
         assert (await install(world, host, machine, operation))["outcome"] == "done"
-        await world.when(partial(renewals, world), bool)
+        await world.when(partial(rollout_count, world), bool)
         assert await failure(world) == ""

@@ -45,7 +45,7 @@ SSH = [
 
 
 def breaking(original, request, fault):
-    """`Member.get` or `Session.run` with a fault in one request."""
+    """`ClusterNode.get` or `Session.run` with a fault in one request."""
 
     async def broken(self, asked, *more, **options):
         if asked != request:
@@ -68,7 +68,7 @@ def breaking(original, request, fault):
 )
 @pytest.mark.simulated
 async def test_a_broken_source_blocks(tmp_path, client, method, sources):
-    async with cluster_with(tmp_path, 3, members=2, trusted=client is SimulatedSession) as (world, _, [host]):
+    async with cluster_with(tmp_path, 3, nodes=2, trusted=client is SimulatedSession) as (world, _, [host]):
         await world.stop()
         async with open_parts(load_config(world.lab.configuration, {}), {}) as parts:
 

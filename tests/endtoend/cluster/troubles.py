@@ -59,14 +59,14 @@ def added(**more):
 
 
 @asynccontextmanager
-async def member_offline(lab):
+async def node_offline(lab):
     await lab.world.power_off(lab.two)
     yield
-    await lab.world.power_on_member(lab.two)
+    await lab.world.power_on_node(lab.two)
 
 
 @asynccontextmanager
-async def member_in_maintenance(lab):
+async def node_in_maintenance(lab):
     async def run(method):
         started = await lab.world.call(method, f"/api/hosts/{lab.other['id']}/maintenance", expect=202)
         assert (await lab.world.until_over(started))["outcome"] == "done"
@@ -77,14 +77,14 @@ async def member_in_maintenance(lab):
 
 
 @asynccontextmanager
-async def member_being_changed(lab):
+async def node_being_changed(lab):
     """Another rebuild has passed the gate."""
     with closing(sqlite3.connect(lab.world.database, timeout=TIMEOUT)) as db:
         db.row_factory = sqlite3.Row
         with db:
             operation = operations.open_(db, hosts.get(db, lab.other["id"]), Kind.REBUILD, "a test", now())
-            member = Node(name="pve2", nodeid=2, online=True)
-            departures.put(db, operation.id, Departure.of(member, OperationOptions()))
+            node = Node(name="pve2", nodeid=2, online=True)
+            departures.put(db, operation.id, Departure.of(node, OperationOptions()))
             departures.set_stage(db, operation.id, Stage.RELEASED)
         yield
         with db:
@@ -146,19 +146,19 @@ NO_VOTES = (REFUSED, REFUSED, REFUSED, WARNS), (WAITS, WAITS, WAITS, WARNS)
 TANK = Storage(storage="tank", type="nfs", shared=True, options={"server": "127.77.1.3", "export": "/srv"})
 
 TROUBLES = {
-    "a node is offline": Trouble(quorum.quorum, member_offline, "pve2 is offline", *NO_VOTES),
+    "a node is offline": Trouble(quorum.quorum, node_offline, "pve2 is offline", *NO_VOTES),
     "a node is in HA maintenance": Trouble(
         quorum.quorum, added(ha_maintenance=["pve1"]), "pve1 is in maintenance", *NO_VOTES
     ),
     "a node is in maintenance": Trouble(
         quorum.quorum,
-        member_in_maintenance,
+        node_in_maintenance,
         "pve2 is in maintenance",
         NO_VOTES[0],
         (WAITS, WAITS, CANNOT_BE, CANNOT_BE),  # It would wait for its turn.
     ),
     "a node is being changed": Trouble(
-        quorum.quorum, member_being_changed, "finished with pve2", (WAITS, WAITS, WAITS, WARNS), NO_VOTES[1]
+        quorum.quorum, node_being_changed, "finished with pve2", (WAITS, WAITS, WAITS, WARNS), NO_VOTES[1]
     ),
     "maintenance cannot be read": Trouble(
         quorum.maintenance,
@@ -252,5 +252,5 @@ TROUBLES = {
     "apt runs": Trouble(None, apt_runs, "apt is busy", ALL_GO_ON, (GOES_ON, GOES_ON, WAITS, GOES_ON)),
 }
 
-DURING_THE_SHUTDOWN = {"three nodes": member_offline, "two nodes and a QDevice": qdevice_disconnected}
+DURING_THE_SHUTDOWN = {"three nodes": node_offline, "two nodes and a QDevice": qdevice_disconnected}
 """These take a vote away after the last look, while the node shuts its guests down. It must stay on."""

@@ -42,7 +42,7 @@ class Node:
         return await self.world.rebuild({"id": 1}, accept_untested=["replication"], **request)
 
     async def until(self, phase):
-        with trio.fail_after(self.world.patience):
+        with trio.fail_after(self.world.time_limit):
             await self.machine.wait_phase(phase)
 
     async def cancel(self, operation):
@@ -68,7 +68,7 @@ class Node:
         assert repair["outcome"] == "done", repair["detail"]
 
     async def assert_unchanged(self):
-        with trio.fail_after(self.world.patience):
+        with trio.fail_after(self.world.time_limit):
             while self.world.cluster.read().ha_moves_at:
                 await trio.sleep(0.2)
         assert await self.unfinished() == {}
@@ -94,7 +94,7 @@ def observe(world, machine):
 @asynccontextmanager
 async def node_of(directory, size, *, ha=False):
     """CT 101 cannot migrate live. With other nodes, VM 100 and the replicated VM 102 do."""
-    async with cluster_with(directory, 3, members=max(1, size - 1)) as (world, [machine], _):
+    async with cluster_with(directory, 3, nodes=max(1, size - 1)) as (world, [machine], _):
         if size == 1:
             await drop_first_node(world)
         add_container(world, 101, NAME)

@@ -44,7 +44,7 @@ async def test_cancel_in_every_state(world: World, state: State) -> None:
         assert not (machine.root / "root/.ssh/authorized_keys2").exists()
     refused = await world.call("POST", f"/api/operations/{operation['id']}/cancel", expect=409)
     assert "already ended" in refused["detail"]
-    assert "nuc1" not in world.member_states()
+    assert "nuc1" not in world.node_states()
     assert world.cluster.read().quorate
     again = await world.rebuild(host, cluster_password=world.password)
     assert "proxmox-start-auto-installer" in await script_of(world, host)

@@ -36,15 +36,15 @@ async def select(world, operation, *keys, expect=200):
 
 @pytest.mark.parametrize("boot", ["live system", "no driver", "installer_url"])
 async def test_a_member_keeps_its_data_disks(tmp_path, boot):
-    async with open_world(tmp_path / "lab", members=2, trusted=True) as world:
+    async with open_world(tmp_path / "lab", nodes=2, trusted=True) as world:
         if boot == "installer_url":
             world.use_installer_url()
         await world.start()
-        machine = world.member_machine(3, disks=drives(3))
+        machine = world.node_machine(3, disks=drives(3))
         machine.faults.no_live_driver = boot == "no driver"
         data = {slot: write_data(machine, slot, Kind.ZFS, f"tank-{slot}") for slot in ("nvme1n1", "nvme2n1")}
-        await world.power_on_member(machine)
-        host = await world.register_member(machine)
+        await world.power_on_node(machine)
+        host = await world.register_node(machine)
         shown = await world.call("POST", f"/api/hosts/{host['id']}/rebuild?dry_run=true")
         assert shown["serials"] == ["S6B0NX0000"]
         assert (await world.until_over(await world.rebuild(host)))["outcome"] == "done"

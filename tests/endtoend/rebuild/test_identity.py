@@ -17,7 +17,7 @@ async def test_a_new_machine_joins_after_an_operator_confirmed_it(world: World) 
     world.power_on(machine)
     await world.reported(operation, Event.HOST_MACHINE_NEW, machine.serial)
     await world.restart_killed()
-    assert len(world.member_states()) == 1
+    assert len(world.node_states()) == 1
     assert not (machine.root / "etc/corosync/authkey").exists()
 
     listed = await provd("machine", "list", config=world.lab.configuration)

@@ -113,25 +113,25 @@ async def test_host_install_prints_the_warning_before_it_starts(world):
 
 
 async def test_a_member_that_would_not_boot_stays_in_its_cluster(tmp_path):
-    async with open_world(tmp_path / "lab", members=2, trusted=True) as world:
+    async with open_world(tmp_path / "lab", nodes=2, trusted=True) as world:
         await world.start()
-        machine = world.member_machine(3, disks=drives(3))
+        machine = world.node_machine(3, disks=drives(3))
         write_old_raidz(machine, *SLOTS[1:])
-        await world.power_on_member(machine)
-        host = await world.register_member(machine, options=MIRROR)
+        await world.power_on_node(machine)
+        host = await world.register_node(machine, options=MIRROR)
         refused = await world.call("POST", f"/api/hosts/{host['id']}/rebuild", {}, expect=409)
         [check] = (one for one in refused["checks"] if one["name"] == "boot")
         assert (check["result"], THIRD in check["message"]) == ("blocked", True)
 
 
 async def test_the_question_names_the_guests_that_have_stayed(tmp_path):
-    async with open_world(tmp_path / "lab", members=2, trusted=True) as world:
+    async with open_world(tmp_path / "lab", nodes=2, trusted=True) as world:
         await world.start()
-        machine = world.member_machine(3, disks=drives(5))
+        machine = world.node_machine(3, disks=drives(5))
         write_old_raidz(machine, *SLOTS[1:], "nvme3n1")
         write_data(machine, "nvme4n1", Kind.ZFS, "tank")
-        await world.power_on_member(machine)
-        host = await world.register_member(machine, options=MIRROR)
+        await world.power_on_node(machine)
+        host = await world.register_node(machine, options=MIRROR)
         with world.cluster.edit() as state:
             state.storages.append(Storage(storage="tank", type="zfspool", nodes=["pve3"]))
             state.guests.append(

@@ -25,7 +25,7 @@ async def test_a_daemon_killed_in_every_state_finishes(world: World) -> None:
     over = await world.until_over(operation)
     assert over["outcome"] == "done", await world.messages(operation)
     assert machine.wipes() == 1
-    assert world.member_states()["nuc1"]
+    assert world.node_states()["nuc1"]
 
 
 async def test_a_daemon_killed_after_it_removed_the_temporary_key_finishes(world, tmp_path, monkeypatch):

@@ -18,13 +18,13 @@ async def test_a_machine_becomes_a_member(world: World) -> None:
     assert host["hostname"] == "nuc1"
     assert host["ip"] == machine.ip
     assert host["operation_id"] is None
-    assert world.member_states() == {"pve1": True, "nuc1": True}
+    assert world.node_states() == {"pve1": True, "nuc1": True}
     states = [line["after"] for line in await world.activity(operation) if line["after"] != line["before"]]
     assert states == [str(state) for state in REBUILD_STATES]
     assert world.rows("SELECT sealed_key, sealed_answer FROM operations") == [(None, None)]
     await assert_nothing_lingers(world, machine)
     await world.power_off(machine)
-    await world.power_on_member(machine)
+    await world.power_on_node(machine)
     assert machine.wipes("nvme0n1") == machine.wipes() == 1
 
 
@@ -127,7 +127,7 @@ async def test_five_rebuilds_join_one_at_a_time(world: World) -> None:
     assert [what for what, _ in begins] == [Event.HOST_JOIN_STARTED] * 5
     assert [what for what, _ in ends] == [Event.JOIN_VERIFIED] * 5
     assert [host for _, host in begins] == [host for _, host in ends]
-    assert sum(world.member_states().values()) == 6
+    assert sum(world.node_states().values()) == 6
     assert world.cluster.read().config_version == 6
 
 
@@ -168,4 +168,4 @@ async def test_another_machine_at_the_address_does_not_join(world: World) -> Non
     host, operation = await world.whole_rebuild(machine)
     assert (host["state"], operation["outcome"]) == ("failed", "failed")
     assert "host key" in operation["detail"]
-    assert world.member_states() == {"pve1": True}
+    assert world.node_states() == {"pve1": True}

@@ -77,7 +77,7 @@ async def test_a_new_machine_is_rehearsed_and_then_installed(world):
     operation = await rehearse(world)
     world.power_on(machine)
     assert (await world.until_over(operation))["outcome"] == "done"
-    with trio.fail_after(world.patience):
+    with trio.fail_after(world.time_limit):
         await machine.wait_phase(Phase.OFF)  # It has rebooted, and has no system.
     assert machine.wipes() == 0
     assert_never_installing(world)

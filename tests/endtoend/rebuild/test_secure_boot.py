@@ -28,6 +28,6 @@ async def test_blocks_until_the_owner_has_disabled_it(tmp_path):
             variable.write_text(f"\6\0\0\0{value}")
             check = secure_boot(await preflight.collect(1))
             assert (check and check.result) == result
-            assert parts.baremetal.loader_records.of(parts.fleet.host(1)).secure_boot is is_on
+            assert parts.baremetal.loader_records.of(parts.app_state.host(1)).secure_boot is is_on
             checks = (await selftest.check(SelftestRequest())).checks
             assert any(check.name == "secure boot" for check in checks) == bool(is_on)

@@ -41,7 +41,7 @@ async def type_at_console(node, line):
 async def test_the_owner_chooses_pxe_by_hand_after_the_old_system_has_come_up(tmp_path, size):
     async with node_of(tmp_path, size, ha=True) as node:
         operation = await in_old_system(node)
-        assert NAME in node.world.member_states()
+        assert NAME in node.world.node_states()
         await node.press_reset()
         assert (await node.world.until_over(operation))["outcome"] == "done"
         assert node.machine.wipes() == 1
@@ -60,7 +60,7 @@ async def test_the_console_commands_of_the_plan_bring_the_node_back_and_end_the_
         await type_at_console(node, re.findall("`(.*?)`", advice)[0])
         if size == 1:
             await type_at_console(node, "pct start 101")
-        assert all(node.world.member_states().values())
+        assert all(node.world.node_states().values())
         await node.world.start()
         assert (await node.world.until_over(operation))["outcome"] == "failed"
         await node.until_repaired()
@@ -95,8 +95,8 @@ async def test_the_other_node_of_two_gets_its_quorum_again_after_its_own_reboot(
         world, operation = node.world, await hanging(node)
         if has_ended:
             await node.cancel(operation)
-        await world.member_down("pve1")
-        await world.member_up("pve1")
+        await world.node_down("pve1")
+        await world.node_up("pve1")
         await world.reported(operation, Event.CLUSTER_EXPECTED_VOTES, "provd ran")
         assert world.cluster.read().quorate
         await world.when(
@@ -105,7 +105,7 @@ async def test_the_other_node_of_two_gets_its_quorum_again_after_its_own_reboot(
 
 
 async def lose_node(world):
-    await world.member_down("pve2")
+    await world.node_down("pve2")
 
 
 async def lose_backup(world):
@@ -156,11 +156,11 @@ async def test_after_a_change_only_a_repair_brings_the_old_system_back(tmp_path,
             change(world, state)
         await node.press_reset()
         await world.reported(operation, Event.HOST_OLD_SYSTEM_WAITS, "provd host repair pve3")
-        assert not world.member_states()[NAME]
+        assert not world.node_states()[NAME]
         assert "provd host repair pve3" in str(await world.call("GET", "/api/status"))
         repair = await node.repair()
         assert repair["outcome"] == "done", repair["detail"]
-        assert world.member_states()[NAME]
+        assert world.node_states()[NAME]
         assert running(world) == {100, 101, 102}
         assert (await world.call("GET", HOST))["state"] == "ready"
 
@@ -205,7 +205,7 @@ async def test_the_removal_is_tried_again_until_the_cluster_accepts_it(tmp_path)
             state.lock_held_until = float("inf")
         await node.press_reset()
         await world.until({"id": 1}, "first_boot")
-        world.patience = 1000
+        world.time_limit = 1000
         async with skipping_waits(world):
             await world.reported(operation, Event.CLUSTER_REMOVAL_WAITS, "keeps trying")
         with world.cluster.edit() as state:
@@ -228,12 +228,12 @@ async def test_a_guest_that_the_owner_creates_on_the_only_node_ends_the_rebuild(
 async def test_a_repair_enables_the_old_system_when_the_other_node_of_two_has_died(tmp_path):
     async with node_of(tmp_path, 2) as node:
         await node.cancel(operation := await hanging(node))
-        await node.world.member_down("pve1")
+        await node.world.node_down("pve1")
         await node.press_reset()
         await node.world.reported(operation, Event.HOST_OLD_SYSTEM_WAITS)
         assert "provd host recover" in (await node.repair())["detail"]
-        assert node.world.member_states() == {"pve1": False, NAME: True}
-        await node.world.member_up("pve1")
+        assert node.world.node_states() == {"pve1": False, NAME: True}
+        await node.world.node_up("pve1")
         assert (await node.repair())["outcome"] == "done"
         await node.assert_unchanged()
 
@@ -241,7 +241,7 @@ async def test_a_repair_enables_the_old_system_when_the_other_node_of_two_has_di
 async def test_a_repair_finishes_when_the_dead_other_node_was_removed(tmp_path):
     async with node_of(tmp_path, 2) as node:
         await node.cancel(operation := await hanging(node))
-        await node.world.member_down("pve1")
+        await node.world.node_down("pve1")
         await node.press_reset()
         await node.world.reported(operation, Event.HOST_OLD_SYSTEM_WAITS)
         await node.repair()
@@ -260,7 +260,7 @@ async def test_the_return_outlives_a_failure_of_its_own(tmp_path, monkeypatch, f
     async with node_of(tmp_path, 2) as node:
         (faults / "return_old_system").write_text(fault)
         await node.rebuild("memory")
-        with trio.fail_after(node.world.patience):
+        with trio.fail_after(node.world.time_limit):
             while (faults / "return_old_system").exists():
                 await trio.sleep(0.2)
         if fault == "kill after":
@@ -274,7 +274,7 @@ async def test_the_return_outlives_a_failure_of_its_own(tmp_path, monkeypatch, f
 async def test_an_only_node_that_is_silent_for_long_gets_no_answer_file(tmp_path):
     async with node_of(tmp_path, 1) as node:
         operation = await hanging(node)
-        node.world.patience = 2000
+        node.world.time_limit = 2000
         async with skipping_waits(node.world):
             assert "lost sight" in (await node.world.until_over(operation))["cause"]
 

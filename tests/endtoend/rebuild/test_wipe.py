@@ -137,11 +137,11 @@ async def test_another_machine_with_the_same_address_is_not_erased(world: World)
 
 async def test_a_cluster_member_is_erased_only_after_it_has_left(tmp_path: Path) -> None:
     """As the last step of its removal."""
-    async with open_world(tmp_path / "lab", members=2, trusted=True) as world:
+    async with open_world(tmp_path / "lab", nodes=2, trusted=True) as world:
         await world.start()
-        machine = world.member_machine(3)
-        host = await world.register_member(machine)
-        await world.power_on_member(machine)
+        machine = world.node_machine(3)
+        host = await world.register_node(machine)
+        await world.power_on_node(machine)
         path = f"/api/hosts/{host['id']}"
         refused = await world.call("POST", f"{path}/wipe", {"hostname": host["hostname"]}, expect=409)
         assert [check["name"] for check in refused["checks"]] == ["cluster"]
@@ -160,4 +160,4 @@ async def test_a_cluster_member_is_erased_only_after_it_has_left(tmp_path: Path)
         over = await world.until_over(operation)
         assert (over["outcome"], over["host_id"]) == ("done", None), over
         assert machine.wipes() == 1
-        assert host["hostname"] not in world.member_states()
+        assert host["hostname"] not in world.node_states()

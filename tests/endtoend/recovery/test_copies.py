@@ -30,7 +30,7 @@ PATH = "/api/recovery"
 async def protected(unconnected):
     """Two connected members, a registered host, and copies."""
     world = unconnected
-    await world.more_members(2)
+    await world.more_nodes(2)
     await connect(world)
     body = {"mac": "02:00:00:00:01:09", "server_type": "default", "hostname": "spare"}
     await world.call("POST", "/api/hosts", body, expect=201)
@@ -176,7 +176,7 @@ async def test_skips_damaged_copies_and_locks_the_former_provd_out(protected):
 async def test_recovers_without_quorum_and_exchanges_the_credentials_later(protected):
     world, key = protected
     before = provd_access(world)
-    await world.member_down("pve2")
+    await world.node_down("pve2")
     await lose_provd(world)
     assert (await connect(world, 409))["field"] == "recovery_key"
     await restore(world, new_recovery_key().reveal(), 422, login=login(world))
@@ -186,7 +186,7 @@ async def test_recovers_without_quorum_and_exchanges_the_credentials_later(prote
     await until(world, lambda now: "no quorum" in now["check"]["evidence"])
     assert provd_access(world) == before
 
-    await world.member_up("pve2")
+    await world.node_up("pve2")
     await until(world, lambda now: not now["handover_owed"])
     assert (len(provd_access(world)), before & provd_access(world)) == (3, set())
     assert (await world.call("POST", "/api/cluster"))["failure"] == ""
@@ -199,8 +199,8 @@ async def test_recovers_from_a_file_when_no_node_is_left_and_arms_no_host(protec
     operation = await world.call("POST", f"/api/hosts/{spare['id']}/inspect", expect=202)
     await world.call("PATCH", "/api/settings", {"settings": {"server.allowed_hosts": ["old.example"]}})
     assert (await provd("recovery", "download", str(file), config=config)).status == 0
-    for name in world.members:
-        await world.member_down(name)
+    for name in world.nodes:
+        await world.node_down(name)
     await lose_provd(world)
     token = (await provd("token", "create", "present", "--role", "operate", config=config)).out.strip()
 
@@ -231,7 +231,7 @@ async def test_recovers_from_a_file_when_no_node_is_left_and_arms_no_host(protec
 
 async def test_keeps_few_copies_and_says_where_it_cannot_write(protected, tmp_path):
     world, _ = protected
-    nas, stat = tmp_path / "nas", world.members["pve2"].root / "usr/local/bin/stat"
+    nas, stat = tmp_path / "nas", world.nodes["pve2"].root / "usr/local/bin/stat"
     await world.call("PUT", f"{PATH}/directory", {"directory": str(nas)}, expect=422)
     nas.mkdir()
     await world.call("PUT", f"{PATH}/directory", {"directory": str(nas)})
@@ -290,8 +290,8 @@ async def test_starts_without_its_sealing_key_and_connects_again(protected):
 async def test_reports_copies_that_are_too_old(protected):
     world, _ = protected
     await world.stop()
-    for name in world.members:
-        await world.member_down(name)
+    for name in world.nodes:
+        await world.node_down(name)
     with closing(sqlite3.connect(world.database)) as db, db:
         db.execute("UPDATE copy_places SET taken_at = '2020-01-01T00:00:00+00:00'")
     await world.start()
@@ -364,7 +364,7 @@ async def test_copies_that_are_newer_than_a_file_stay(protected, tmp_path):
 async def test_a_copy_on_a_dead_node_does_not_count_and_is_not_forgotten(protected):
     world, _ = protected
     for name in ("pve1", "pve2"):
-        await world.member_down(name)
+        await world.node_down(name)
     await world.call("POST", "/api/cluster")
     assert "no backup on another machine" in (await world.call("GET", PATH))["check"]["message"]
     key = await world.call("POST", f"{PATH}/key")

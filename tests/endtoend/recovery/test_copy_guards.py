@@ -19,7 +19,7 @@ __all__ = ["protected", "unconnected"]
 async def test_a_node_does_not_keep_a_copy_that_its_disk_has_damaged(protected):
     world, _ = protected
     before = copies_on(world, "pve2")
-    with faulty(world.members["pve2"].root, "cat", '""', "printf damage"):
+    with faulty(world.nodes["pve2"].root, "cat", '""', "printf damage"):
         places = (await world.call("POST", f"{PATH}/copies"))["places"]
     problems = {one["name"]: one["problem"] for one in places}
     assert (problems["pve1"], "differs when it is read back" in problems["pve2"]) == ("", True)
@@ -46,7 +46,7 @@ async def test_a_recovery_does_not_interrupt_an_operation(protected):
             in (await restore(world, key, 409, replace=True))["detail"]
         )
 
-    roots = [one.root for one in world.members.values()]
+    roots = [one.root for one in world.nodes.values()]
     async with trio.open_nursery() as nursery, held(roots, "cat", "*.copy") as fetching:
         nursery.start_soon(refused, key)
         await fetching()
@@ -65,7 +65,7 @@ async def obstacle(world):
 async def test_a_takeover_is_not_done_while_a_member_accepts_the_former_key(protected):
     world, key = protected
     [former] = [line for line in world.cluster.authorized_keys() if "provd" in line]
-    write_file(world.members["pve2"].root / "root/.ssh/authorized_keys2", f"{former}\n", 0o600)
+    write_file(world.nodes["pve2"].root / "root/.ssh/authorized_keys2", f"{former}\n", 0o600)
     await lose_provd(world)
     await connect(world)
     await restore(world, key)
@@ -78,6 +78,6 @@ async def test_a_takeover_is_not_done_while_the_cluster_accepts_the_former_token
     await lose_provd(world)
     await connect(world)
     # It lists no user, and removes no token.
-    with faulty(world.members["pve1"].root, "pveum", '"user list"*|"user token remove"*', "echo []; exit"):
+    with faulty(world.nodes["pve1"].root, "pveum", '"user list"*|"user token remove"*', "echo []; exit"):
         await restore(world, key)
         assert f"still accepts the API token {former}" in await obstacle(world)

@@ -55,7 +55,7 @@ async def test_ha_fails_back_only_when_the_new_replica_is_complete(tmp_path):
         await lab.die()
         await lab.keep()
         with patch.object(transfers, "replicate", return_value="it is still copying"):
-            await lab.world.power_on_member(lab.machine)
+            await lab.world.power_on_node(lab.machine)
             assert run_ha(lab) == {}
             await lab.until_unfinished("first run has not completed")
             await lab.world.restart_killed()
@@ -86,7 +86,7 @@ async def test_the_job_ends_a_failback_that_ha_repeats_in_vain(tmp_path):
         await lab.keep()
         await lab.world.stop()
         assert lab.type("ha-manager set vm:100 --state started") == 0
-        await lab.world.power_on_member(lab.machine)
+        await lab.world.power_on_node(lab.machine)
         assert "vm:100" in run_ha(lab)
         await lab.world.start()
         await lab.until_nothing_is_left()
@@ -107,12 +107,12 @@ async def test_ha_starts_no_stale_volume_while_provd_is_down(tmp_path, chosen_by
         await lab.rescue()
         assert lab.guest.status == "running"
         await lab.world.kill()
-        await lab.world.power_on_member(lab.machine)
-        await lab.world.member_down("pve2")
+        await lab.world.power_on_node(lab.machine)
+        await lab.world.node_down("pve2")
         with lab.world.cluster.edit() as state:
             ha.recover(state, "pve2")
         assert lab.guest.node == "pve2"
-        await lab.world.member_up("pve2")
+        await lab.world.node_up("pve2")
         lab.type("qm stop 100")
         await lab.world.start()
         await lab.until_nothing_is_left()
@@ -125,7 +125,7 @@ async def test_no_job_goes_before_ha_ignores_its_guest(tmp_path):
         lab.add_to_ha()
         await lab.die()
         lab.take_over("pve2")
-        first, second = (lab.world.members[name].root for name in ("pve1", "pve2"))
+        first, second = (lab.world.nodes[name].root for name in ("pve1", "pve2"))
         with faulty(first, "ha-manager", "set*", "exit 1"), faulty(second, "ha-manager", "set*", "exit 1"):
             await lab.provd("host rescue pve3 -y --wait", status=1)
             assert lab.targets == {"pve1": True, "pve3": True}
@@ -157,7 +157,7 @@ async def test_ha_also_ignores_a_guest_that_stays_off_and_gets_its_state_back(tm
         await lab.die()
         await lab.rescue()
         assert ha_state(lab) == "ignored"
-        await lab.world.power_on_member(lab.machine)
+        await lab.world.power_on_node(lab.machine)
         await lab.until_nothing_is_left()
         assert ha_state(lab) == "disabled"
 
@@ -173,7 +173,7 @@ async def test_a_guest_that_ha_has_moved_while_it_was_off_is_not_started(tmp_pat
         await lab.die()
         await lab.keep()
         assert ha_state(lab) == "ignored"
-        await lab.world.power_on_member(lab.machine)
+        await lab.world.power_on_node(lab.machine)
         await lab.until_nothing_is_left()
         assert ha_state(lab) == after
 
@@ -191,7 +191,7 @@ async def test_a_second_replica_stays_in_use_although_it_is_newer(tmp_path):
         await lab.die()
         await lab.keep("pve1")
         assert lab.targets == {"pve2": True}
-        await lab.world.power_on_member(lab.machine)
+        await lab.world.power_on_node(lab.machine)
         await lab.until_nothing_is_left()
         assert list(volumes_on(lab, "pve2")) == [DISK]
 
@@ -216,7 +216,7 @@ async def test_all_guests_together_leave_the_reserve_of_a_pool_free(tmp_path):
         )
         await lab.rescue()
         with patch.object(transfers, "replicate", return_value="it is still copying"):
-            await lab.world.power_on_member(lab.machine)
+            await lab.world.power_on_node(lab.machine)
             await lab.until_unfinished("(other replicas still need 1 GiB.*){2}")
         with lab.world.cluster.edit() as state:
             assert replication.run_jobs(state, true_time()) == {}
@@ -236,7 +236,7 @@ async def test_without_room_the_owner_is_told_and_the_advice_brings_the_replica_
         lab.write("after the rescue")
         with lab.world.cluster.edit() as state:
             contents.storage_of(state, DISK).free["pve3"] = GIB // 2
-        await lab.world.power_on_member(lab.machine)
+        await lab.world.power_on_node(lab.machine)
         advice = await lab.until_unfinished("`provd (host volumes pve3 --give-up .*?)`")
         assert (DISK in volumes_on(lab, "pve3")) == (source == "replica")
         assert "no room for a new one on pve3" in str(await lab.world.call("GET", "/api/health"))
@@ -269,7 +269,7 @@ async def test_discarded_old_data_costs_neither_a_job_nor_ha_and_holds_for_one_o
         await lab.rescue()
         assert lab.targets == {"pve1": True, "pve3": True}
         assert when == "in the rescue" or ha_state(lab) == "started"
-        await lab.world.power_on_member(lab.machine)
+        await lab.world.power_on_node(lab.machine)
         lab.run_jobs()
         assert volumes_on(lab, "pve3") == {DISK: "after the rescue"}
         await lab.world.when(partial(discards, lab), lambda rows: not rows)
@@ -285,7 +285,7 @@ async def test_discarded_old_data_can_be_kept_until_the_node_is_back(tmp_path):
             partial(lab.world.call, "GET", "/api/health"), lambda found: command in str(found)
         )
         await lab.provd(f"{command} -y --wait")
-        await lab.world.power_on_member(lab.machine)
+        await lab.world.power_on_node(lab.machine)
         await lab.until_nothing_is_left()
         assert sorted(volumes_on(lab, "pve3").values()) == ["after the rescue", "newest"]
 
@@ -301,7 +301,7 @@ async def test_ha_gets_a_restored_guest_back_if_its_node_never_returns(tmp_path)
         for command, options in (("volumes", "-y"), ("remove", "-y --wait")):
             advice = await lab.until_unfinished(f"`provd (host {command} .*?)`")
             await lab.provd(f"{advice[1]} {options}")
-        with trio.fail_after(lab.world.patience):
+        with trio.fail_after(lab.world.time_limit):
             while lab.world.rows("SELECT 1 FROM paused_replication"):
                 await wait_for_change(0.2)
         assert ha_state(lab) == "started"

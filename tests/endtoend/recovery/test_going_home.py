@@ -68,7 +68,7 @@ async def run_in(machine, command):
     return Completed(done.returncode, done.stdout.decode(), "")
 
 
-async def concerns(world):
+async def alerts(world):
     await world.call("POST", "/api/cluster")
     found = (await world.call("GET", "/api/health"))["attention"]
     return {one["name"]: one["action"]["command"] for one in found}
@@ -80,10 +80,10 @@ async def test_guests_return_and_both_copies_stay_until_the_owner_chooses(tmp_pa
         assert done.status == 0, done.out + done.err
         return done.out + done.err
 
-    async with cluster_with(tmp_path, 3, members=2) as (world, [three], _):
+    async with cluster_with(tmp_path, 3, nodes=2) as (world, [three], _):
         with world.cluster.edit() as state:
             add_guests(state)
-        films = [one.root / "mnt/pve/media/films" for one in (three, *world.members.values())]
+        films = [one.root / "mnt/pve/media/films" for one in (three, *world.nodes.values())]
         for one in films:
             one.mkdir(parents=True)
         await world.call("POST", f"{HOST}/snapshots")
@@ -92,10 +92,10 @@ async def test_guests_return_and_both_copies_stay_until_the_owner_chooses(tmp_pa
         assert "overwrites no newer data: VM 103" in str(await world.call("GET", "/api/health"))
         await world.call("POST", f"{HOST}/return?dry_run=true", {}, expect=409)
         await world.call("POST", f"{HOST}/return", {"use_old": [ROOT]}, expect=409)
-        await world.power_on_member(three)
+        await world.power_on_node(three)
         with world.cluster.edit() as state:
             state.ha_resources.append(HaResource(sid="vm:103", node="pve2"))
-        command = (await concerns(world))["return"]
+        command = (await alerts(world))["return"]
         films[0].rmdir()
         plan = await world.call("POST", f"{HOST}/return?dry_run=true", {})
         assert "Mount the same share there on pve3" in str(plan)
@@ -122,23 +122,23 @@ async def test_guests_return_and_both_copies_stay_until_the_owner_chooses(tmp_pa
 
         dialog = await world.client.post(f"{HOST}/return?dry_run=true", json={}, headers={"X-Fragment": "1"})
         [old_root] = re.findall(rf'name="use_old" value="({ROOT}\d+)"', dialog.text)
-        listed = await follow((await concerns(world))["old_volumes"])
+        listed = await follow((await alerts(world))["old_volumes"])
         await follow(re.search(f"provd .* --use-old {DISK}", listed)[0] + " -y --wait")
         assert data(world, 103) == {"scsi0": "newer", "unused0": f"data of {DISK}"}
         checks = (await world.call("POST", f"{HOST}/rebuild?dry_run=true", {}))["checks"]
         [kept] = (one for one in checks if one["name"] == "set aside")
         assert (kept["result"], kept["overridable"]) == ("blocked", False)
-        give_up = re.search("`(.*?)`", kept["advice"])[1]
-        assert (await provd(*shlex.split(give_up)[1:], config=world.lab.configuration)).status == 2
-        await follow(f"{give_up} -y")
+        discard = re.search("`(.*?)`", kept["advice"])[1]
+        assert (await provd(*shlex.split(discard)[1:], config=world.lab.configuration)).status == 2
+        await follow(f"{discard} -y")
         assert contents.read(world.cluster.read(), "pve3", old_root) == "newer"
-        assert not {"return", "old_volumes", "leftovers"} & (await concerns(world)).keys()
+        assert not {"return", "old_volumes", "leftovers"} & (await alerts(world)).keys()
 
 
 async def test_the_advice_of_a_failed_return_works(tmp_path):
     """106 and 107 have got a bind mount since their rescue. The restore of 108 never began."""
-    async with cluster_with(tmp_path, 3, members=2) as (world, [three], _):
-        one, disk = world.members["pve1"], "fast:vm-108-disk-0"
+    async with cluster_with(tmp_path, 3, nodes=2) as (world, [three], _):
+        one, disk = world.nodes["pve1"], "fast:vm-108-disk-0"
         run = partial(run_in, one)
         with world.cluster.edit() as state:
             state.storages.append(Storage(storage="fast", type="lvmthin"))

@@ -19,16 +19,16 @@ async def begin_replica(world, vmid):
 async def test_a_guest_stays_if_its_node_returns_just_before_the_move(tmp_path):
     async with replace_steps(tmp_path) as (world, machine, _):
         await actions(world)
-        async with held([one.root for one in world.members.values()], "pvesr", "disable*") as disabling:
+        async with held([one.root for one in world.nodes.values()], "pvesr", "disable*") as disabling:
             operation = await begin_replica(world, 103)
             await disabling()
-            await world.power_on_member(machine)
+            await world.power_on_node(machine)
         assert "pve3 is online in the cluster" in (await world.until_over(operation))["cause"]
         assert (world.cluster.pve / "nodes/pve3/qemu-server/103.conf").exists()
 
 
 async def test_a_member_that_is_busy_or_in_maintenance_takes_no_guest(tmp_path):
-    async with cluster_with(tmp_path, 3, 2, members=1) as (world, [dead, target], _):
+    async with cluster_with(tmp_path, 3, 2, nodes=1) as (world, [dead, target], _):
         await run(world, "/api/hosts/2/maintenance")
         add_guests(world.cluster)
         await world.call("POST", "/api/hosts/1/snapshots")
@@ -41,7 +41,7 @@ async def test_a_member_that_is_busy_or_in_maintenance_takes_no_guest(tmp_path):
             state.guests[2].node = "pve2"
         await world.power_off(target)
         await world.call("POST", "/api/hosts/2/guests/check")
-        await world.power_on_member(target)
+        await world.power_on_node(target)
         await world.call("POST", "/api/hosts/2/guests/check")
         async with held([target.root], "pct", "restore*") as restoring:
             body = {"guests": [{"vmid": 102, "action": "restore"}]}
@@ -54,7 +54,7 @@ async def test_a_member_that_is_busy_or_in_maintenance_takes_no_guest(tmp_path):
 async def test_a_move_counts_only_if_the_guest_is_complete_on_the_other_member(tmp_path):
     async with replace_steps(tmp_path) as (world, _, _):
         await actions(world)
-        root = world.members["pve2"].root
+        root = world.nodes["pve2"].root
         with faulty(root, "mv", "*/103.conf", "exit 0"):
             assert "not complete on pve2" in (await order(world, 103, "replica"))["cause"]
 
@@ -70,9 +70,9 @@ async def test_a_move_counts_only_if_the_guest_is_complete_on_the_other_member(t
 @pytest.mark.simulated
 async def test_a_restore_and_a_start_count_only_if_they_had_their_effect(tmp_path):
     async with replace_steps(tmp_path) as (world, machine, _):
-        world.patience = 3600
+        world.time_limit = 3600
         await actions(world)
-        await world.power_on_member(machine)
+        await world.power_on_node(machine)
         with world.cluster.edit() as state:
             state.storages[-1].backups["nas:backup/vzdump-qemu-103-2026_01_01-03_00_00.vma"] = true_time()
             state.replication.clear()  # HA would ignore a guest whose job is paused.

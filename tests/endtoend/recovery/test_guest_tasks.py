@@ -46,7 +46,7 @@ def add_guests(cluster):
 
 @asynccontextmanager
 async def replace_steps(directory):
-    async with cluster_with(directory, 3, members=2) as (world, [machine], [host]):
+    async with cluster_with(directory, 3, nodes=2) as (world, [machine], [host]):
         add_guests(world.cluster)
         await world.call("POST", "/api/hosts/1/snapshots")
         await world.power_off(machine)
@@ -102,9 +102,9 @@ async def test_a_replica_starts_before_the_replacement_only_if_that_is_safe(tmp_
             "pve2 lacks the bridge vmbr7" in (await order(world, 101, "replica", without=["scsi1"]))["cause"]
         )
         file.write_text(before)
-        await world.member_down("pve1")
+        await world.node_down("pve1")
         assert "quorum" in (await order(world, 101, "replica", without=["scsi1"]))["cause"]
-        await world.member_up("pve1")
+        await world.node_up("pve1")
         assert {one.node for one in world.cluster.read().guests} == {"pve3"}
 
         command = ("host", "guests", "pve3", "--from-replica", "101")
@@ -124,7 +124,7 @@ async def test_a_replica_starts_before_the_replacement_only_if_that_is_safe(tmp_
         [left] = (await world.call("GET", "/api/hosts/1/leftovers"))["leftovers"]
         assert "101-0" in left["message"]
 
-        await world.power_on_member(machine)
+        await world.power_on_node(machine)
         assert await actions(world) == {102: ["restore"], 103: ["replica"], 104: [], 106: []}
 
 
@@ -187,7 +187,7 @@ async def test_after_the_replacement_each_guest_has_its_action(tmp_path):
 async def test_a_restore_does_not_let_replication_delete_the_replica(tmp_path):
     async with replace_steps(tmp_path) as (world, machine, _):
         await actions(world)
-        await world.power_on_member(machine)
+        await world.power_on_node(machine)
         with world.cluster.edit() as state:
             state.storages[-1].backups["nas:backup/vzdump-qemu-103-2026_01_01-03_00_00.vma"] = true_time()
         assert (await actions(world))[103] == ["replica", "restore"]
@@ -214,7 +214,7 @@ async def test_a_removal_is_checked_first_and_names_what_provd_forgets(tmp_path)
 async def test_a_half_restored_guest_does_not_start(tmp_path):
     async with replace_steps(tmp_path) as (world, machine, _):
         await actions(world)
-        await world.power_on_member(machine)
+        await world.power_on_node(machine)
         await actions(world)
         with world.cluster.edit() as state:
             lost, state.guests[2].lost = state.guests[2].lost, []
@@ -231,7 +231,7 @@ async def test_a_half_restored_guest_does_not_start(tmp_path):
 
 @pytest.mark.parametrize("configured_on", ["pve3", "pve1"])
 async def test_replication_does_not_overwrite_a_system_disk_that_may_have_survived(tmp_path, configured_on):
-    async with cluster_with(tmp_path, 3, members=2) as (world, [machine], _):
+    async with cluster_with(tmp_path, 3, nodes=2) as (world, [machine], _):
         findmnt = machine.root / "usr/local/bin/findmnt"
         head, _, rest = findmnt.read_text().partition("\n")
         findmnt.unlink()

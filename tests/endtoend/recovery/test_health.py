@@ -57,7 +57,7 @@ async def until_notified(world, *events):
 
 
 async def test_a_dead_node_is_noticed_and_notified_once_and_so_is_its_return(tmp_path):
-    async with all_online(cluster_with(tmp_path, 2, 3, members=1)) as (world, [_, machine], [_, host]):
+    async with all_online(cluster_with(tmp_path, 2, 3, nodes=1)) as (world, [_, machine], [_, host]):
         config = world.lab.configuration
         await world.call("POST", f"/api/hosts/{host['id']}/snapshots")
         with world.cluster.edit() as state:
@@ -96,14 +96,14 @@ async def test_a_dead_node_is_noticed_and_notified_once_and_so_is_its_return(tmp
         checked = json.dumps(await world.call("GET", "/api/cluster"))
         assert ("provd host replace pve3" in checked, "delnode" in checked) == (True, False)
 
-        await world.power_on_member(machine)
+        await world.power_on_node(machine)
         await until_notified(world, Event.NODE_OFFLINE, Event.NODE_BACK)
         assert (await health(world))[0]["pve3"]["status"] == "well"
 
 
 @pytest.mark.simulated
 async def test_a_restart_and_a_maintenance_are_normal(tmp_path):
-    async with all_online(cluster_with(tmp_path, 3, members=2)) as (world, [machine], [host]):
+    async with all_online(cluster_with(tmp_path, 3, nodes=2)) as (world, [machine], [host]):
         path = f"/api/hosts/{host['id']}"
         with world.cluster.edit() as state:
             state.guests.append(Guest(vmid=102, node="pve3"))
@@ -129,7 +129,7 @@ async def test_a_restart_and_a_maintenance_are_normal(tmp_path):
 
 
 async def test_a_degraded_pool_counts_and_one_that_cannot_be_read_is_not_well(tmp_path):
-    async with all_online(cluster_with(tmp_path, 3, members=2)) as (world, [machine], _):
+    async with all_online(cluster_with(tmp_path, 3, nodes=2)) as (world, [machine], _):
         write_file(machine.root / STATE, "DEGRADED\n")
         for _ in range(2):
             nodes, attention = await health(world)
@@ -160,7 +160,7 @@ async def test_a_lost_vote_and_a_refusing_repository_need_attention_until_they_a
     tmp_path, monkeypatch
 ):
     patch_daemons(monkeypatch, end_support_of_8)
-    async with all_online(cluster_with(tmp_path, 3, members=1)) as (world, [machine], _):
+    async with all_online(cluster_with(tmp_path, 3, nodes=1)) as (world, [machine], _):
         qdevice.set_up(world.cluster)
         with world.cluster.edit() as state:
             state.nodes["pve1"].qdevice = False
@@ -212,9 +212,9 @@ async def test_a_single_node_confirms_its_new_certificate_over_ssh(tmp_path):
             state.faults.peer_other_cert = ["pve2"]
         await world.call("POST", "/api/cluster")
         assert (await health(world))[0]["pve2"]["status"] == "well"
-        [member] = (await world.call("GET", "/api/cluster"))["members"]
-        assert member["fingerprint"] == world.cluster.fingerprint("pve2")
-        assert (member["fingerprint"],) in world.rows("SELECT * FROM cluster_certificates"), "for the sign-in"
+        [node] = (await world.call("GET", "/api/cluster"))["members"]
+        assert node["fingerprint"] == world.cluster.fingerprint("pve2")
+        assert (node["fingerprint"],) in world.rows("SELECT * FROM cluster_certificates"), "for the sign-in"
 
 
 async def test_a_single_node_without_quorum_needs_attention(tmp_path):
@@ -239,7 +239,7 @@ async def test_a_death_that_cannot_be_saved_is_shown_and_notified(tmp_path):
         target = {"webhook": f"http://127.0.0.1:{hook.port}/{name}", "secret": SECRET}
         await world.call("PATCH", "/api/settings", {"settings": {f"notify.{name}": target}})
 
-    async with all_online(cluster_with(tmp_path, 3, members=2)) as (world, [machine], [host]):
+    async with all_online(cluster_with(tmp_path, 3, nodes=2)) as (world, [machine], [host]):
         with hook.up():
             await add_target("old")
             assert (await provd("settings", "test", "notify.old", config=world.lab.configuration)).status == 0
@@ -259,7 +259,7 @@ async def test_a_death_that_cannot_be_saved_is_shown_and_notified(tmp_path):
 
 
 async def test_a_maintenance_does_not_excuse_a_lost_quorum(tmp_path):
-    async with all_online(cluster_with(tmp_path, 3, members=1)) as (world, [machine], _):
+    async with all_online(cluster_with(tmp_path, 3, nodes=1)) as (world, [machine], _):
         await run(world, "/api/hosts/1/maintenance")
         await world.power_off(machine)
         nodes, attention = await health(world)
@@ -267,7 +267,7 @@ async def test_a_maintenance_does_not_excuse_a_lost_quorum(tmp_path):
 
 
 async def test_a_node_without_corosync_does_not_vouch_for_a_dead_one(tmp_path):
-    async with all_online(cluster_with(tmp_path, 3, members=1)) as (world, [machine], _):
+    async with all_online(cluster_with(tmp_path, 3, nodes=1)) as (world, [machine], _):
         with world.cluster.edit() as state:
             state.stop_corosync("pve1")
         await world.power_off(machine)

@@ -9,7 +9,7 @@ from endtoend.cluster.test_members import cluster_with
 from endtoend.command import provd
 from endtoend.recovery.faulty_programs import held
 from endtoend.recovery.test_last_node import install
-from endtoend.recovery.test_rescue_path import owed
+from endtoend.recovery.test_rescue_path import unfinished_work
 
 pytestmark = pytest.mark.simulated
 
@@ -19,7 +19,7 @@ IS_OFF = {"old_system_is_off": True}
 
 @asynccontextmanager
 async def rescued_cluster(directory):
-    async with cluster_with(directory, 2, members=1) as (world, [machine], [host]):
+    async with cluster_with(directory, 2, nodes=1) as (world, [machine], [host]):
         await world.call("POST", "/api/hosts/1/snapshots")
         await world.power_off(machine)
         body = {**IS_OFF, "lower_expected_votes": True}
@@ -32,7 +32,7 @@ async def rescued_cluster(directory):
 @pytest.mark.parametrize("interruption", ["cancel", "kill", "disconnect"])
 async def test_the_survivor_keeps_its_quorum(tmp_path, interruption):
     async with rescued_cluster(tmp_path) as (world, machine, host):
-        survivor, key = world.members["pve1"], world.cluster.directory / "authkey"
+        survivor, key = world.nodes["pve1"], world.cluster.directory / "authkey"
         old_key = key.read_bytes()
         async with held([survivor.root], "corosync-cfgtool", "-R") as reloading:
             operation = await world.call("POST", "/api/hosts/1/replace", IS_OFF, expect=202)
@@ -53,8 +53,8 @@ async def test_the_survivor_keeps_its_quorum(tmp_path, interruption):
         else:
             await world.until_over(operation)
             assert "former machine" not in " ".join(await world.messages(operation))
-            assert "remove_dead" in await owed(world)
+            assert "remove_dead" in await unfinished_work(world)
             assert "Start pve2" not in (await provd("status", config=world.lab.configuration)).out
             operation = await world.call("POST", "/api/hosts/1/replace", IS_OFF, expect=202)
         assert (await install(world, host, machine, operation))["outcome"] == "done"
-        assert "remove_dead" not in await owed(world)
+        assert "remove_dead" not in await unfinished_work(world)

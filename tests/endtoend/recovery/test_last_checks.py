@@ -18,7 +18,7 @@ async def test_a_guest_does_not_return_while_its_old_volume_keeps_its_name(tmp_p
         with world.cluster.edit() as state:
             contents.write(state, "pve3", volume, "newer")
         assert (await world.until_over(await rescue(world, {100: "pve1"})))["outcome"] == "done"
-        await world.power_on_member(machine)
+        await world.power_on_node(machine)
         with faulty(machine.root, "perl", "*rename_volume*", "exit 0"):
             ended = await world.until_over(await world.call("POST", "/api/hosts/1/return", {}, expect=202))
         assert (ended["outcome"], guest(world, 100).node) == ("failed", "pve1")
@@ -30,7 +30,7 @@ async def test_a_node_stays_on_if_a_guest_has_arrived_while_provd_was_stopped(tm
     (orders := tmp_path / "faults").mkdir()
     (order := orders / SWITCH_OFF).write_text("kill before")
     patch_daemons(monkeypatch, faults.install, orders)
-    async with cluster_with(tmp_path, 3, members=2) as (world, _, _):
+    async with cluster_with(tmp_path, 3, nodes=2) as (world, _, _):
         move = await world.call("POST", "/api/hosts/1/move", {}, expect=202)
         await until(lambda: not order.exists())
         await world.kill()
@@ -38,5 +38,5 @@ async def test_a_node_stays_on_if_a_guest_has_arrived_while_provd_was_stopped(tm
             state.guests.append(Guest(vmid=100, node="pve3"))
         await world.start()
         ended = await world.until_over(move)
-        assert (ended["outcome"], world.member_states()["pve3"]) == ("failed", True)
+        assert (ended["outcome"], world.node_states()["pve3"]) == ("failed", True)
         assert "started or arrived since the last check" in ended["cause"]

@@ -45,9 +45,9 @@ async def install(world, host, machine, operation):
 
 async def test_the_container_of_a_single_node_runs_again_on_a_blank_machine(unconnected):
     world, config = unconnected, unconnected.lab.configuration
-    old = world.member_machine(2)
-    await world.power_on_member(old)
-    await world.member_down("pve1")
+    old = world.node_machine(2)
+    await world.power_on_node(old)
+    await world.node_down("pve1")
     with world.cluster.edit() as state:
         del state.nodes["pve1"]
         state.name, state.profile = None, "pve93"
@@ -95,7 +95,7 @@ async def test_the_container_of_a_single_node_runs_again_on_a_blank_machine(unco
     assert (over["outcome"], over["detail"]) == ("done", ""), await world.messages(over)
 
     state = world.cluster.read()
-    assert (state.name, world.member_states(), running(world)) == ("home", {"pve2": True}, {101})
+    assert (state.name, world.node_states(), running(world)) == ("home", {"pve2": True}, {101})
     assert (world.cluster.pve / "priv/storage/nas.pw").read_text() == "the password of the share"
     assert (world.cluster.directory / "authkey").read_bytes() != old_corosync_key
     assert (world.cluster.pve / "cluster-id").read_text() != old_id
@@ -163,7 +163,7 @@ async def test_an_older_configuration_needs_consent(tmp_path):
 
 async def test_a_node_that_answers_keeps_the_configuration_from_being_written(tmp_path):
     """Before the start, and if it comes back during the installation."""
-    async with cluster_with(tmp_path, 2, members=1) as (world, [machine], [host]):
+    async with cluster_with(tmp_path, 2, nodes=1) as (world, [machine], [host]):
         path = f"/api/hosts/{host['id']}"
         await world.call("POST", f"{path}/snapshots")
         await destroy(world, machine)
@@ -171,10 +171,10 @@ async def test_a_node_that_answers_keeps_the_configuration_from_being_written(tm
         refused = await world.call("POST", f"{path}/replace", {**WORD, "force": ["last node"]}, expect=409)
         assert "still answer: pve1" in refused["detail"]
 
-        await world.member_down("pve1")
+        await world.node_down("pve1")
         operation = await world.call("POST", f"{path}/replace", WORD, expect=202)
         await world.until(host, "pxe_ready")
-        await world.member_up("pve1")
+        await world.node_up("pve1")
         over = await install(world, host, machine, operation)
         assert (over["outcome"], "still answer: pve1" in over["detail"]) == ("failed", True)
         assert not (machine.root / "etc/pve/corosync.conf").exists()

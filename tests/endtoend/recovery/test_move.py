@@ -18,7 +18,7 @@ def places(world):
 
 
 async def test_one_of_two_nodes_moves_to_another_machine(tmp_path):
-    async with cluster_with(tmp_path, 2, members=1) as (world, [old], [host]):
+    async with cluster_with(tmp_path, 2, nodes=1) as (world, [old], [host]):
         path, config = f"/api/hosts/{host['id']}", world.lab.configuration
         with world.cluster.edit() as state:
             state.guests += [Guest(vmid=100, node="pve2"), Guest(vmid=101, node="pve2")]
@@ -27,7 +27,7 @@ async def test_one_of_two_nodes_moves_to_another_machine(tmp_path):
         [move] = commands((await dry_run(world, f"{path}/replace"))[1]["old system"])
         await follow(world, *move, "-y", "--wait")
 
-        assert world.member_states() == {"pve1": True, "pve2": False}
+        assert world.node_states() == {"pve1": True, "pve2": False}
         assert (places(world), world.cluster.history()[-1].quorate) == ({"pve1"}, True)
         assert (await world.host(host))["attention"] == "maintenance"
         assert "`provd host move pve2`" in (await world.host(host))["health"]["message"]

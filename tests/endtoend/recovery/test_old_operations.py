@@ -12,7 +12,7 @@ from deploy.lab.cluster.programs import main as run_program
 from deploy.lab.cluster.state import Guest
 from deploy.lab.machine.root_directory import write_file
 from endtoend.cluster.test_connect import connect, hosts_of, unconnected
-from endtoend.cluster.test_renewal import RENEWAL
+from endtoend.cluster.test_renewal import ROLLOUT
 from endtoend.cluster.test_renewal import until as until_rollout
 from endtoend.cluster.test_restore import SNIPPET
 from endtoend.command import provd
@@ -73,18 +73,18 @@ async def follow(world, advice, *words):
 
 
 async def test_each_old_state_of_a_rebuild_is_compared_with_the_cluster(tmp_path, faults):
-    async with open_world(tmp_path, members=2, trusted=True) as world:
+    async with open_world(tmp_path, nodes=2, trusted=True) as world:
         orders = [stop_before(faults, step) for step in ("snapshot", "release", "boot")]
         await world.start()
-        machine = world.member_machine(3)
+        machine = world.node_machine(3)
         write_file(machine.root / SNIPPET, "mine")
-        host = await world.register_member(machine)
+        host = await world.register_node(machine)
         path = f"/api/hosts/{host['id']}"
-        await world.power_on_member(machine)
+        await world.power_on_node(machine)
         with world.cluster.edit() as state:
             state.guests.append(Guest(vmid=101, node="pve3"))
         await world.call("POST", f"{path}/snapshots")
-        await world.call("POST", RENEWAL, {"hosts": [host["id"]]}, expect=202)
+        await world.call("POST", ROLLOUT, {"hosts": [host["id"]]}, expect=202)
         await reached(orders[0])
         early = await keep_state(world, "early")
         await world.start()
@@ -136,21 +136,21 @@ async def test_each_old_state_of_a_rebuild_is_compared_with_the_cluster(tmp_path
         await follow(world, advice, "cancel", "--yes")
         await world.call("POST", f"{path}/ready")
         await follow(world, advice, "forget")
-        await world.call("POST", f"{RENEWAL}/resume")
+        await world.call("POST", f"{ROLLOUT}/resume")
         advice = (await until_rollout(world, "paused"))["paused"]
         assert "was reinstalled since" in advice
         await follow(world, advice, "--leave-out")
         await until_rollout(world, "ended_at")
         await world.call("POST", f"{path}/snapshots")
-        assert (machine.wipes(), world.member_states()["pve3"]) == (1, True)
+        assert (machine.wipes(), world.node_states()["pve3"]) == (1, True)
 
 
 async def test_the_recovered_provd_knows_each_step_and_the_former_one_changes_nothing(unconnected, faults):
     world = unconnected
     order = stop_before(faults, "boot")
-    await world.more_members(2)
-    machine = world.member_machine(3)
-    await world.power_on_member(machine)
+    await world.more_nodes(2)
+    machine = world.node_machine(3)
+    await world.power_on_node(machine)
     await connect(world)
     host = (await hosts_of(world))["pve3"]
     path = f"/api/hosts/{host['id']}"

@@ -94,13 +94,13 @@ class Replicated:
         await self.provd("host rescue pve3 -y --wait")
 
     async def until_targets(self, **targets):
-        with trio.fail_after(self.world.patience):
+        with trio.fail_after(self.world.time_limit):
             while self.targets != targets:
                 await wait_for_change(0.2)
 
     async def until_notified(self):
         """Return the notification that a node is offline."""
-        with trio.fail_after(self.world.patience):
+        with trio.fail_after(self.world.time_limit):
             while not (rows := self.world.rows("SELECT message FROM activity WHERE event = 'node.offline'")):
                 await wait_for_change(0.2)
         return rows[0][0]
@@ -123,10 +123,8 @@ class Replicated:
 
 @asynccontextmanager
 async def replicated(directory, *, others=(1, 2)):
-    async with open_world(directory, members=2, trusted=True) as world:
-        lab = Replicated(
-            world, world.member_machine(3, disks=gpu_node("02:00:00:00:01:03", "127.0.0.1").disks)
-        )
+    async with open_world(directory, nodes=2, trusted=True) as world:
+        lab = Replicated(world, world.node_machine(3, disks=gpu_node("02:00:00:00:01:03", "127.0.0.1").disks))
         write_data(lab.machine, "sda", Kind.ZFS, "tank")
         with world.cluster.edit() as state:
             state.storages += [
@@ -146,10 +144,10 @@ async def replicated(directory, *, others=(1, 2)):
                 transfers.replicate(state, state.guests[0], state.replication[number], true_time() - age)
                 contents.describe(state)
         await world.start()
-        await world.register_member(lab.machine)
+        await world.register_node(lab.machine)
         for number in others:
             await world.register(world.machine(number + 10), hostname=f"pve{number}")
-        await world.power_on_member(lab.machine)
+        await world.power_on_node(lab.machine)
         yield lab
 
 
@@ -165,7 +163,7 @@ async def test_an_old_volume_outlives_the_return_and_the_next_reboot(tmp_path, s
             assert lab.type("vzdump 100 --storage nas --compress zstd") == 0
         await lab.die()
         await lab.rescue()
-        await lab.world.power_on_member(lab.machine)
+        await lab.world.power_on_node(lab.machine)
         await lab.provd("host return pve3 -y --wait")
         assert [job.options for job in lab.world.cluster.read().replication] == [options] * 2
         lab.run_jobs()
@@ -180,7 +178,7 @@ async def test_the_owner_may_run_each_job_and_migrate_as_soon_as_the_node_is_bac
     async with replicated(tmp_path) as lab:
         await lab.die()
         await lab.rescue()
-        await lab.world.power_on_member(lab.machine)
+        await lab.world.power_on_node(lab.machine)
         lab.run_jobs()
         lab.migrate("pve3")
         await lab.until_nothing_is_left()
@@ -212,7 +210,7 @@ async def test_the_advice_of_the_forecast_keeps_the_old_volume(tmp_path, simulat
         await lab.die()
         await lab.rescue()
         await simulation.skip(9 * 86400)
-        await lab.world.power_on_member(lab.machine)
+        await lab.world.power_on_node(lab.machine)
         forecast = await lab.world.call("POST", "/api/recovery/check", {"host": "pve2"})
         assert forecast["gaps"]
         for line in re.findall(r"pvesr [\w -]+", str(forecast)):
@@ -227,7 +225,7 @@ async def test_a_job_waits_for_room_beside_the_old_volume(tmp_path):
         await lab.rescue()
         with lab.world.cluster.edit() as state:
             contents.storage_of(state, DISK).free["pve3"] = 1 << 20
-        await lab.world.power_on_member(lab.machine)
+        await lab.world.power_on_node(lab.machine)
         await lab.until_unfinished("a new replica needs 1 GiB")
         assert lab.targets == {"pve1": True}
         with lab.world.cluster.edit() as state:
@@ -250,7 +248,7 @@ async def test_no_job_points_at_an_old_volume_that_keeps_its_name_until_the_owne
         await lab.world.stop()
         with lab.world.cluster.edit() as state:
             state.ha_resources.clear()
-        await lab.world.power_on_member(lab.machine)
+        await lab.world.power_on_node(lab.machine)
         await lab.world.start()
         advice = await lab.until_unfinished(r"`(pvesm free [^`]+)` on (pve\d)")
         await lab.until_targets(pve1=True)
@@ -270,8 +268,8 @@ async def test_a_job_that_waits_is_reported_although_its_step_was_dismissed(tmp_
         await lab.provd("host unfinished pve3 --dismiss replication_100")
         with lab.world.cluster.edit() as state:
             contents.storage_of(state, DISK).free["pve3"] = 1 << 20
-        await lab.world.power_on_member(lab.machine)
-        with trio.fail_after(lab.world.patience):
+        await lab.world.power_on_node(lab.machine)
+        with trio.fail_after(lab.world.time_limit):
             while "a new replica needs 1 GiB" not in str(lab.world.rows("SELECT * FROM duties")):
                 await wait_for_change(0.2)
 
@@ -283,11 +281,11 @@ async def test_the_old_volume_is_offered_if_the_second_node_dies_too(tmp_path):
         await lab.rescue()
         refusal = await provd("host", "volumes", "pve3", config=lab.world.lab.configuration)
         assert f"these old volumes on it: {DISK}" in refusal.err
-        await lab.world.member_down("pve2")
-        await lab.world.power_on_member(lab.machine)
+        await lab.world.node_down("pve2")
+        await lab.world.power_on_node(lab.machine)
         await lab.provd("host rescue pve2 --old-system-is-off -y --wait")
         assert (lab.guest.node, lab.data) == ("pve3", "newest")
-        await lab.world.member_up("pve2")
+        await lab.world.node_up("pve2")
         await lab.until_targets(pve2=True)
         lab.run_jobs()
         assert "vm-100-disk-0" in await lab.provd("host volumes pve2")
@@ -310,7 +308,7 @@ async def test_a_rescue_that_ends_right_after_the_move_leaves_no_job_for_a_migra
             await lab.provd("host rescue pve3 --old-system-is-off -y")
             await has_moved.wait()
             await lab.world.kill()
-        await lab.world.power_on_member(lab.machine)
+        await lab.world.power_on_node(lab.machine)
         lab.migrate("pve3")
         assert contents.read(lab.world.cluster.read(), "pve3", DISK) == "newest"
 
@@ -327,7 +325,7 @@ async def test_a_removal_that_waits_for_the_dead_node_does_not_delete_its_newer_
             await lab.keep()
         else:
             await lab.provd("host rescue pve3 --target 100=pve2 --old-system-is-off -y --wait")
-        await lab.world.power_on_member(lab.machine)
+        await lab.world.power_on_node(lab.machine)
         lab.run_jobs()
         await lab.until_nothing_is_left()
         assert lab.targets == {"pve1": True}
@@ -343,7 +341,7 @@ async def test_the_replica_of_a_guest_that_was_not_rescued_stays_protected(tmp_p
         await lab.die()
         if is_job_deleted:
             assert run_program(lab.world.cluster.machine_root("pve1"), "pvesr", "delete", "100-1") == 0
-        with faulty(lab.world.members["pve2"].root, "mv", "*100.conf*", "exit 1"):
+        with faulty(lab.world.nodes["pve2"].root, "mv", "*100.conf*", "exit 1"):
             await lab.provd("host rescue pve3 --old-system-is-off -y --wait", status=1)
         assert (lab.guest.node, lab.targets) == ("pve3", {})
         await lab.provd("host unfinished pve3 --dismiss replication_100")
@@ -354,10 +352,10 @@ async def test_after_a_failed_restore_the_jobs_come_back_with_the_node(tmp_path)
     async with replicated(tmp_path) as lab:
         assert lab.type("vzdump 100 --storage nas --compress zstd") == 0
         await lab.die()
-        with faulty(lab.world.members["pve1"].root, "qm", "create*", "exit 1"):
+        with faulty(lab.world.nodes["pve1"].root, "qm", "create*", "exit 1"):
             await lab.provd("host rescue pve3 --target 100=pve1 --old-system-is-off -y --wait", status=1)
         assert lab.targets == {}
-        await lab.world.power_on_member(lab.machine)
+        await lab.world.power_on_node(lab.machine)
         await lab.until_nothing_is_left()
         assert (lab.data, lab.targets) == ("newest", {"pve1": True, "pve2": True})
 
@@ -372,7 +370,7 @@ async def test_an_idle_disk_is_kept_with_the_others_and_a_cloud_init_drive_stops
         lab.run_jobs()
         await lab.die()
         await lab.keep()
-        await lab.world.power_on_member(lab.machine)
+        await lab.world.power_on_node(lab.machine)
         await lab.until_targets(pve1=True, pve3=True)
         kept = [name[: len(DISK)] for (name,) in lab.world.rows("SELECT name FROM spare_volumes")]
         assert kept == [DISK, "tank:vm-100-disk-1"]
@@ -385,7 +383,7 @@ async def test_a_new_guest_with_the_same_id_gets_neither_the_job_nor_the_old_vol
         with lab.world.cluster.edit() as state:
             state.guests[0].config["smbios1"] = "uuid=11111111-0000-4000-8000-000000000000"
             state.replication.clear()
-        await lab.world.power_on_member(lab.machine)
+        await lab.world.power_on_node(lab.machine)
         await lab.until_nothing_is_left()
         assert lab.targets == {}
         lab.migrate("pve3")
@@ -398,7 +396,7 @@ async def test_a_job_comes_back_although_the_owner_has_dismissed_its_step(tmp_pa
         await lab.die()
         await lab.rescue()
         await lab.provd("host unfinished pve3 --dismiss replication_100")
-        await lab.world.power_on_member(lab.machine)
+        await lab.world.power_on_node(lab.machine)
         await lab.until_targets(pve1=True, pve3=True)
         lab.run_jobs()
 
@@ -408,7 +406,7 @@ async def test_what_0_7_0_has_recorded_is_protected_and_gets_its_jobs_back(tmp_p
     """That release disabled all jobs. Its return removed the one to the node, and gave it a new number."""
     async with replicated(tmp_path) as lab:
         await lab.die()
-        await lab.world.power_on_member(lab.machine)
+        await lab.world.power_on_node(lab.machine)
         await lab.world.stop()
         lab.take_over("pve2")
         lines = ["pvesr disable 100-0", "pvesr disable 100-1"]

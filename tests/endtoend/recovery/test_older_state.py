@@ -78,12 +78,12 @@ async def test_a_node_that_returns_with_a_newer_copy_wins_a_recovery(protected):
     newer = max(one for one in copies_on(world, "pve2") if one.suffix == ".copy")
     for file in copies_on(world, "pve1"):
         file.unlink()
-    await world.member_down("pve2")
+    await world.node_down("pve2")
     await world.start()
     await world.call("POST", "/api/cluster")
     for _ in range(3):
         assert not (await world.call("POST", f"{PATH}/copies"))["outdated"]
-    await world.member_up("pve2")
+    await world.node_up("pve2")
     await world.call("POST", "/api/cluster")
     assert (await until(world, lambda now: now["outdated"]))["newer_copies"] == ["pve2"]
     for _ in range(3):
@@ -98,7 +98,7 @@ async def test_a_node_that_returns_with_a_newer_copy_wins_a_recovery(protected):
 
 async def test_three_nodes_hold_the_copies_and_a_recovery_starts_from_another(unconnected):
     world = unconnected
-    await world.more_members(4)
+    await world.more_nodes(4)
     await connect(world)
     key = await turn_on(world)
 
@@ -106,15 +106,15 @@ async def test_three_nodes_hold_the_copies_and_a_recovery_starts_from_another(un
         return [one["name"] for one in (await world.call("POST", f"{PATH}/copies"))["places"]]
 
     assert await holders() == ["pve1", "pve2", "pve3"]
-    await world.member_down("pve1")
+    await world.node_down("pve1")
     assert await holders() == ["pve2", "pve3", "pve4"]
-    await world.member_up("pve1")
+    await world.node_up("pve1")
     assert await holders() == ["pve2", "pve3", "pve4"]
 
     await lose_provd(world)
     assert ".copy" not in {one.suffix for one in copies_on(world, "pve1")}
     for name in ("pve2", "pve3"):
-        await world.member_down(name)
+        await world.node_down(name)
     assert (await restore(world, key, login=login(world)))["source"] == "pve4"
 
 

@@ -41,7 +41,7 @@ def write(world, data):
 
 
 async def check_whole(world, path, data):
-    assert (world.member_states(), running(world)) == ({"pve2": True}, {101})
+    assert (world.node_states(), running(world)) == ({"pve2": True}, {101})
     assert contents.read(world.cluster.read(), "pve2", VOLUME) == data
     assert (await world.call("GET", f"{path}/leftovers"))["leftovers"] == []
 
@@ -60,7 +60,7 @@ async def test_it_goes_back_and_moves_with_its_guest_even_with_the_option_cluste
         await follow(world, *move, "-y", "--wait")
         await until(lambda: machine.phase is Phase.OFF)
 
-        await world.power_on_member(machine)
+        await world.power_on_node(machine)
         write(world, "newer than the backup")
         await world.call("POST", "/api/cluster")
         await until(lambda: world.rows("SELECT 1 FROM activity WHERE event = 'move.outdated'"))
@@ -71,7 +71,7 @@ async def test_it_goes_back_and_moves_with_its_guest_even_with_the_option_cluste
             await world.call("POST", "/api/cluster")
         assert "pve2 does not answer" in (await status()).out
         [back] = commands((await dry_run(world, f"{path}/replace"))[1]["move"])
-        await world.power_on_member(machine)
+        await world.power_on_node(machine)
         await follow(world, *back, "--wait")
         await check_whole(world, path, "newer than the backup")
 
@@ -79,8 +79,10 @@ async def test_it_goes_back_and_moves_with_its_guest_even_with_the_option_cluste
         await world.call("PATCH", path, {"options": {**host["options"], "cluster": "none"}})
         await destroy(world, machine)
         assert contents.read(world.cluster.read(), "pve2", VOLUME) is None
-        onto = await world.install_by_hand(machine)
-        over = await world.until_over(await world.call("POST", f"{path}/replace", {"onto": onto}, expect=202))
+        manual_install = await world.install_by_hand(machine)
+        over = await world.until_over(
+            await world.call("POST", f"{path}/replace", {"onto": manual_install}, expect=202)
+        )
 
         assert (over["outcome"], over["detail"]) == ("done", ""), await world.messages(over)
         await check_whole(world, path, "newer than the backup")
@@ -101,7 +103,7 @@ async def test_it_is_rebuilt_with_its_guest_after_a_failed_network_boot(tmp_path
             await until(lambda: world.rows("SELECT 1 FROM steps WHERE name = 'boot' AND started_at NOTNULL"))
             await until(lambda: machine.phase is Phase.OFF)
             firmware.setattr(BootOrder, "take_next", lambda _: DISK)
-            await world.power_on_member(machine)
+            await world.power_on_node(machine)
         await until(lambda: world.rows("SELECT 1 FROM activity WHERE event = 'host.old_system_booted'"))
         await follow(world, "operation", "cancel", str(started["id"]), "--yes")
         await until(lambda: world.rows("SELECT 1 FROM operations WHERE kind = 'repair' AND outcome NOTNULL"))
@@ -150,13 +152,13 @@ async def test_the_advised_commands_remove_that_option_and_the_host(tmp_path):
         refusal = await world.call("POST", f"{path}/removal-check", {})
         [remove] = commands({"advice": refusal["problem"]})
         await follow(world, *remove, "-y")
-        assert world.member_states() == {"pve2": True}
+        assert world.node_states() == {"pve2": True}
 
 
 async def test_the_advised_commands_allow_its_erasure(unconnected):
-    world, machine = unconnected, unconnected.member_machine(2)
-    await world.power_on_member(machine)
-    await world.member_down("pve1")
+    world, machine = unconnected, unconnected.node_machine(2)
+    await world.power_on_node(machine)
+    await world.node_down("pve1")
     with world.cluster.edit() as state:
         del state.nodes["pve1"]
         state.expected_votes = state.configured_votes

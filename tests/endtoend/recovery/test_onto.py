@@ -26,7 +26,7 @@ KEYS = "root/.ssh/authorized_keys2"
 
 
 async def test_a_node_of_three_gets_its_guest_at_once_and_its_packages_later(tmp_path):
-    async with cluster_with(tmp_path, 3, members=2) as (world, [machine], [host]):
+    async with cluster_with(tmp_path, 3, nodes=2) as (world, [machine], [host]):
         path = f"/api/hosts/{host['id']}"
         write_file(machine.root / "etc/resolv.conf", f"search home.arpa\nnameserver {NAMES}\n")
         versions.set_installed(world.cluster.machine_root("pve1"), NEWER)
@@ -37,11 +37,18 @@ async def test_a_node_of_three_gets_its_guest_at_once_and_its_packages_later(tmp
         with world.cluster.edit() as state:
             state.guests.append(server(153, "blocker", "pve1", NAMES))
             state.guests[-1].status = "stopped"
-        onto = await world.install_by_hand(machine, "pve3")
-        wanted = {"onto": onto, "old_system_is_off": True, "restore_guests": [101], "start_restored": True}
+        manual_install = await world.install_by_hand(machine, "pve3")
+        wanted = {
+            "onto": manual_install,
+            "old_system_is_off": True,
+            "restore_guests": [101],
+            "start_restored": True,
+        }
 
         for field, value in (("password", "a typo"), ("fingerprint", "AB" * 32)):
-            answer = await world.client.post(f"{path}/replace", json=wanted | {"onto": onto | {field: value}})
+            answer = await world.client.post(
+                f"{path}/replace", json=wanted | {"onto": manual_install | {field: value}}
+            )
             assert answer.is_client_error
             assert f"onto.{field}" in answer.text
         write_file(guest := machine.root / "etc/pve/nodes/pve3/lxc/200.conf", "")
@@ -56,7 +63,7 @@ async def test_a_node_of_three_gets_its_guest_at_once_and_its_packages_later(tmp
         await world.restart_killed()
         over = await world.until_over(operation)
         assert over["outcome"] == "done", over["detail"]
-        assert (running(world), set(world.member_states().values())) == ({101}, {True})
+        assert (running(world), set(world.node_states().values())) == ({101}, {True})
         taken = [name for (name,) in world.rows("SELECT name FROM steps WHERE planned ORDER BY position")]
         assert taken.index("restore_guests") < taken.index("restore_packages")
         assert set(world.rows("SELECT step FROM leftovers")) == {("match_versions",), ("await_internet",)}
@@ -74,14 +81,14 @@ async def test_a_node_of_three_gets_its_guest_at_once_and_its_packages_later(tmp
         assert (await world.until_over(listed["operations"][0]))["outcome"] == "done"
         assert (versions.installed(machine.root), world.rows("SELECT step FROM leftovers")) == (NEWER, [])
         for file in (world.log, *world.database.parent.glob(f"{world.database.name}*")):
-            assert onto["password"].encode() not in file.read_bytes()
+            assert manual_install["password"].encode() not in file.read_bytes()
 
 
 async def test_a_spare_provd_brings_back_the_only_node_and_its_name_server(unconnected, tmp_path):
     world, config = unconnected, unconnected.lab.configuration
-    old = world.member_machine(2)
-    await world.power_on_member(old)
-    await world.member_down("pve1")
+    old = world.node_machine(2)
+    await world.power_on_node(old)
+    await world.node_down("pve1")
     write_file(old.root / "etc/resolv.conf", f"search home.arpa\nnameserver {NAMES}\n")
     # The simulated dpkg-query lists no versions.
     row = f"pve-manager\tall\tinstalled\tinstall\t{NEWER['pve-manager']}"
@@ -108,10 +115,10 @@ async def test_a_spare_provd_brings_back_the_only_node_and_its_name_server(uncon
     assert "provd host sheet" in (await provd("cluster", "check", config=config)).out
     assert "stay connected" in (await provd("cluster", "disconnect", "-y", config=config)).err
     new = world.machine(4)
-    onto = await world.install_by_hand(new, ssh_port=free_port())
-    write_file(tmp_path / "password", onto["password"], 0o600)
+    manual_install = await world.install_by_hand(new, ssh_port=free_port())
+    write_file(tmp_path / "password", manual_install["password"], 0o600)
     done = await provd(
-        *("host", "replace", "pve2", "--onto", new.ip, "--fingerprint", onto["fingerprint"]),
+        *("host", "replace", "pve2", "--onto", new.ip, "--fingerprint", manual_install["fingerprint"]),
         *("--password-file", str(tmp_path / "password"), "--all-nodes-are-off", "--restore-guest", "153"),
         *("--yes", "-o", "json"),
         config=config,
@@ -119,7 +126,7 @@ async def test_a_spare_provd_brings_back_the_only_node_and_its_name_server(uncon
     assert done.status == 0, done
     over = await world.until_over(json.loads(done.out))
     assert over["outcome"] == "done", over["detail"]
-    assert (world.member_states(), running(world), world.hostname(new)) == ({"pve2": True}, {153}, "pve2")
+    assert (world.node_states(), running(world), world.hostname(new)) == ({"pve2": True}, {153}, "pve2")
     assert world.rows("SELECT mac, ip FROM hosts") == [(new.mac, old.ip)]
     assert not (new.root / FAILED_FETCHES).exists()
 
@@ -132,17 +139,19 @@ async def test_a_spare_provd_brings_back_the_only_node_and_its_name_server(uncon
 async def test_a_broken_attempt_is_no_dead_end(tmp_path, monkeypatch):
     (orders := tmp_path / "faults").mkdir()
     patch_daemons(monkeypatch, faults.install, orders)
-    async with cluster_with(tmp_path, 2, members=1) as (world, [old], [host]):
+    async with cluster_with(tmp_path, 2, nodes=1) as (world, [old], [host]):
         await world.call("POST", f"/api/hosts/{host['id']}/snapshots")
         await world.power_off(old)
         new, record = world.machine(4), "SELECT mac, host_keys, layout FROM hosts"
-        onto, before = await world.install_by_hand(new, "pve2", ip=old.ip), world.rows(record)
+        manual_install, before = await world.install_by_hand(new, "pve2", ip=old.ip), world.rows(record)
         wanted = {"old_system_is_off": True, "lower_expected_votes": True}
         wanted["cards"] = {old.hardware.nics[0].name: new.mac}
 
         async def attempt(step, fault):
             (orders / step).write_text(fault)
-            operation = await post(world, host, "replace", onto=await world.with_fingerprint(onto), **wanted)
+            operation = await post(
+                world, host, "replace", onto=await world.with_fingerprint(manual_install), **wanted
+            )
             with trio.fail_after(TIMEOUT):
                 while (orders / step).exists():
                     await trio.sleep(0.1)
@@ -154,7 +163,7 @@ async def test_a_broken_attempt_is_no_dead_end(tmp_path, monkeypatch):
         known = new.root / "etc/ssh/ssh_host_old_key.pub"
         known.write_text((old.root / "etc/ssh/ssh_host_ed25519_key.pub").read_text())
         refusal = await world.call(
-            "POST", f"/api/hosts/{host['id']}/replace", wanted | {"onto": onto}, expect=409
+            "POST", f"/api/hosts/{host['id']}/replace", wanted | {"onto": manual_install}, expect=409
         )
         assert "SSH host key of pve2" in str(refusal)
         known.unlink()
@@ -165,4 +174,4 @@ async def test_a_broken_attempt_is_no_dead_end(tmp_path, monkeypatch):
         assert await attempt("adapt_cards", "fail before") == (True, True)
         over = await world.until_over(await post(world, host, "rejoin"))
         assert (over["outcome"], over["detail"]) == ("done", "")
-        assert (world.member_states(), new.wipes()) == ({"pve1": True, "pve2": True}, 1)
+        assert (world.node_states(), new.wipes()) == ({"pve1": True, "pve2": True}, 1)

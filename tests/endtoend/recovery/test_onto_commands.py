@@ -16,28 +16,28 @@ from endtoend.world import patch_daemons
 async def test_the_sheets_lead_to_a_new_node_and_to_a_replacement(tmp_path, monkeypatch):
     (orders := tmp_path / "faults").mkdir()
     patch_daemons(monkeypatch, faults.install, orders)
-    async with cluster_with(tmp_path, 2, members=1) as (world, [machine], [host]):
+    async with cluster_with(tmp_path, 2, nodes=1) as (world, [machine], [host]):
         run, file = partial(provd, "host", config=world.lab.configuration), tmp_path / "password"
 
-        def login(onto):
-            file.write_text(onto["password"])
-            return "--password-file", str(file), "--yes", "--fingerprint", onto["fingerprint"]
+        def login(manual_install):
+            file.write_text(manual_install["password"])
+            return "--password-file", str(file), "--yes", "--fingerprint", manual_install["fingerprint"]
 
         assert "`provd host join --onto ADDRESS`" in (await run("sheet")).out
-        onto = await world.install_by_hand(new := world.machine(4), "pve4")
-        join = partial(run, "join", "--onto", onto["address"], "--type", "nuc")
+        manual_install = await world.install_by_hand(new := world.machine(4), "pve4")
+        join = partial(run, "join", "--onto", manual_install["address"], "--type", "nuc")
         with world.cluster.edit() as state:
-            state.guests.append(server(150, "wiki", "pve1", onto["address"]))
-        refused = await join(*login(onto), "--dry-run")
-        assert f"{onto['address']} is the address of" in refused.err
+            state.guests.append(server(150, "wiki", "pve1", manual_install["address"]))
+        refused = await join(*login(manual_install), "--dry-run")
+        assert f"{manual_install['address']} is the address of" in refused.err
         with world.cluster.edit() as state:
             state.guests.pop()
         await provd("cluster", "check", config=world.lab.configuration)
 
         (orders / "adapt_clock").write_text("fail before")
-        assert faults.CAUSE in str(await join(*login(onto), "--name", "typo", "--wait"))
+        assert faults.CAUSE in str(await join(*login(manual_install), "--name", "typo", "--wait"))
         (order := orders / "adapt_clock").write_text("cancel before")
-        started = json.loads((await join(*login(onto), "-o", "json")).out)
+        started = json.loads((await join(*login(manual_install), "-o", "json")).out)
         await until(lambda: not order.exists())
         assert "rebuild" not in (await run("cancel", "pve4", "-y")).err
         assert (await world.until_over(started))["kind"] == "addition"
@@ -47,16 +47,18 @@ async def test_the_sheets_lead_to_a_new_node_and_to_a_replacement(tmp_path, monk
             assert 'class="trail"' not in text
         status = await provd("status", config=world.lab.configuration)
         [again] = re.findall(r"`provd host (join [^`]+)`", status.out)
-        joined = await run(*again.split(), *login(onto), "--wait")
+        joined = await run(*again.split(), *login(manual_install), "--wait")
         assert joined.status == 0, joined.err
-        assert world.member_states()["pve4"]
+        assert world.node_states()["pve4"]
         assert not (new.root / "root/.ssh/authorized_keys2").exists()
 
         await world.call("POST", f"/api/hosts/{host['id']}/snapshots")
         running = await run("replace", "pve2", "--dry-run")
         assert (running.status, running.out, "online" in running.err) == (3, "", True)
         await destroy(world, machine)
-        mistyped = await run("replace", "pve2", "--onto", new.ip, *login(await world.with_fingerprint(onto)))
+        mistyped = await run(
+            "replace", "pve2", "--onto", new.ip, *login(await world.with_fingerprint(manual_install))
+        )
         assert "is the host pve4, not pve2. Check the name and the address" in mistyped.err
         command = ("replace", "pve2", "--onto", machine.ip)
         plan = await run("replace", "pve2", "--dry-run")
@@ -64,9 +66,9 @@ async def test_the_sheets_lead_to_a_new_node_and_to_a_replacement(tmp_path, monk
         too_early = await run(*command)
         assert (too_early.status, "`provd host sheet pve2`" in too_early.err) == (2, True)
 
-        onto = await world.install_by_hand(machine, "pve2")
-        unconfirmed = await run(*command, "--old-system-is-off", *login(onto)[:-2])
-        assert (unconfirmed.status, onto["fingerprint"] in unconfirmed.err) == (2, True)
-        started = await run(*command, "--old-system-is-off", *login(onto), "-o", "json")
+        manual_install = await world.install_by_hand(machine, "pve2")
+        unconfirmed = await run(*command, "--old-system-is-off", *login(manual_install)[:-2])
+        assert (unconfirmed.status, manual_install["fingerprint"] in unconfirmed.err) == (2, True)
+        started = await run(*command, "--old-system-is-off", *login(manual_install), "-o", "json")
         assert started.status == 0, started.err
         assert json.loads(started.out)["kind"] == "replacement"

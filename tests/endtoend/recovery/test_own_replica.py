@@ -56,7 +56,7 @@ async def test_an_outdated_provd_puts_the_job_back_after_the_decision(tmp_path, 
         world.expected_violations = UNTIL_ADOPTED
         await start_replica()
         await until(world, lambda now: now["outdated"])
-        await world.power_on_member(lab.machine)
+        await world.power_on_node(lab.machine)
         lab.run_jobs()
         lab.migrate("pve3")
         options = {"keep": "-y", "restore": f"--replace --key-file {key}"}[decision]
@@ -79,7 +79,7 @@ async def test_jobs_come_back_although_provd_has_lost_their_record(tmp_path):
         lab.world.expected_violations = UNTIL_ADOPTED * 2  # the job and the HA service
         await start_replica()
         await lab.until_unfinished("paused the replication of VM 100")
-        await lab.world.power_on_member(lab.machine)
+        await lab.world.power_on_node(lab.machine)
         await lab.until_targets(pve1=True, pve3=True)
         await lab.until_nothing_is_left()
         assert undo_files(lab) == ["100-7.json"]
@@ -100,7 +100,7 @@ async def test_an_outdated_record_changes_no_job_that_is_back(tmp_path, disabled
         await lab.die()
         await lab.keep()
         start_replica = await replicate_provd(world)
-        await world.power_on_member(lab.machine)
+        await world.power_on_node(lab.machine)
         await lab.until_nothing_is_left()
         lab.run_jobs()
         assert not disabled or lab.type(f"pvesr disable {disabled}") == 0
@@ -120,7 +120,7 @@ async def test_a_restart_after_the_return_of_the_node_removes_no_job_again(tmp_p
         await lab.die()
         await lab.keep()
         await world.stop()
-        await world.power_on_member(lab.machine)
+        await world.power_on_node(lab.machine)
         await world.start()
         await world.when(partial(checks_of_jobs, world), partial(ne, await checks_of_jobs(world)))
         await lab.until_nothing_is_left()
@@ -147,7 +147,7 @@ async def test_the_undo_files_are_only_trusted_with_quorum(tmp_path):
         (tmp_path / "unseen").rename(files)
         with world.cluster.edit() as state:
             state.nodes["pve2"].online = True
-        await world.power_on_member(lab.machine)
+        await world.power_on_node(lab.machine)
         await lab.until_targets(pve1=True, pve3=True)
 
 
@@ -166,19 +166,19 @@ async def test_a_new_provd_lists_the_jobs_on_the_dead_node_once_that_is_register
         await lab.rescue()
         world.expected_violations = UNTIL_ADOPTED
         await lose_provd(world)
-        with trio.fail_after(world.patience):
+        with trio.fail_after(world.time_limit):
             while not world.rows("SELECT 1 FROM paused_replication"):
                 await wait_for_change(0.2)
         await world.register(world.machine(14), hostname="nas")
         await world.register(world.machine(11), hostname="pve1")
         assert world.rows(listed) == [("nas",)]
-        await world.register_member(lab.machine)
+        await world.register_node(lab.machine)
         assert world.rows(listed) == [("nas",), ("pve3",)]
         await world.register(world.machine(12), hostname="pve2")
-        await world.power_on_member(lab.machine)
+        await world.power_on_node(lab.machine)
         await lab.until_targets(pve1=True, pve3=True)
         lab.run_jobs()
-        with trio.fail_after(world.patience):
+        with trio.fail_after(world.time_limit):
             while world.rows(listed):
                 await wait_for_change(0.2)
 
@@ -190,17 +190,17 @@ async def test_a_job_is_removed_although_its_undo_cannot_be_written(tmp_path, fa
     async with replicated(tmp_path) as lab:
         with lab.world.cluster.edit() as state:
             state.ha_resources.append(HaResource(sid="vm:100", node="pve3"))
-        first, second = (lab.world.members[name].root for name in ("pve1", "pve2"))
+        first, second = (lab.world.nodes[name].root for name in ("pve1", "pve2"))
         with (
             faulty(first, "mkdir", "*provd-paused*", fault),
             faulty(second, "mkdir", "*provd-paused*", fault),
         ):
             await lab.die()
             await lab.keep()
-            with trio.fail_after(lab.world.patience):
+            with trio.fail_after(lab.world.time_limit):
                 while error not in str(lab.world.rows("SELECT * FROM duties")):
                     await wait_for_change(0.2)
-        with trio.fail_after(lab.world.patience):
+        with trio.fail_after(lab.world.time_limit):
             while undo_files(lab) != ["100-1.json"]:
                 await wait_for_change(0.2)
 
@@ -231,6 +231,6 @@ async def test_the_printed_commands_start_the_replica_of_provd_and_keep_its_newe
             else:
                 assert lab.type(command, "pve2") == 0
         assert (lab.guest.node, lab.guest.status) == ("pve2", "running")
-        await lab.world.power_on_member(lab.machine)
+        await lab.world.power_on_node(lab.machine)
         assert [lab.type(line) for line in ("pct shutdown 100", "pct migrate 100 pve3")] == [0, 0]
         assert contents.read(cluster.read(), "pve3", volume) == "newest"

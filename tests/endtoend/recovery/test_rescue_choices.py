@@ -18,16 +18,16 @@ async def test_a_guest_comes_from_a_backup_that_only_one_survivor_has(tmp_path):
                 Storage(storage="dump", type="dir", content="backup", nodes=["pve2"], backups=backups)
             )
         # The plan opens backups together, and not with one pvesh for each.
-        with faulty(world.members["pve2"].root, "pvesh", "*extractconfig*", "exit 1"):
+        with faulty(world.nodes["pve2"].root, "pvesh", "*extractconfig*", "exit 1"):
             plan = await world.call("POST", "/api/hosts/1/rescue?dry_run=true", {})
         [row] = (one for one in plan["guests"] if one["vmid"] == 120)
         assert (row["verdict"], row["backup"], row["targets"]) == ("needs_consent", BACKUP, ["pve2"])
         body = {"guests": [{"vmid": 120, "action": "rescue"}], "old_system_is_off": True}
         assert "without dev0" in (await world.call("POST", PATH, body, expect=409))["detail"]
-        with faulty(world.members["pve2"].root, "flock", "'-w 30 9'", "exit 1"):
+        with faulty(world.nodes["pve2"].root, "flock", "'-w 30 9'", "exit 1"):
             assert "was not moved" in (await order(world, 120, "rescue", without=["dev0"]))["cause"]
         assert not world.rows("SELECT host_id FROM rescued_guests UNION SELECT host_id FROM spare_volumes")
-        with faulty(world.members["pve2"].root, "pvesh", "*extractconfig*", "exit 1"):  # It is open already.
+        with faulty(world.nodes["pve2"].root, "pvesh", "*extractconfig*", "exit 1"):  # It is open already.
             ended = await order(world, 120, "rescue", without=["dev0"])
         assert ended["outcome"] == "done", ended["cause"]
         moved = guest(world, 120)

@@ -8,7 +8,7 @@ from endtoend.recovery.test_rescue_path import container, share
 
 
 async def test_the_votes_are_lowered_again_after_a_restart_and_for_the_replacement(tmp_path):
-    async with cluster_with(tmp_path, 2, members=1) as (world, [machine], [host]):
+    async with cluster_with(tmp_path, 2, nodes=1) as (world, [machine], [host]):
 
         async def rescue(*consents):
             words = ("host", "rescue", "pve2", "--yes", "--wait", *consents)
@@ -28,12 +28,12 @@ async def test_the_votes_are_lowered_again_after_a_restart_and_for_the_replaceme
         assert (guest(world, 100).node, guest(world, 100).status) == ("pve1", "running")
         assert await rescue("--old-system-is-off") == (0, True)
 
-        await world.member_down("pve1")
-        await world.member_up("pve1")
+        await world.node_down("pve1")
+        await world.node_up("pve1")
         assert not world.cluster.read().quorate
         assert await rescue(*consents) == (0, True)
 
         machine.replace_disk("nvme0n1", serial="NEWDISK1")
         operation = await world.call("POST", "/api/hosts/1/replace", {"old_system_is_off": True}, expect=202)
         assert (await install(world, host, machine, operation))["outcome"] == "done"
-        assert (world.member_states(), guest(world, 100).node) == ({"pve1": True, "pve2": True}, "pve1")
+        assert (world.node_states(), guest(world, 100).node) == ({"pve1": True, "pve2": True}, "pve1")

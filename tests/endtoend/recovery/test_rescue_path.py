@@ -35,7 +35,7 @@ def share(name, vmids, **options):
 
 @asynccontextmanager
 async def died_with(directory, guests, *storages):
-    async with cluster_with(directory, 3, members=2) as (world, [machine], _):
+    async with cluster_with(directory, 3, nodes=2) as (world, [machine], _):
         with world.cluster.edit() as state:
             state.storages += [Storage(storage="local-lvm", type="lvmthin"), *storages]
             state.guests += guests
@@ -57,7 +57,7 @@ async def until_stages(world, operation, wanted):
     await world.when(partial(world.call, "GET", f"/api/operations/{operation['id']}/progress"), are_reached)
 
 
-async def owed(world):
+async def unfinished_work(world):
     return [one["step"] for one in (await world.call("GET", "/api/hosts/1/leftovers"))["leftovers"]]
 
 
@@ -69,7 +69,7 @@ async def test_one_request_brings_all_guests_up_although_provd_is_killed(tmp_pat
     async with died_with(tmp_path, [*guests, container(103, "nas")], *storages) as (world, _):
         with world.cluster.edit() as state:
             state.ha_resources.append(HaResource(sid="ct:103", node="pve3", state="fence"))
-        async with held([world.members["pve1"].root], "pct", "restore*") as restoring:
+        async with held([world.nodes["pve1"].root], "pct", "restore*") as restoring:
             operation = await rescue(world, {100: "pve2", 101: "pve1", 102: "pve2", 110: "pve1"})
             await restoring()
             await until_stages(
@@ -85,15 +85,15 @@ async def test_one_request_brings_all_guests_up_although_provd_is_killed(tmp_pat
         assert running(world) == {100, 101, 102, 103, 110}
         assert [guest(world, vmid).node for vmid in (100, 101, 102, 110)] == ["pve2", "pve1", "pve2", "pve1"]
         assert sum(line.startswith("restoring CT 110") for line in await world.messages(operation)) == 1
-        assert unfinished.SETTLE_RESCUE.name not in await owed(world)
+        assert unfinished.SETTLE_RESCUE.name not in await unfinished_work(world)
 
 
 async def test_a_failed_restore_goes_back_and_a_cancelled_rescue_can_be_continued(tmp_path):
     async with died_with(tmp_path, [container(100), container(101)], share("nas", [100, 101])) as (world, _):
         file, targets = world.cluster.pve / "nodes/pve3/lxc/100.conf", {100: "pve1", 101: "pve2"}
         before = file.read_text()
-        async with held([world.members["pve2"].root], "pct", "restore*") as restoring:
-            with faulty(world.members["pve1"].root, "pct", "restore*", "exit 1"):
+        async with held([world.nodes["pve2"].root], "pct", "restore*") as restoring:
+            with faulty(world.nodes["pve1"].root, "pct", "restore*", "exit 1"):
                 first = await rescue(world, targets)
                 await restoring()
                 await until_stages(world, first, {100: "failed", 101: "restoring"})
@@ -101,13 +101,13 @@ async def test_a_failed_restore_goes_back_and_a_cancelled_rescue_can_be_continue
             assert world.rows("SELECT vmid FROM rescued_guests") == [(101,)]
             await world.call("POST", f"/api/operations/{first['id']}/cancel")
             await until_stages(world, first, {101: "interrupted"})
-            assert unfinished.SETTLE_RESCUE.name in await owed(world)
+            assert unfinished.SETTLE_RESCUE.name in await unfinished_work(world)
             second = await rescue(world, targets)
             await until_stages(world, second, {100: "done", 101: "restoring"})
         ended = await world.until_over(second)
         assert ended["outcome"] == "done", ended["cause"]
         assert running(world) == {100, 101}
-        assert unfinished.SETTLE_RESCUE.name not in await owed(world)
+        assert unfinished.SETTLE_RESCUE.name not in await unfinished_work(world)
         assert not list(world.cluster.pve.glob("nodes/*/*/*.rescued-from-*"))
 
 
@@ -115,16 +115,16 @@ async def test_a_failed_restore_says_how_to_enable_ha_again(tmp_path):
     async with died_with(tmp_path, [container(100)], share("nas", [100])) as (world, machine):
         with world.cluster.edit() as state:
             state.ha_resources.append(HaResource(sid="ct:100", node="pve3", state="error"))
-        with faulty(world.members["pve1"].root, "pct", "restore*", "exit 1"):
+        with faulty(world.nodes["pve1"].root, "pct", "restore*", "exit 1"):
             body = {"old_system_is_off": True, "guests": [{"vmid": 100, "target": "pve1"}]}
             body = (await world.call("POST", "/api/hosts/1/rescue?dry_run=true", body))["confirmation"]
             assert body["guests"][0]["storages"] == {"rootfs": "local-lvm"}
             ended = await world.until_over(await world.call("POST", "/api/hosts/1/rescue", body, expect=202))
         state = world.cluster.read()
         assert state.ha_resources[0].state == "disabled"
-        await world.power_on_member(machine)
+        await world.power_on_node(machine)
         for command in re.findall(r"`(.*?)`", ended["cause"]):
-            assert run_program(world.members["pve1"].root, *command.split()) == 0
+            assert run_program(world.nodes["pve1"].root, *command.split()) == 0
         state = world.cluster.read()
         assert state.ha_resources[0].state == "started"
         assert (running(world), guest(world, 100).node) == ({100}, "pve3")
@@ -132,7 +132,7 @@ async def test_a_failed_restore_says_how_to_enable_ha_again(tmp_path):
 
 async def test_a_rescue_that_resumes_much_later_needs_the_word_again(tmp_path):
     async with died_with(tmp_path, [container(100), container(101)], share("nas", [100, 101])) as (world, _):
-        async with held([world.members["pve1"].root], "pct", "restore*") as restoring:
+        async with held([world.nodes["pve1"].root], "pct", "restore*") as restoring:
             first = await rescue(world, {100: "pve1", 101: "pve1"})
             await restoring()
             await world.kill()
@@ -158,7 +158,7 @@ async def test_a_bind_mount_is_kept_as_soon_as_the_target_mounts_its_share(tmp_p
         [row] = (await world.call("POST", "/api/hosts/1/rescue?dry_run=true", body))["guests"]
         return [one["reason"] for one in row["losses"]]
 
-    async with cluster_with(tmp_path, 3, members=2) as (world, [three], _):
+    async with cluster_with(tmp_path, 3, nodes=2) as (world, [three], _):
         mount(three)
         with world.cluster.edit() as state:
             state.storages.append(share("nas", []))
@@ -167,9 +167,9 @@ async def test_a_bind_mount_is_kept_as_soon_as_the_target_mounts_its_share(tmp_p
         await world.power_off(three)
         advice = [f"/mnt/media/films is on a share: mount {FILES}:/media at /mnt/media on pve2 too"]
         assert await losses() == advice
-        mount(world.members["pve2"], "/other")
+        mount(world.nodes["pve2"], "/other")
         assert await losses() == advice
-        mount(world.members["pve2"])
+        mount(world.nodes["pve2"])
         assert await losses() == []
         assert (await world.until_over(await rescue(world, {100: "pve2"})))["outcome"] == "done"
         rescued = guest(world, 100)

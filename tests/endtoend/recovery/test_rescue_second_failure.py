@@ -12,7 +12,7 @@ from endtoend.cluster.test_members import cluster_with
 from endtoend.recovery.faulty_programs import faulty, held
 from endtoend.recovery.test_guest_tasks import guest
 from endtoend.recovery.test_only_node_advice import until
-from endtoend.recovery.test_rescue_path import container, died_with, owed, rescue, share
+from endtoend.recovery.test_rescue_path import container, died_with, rescue, share, unfinished_work
 from endtoend.updates.small_clusters import running
 from provd.cluster.guests import unfinished
 from provd.domain.recovery.paused_replication import MAY_STAY_OFF
@@ -32,7 +32,7 @@ async def advised(world):
 
 async def at_console(world, command):
     for program, *words in map(str.split, command.split(";")):
-        await trio.run_process([world.members["pve1"].root / "usr/local/bin" / program, *words])
+        await trio.run_process([world.nodes["pve1"].root / "usr/local/bin" / program, *words])
 
     def shows_quorum():
         state = world.cluster.read()
@@ -44,30 +44,30 @@ async def at_console(world, command):
 @pytest.mark.parametrize("comes_back", [True, False])
 async def test_a_rescue_ends_when_its_target_dies_and_can_be_continued(tmp_path, comes_back):
     async with died_with(tmp_path, [container(100)], share("nas", [100])) as (world, _):
-        async with held([world.members["pve2"].root], "pct", "restore*") as restoring:
+        async with held([world.nodes["pve2"].root], "pct", "restore*") as restoring:
             first = await rescue(world, {100: "pve2"})
             await restoring()
             with world.cluster.edit() as state:  # So that provd cannot ask before the others have noticed.
                 state.nodes["pve2"].online = False
-            await world.member_down("pve2")
+            await world.node_down("pve2")
             ended = await world.until_over(first)
         assert ended["outcome"] == "failed"
         assert "half restored on pve2: the cluster has no quorum" in ended["cause"]
-        assert unfinished.SETTLE_RESCUE.name in await owed(world)
+        assert unfinished.SETTLE_RESCUE.name in await unfinished_work(world)
 
         if comes_back:
-            await world.member_up("pve2")
+            await world.node_up("pve2")
         else:
             await at_console(world, (await advised(world))[0])
         ended = await world.until_over(await rescue(world, {100: "pve1"}))
         assert ended["outcome"] == "done", ended["cause"]
         assert (running(world), guest(world, 100).node) == ({100}, "pve1")
-        assert unfinished.SETTLE_RESCUE.name not in await owed(world)
+        assert unfinished.SETTLE_RESCUE.name not in await unfinished_work(world)
         assert not list(world.cluster.pve.glob("nodes/*/*/*.restoring"))
 
 
 async def test_the_advice_leads_to_a_rescue_if_the_qdevice_has_died_with_the_node(tmp_path):
-    async with cluster_with(tmp_path, 2, members=1) as (world, [machine], _):
+    async with cluster_with(tmp_path, 2, nodes=1) as (world, [machine], _):
         address, body = "127.77.0.60", {"old_system_is_off": True, "lower_expected_votes": True}
         with world.cluster.edit() as state:
             state.storages.append(share("nas", []))
@@ -82,7 +82,7 @@ async def test_the_advice_leads_to_a_rescue_if_the_qdevice_has_died_with_the_nod
         await at_console(world, (await advised(world))[0])
         afterwards = (await advised(world))[-1]
         # The simulated QDevice has no port, and no vote shows that it answers.
-        with faulty(world.members["pve1"].root, "bash", "*/dev/tcp/*", "exit 0"):
+        with faulty(world.nodes["pve1"].root, "bash", "*/dev/tcp/*", "exit 0"):
             ended = await world.until_over(await world.call("POST", "/api/hosts/1/rescue", body, expect=202))
         assert ended["outcome"] == "done", ended["cause"]
         assert (guest(world, 100).node, world.cluster.read().online_votes) == ("pve1", 3)

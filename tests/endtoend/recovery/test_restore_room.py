@@ -71,7 +71,7 @@ async def test_the_stub_of_a_failed_restore_does_not_pass_for_the_vm_on_93(tmp_p
             [backup] = contents.storage_of(state, "dump:").backup_details.values()
             backup["damaged"] = True
         is_restoring = 'ls "$PROVD_ROOT"/etc/pve/nodes/*/*/120.conf.restoring >/dev/null 2>&1'
-        with faulty(world.members["pve2"].root, "pvesm", "list*", f"! {is_restoring} || exit 1"):
+        with faulty(world.nodes["pve2"].root, "pvesm", "list*", f"! {is_restoring} || exit 1"):
             assert "could not clean up" in (await order(world, 120, "rescue", target="pve2"))["cause"]
         stub = world.cluster.pve / "nodes/pve2/qemu-server/120.conf"
         assert stub.read_text() == backups.STUB_WITH_IDENTITY

@@ -13,7 +13,7 @@ PATH = "/api/cluster/servers"
 
 
 async def test_a_backup_server_is_recorded_warned_of_and_corrected(tmp_path):
-    async with cluster_with(tmp_path, members=1) as (world, _, _):
+    async with cluster_with(tmp_path, nodes=1) as (world, _, _):
 
         async def roles(*words):
             ended = await provd("cluster", "servers", *words, "-o", "json", config=world.lab.configuration)

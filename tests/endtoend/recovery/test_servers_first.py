@@ -22,7 +22,7 @@ def backup_of(vmid, storage):
 @asynccontextmanager
 async def dead_with_servers(directory):
     """The name server 153 has a backup. The file server 139 has survived, and holds the backup of 130."""
-    async with cluster_with(directory, 2, members=1) as (world, [machine], [host]):
+    async with cluster_with(directory, 2, nodes=1) as (world, [machine], [host]):
         write_file(machine.root / "etc/resolv.conf", f"search home.arpa\nnameserver {NAMES}\n")
         write_file(machine.root / "etc/fstab", f"{FILES}:/media /mnt/media nfs defaults,nofail 0 0\n")
         qdevice.set_up(world.cluster)

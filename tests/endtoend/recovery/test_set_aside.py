@@ -37,14 +37,14 @@ def data_on(world, node):
     return contents.read(world.cluster.read(), node, DISK)
 
 
-def give_up(world, machine, advice):
+def discard(world, machine, advice):
     world.judge.data.accept_loss(103)
     program, *words = shlex.split(re.search(r"`(pvesr .*?)`", advice)[1])
     assert run_program(machine.root, program, *words) == 0
 
 
 async def test_the_newer_data_of_a_node_that_was_dead_outlives_each_operation(tmp_path):
-    async with cluster_with(tmp_path, 3, 2, members=1) as (world, [three, _], _):
+    async with cluster_with(tmp_path, 3, 2, nodes=1) as (world, [three, _], _):
         only_103(world)
         write(world, "pve3", "newer")
         await world.call("POST", f"{THREE}/snapshots")
@@ -62,7 +62,7 @@ async def test_the_newer_data_of_a_node_that_was_dead_outlives_each_operation(tm
             refusal = await world.call(method, THREE + path, body, expect=409)
             assert "the volumes of VM 103 (guest103) on pve3" in refusal["detail"]
 
-        await world.power_on_member(three)
+        await world.power_on_node(three)
         await world.when(
             partial(world.call, "GET", f"{THREE}/leftovers"), lambda found: not found["leftovers"]
         )
@@ -72,7 +72,7 @@ async def test_the_newer_data_of_a_node_that_was_dead_outlives_each_operation(tm
 
 
 async def test_the_replica_of_a_job_that_the_owner_has_disabled_outlives_each_operation(tmp_path):
-    async with cluster_with(tmp_path, 3, members=2) as (world, [three], _):
+    async with cluster_with(tmp_path, 3, nodes=2) as (world, [three], _):
         only_103(world)
         write(world, "pve2", "kept")
         with world.cluster.edit() as state:
@@ -88,13 +88,13 @@ async def test_the_replica_of_a_job_that_the_owner_has_disabled_outlives_each_op
 
         with world.cluster.edit() as state:
             state.ha_resources.clear()
-        give_up(world, three, refusal["detail"])
+        discard(world, three, refusal["detail"])
         await run(world, f"{THREE}/maintenance")
         assert (guest(world, 103).node, data_on(world, "pve2")) == ("pve2", f"data of {DISK}")
 
 
 async def test_ha_does_not_move_a_guest_along_a_job_that_is_disabled_after_the_checks(tmp_path):
-    async with cluster_with(tmp_path, 3, members=1) as (world, [three], _):
+    async with cluster_with(tmp_path, 3, nodes=1) as (world, [three], _):
         only_103(world)
         with world.cluster.edit() as state:
             state.guests[0].status, state.replication[0].target = "running", "pve1"
@@ -109,7 +109,7 @@ async def test_ha_does_not_move_a_guest_along_a_job_that_is_disabled_after_the_c
         over = await world.until_over(operation)
         assert (over["outcome"], data_on(world, "pve1")) == ("failed", "kept")
 
-        give_up(world, three, " ".join(over["advice"]))
+        discard(world, three, " ".join(over["advice"]))
         async with held(
             [world.cluster.machine_root("pve1")], "ha-manager", "*node-maintenance?enable*"
         ) as reached:
@@ -122,7 +122,7 @@ async def test_ha_does_not_move_a_guest_along_a_job_that_is_disabled_after_the_c
         over = await world.until_over(await world.call("DELETE", f"{THREE}/maintenance", expect=202))
         assert (over["outcome"], world.cluster.read().ha_maintenance) == ("failed", ["pve3"])
         assert (guest(world, 103).node, data_on(world, "pve3")) == ("pve1", "kept")
-        give_up(world, three, over["detail"])
+        discard(world, three, over["detail"])
         await world.until_over(await world.call("DELETE", f"{THREE}/maintenance", expect=202))
         assert guest(world, 103).node == "pve3"
 
@@ -135,7 +135,7 @@ def prefer_pve3(world, state, *, failback):
 
 
 async def test_ha_may_prefer_the_dead_node_because_no_job_points_there(tmp_path):
-    async with cluster_with(tmp_path, 3, members=2) as (world, [three], [host]):
+    async with cluster_with(tmp_path, 3, nodes=2) as (world, [three], [host]):
         only_103(world)
         await world.call("POST", f"{THREE}/snapshots")
         await world.power_off(three)
@@ -150,7 +150,7 @@ async def test_ha_may_prefer_the_dead_node_because_no_job_points_there(tmp_path)
 
 
 async def test_an_answer_about_disks_does_not_erase_a_pool_that_may_have_the_copy(tmp_path):
-    async with cluster_with(tmp_path, 3, members=2) as (world, [three], [host]):
+    async with cluster_with(tmp_path, 3, nodes=2) as (world, [three], [host]):
         only_103(world)
         await world.call("POST", f"{THREE}/snapshots")
         await world.power_off(three)

@@ -22,34 +22,34 @@ pytestmark = pytest.mark.simulated
 
 
 async def run_for_a_minute_and_lose_the_network(world, machine):
-    await world.power_on_member(machine)
+    await world.power_on_node(machine)
     await trio.sleep(60)
     await cut_off(machine)
 
 
-@pytest.mark.parametrize("witness", ["provd", "provd before its restart", "the cluster"])
-async def test_a_rescue_takes_no_guest_from_a_node_that_has_run_again(tmp_path, witness):
+@pytest.mark.parametrize("browser_errors", ["provd", "provd before its restart", "the cluster"])
+async def test_a_rescue_takes_no_guest_from_a_node_that_has_run_again(tmp_path, browser_errors):
     guests = [container(100), container(101, mp0="nas:vm-101-disk-1,mp=/srv,size=1G")]
     async with died_with(tmp_path, guests, share("nas", [100, 101])) as (world, machine):
-        if witness != "the cluster":
+        if browser_errors != "the cluster":
             (world.cluster.pve / "nodes/pve3/lrm_status").unlink()
-        async with held([world.members["pve1"].root], "pct", "restore*") as restoring:
+        async with held([world.nodes["pve1"].root], "pct", "restore*") as restoring:
             operation = await rescue(world, {100: "pve1", 101: "pve1"})
             await restoring()
-            if witness == "the cluster":
+            if browser_errors == "the cluster":
                 await world.kill()
             await run_for_a_minute_and_lose_the_network(world, machine)
             assert 101 in running(world)
-            if witness == "provd before its restart":
+            if browser_errors == "provd before its restart":
                 await world.kill()
-            if witness != "provd":
+            if browser_errors != "provd":
                 await world.start()
         ended = await world.until_over(operation)
         assert (world.cluster.read().left_running, guest(world, 101).node) == ([], "pve3")
         assert "pve3 has run since this operation began" in ended["cause"]
 
         await reconnect(machine)
-        assert world.member_states()["pve3"]
+        assert world.node_states()["pve3"]
         await world.power_off(machine)
         _, again = re.findall(r"`provd (.*?)`", " ".join(ended["advice"]))
         asked = await at_terminal(*again.split(), "--wait", answers=["y"], config=world.lab.configuration)
@@ -66,10 +66,10 @@ async def test_a_guest_stays_off_if_its_node_returns_during_the_restore(tmp_path
             assert done.status == 0, done
             return done.out
 
-        async with held([world.members["pve1"].root], "pct", "restore*") as restoring:
+        async with held([world.nodes["pve1"].root], "pct", "restore*") as restoring:
             operation = await rescue(world, {100: "pve1", 101: "pve1"})
             await restoring()
-            await world.power_on_member(machine)
+            await world.power_on_node(machine)
         ended = await world.until_over(operation)
         assert (ended["outcome"], running(world)) == ("failed", {101})
         progress = await world.call("GET", f"/api/operations/{operation['id']}/progress")
@@ -97,7 +97,7 @@ async def test_a_replacement_locks_out_no_node_that_has_run_again(tmp_path, monk
         hold.unlink()
         assert "has run since this operation began" in (await world.until_over(operation))["cause"]
         await reconnect(machine)
-        assert world.member_states()["pve3"]
+        assert world.node_states()["pve3"]
 
 
 async def test_the_confirmation_does_not_hide_a_power_driver_that_reports_on(tmp_path):

@@ -22,7 +22,7 @@ async def until_health(lab, condition):
 
 
 async def check_that_the_newest_data_outlives_the_start(lab):
-    await lab.world.power_on_member(lab.machine)
+    await lab.world.power_on_node(lab.machine)
     lab.run_jobs()
     assert "newest" in [volume.data for volume in contents.owned_by(lab.world.cluster.read(), "pve3", 100)]
 
@@ -46,7 +46,7 @@ async def test_without_provd_the_advised_removal_of_the_job_keeps_the_newer_data
         await take_over_without_provd(lab)
         [job] = [job for job in lab.world.cluster.read().replication if job.target == "pve3"]
         assert lab.type(WITHOUT_PROVD.split("`")[3].replace("JOBID", job.id)) == 0
-        await lab.world.power_on_member(lab.machine)
+        await lab.world.power_on_node(lab.machine)
         lab.run_jobs()
         lab.migrate("pve3")
         assert contents.read(lab.world.cluster.read(), "pve3", DISK) == "newest"
@@ -103,7 +103,7 @@ async def test_a_node_that_brings_the_quorum_back_may_be_started(tmp_path):
         with lab.world.cluster.edit() as state:
             state.ha_resources.append(HaResource(sid="vm:100", node="pve3"))
         await lab.world.kill()
-        await lab.world.member_down("pve1")
+        await lab.world.node_down("pve1")
         await lab.world.power_off(lab.machine)
         await lab.world.start()
         assert "Leave" not in await until_health(lab, lambda text: "Start pve3" in text)
@@ -113,14 +113,14 @@ async def test_a_node_that_brings_the_quorum_back_may_be_started(tmp_path):
 async def test_a_job_that_has_turned_is_found_without_quorum(tmp_path):
     async with replicated(tmp_path) as lab:
         await take_over_without_provd(lab)
-        await lab.world.member_down("pve1")
+        await lab.world.node_down("pve1")
         await lab.world.start()
         advice = await until_health(lab, lambda text: "Leave pve3 off if VM 100" in text)
         assert ("Start pve3" in advice, "Otherwise you can start pve1" in advice) == (False, True)
         refused = await provd("host", "rescue", "pve3", "--dry-run", config=lab.world.lab.configuration)
         assert MAY_STAY_OFF in refused.err
         assert "Leave pve3 off" in await lab.provd("status", status=3)
-        await lab.world.member_up("pve1")
+        await lab.world.node_up("pve1")
         await follow_the_warning(lab)
         await check_that_the_newest_data_outlives_the_start(lab)
 
@@ -129,10 +129,10 @@ async def test_a_job_that_has_turned_is_found_without_quorum(tmp_path):
 async def test_a_warning_stays_when_no_node_answers(tmp_path):
     async with replicated(tmp_path) as lab:
         await take_over_without_provd(lab)
-        await lab.world.member_down("pve1")
+        await lab.world.node_down("pve1")
         await lab.world.start()
         await until_health(lab, lambda text: "Leave pve3 off" in text)
-        await lab.world.member_down("pve2")
+        await lab.world.node_down("pve2")
         await until_health(lab, lambda text: "None of the 3 nodes" in text)
         for text in (await lab.provd("status", status=3), (await lab.world.client.get("/hosts/1")).text):
             assert "Leave pve3 off" in " ".join(text.split())

@@ -8,7 +8,14 @@ import pytest
 from endtoend.long_waits import skipping_waits
 from endtoend.recovery.faulty_programs import held
 from endtoend.recovery.test_guest_tasks import guest
-from endtoend.recovery.test_rescue_path import container, died_with, owed, rescue, share, until_stages
+from endtoend.recovery.test_rescue_path import (
+    container,
+    died_with,
+    rescue,
+    share,
+    unfinished_work,
+    until_stages,
+)
 from endtoend.updates.small_clusters import run
 from provd.store.database import now
 from provd.store.guests import guest_orders
@@ -18,7 +25,7 @@ pytestmark = pytest.mark.simulated
 
 async def test_a_rescue_does_not_wait_for_a_restore_that_it_leaves_out(tmp_path):
     async with died_with(tmp_path, [container(100), container(101)], share("nas", [100, 101])) as (world, _):
-        async with held([world.members["pve1"].root], "pct", "restore*") as restoring:
+        async with held([world.nodes["pve1"].root], "pct", "restore*") as restoring:
             first = await rescue(world, {100: "pve1", 101: "pve1"})
             await restoring()
             await world.call("POST", f"/api/operations/{first['id']}/cancel")
@@ -29,19 +36,19 @@ async def test_a_rescue_does_not_wait_for_a_restore_that_it_leaves_out(tmp_path)
             }
             second = await run(world, "/api/hosts/1/rescue", body)
             assert "restore of CT 100 (CT100) still runs on pve1" in " ".join(await world.messages(second))
-            assert "settle_rescue" in await owed(world)
+            assert "settle_rescue" in await unfinished_work(world)
             # Unlike the lab, Proxmox VE lists no guest whose configuration a restore has put aside.
             with closing(sqlite3.connect(world.database)) as db, db:
                 db.row_factory = sqlite3.Row
                 guest_orders.drop_settled(db, [], now())
         assert (await world.until_over(await rescue(world, {100: "pve1"})))["outcome"] == "done"
-        assert "settle_rescue" not in await owed(world)
+        assert "settle_rescue" not in await unfinished_work(world)
 
 
 async def test_a_restore_without_progress_is_reported_and_lets_the_next_one_begin(tmp_path):
     async with died_with(tmp_path, [container(100), container(101)], share("nas", [100, 101])) as (world, _):
-        world.patience = 1500
-        async with held([world.members["pve1"].root], "pct", "restore*") as restoring:
+        world.time_limit = 1500
+        async with held([world.nodes["pve1"].root], "pct", "restore*") as restoring:
             operation = await rescue(world, {100: "pve1", 101: "pve1"})
             await restoring()
             async with skipping_waits(world):

@@ -12,7 +12,7 @@ from deploy.lab.cluster.state import Storage
 from endtoend.cluster.test_members import cluster_with
 from endtoend.recovery.faulty_programs import held
 from endtoend.recovery.test_guest_tasks import guest
-from endtoend.recovery.test_rescue_path import container, owed, rescue, share
+from endtoend.recovery.test_rescue_path import container, rescue, share, unfinished_work
 from endtoend.updates.small_clusters import run
 from provd.domain.activity import Event
 
@@ -21,13 +21,13 @@ DATA = "nas:100/vm-100-disk-1.raw,mp=/data,size=1G,backup=1"
 
 
 async def until_undone(world, vmid):
-    await world.when(partial(owed, world), lambda steps: f"options_{vmid}" not in steps)
+    await world.when(partial(unfinished_work, world), lambda steps: f"options_{vmid}" not in steps)
 
 
 @asynccontextmanager
 async def in_final_backup(tmp_path):
     """Yield the world, pve3, its move, and a function that lets vzdump continue."""
-    async with cluster_with(tmp_path, 3, members=2) as (world, [three], _), AsyncExitStack() as holding:
+    async with cluster_with(tmp_path, 3, nodes=2) as (world, [three], _), AsyncExitStack() as holding:
         with world.cluster.edit() as state:
             state.storages += [Storage(storage="local-lvm", type="lvmthin"), share("nas", [100])]
             state.guests.append(container(100, mp0=DATA, dev0="/dev/ttyUSB0"))
@@ -64,7 +64,7 @@ async def test_a_disk_stays_in_later_backups_if_the_node_dies_in_a_final_backup(
         if is_rescued_at_once:
             plan = await world.call("POST", f"{HOST}/rescue?dry_run=true", {"old_system_is_off": True})
             await run(world, f"{HOST}/rescue", plan["confirmation"])
-            await world.power_on_member(three)
+            await world.power_on_node(three)
             await run(world, f"{HOST}/repair")
         await until_undone(world, 100)
         assert set(guest(world, 100).config["mp0"].split(",")) == set(DATA.split(","))
@@ -82,24 +82,24 @@ async def test_a_final_backup_of_070_continues_and_undoes_its_option(tmp_path):
 
 async def test_a_bind_mount_does_not_stay_shared_if_the_source_of_a_return_dies(tmp_path):
     films = "/mnt/pve/media/films,mp=/films"
-    async with cluster_with(tmp_path, 3, members=2) as (world, [three], _):
+    async with cluster_with(tmp_path, 3, nodes=2) as (world, [three], _):
         with world.cluster.edit() as state:
             state.storages.append(share("media", [], server="192.0.2.60", path="/mnt/pve/media"))
             state.guests += [container(100, "media", mp0=films), server(101, "files", "pve1", "192.0.2.60")]
-        for node in (three, *world.members.values()):
+        for node in (three, *world.nodes.values()):
             (node.root / "mnt/pve/media/films").mkdir(parents=True)
         await world.call("POST", f"{HOST}/snapshots")
         await world.power_off(three)
         await world.until_over(await rescue(world, {100: "pve2"}))
-        await world.power_on_member(three)
-        async with held([world.members["pve2"].root], "pct", "shutdown*") as reached:
+        await world.power_on_node(three)
+        async with held([world.nodes["pve2"].root], "pct", "shutdown*") as reached:
             operation = await world.call("POST", f"{HOST}/return", {}, expect=202)
             await reached()
             assert guest(world, 100).config["mp0"] == f"{films},shared=1"
-            await world.member_down("pve2")
+            await world.node_down("pve2")
         over = await world.until_over(operation)
         assert (over["outcome"], "Try again when pve2 answers" in over["detail"]) == ("failed", True)
-        await world.member_up("pve2")
+        await world.node_up("pve2")
         await run(world, f"{HOST}/return")
         assert (guest(world, 100).node, guest(world, 100).config["mp0"]) == ("pve3", films)
-        assert await owed(world) == []
+        assert await unfinished_work(world) == []

@@ -26,9 +26,9 @@ class Bench:
         """`options` are those of pve3, and `firmware` changes its hardware."""
         hardware = evolve(gpu_node("02:00:00:00:01:03", "127.77.1.3"), **firmware)
         await self.world.start()
-        self.node = self.world.member_machine(3, hardware=hardware)
-        await self.world.register_member(self.node, options=options or {})
-        await self.world.power_on_member(self.node)
+        self.node = self.world.node_machine(3, hardware=hardware)
+        await self.world.register_node(self.node, options=options or {})
+        await self.world.power_on_node(self.node)
 
     async def begin(self, **request):
         return await self.world.call("POST", "/api/selftests", request, expect=202)

@@ -28,7 +28,7 @@ async def first_use(bench):
 async def test_the_command_proves_a_mirror_and_leaves_nothing(bench):
     await bench.start(MIRROR)
     bench.world.set_faults(qm_warns=True)
-    nodes = bench.world.member_states()
+    nodes = bench.world.node_states()
     assert "provd selftest pve3" in (await first_use(bench))["advice"]
     unconfirmed = await bench.command("selftest", "pve3")
     assert (unconfirmed.status, bench.hypervisor.started) == (2, [])
@@ -43,7 +43,7 @@ async def test_the_command_proves_a_mirror_and_leaves_nothing(bench):
     # The simulated firmware asks for its script directly.
     for part in ("proxy DHCP", "real firmware", "drivers", "power control", "the join"):
         assert (part in proven, part in unproven) == (False, True)
-    assert (bench.guests, bench.world.member_states(), bench.node.wipes()) == ([], nodes, 0)
+    assert (bench.guests, bench.world.node_states(), bench.node.wipes()) == ([], nodes, 0)
     assert bench.world.rows("SELECT hostname FROM hosts UNION ALL SELECT mac FROM sightings") == [("pve3",)]
     assert not list(bench.node.root.glob("run/provd*"))
     assert ((await bench.image())["proven_by"], await first_use(bench)) == (1, None)

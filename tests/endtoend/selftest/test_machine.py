@@ -73,7 +73,7 @@ async def test_a_node_that_is_off_delays_the_end(bench, kept):
     await bench.world.power_off(bench.node)
     await destroy(bench, 502)
     assert "could not be destroyed" in (await bench.result({"id": 1}))["machine"]
-    await bench.world.power_on_member(bench.node)
+    await bench.world.power_on_node(bench.node)
     await bench.world.restart_killed()
     await bench.until_gone({"id": 1})
     assert bench.guests == []
@@ -151,7 +151,7 @@ async def test_a_disconnection_does_not_forget_a_kept_machine(tmp_path):
         del document["proxmox"]["existing_node"], document["proxmox"]["join_fingerprint"]
         del document["credentials"]["cluster_password_file"]
 
-    async with open_world(tmp_path / "lab", members=2) as world:
+    async with open_world(tmp_path / "lab", nodes=2) as world:
         world.configure(forget)
         bench = Bench(world, world.hypervisor())
         await bench.start()

@@ -29,7 +29,7 @@ pytestmark = pytest.mark.real
 
 MIB = 1 << 20
 IDLE, DONE_WITH, BUSY = "02:00:00:00:02:01", "02:00:00:00:02:02", "02:00:00:00:02:03"
-STRANGER = "02:00:00:00:02:99"
+UNKNOWN_MACHINE = "02:00:00:00:02:99"
 JSON = {"Content-Type": "application/json"}
 FORM = {"Content-Type": "application/x-www-form-urlencoded"}
 MANY = "9" * 30
@@ -83,7 +83,7 @@ async def endless() -> AsyncIterator[bytes]:
         yield b" " * (64 << 10)
 
 
-NEW = {"mac": STRANGER, "server_type": "nuc"}
+NEW = {"mac": UNKNOWN_MACHINE, "server_type": "nuc"}
 MACHINE = {"by": "nobody"}
 NOTHING: Mapping[str, Any] = {"by": "nobody", "form": "machine"}
 
@@ -218,7 +218,7 @@ ACCESS = (
     ),
 )
 
-SYSTEM = system_information(nuc(STRANGER, "127.77.9.9"), "9.2")
+SYSTEM = system_information(nuc(UNKNOWN_MACHINE, "127.77.9.9"), "9.2")
 CALL = {
     "ip": "127.77.1.9",
     "uuid": "",
@@ -229,7 +229,7 @@ CALL = {
 }
 
 MACHINES = (
-    get(404, f"/ipxe/{STRANGER}", noted=True, **NOTHING),
+    get(404, f"/ipxe/{UNKNOWN_MACHINE}", noted=True, **NOTHING),
     *(
         get(404, f"/ipxe/{mac}", **NOTHING)
         for mac in ("x", "ff:ff:ff:ff:ff:ff", "%0d%0a", "%3Cscript%3E", "1" * 99)
@@ -408,7 +408,7 @@ async def test_bad_requests_get_an_error_and_change_nothing(world: World, table:
         assert target.cookie not in said
         assert TOKEN not in said
         await world.stop()
-        noted = [STRANGER] if any(bad.noted for bad in table) else []
+        noted = [UNKNOWN_MACHINE] if any(bad.noted for bad in table) else []
         assert [seen["mac"] for seen in contents(world)["sightings"]] == noted
         assert_orderly_log(world)
 

@@ -95,9 +95,9 @@ class SecretScanner:
     async def look_at_processes(self) -> None:
         """Record the arguments of all processes of this lab until cancelled."""
         directory, seen = self.world.lab.directory, set()
-        strangers = pids() - {pid for pid, _ in processes_of(directory, pids())}
+        outsiders = pids() - {pid for pid, _ in processes_of(directory, pids())}
         while True:
-            for _, arguments in processes_of(directory, pids() - strangers):
+            for _, arguments in processes_of(directory, pids() - outsiders):
                 if arguments not in seen:
                     seen.add(arguments)
                     self.evidence.add("process arguments", arguments)

@@ -85,26 +85,26 @@ async def test_a_client_resumes_the_stream_after_a_restart(world: World, end: st
     host = await world.register(machine)
     operation = await world.rebuild(host)
     world.power_on(machine)
-    heard = [0]
+    seen = [0]
     for state in ("installing", "joining"):
-        async with open_reader(world.lab.ports.daemon, last_id=heard[-1]) as reader:
+        async with open_reader(world.lab.ports.daemon, last_id=seen[-1]) as reader:
             async with trio.open_nursery() as nursery:
                 nursery.start_soon(reader.read)
                 await reader.until(f'"after":"{state}"')
                 await (world.stop() if end == "SIGTERM" else world.kill())
-            heard += reader.ids
+            seen += reader.ids
         # Everything that it received is on disk.
-        assert heard[1:] == ids(world)[: len(heard) - 1]
+        assert seen[1:] == ids(world)[: len(seen) - 1]
         await world.start()
-    async with open_reader(world.lab.ports.daemon, last_id=heard[-1]) as reader:
+    async with open_reader(world.lab.ports.daemon, last_id=seen[-1]) as reader:
         async with trio.open_nursery() as nursery:
             nursery.start_soon(reader.read)
             await reader.until('"event":"operation.done"')
             await reader.stream.send_eof()
-        heard += reader.ids
+        seen += reader.ids
     assert (await world.operation(operation))["outcome"] == "done", await world.messages(operation)
-    assert heard[1:] == ids(world)
-    assert heard == sorted(set(heard))
+    assert seen[1:] == ids(world)
+    assert seen == sorted(set(seen))
 
 
 async def test_a_revoked_token_ends_its_stream_only(world: World) -> None:

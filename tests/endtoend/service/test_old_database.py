@@ -31,7 +31,7 @@ async def test_a_restored_copy_does_not_erase_a_finished_host(world: World) -> N
     with trio.fail_after(TIMEOUT):
         while not (await world.operation(operation))["paused"]:
             await trio.sleep(0.02)
-    await world.power_on_member(machine)
+    await world.power_on_node(machine)
     assert machine.wipes() == 1
     listed = await provd("operation", "list", config=world.lab.configuration)
     assert "paused: the database is older" in listed.out

@@ -42,11 +42,11 @@ async def test_a_request_from_another_network_card_gets_no_answer(tmp_path: Path
     del document["proxmox"]["existing_node"], document["proxmox"]["join_fingerprint"]
     lab.configuration.write_text(yaml.safe_dump(document))
     log = tmp_path / "provd.log"
-    with namespaces("provd", "nuc", "stranger") as (provd, machine, stranger):
+    with namespaces("provd", "nuc", "stranger") as (provd, machine, outsider):
         bridge(provd, "lan", "10.78.0.1/24")
         plug(machine, "eth0", provd, "lan", "10.78.0.7/24")
         machine.ip("link", "set", "eth0", "address", MAC)
-        plug(stranger, "eth0", provd, "lan", "10.78.0.66/24")
+        plug(outsider, "eth0", provd, "lan", "10.78.0.66/24")
         serve = (sys.executable, "-m", "provd", "serve", "--config", str(lab.configuration))
         async with provd.process(*serve, log=log, env={**os.environ, "PROVD_API_TOKEN": TOKEN}) as daemon:
             await appears(daemon, log, r"listening on")
@@ -59,7 +59,7 @@ async def test_a_request_from_another_network_card_gets_no_answer(tmp_path: Path
             assert "proxmox-start-auto-installer" in send(machine, f"{URL}/ipxe/{MAC}")[1]
 
             request = system_information(nuc(MAC, "10.78.0.7"), "9.1")
-            assert send(stranger, f"{URL}/api/boot/answer", request)[0] == 404
+            assert send(outsider, f"{URL}/api/boot/answer", request)[0] == 404
             history = send(provd, f"{local}/api/activity", None, *operator)[1]
             assert re.search("10.78.0.66 requested an answer file and was rejected: .* network card", history)
             status, answer = send(machine, f"{URL}/api/boot/answer", request)

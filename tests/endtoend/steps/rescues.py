@@ -57,7 +57,7 @@ class ReturnWithVolumes(Rescue):
     async def prepare(self):
         await super().recover()
         self.write("after the rescue")
-        await self.world.power_on_member(self.machine)
+        await self.world.power_on_node(self.machine)
 
     async def start(self):
         await self.post("return", {})
@@ -66,7 +66,7 @@ class ReturnWithVolumes(Rescue):
         if self.world.rows("SELECT vmid FROM rescued_guests"):
             await self.start()
             await self.wait()
-        await self.world.when(self.leftovers, lambda unfinished: not unfinished)
+        await self.world.when(self.unfinished, lambda unfinished: not unfinished)
         state = self.world.cluster.read()
         assert {(guest.node, guest.status) for guest in state.guests} == {(NAME, "running")}
         assert [(job.target, job.disable) for job in state.replication] == [("pve2", False)]

@@ -23,7 +23,7 @@ from provd.provisioning.manual_install.steps import TAKE_OVER
 from provd.provisioning.rebuild.steps import offline_install
 from provd.recovery.repair.old_systems import waiting_hosts
 from provd.recovery.repair.operation import REPAIRS
-from provd.store import unfinished_steps as leftovers
+from provd.store import unfinished_steps
 from provd.store.cluster import way_back
 from provd.store.database import now
 from provd.store.recovery import failback
@@ -50,10 +50,10 @@ class Scenario:
 
     async def set_up(self):
         world = self.world
-        self.machine = world.member_machine(3, disks=DISKS)
+        self.machine = world.node_machine(3, disks=DISKS)
         self.fill_disks()
-        await world.register_member(self.machine)
-        await world.power_on_member(self.machine)
+        await world.register_node(self.machine)
+        await world.power_on_node(self.machine)
         with world.cluster.edit() as state:
             state.nodes[NAME].nodeid = NODEID
             state.ha_resources.append(HaResource(sid="vm:100", node=NAME))
@@ -107,7 +107,7 @@ class Scenario:
     async def host(self):
         return await self.world.call("GET", HOST)
 
-    async def leftovers(self):
+    async def unfinished(self):
         found = await self.world.call("GET", f"{HOST}/leftovers")
         return {one["step"]: one["message"] for one in found["leftovers"]}
 
@@ -144,7 +144,7 @@ class Rebuild(Scenario):
         await self.rebuild()
 
     async def rebuild(self):
-        by_hand = not self.world.member_states().get(NAME)
+        by_hand = not self.world.node_states().get(NAME)
         if by_hand:
             await self.world.power_off(self.machine)
         await self.post(
@@ -161,11 +161,11 @@ class Rebuild(Scenario):
             await self.post("rejoin")
         elif host["state"] != "ready":
             await self.rebuild()
-        elif await self.leftovers():
+        elif await self.unfinished():
             await self.post("repair")
         await self.wait()
         cluster = await self.after_ha()
-        assert ((await self.host())["state"], await self.leftovers()) == ("ready", {})
+        assert ((await self.host())["state"], await self.unfinished()) == ("ready", {})
         assert (cluster.nodes[NAME].online, cluster.nodes[NAME].nodeid) == (True, NODEID)
         assert {guest.node for guest in cluster.guests} == {NAME}
         assert cluster.replication == [ReplicationJob(id="101-0", guest=101, source=NAME, target="pve2")]
@@ -177,12 +177,12 @@ class Rebuild(Scenario):
 
 FOR_SERVERS = frozenset({"postpone_clients", "start_network_servers", "start_servers", "check_restart"})
 FOR_NEW_SYSTEM = frozenset({"add_storage"})
-FOR_SITTERS = frozenset({"bring_back_guests", "return_to_ha"})
+FOR_FINAL_BACKUPS = frozenset({"bring_back_guests", "return_to_ha"})
 FOR_ONLY_NODE = frozenset({"save_cluster", "restart_only_node"})
 """`test_only_node_advice.py` breaks the rebuild of a single node."""
 FOR_OLD_SYSTEM = frozenset({"catch_up_old_system", "return_old_system", "mark_ready"})
 """`test_way_back.py` breaks the return of an old system."""
-FOR_ONTO = frozenset(
+FOR_MANUAL_INSTALL = frozenset(
     one.name
     for one in (
         TAKE_OVER,
@@ -195,10 +195,12 @@ FOR_ONTO = frozenset(
 """`test_onto.py` breaks the take-over of an installed system."""
 
 
-class RebuildWithSitter(Rebuild):
+class RebuildWithFinalBackup(Rebuild):
     """A guest cannot migrate."""
 
-    lacks = Rebuild.lacks | FOR_ONLY_NODE | FOR_ONTO | FOR_SERVERS | FOR_NEW_SYSTEM | {"restore_guests"}
+    lacks = (
+        Rebuild.lacks | FOR_ONLY_NODE | FOR_MANUAL_INSTALL | FOR_SERVERS | FOR_NEW_SYSTEM | {"restore_guests"}
+    )
     backs_up = True
 
     async def set_up(self):
@@ -214,11 +216,11 @@ class RebuildWithSitter(Rebuild):
 class RolledRebuild(Rebuild):
     """A rollout backs up no guests."""
 
-    lacks = RebuildWithSitter.lacks | FOR_SITTERS | {"leave_ha", "back_up_guests"}
+    lacks = RebuildWithFinalBackup.lacks | FOR_FINAL_BACKUPS | {"leave_ha", "back_up_guests"}
 
 
 class Rejoin(Rebuild):
-    lacks = FOR_ONTO | FOR_SITTERS | FOR_SERVERS | FOR_NEW_SYSTEM | {"restore_guests"}
+    lacks = FOR_MANUAL_INSTALL | FOR_FINAL_BACKUPS | FOR_SERVERS | FOR_NEW_SYSTEM | {"restore_guests"}
 
     async def prepare(self):
         if not (await self.host())["retry_until"]:
@@ -234,15 +236,15 @@ class Replace(Rebuild):
     """The system disk dies before each attempt: in a maintenance, so that guests and replicas must return."""
 
     disks = 0
-    lacks = FOR_ONTO | FOR_SITTERS | FOR_SERVERS | FOR_NEW_SYSTEM
+    lacks = FOR_MANUAL_INSTALL | FOR_FINAL_BACKUPS | FOR_SERVERS | FOR_NEW_SYSTEM
 
     async def prepare(self):
-        if (await self.host())["state"] == "ready" and not await self.leftovers():
+        if (await self.host())["state"] == "ready" and not await self.unfinished():
             await self.post("maintenance")
             await self.wait()
 
     async def rebuild(self):
-        if self.world.member_states().get(NAME):
+        if self.world.node_states().get(NAME):
             await self.world.client.post(f"{HOST}/snapshots")  # Pinned settings still win.
         with self.world.cluster.edit() as state:
             for guest in state.guests:
@@ -267,17 +269,17 @@ class Replace(Rebuild):
         await super().recover()
 
 
-class Onto(Rebuild):
+class ManualInstallation(Rebuild):
     """The owner installs once, with another name, address and SSH port. Each attempt takes that system."""
 
     lacks = KINDS[Kind.REPLACE].steps.keys() - {
-        *(FOR_ONTO - {offline_install.CATCH_UP.name}),
+        *(FOR_MANUAL_INSTALL - {offline_install.CATCH_UP.name}),
         *("confirm_dead", "renew_key", "remove_dead", "restore_network", "join"),
     }
-    onto = None
+    manual_install = None
 
     async def prepare(self):
-        if self.onto is not None:
+        if self.manual_install is not None:
             return
         await self.post("maintenance")
         await self.wait()
@@ -285,22 +287,22 @@ class Onto(Rebuild):
         await self.world.power_off(self.machine)
         self.machine.replace_disk("nvme0n1", serial="NEWDISK")
         ip = f"{self.machine.ip.rpartition('.')[0]}.99"
-        self.onto = await self.world.install_by_hand(self.machine, ip=ip, ssh_port=free_port())
+        self.manual_install = await self.world.install_by_hand(self.machine, ip=ip, ssh_port=free_port())
         self.is_dead, self.own_installations = True, 1
 
     async def rebuild(self):
-        onto = await self.world.with_fingerprint(
-            self.onto | {"address": PveRoot(self.machine.root).read().ip}
+        manual_install = await self.world.with_fingerprint(
+            self.manual_install | {"address": PveRoot(self.machine.root).read().ip}
         )
         consent = {"old_system_is_off": True, "accept_untested": ["ceph", "qdevice"]}
-        await self.post("replace", {"onto": onto, **consent})
+        await self.post("replace", {"onto": manual_install, **consent})
 
 
 class Repair(Rebuild):
     lacks = FOR_OLD_SYSTEM
 
     async def prepare(self):
-        if not await self.leftovers():
+        if not await self.unfinished():
             for name in {step.name for step in REPAIRS} - FOR_OLD_SYSTEM - {"verify_member"}:
                 self.break_step(name, "incomplete")
             await self.rebuild()
@@ -309,7 +311,7 @@ class Repair(Rebuild):
                 unused.unlink()
                 if (
                     unused.name
-                    not in KINDS[Kind.REBUILD].steps.keys() - RebuildWithSitter.lacks - FOR_SITTERS
+                    not in KINDS[Kind.REBUILD].steps.keys() - RebuildWithFinalBackup.lacks - FOR_FINAL_BACKUPS
                 ):
                     self.leave_behind(unused.name)
 
@@ -318,7 +320,7 @@ class Repair(Rebuild):
         with self.world.cluster.edit() as state:
             state.profile = "pve92"
         with closing(sqlite3.connect(self.world.database, timeout=TIMEOUT)) as db, db:
-            leftovers.put(db, 1, step, "The test has left this.")
+            unfinished_steps.put(db, 1, step, "The test has left this.")
 
     async def start(self):
         await self.post("repair")
@@ -359,7 +361,7 @@ class Guests(Scenario):
         assert (guest.status, guest.lost) == ("running", [])
 
 
-class Homecoming(Scenario):
+class Failback(Scenario):
     """A guest runs on another member without its stick."""
 
     async def prepare(self):
@@ -429,14 +431,14 @@ class Update(Rebuild):
 
     async def recover(self):
         await self.until_up()
-        if await self.leftovers():
+        if await self.unfinished():
             await self.post("update", SHUT_DOWN)
             await self.wait()
         await self.check_whole()
 
     async def check_whole(self):
         cluster = await self.after_ha()
-        assert await self.leftovers() == {}
+        assert await self.unfinished() == {}
         assert {guest.node for guest in cluster.guests} == {NAME}
         assert (cluster.ha_maintenance, cluster.ceph_noout, self.machine.wipes()) == ([], [], 0)
         assert ({one.status for one in cluster.guests}, cluster.ha_disarmed) == ({"running"}, False)
@@ -463,7 +465,7 @@ class Restart(Update):
 
     async def start(self):
         await self.until_up()
-        if "arm_ha" in await self.leftovers():
+        if "arm_ha" in await self.unfinished():
             await self.recover()
         await self.post(self.action, SHUT_DOWN)
 
@@ -493,7 +495,7 @@ class Maintenance(Update):
         await self.world.call("DELETE", f"{HOST}/maintenance", expect=202)
 
     async def recover(self):
-        if left := await self.leftovers():
+        if left := await self.unfinished():
             await (self.end() if "end_maintenance" in left else self.post("repair"))
             await self.wait()
         await self.check_whole()
@@ -518,16 +520,16 @@ class Move(Maintenance):
             await self.start_old_disk()
 
     async def start_old_disk(self):
-        if not self.world.member_states()[NAME]:
+        if not self.world.node_states()[NAME]:
             await self.world.power_off(self.machine)
-            await self.world.power_on_member(self.machine)
+            await self.world.power_on_node(self.machine)
 
 
 class Return(Maintenance):
-    lacks = FOR_SITTERS | {"move"}
+    lacks = FOR_FINAL_BACKUPS | {"move"}
 
     async def prepare(self):
-        if "end_maintenance" not in await self.leftovers():
+        if "end_maintenance" not in await self.unfinished():
             await self.recover()
             await self.post("maintenance")
             await self.wait()
@@ -538,7 +540,7 @@ class Return(Maintenance):
 
 class Decommission(Scenario):
     async def start(self):
-        if NAME not in self.world.member_states():
+        if NAME not in self.world.node_states():
             await self.world.power_off(self.machine)
         await self.world.call("DELETE", f"{HOST}?cluster=remove&wipe={NAME}", expect=202)
 
@@ -568,7 +570,7 @@ class Decommission(Scenario):
             await self.start()
             await self.wait()
         assert self.world.rows(last) == [("done",)]
-        assert NAME not in self.world.member_states()
+        assert NAME not in self.world.node_states()
         assert all(self.machine.wipes(disk.name) for disk in DISKS)
 
 
@@ -628,7 +630,7 @@ class Rehearsal(Restart):
 
 SCENARIOS = {
     Kind.REHEARSAL: Rehearsal,
-    Kind.REBUILD: RebuildWithSitter,
+    Kind.REBUILD: RebuildWithFinalBackup,
     Kind.REJOIN: Rejoin,
     Kind.REPLACE: Replace,
     Kind.REPAIR: Repair,
@@ -637,11 +639,11 @@ SCENARIOS = {
     Kind.WIPE: Wipe,
     Kind.INSPECTION: Inspection,
     Kind.UPDATE: Update,
-    Kind.RESTART: Restart,
+    Kind.REBOOT: Restart,
     Kind.MAINTENANCE: Maintenance,
     Kind.MOVE: Move,
-    Kind.RETURN: Return,
-    Kind.GUESTS: Guests,
-    Kind.HOMECOMING: Homecoming,
+    Kind.END_MAINTENANCE: Return,
+    Kind.RESCUE: Guests,
+    Kind.FAILBACK: Failback,
     Kind.SELFTEST: Selftest,
 }

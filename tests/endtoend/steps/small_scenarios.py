@@ -14,14 +14,14 @@ class Addition(Scenario):
 
     async def set_up(self):
         self.machine = self.world.machine(3)
-        self.onto = await self.world.install_by_hand(self.machine, NAME)
+        self.manual_install = await self.world.install_by_hand(self.machine, NAME)
 
     async def start(self):
         await self.add(expect=202)
 
     async def add(self, expect):
         address = PveRoot(self.machine.root).read().ip
-        request = {"onto": await self.world.with_fingerprint(self.onto | {"address": address})}
+        request = {"onto": await self.world.with_fingerprint(self.manual_install | {"address": address})}
         request["server_type"] = "nuc"
         return await self.world.call("POST", "/api/fresh-system/join", request, expect=expect)
 
@@ -40,11 +40,11 @@ class Addition(Scenario):
         elif host["state"] != "ready":
             await self.start()
         await self.wait()
-        if await self.leftovers():
+        if await self.unfinished():
             await self.post("repair")
             await self.wait()
-        assert ((await self.host())["state"], await self.leftovers()) == ("ready", {})
-        assert self.world.member_states() == {"pve1": True, NAME: True}
+        assert ((await self.host())["state"], await self.unfinished()) == ("ready", {})
+        assert self.world.node_states() == {"pve1": True, NAME: True}
         assert self.world.rows("SELECT 1 FROM steps WHERE name = 'finish_profile' AND outcome = 'done'")
 
 
@@ -56,9 +56,9 @@ class OnlyNode(Scenario):
 
     async def set_up(self):
         world = self.world
-        self.machine = world.member_machine(3)
-        await world.register_member(self.machine)
-        await world.power_on_member(self.machine)
+        self.machine = world.node_machine(3)
+        await world.register_node(self.machine)
+        await world.power_on_node(self.machine)
         await drop_first_node(world)
         add_container(world, 101, NAME)
         with world.cluster.edit() as state:
@@ -85,11 +85,11 @@ class OnlyNode(Scenario):
         elif host["state"] == "failed":
             await self.world.call("POST", f"{HOST}/ready")
         await self.wait()
-        if await self.leftovers():
+        if await self.unfinished():
             await self.post("repair")
             await self.wait()
         state = self.world.cluster.read()
         assert (await self.host())["state"] in ("registered", "ready")
-        assert await self.leftovers() == {}
+        assert await self.unfinished() == {}
         assert [guest.status for guest in state.guests] == ["running"]
         assert contents.read(state, NAME, self.VOLUME) == "newer than its backup"

@@ -11,7 +11,7 @@ from provd.domain.activity import Event
 
 async def test_a_retry_keeps_node_id_and_votes(tmp_path):
     """Also if a forced rebuild could not save the files of the node."""
-    async with cluster_with(tmp_path, 4, members=3) as (world, [machine], [host]):
+    async with cluster_with(tmp_path, 4, nodes=3) as (world, [machine], [host]):
         with world.cluster.edit() as state:
             state.nodes["pve4"].nodeid, state.nodes["pve4"].votes = 9, 2
         FakeRoot(machine.root).program("tar", "exit 2\n")
@@ -26,7 +26,7 @@ async def test_a_retry_keeps_node_id_and_votes(tmp_path):
 
 
 async def test_a_repair_brings_back_the_guests_of_a_failed_rebuild(tmp_path):
-    async with cluster_with(tmp_path, 3, members=2) as (world, [machine], [host]):
+    async with cluster_with(tmp_path, 3, nodes=2) as (world, [machine], [host]):
         run = partial(provd, "host", config=world.lab.configuration)
         with world.cluster.edit() as state:
             state.guests += [

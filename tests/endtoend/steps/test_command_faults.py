@@ -37,7 +37,7 @@ SCENES = {
 }
 WITHOUT_COMMANDS = ("wipe", "inspection")
 DRAWN = "drawn"
-PATIENCE = 200
+TIME_LIMIT = 200
 """After so many seconds, the owner cancels an operation that waits, and starts a dead node."""
 _STEP = "SELECT name FROM steps WHERE started_at NOTNULL AND outcome IS NULL"
 
@@ -98,13 +98,13 @@ async def react(scenario, injector):
     world, machine = scenario.world, scenario.machine
     if injector.fault == "provd_dies":
         await world.restart_killed()
-    member = next((name for name, node in world.members.items() if node.root == injector.root), None)
-    if dies := injector.fault == "node_dies" and (member or injector.root == machine.root):
-        await (world.member_down(member) if member else world.power_off(machine))
-    with trio.move_on_after(PATIENCE):
+    cluster_node = next((name for name, node in world.nodes.items() if node.root == injector.root), None)
+    if dies := injector.fault == "node_dies" and (cluster_node or injector.root == machine.root):
+        await (world.node_down(cluster_node) if cluster_node else world.power_off(machine))
+    with trio.move_on_after(TIME_LIMIT):
         await Scenario.wait(scenario)
-    if dies and member:
-        await world.member_up(member)
+    if dies and cluster_node:
+        await world.node_up(cluster_node)
     elif dies:
         await world.power_off(machine)
         world.power_on(machine)
@@ -117,7 +117,7 @@ async def run_scene(directory, simulation, scene, make_injector):
     """Run the operation of a scene in a new lab, and return its injector."""
     simulation.limit = trio.current_time() + LIMIT
     with pytest.MonkeyPatch.context() as monkeypatch:
-        async with open_world(directory, members=scene.others, trusted=True) as world:
+        async with open_world(directory, nodes=scene.others, trusted=True) as world:
             scenario = scene(world)
             patch_daemons(monkeypatch, install, scenario.faults)
             await world.start()

@@ -12,7 +12,14 @@ import trio
 
 from deploy.lab.machine.data_disks import is_in_use, read_data
 from endtoend.steps.faults import CAUSE, install
-from endtoend.steps.scenarios import FOR_OLD_SYSTEM, FOR_ONLY_NODE, FOR_ONTO, NAME, SCENARIOS, Onto
+from endtoend.steps.scenarios import (
+    FOR_MANUAL_INSTALL,
+    FOR_OLD_SYSTEM,
+    FOR_ONLY_NODE,
+    NAME,
+    SCENARIOS,
+    ManualInstallation,
+)
 from endtoend.world import open_world, patch_daemons
 from provd.domain.lifecycle import SETTLED
 from provd.domain.operations import Kind
@@ -28,7 +35,7 @@ BROKEN = {kind: one for kind, one in KINDS.items() if kind is not Kind.ADD}
 def cases():
     chosen = [(kind, KINDS[kind], SCENARIOS[kind]) for kind in BROKEN]
     if os.environ.get("PROVD_ALL_FAULTS"):  # `test_onto.py` is its sample.
-        chosen.append(("onto", KINDS[Kind.REPLACE], Onto))
+        chosen.append(("onto", KINDS[Kind.REPLACE], ManualInstallation))
     for kind, definition, scene in chosen:
         random = Random(f"{kind} {SEED}")
         names = [name for name in definition.steps if name not in scene.lacks]
@@ -48,14 +55,14 @@ def cases():
 
 def test_each_step_has_a_scenario():
     needed = {name for kind, one in BROKEN.items() for name in one.steps.keys() - SCENARIOS[kind].lacks}
-    assert needed | FOR_OLD_SYSTEM | FOR_ONLY_NODE | FOR_ONTO == {
+    assert needed | FOR_OLD_SYSTEM | FOR_ONLY_NODE | FOR_MANUAL_INSTALL == {
         name for one in KINDS.values() for name in one.steps
     }
 
 
 @pytest.mark.parametrize(("scene", "breaks"), list(cases()))
 async def test_a_broken_step_keeps_the_promises(tmp_path, monkeypatch, scene, breaks):
-    async with open_world(tmp_path, members=scene.others, trusted=True) as world:
+    async with open_world(tmp_path, nodes=scene.others, trusted=True) as world:
         scenario = scene(world)
         patch_daemons(monkeypatch, install, scenario.faults)
         await world.start()
@@ -108,7 +115,7 @@ async def check_result(scenario, step, fault):
     assert "could not be undone" not in operation["detail"]
     committed = any(KINDS[operation["kind"]].steps[row["name"]].commits for row in started[:-1])
     assert operation["outcome"] == ("done" if committed else outcome)
-    left = await scenario.leftovers()
+    left = await scenario.unfinished()
     unsaid = [
         one for one in left.values() if one not in operation["evidence"] and operation["cause"] not in one
     ]
@@ -134,7 +141,7 @@ async def check_promises(scenario):
     assert {disk: read_data(machine, disk) for disk in scenario.data} == scenario.data
     for state, armed_until in world.rows("SELECT state, armed_until FROM hosts"):
         assert (state in SETTLED, armed_until) == (True, None)
-        cluster, left = world.cluster.read(), await scenario.leftovers()
+        cluster, left = world.cluster.read(), await scenario.unfinished()
         assert not cluster.ha_maintenance or "end_maintenance" in left
         assert not cluster.ceph_noout or "end_noout" in left
         assert not cluster.ha_disarmed or "arm_ha" in left

@@ -12,7 +12,7 @@ pytestmark = pytest.mark.simulated
 
 
 async def test_it_can_be_installed_and_added_again_as_advised(tmp_path, monkeypatch):
-    async with open_world(tmp_path, members=2, trusted=True) as world:
+    async with open_world(tmp_path, nodes=2, trusted=True) as world:
         addition = Addition(world)
         patch_daemons(monkeypatch, install, addition.faults)
         await world.start()
@@ -25,7 +25,7 @@ async def test_it_can_be_installed_and_added_again_as_advised(tmp_path, monkeypa
         refused = await world.call("POST", f"{HOST}/ready", expect=409)
         assert "Remove this host, install the machine again, and add it" in refused["detail"]
         await world.call("DELETE", HOST, expect=204)
-        addition.onto = await world.install_by_hand(addition.machine, NAME)
+        addition.manual_install = await world.install_by_hand(addition.machine, NAME)
         await addition.start()
         await addition.wait()
-        assert (world.rows("SELECT state FROM hosts"), world.member_states()[NAME]) == ([("ready",)], True)
+        assert (world.rows("SELECT state FROM hosts"), world.node_states()[NAME]) == ([("ready",)], True)

@@ -11,7 +11,7 @@ from random import Random
 import pytest
 
 from deploy.lab.machine.root_directory import write_file
-from endtoend.cluster.test_renewal import RENEWAL, until
+from endtoend.cluster.test_renewal import ROLLOUT, until
 from endtoend.steps.faults import install
 from endtoend.steps.scenarios import HOST, NAME, SCENARIOS, RolledRebuild
 from endtoend.steps.test_faults import check_promises
@@ -26,9 +26,9 @@ ROLLOUTS = {**SCENARIOS, Kind.REBUILD: RolledRebuild}
 FAULTS = ("fail", "cancel")
 STEPS_PER_CASE = 8
 REQUESTS = {
-    Kind.REBUILD: (RENEWAL, {"accept_untested": ["ceph", "qdevice", "replication"]}),
+    Kind.REBUILD: (ROLLOUT, {"accept_untested": ["ceph", "qdevice", "replication"]}),
     Kind.UPDATE: ("/api/cluster/update", SHUT_DOWN),
-    Kind.RESTART: ("/api/cluster/restart", SHUT_DOWN),
+    Kind.REBOOT: ("/api/cluster/restart", SHUT_DOWN),
 }
 
 
@@ -55,7 +55,7 @@ async def archives(world):
 
 @pytest.mark.parametrize(("kind", "breaks"), list(cases()))
 async def test_a_rollout_can_be_resumed(tmp_path, monkeypatch, kind, breaks):
-    async with open_world(tmp_path, members=ROLLOUTS[kind].others, trusted=True) as world:
+    async with open_world(tmp_path, nodes=ROLLOUTS[kind].others, trusted=True) as world:
         scenario = ROLLOUTS[kind](world)
         patch_daemons(monkeypatch, install, scenario.faults)
         await world.start()
@@ -104,16 +104,16 @@ class Rollout:
         scenario, world = self.scenario, self.world
         if self.kind is not Kind.REBUILD:
             await scenario.until_up()
-        by_hand = self.kind is Kind.REBUILD and not world.member_states().get(NAME)
+        by_hand = self.kind is Kind.REBUILD and not world.node_states().get(NAME)
         if self.is_active:
-            await world.call("POST", f"{RENEWAL}/resume")
+            await world.call("POST", f"{ROLLOUT}/resume")
         else:
             if self.kind is Kind.UPDATE:
                 scenario.offer_kernel()
             write_file(scenario.machine.root / "opt/app/data", "for the archive")
             await world.call("POST", *REQUESTS[self.kind], expect=202)
             self.is_active = True
-        await world.when(partial(world.call, "GET", RENEWAL), has_started)
+        await world.when(partial(world.call, "GET", ROLLOUT), has_started)
         if by_hand:
             await world.power_off(scenario.machine)
             world.power_on(scenario.machine)
@@ -126,9 +126,9 @@ class Rollout:
         self.archives += found
 
     async def until_complete(self):
-        renewal = await until(self.world, "ended_at", "paused")
-        assert (renewal["paused"], [one["state"] for one in renewal["hosts"]]) == (None, ["done"])
-        assert await self.scenario.leftovers() == {}
+        rollout = await until(self.world, "ended_at", "paused")
+        assert (rollout["paused"], [one["state"] for one in rollout["hosts"]]) == (None, ["done"])
+        assert await self.scenario.unfinished() == {}
         await self.scenario.recover()
         await check_promises(self.scenario)
         kept = await archives(self.world)

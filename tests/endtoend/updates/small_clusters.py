@@ -11,7 +11,7 @@ SHUT_DOWN = {"restart_guests": True, "shut_down_guests": True}
 @asynccontextmanager
 async def cluster_of(directory, *numbers):
     """Of release 9.2. Its first member only tells provd about the others."""
-    async with cluster_with(directory, *numbers, members=1) as (world, machines, hosts):
+    async with cluster_with(directory, *numbers, nodes=1) as (world, machines, hosts):
         await drop_first_node(world)
         world.begun = len(world.cluster.history())
         yield world, machines, hosts
@@ -20,7 +20,7 @@ async def cluster_of(directory, *numbers):
 async def drop_first_node(world):
     """Let provd learn the other nodes from pve1, and then take pve1 out of the cluster."""
     await world.call("POST", "/api/cluster")
-    await world.member_down("pve1")
+    await world.node_down("pve1")
     with world.cluster.edit() as state:
         del state.nodes["pve1"]
         state.expected_votes, state.profile = state.configured_votes, "pve92"

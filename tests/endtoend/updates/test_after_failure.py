@@ -68,7 +68,7 @@ async def test_a_repair_arms_ha_only_after_the_restart_of_the_other_member(tmp_p
 
 async def test_a_guest_that_the_owner_has_shut_down_since_stays_off(tmp_path, monkeypatch):
     faults = hooked(monkeypatch, tmp_path / "faults")
-    async with cluster_with(tmp_path / "lab", 3, members=2) as (world, [machine], [host]):
+    async with cluster_with(tmp_path / "lab", 3, nodes=2) as (world, [machine], [host]):
         with world.cluster.edit() as state:
             state.guests += [with_gpu(vmid, "pve3") for vmid in (100, 101, 102)]
             state.ha_resources += [HaResource(sid=f"vm:{vmid}", node="pve3") for vmid in (101, 102)]
@@ -86,7 +86,7 @@ async def test_a_guest_that_the_owner_has_shut_down_since_stays_off(tmp_path, mo
 
 async def test_a_member_that_cannot_run_its_services_stays_in_maintenance(tmp_path, monkeypatch):
     (hooked(monkeypatch, tmp_path / "faults") / "unfit").touch()
-    async with cluster_with(tmp_path / "lab", 3, members=2) as (world, _, [host]):
+    async with cluster_with(tmp_path / "lab", 3, nodes=2) as (world, _, [host]):
         with world.cluster.edit() as state:
             state.guests.append(Guest(vmid=100, node="pve3"))
             state.ha_resources.append(HaResource(sid="vm:100", node="pve3"))
@@ -98,8 +98,8 @@ async def test_a_member_that_cannot_run_its_services_stays_in_maintenance(tmp_pa
 
 @pytest.mark.simulated
 async def test_a_repair_returns_no_guest_to_a_node_that_its_update_has_broken(tmp_path):
-    async with cluster_with(tmp_path, 3, members=2) as (world, [machine], [host]):
-        world.patience, path = 900, f"/api/hosts/{host['id']}"
+    async with cluster_with(tmp_path, 3, nodes=2) as (world, [machine], [host]):
+        world.time_limit, path = 900, f"/api/hosts/{host['id']}"
         with world.cluster.edit() as state:
             state.guests.append(Guest(vmid=100, node="pve3"))
         changes = [("proxmox-kernel-7.0.99-1-pve-signed", "", "7.0.99-1"), ("broken-tool", "1", "2")]

@@ -14,7 +14,7 @@ from provd.domain.activity import Event
 
 
 async def test_exactly_the_guests_that_ran_start_again_in_their_order(tmp_path):
-    async with cluster_with(tmp_path, 3, members=2) as (world, [machine], [host]):
+    async with cluster_with(tmp_path, 3, nodes=2) as (world, [machine], [host]):
         with world.cluster.edit() as state:
             state.guests += [
                 with_gpu(100, "pve3", name="media", config={"startup": "order=2"}),
@@ -57,7 +57,7 @@ async def test_exactly_the_guests_that_ran_start_again_in_their_order(tmp_path):
 
 
 async def test_a_guest_that_does_not_shut_down_keeps_its_member_on(tmp_path):
-    async with cluster_with(tmp_path, 3, members=2) as (world, [machine], [host]):
+    async with cluster_with(tmp_path, 3, nodes=2) as (world, [machine], [host]):
         with world.cluster.edit() as state:
             state.guests += [with_gpu(100, "pve3"), with_gpu(101, "pve3", shuts_down=False)]
             state.ha_resources.append(HaResource(sid="vm:100", node="pve3"))
@@ -71,7 +71,7 @@ async def test_a_guest_that_does_not_shut_down_keeps_its_member_on(tmp_path):
 
 
 async def test_a_guest_that_does_not_start_is_no_success(tmp_path):
-    async with cluster_with(tmp_path, 3, members=2) as (world, _, [host]):
+    async with cluster_with(tmp_path, 3, nodes=2) as (world, _, [host]):
         with world.cluster.edit() as state:
             state.guests += [with_gpu(100, "pve3"), with_gpu(101, "pve3", starts_on=["pve1"])]
         over = await run(world, f"/api/hosts/{host['id']}/restart", SHUT_DOWN, outcome="failed")
@@ -177,7 +177,7 @@ async def test_the_only_member_is_updated_and_restarted(tmp_path):
 
 
 async def test_a_cluster_is_restarted_one_member_at_a_time(tmp_path):
-    async with cluster_with(tmp_path, 2, 3, members=1) as (world, machines, _):
+    async with cluster_with(tmp_path, 2, 3, nodes=1) as (world, machines, _):
         with world.cluster.edit() as state:
             state.guests += [Guest(vmid=100, node="pve2"), Guest(vmid=101, node="pve3")]
         before, boots = places(world), [machine.boots + 1 for machine in machines]

@@ -19,7 +19,7 @@ from provd.store import run_marker
 from provd.system import own_machine
 from timeouts import TIMEOUT
 
-GUEST_MAC, MEMBER_MAC = "BC:24:11:00:00:77", "02:00:00:00:01:03"
+GUEST_MAC, NODE_MAC = "BC:24:11:00:00:77", "02:00:00:00:01:03"
 
 
 def live_in(directory, patch):
@@ -61,8 +61,8 @@ async def finish(world, operation, *, needs_operator):
 @pytest.mark.parametrize("where", ["member", "qemu", "lxc"])
 async def test_the_member_comes_back_with_its_guests_while_provd_is_off(tmp_path, monkeypatch, where):
     own = tmp_path / "own"
-    place_provd(own, monkeypatch, MEMBER_MAC if where == "member" else GUEST_MAC, container=where == "lxc")
-    async with cluster_with(tmp_path / "lab", 3, members=2) as (world, [machine], [host]):
+    place_provd(own, monkeypatch, NODE_MAC if where == "member" else GUEST_MAC, container=where == "lxc")
+    async with cluster_with(tmp_path / "lab", 3, nodes=2) as (world, [machine], [host]):
         held = {"dev0": "/dev/ttyUSB0"} if where == "lxc" else {"hostpci0": "0000:02:00.0"}
         with world.cluster.edit() as state:
             state.guests += [Guest(vmid=100, node="pve3"), with_gpu(101, "pve3", name="opnsense")]
@@ -92,7 +92,7 @@ async def test_the_guest_of_provd_moves_away_and_back(tmp_path, monkeypatch, kin
     """A container restarts to move, and provd with it."""
     own = tmp_path / "own"
     place_provd(own, monkeypatch, GUEST_MAC, container=kind == "lxc")
-    async with cluster_with(tmp_path / "lab", 3, members=2) as (world, [machine], [host]):
+    async with cluster_with(tmp_path / "lab", 3, nodes=2) as (world, [machine], [host]):
         with world.cluster.edit() as state:
             state.guests.append(Guest(vmid=100, node="pve3", type=kind, mac=GUEST_MAC))
         offer_updates(machine.root, KERNEL)

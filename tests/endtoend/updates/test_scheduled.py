@@ -53,7 +53,7 @@ def run_on_pve3(patch):
 
 async def test_a_window_updates_the_cluster_and_leaves_provd_running(tmp_path, monkeypatch):
     patch_daemons(monkeypatch, run_on_pve3)
-    async with cluster_with(tmp_path, 2, 3, members=1) as (world, [two, three], _):
+    async with cluster_with(tmp_path, 2, 3, nodes=1) as (world, [two, three], _):
         with world.cluster.edit() as state:
             state.guests.append(Guest(vmid=100, node="pve2"))
         boots = [two.boots, three.boots]
@@ -82,8 +82,8 @@ async def test_a_window_updates_the_cluster_and_leaves_provd_running(tmp_path, m
 
 @pytest.mark.simulated
 async def test_a_problem_ends_the_run_and_suspends_the_schedule(tmp_path):
-    async with cluster_with(tmp_path, 2, 3, members=1) as (world, [two, three], _):
-        world.patience = 3600
+    async with cluster_with(tmp_path, 2, 3, nodes=1) as (world, [two, three], _):
+        world.time_limit = 3600
         for machine in (two, three):
             offer_updates(machine.root, KERNEL)
         script = two.root / "usr/local/bin/reboot"
@@ -97,7 +97,7 @@ async def test_a_problem_ends_the_run_and_suspends_the_schedule(tmp_path):
         assert (status["next_run"], status["suspended"]["reason"]) == (None, "Update 1 of pve2 failed.")
         assert (await until(world, "ended_at"))["paused"] is None
 
-        await world.power_on_member(two)
+        await world.power_on_node(two)
         await open_window(world, 10)
         assert "schedule resume" in (await last_run(world, "not_started"))["last_run"]["message"]
         assert not calls(three, "--force-confold")

@@ -17,7 +17,7 @@ from deploy.lab.machine.packages import (
     running_kernel,
 )
 from endtoend.cluster.test_members import cluster_with, never_below_quorum
-from endtoend.cluster.test_renewal import RENEWAL, until
+from endtoend.cluster.test_renewal import ROLLOUT, until
 from endtoend.long_waits import skipping_waits
 from provd.domain.activity import Event
 from timeouts import TIMEOUT
@@ -48,7 +48,7 @@ async def operation_of(world, host):
 
 @pytest.mark.real
 async def test_a_cluster_is_updated_one_member_at_a_time(tmp_path):
-    async with cluster_with(tmp_path, 2, 3, members=1) as (world, [two, three], hosts):
+    async with cluster_with(tmp_path, 2, 3, nodes=1) as (world, [two, three], hosts):
         with world.cluster.edit() as state:
             state.guests += [Guest(vmid=vmid, node="pve2") for vmid in (100, 101)]
             state.guests += [Guest(vmid=102, node="pve2", status="stopped"), Guest(vmid=103, node="pve3")]
@@ -82,7 +82,7 @@ async def test_a_cluster_is_updated_one_member_at_a_time(tmp_path):
         assert (await until(world, "paused"))["paused"] == "the update of pve3 was cancelled"
         assert (three.root / "run/dpkg-runs").exists()
         assert (await result_of(world, second))["partial"]
-        await world.call("POST", f"{RENEWAL}/resume")
+        await world.call("POST", f"{ROLLOUT}/resume")
         await world.reported(await operation_of(world, hosts[1]), Event.OPERATION_WAITS, "apt is busy")
         (three.root / OFFER / "hold").unlink()
         assert [one["state"] for one in (await until(world, "ended_at"))["hosts"]] == ["done", "done"]
@@ -114,8 +114,8 @@ async def test_a_cluster_is_updated_one_member_at_a_time(tmp_path):
 @pytest.mark.simulated
 async def test_a_member_that_does_not_come_back_pauses_the_rest(tmp_path):
     """Before that, a restart that would cost the quorum is refused."""
-    async with cluster_with(tmp_path, 2, 3, members=1) as (world, [two, three], [host, _]):
-        world.patience = 3600
+    async with cluster_with(tmp_path, 2, 3, nodes=1) as (world, [two, three], [host, _]):
+        world.time_limit = 3600
         with world.cluster.edit() as state:
             state.guests += [Guest(vmid=100, node="pve2"), Guest(vmid=101, node="pve2")]
             state.ha_resources.append(HaResource(sid="vm:100", node="pve2"))
@@ -127,7 +127,7 @@ async def test_a_member_that_does_not_come_back_pauses_the_rest(tmp_path):
         installed = await world.call("POST", f"{path}/update", {"restart_hosts": False}, expect=202)
         assert (await world.until_over(installed))["outcome"] == "done"
         assert (await world.call("GET", f"{path}/updates"))["restart_due"]
-        await world.power_on_member(three)
+        await world.power_on_node(three)
 
         reboot = two.root / "usr/local/bin/reboot"
         reboot.write_text(reboot.read_text().replace("what=reboot", "what=poweroff"))
@@ -142,9 +142,9 @@ async def test_a_member_that_does_not_come_back_pauses_the_rest(tmp_path):
         assert ("end_maintenance",) in world.rows("SELECT step FROM leftovers")
         assert not calls(three, "--force-confold")
 
-        await world.power_on_member(two)
-        await world.call("DELETE", f"{RENEWAL}/hosts/{paused['hosts'][1]['host_id']}", expect=204)
-        await world.call("POST", f"{RENEWAL}/resume")
+        await world.power_on_node(two)
+        await world.call("DELETE", f"{ROLLOUT}/hosts/{paused['hosts'][1]['host_id']}", expect=204)
+        await world.call("POST", f"{ROLLOUT}/resume")
         await until(world, "ended_at")
         await returned(world, {100: "pve2", 101: "pve2"})
         assert (await result_of(world, failed))["new_kernel"] == NEW_KERNEL
@@ -160,7 +160,7 @@ async def returned(world, wanted):
 
 async def test_a_member_in_maintenance_takes_no_guests_and_counts_as_off(tmp_path):
     """Without an HA service, the cluster itself does not know about the maintenance."""
-    async with cluster_with(tmp_path, 2, 3, members=1) as (world, [two, three], hosts):
+    async with cluster_with(tmp_path, 2, 3, nodes=1) as (world, [two, three], hosts):
         with world.cluster.edit() as state:
             state.guests += [Guest(vmid=100, node="pve2"), Guest(vmid=101, node="pve2", status="stopped")]
         before = places(world)
@@ -189,6 +189,6 @@ async def test_a_member_in_maintenance_takes_no_guests_and_counts_as_off(tmp_pat
 
         await world.power_off(two)
         await world.call("DELETE", f"{own}/maintenance", expect=409)
-        await world.power_on_member(two)
+        await world.power_on_node(two)
         await run("DELETE", f"{own}/maintenance")
         assert (places(world), world.rows("SELECT * FROM leftovers")) == (before, [])

@@ -11,7 +11,7 @@ from deploy.lab.machine.kernels import FIRST_KERNEL, Defect, break_kernel, insta
 from deploy.lab.machine.packages import KERNEL, NEW_KERNEL, OFFER, TOOLS, offer_updates, running_kernel
 from deploy.lab.machine.root_directory import write_file
 from endtoend.cluster.test_members import cluster_with
-from endtoend.cluster.test_renewal import RENEWAL, until
+from endtoend.cluster.test_renewal import ROLLOUT, until
 from endtoend.command import provd
 from endtoend.long_waits import skipping_waits
 from endtoend.recovery.faulty_programs import held
@@ -37,7 +37,7 @@ async def failed_update(world):
 
 async def test_a_kernel_without_network_is_given_up(tmp_path, monkeypatch):
     patch_daemons(monkeypatch, install, tmp_path)
-    async with cluster_with(tmp_path, 2, 3, members=1) as (world, [two, three], hosts):
+    async with cluster_with(tmp_path, 2, 3, nodes=1) as (world, [two, three], hosts):
         with world.cluster.edit() as state:
             state.guests += [Guest(vmid=100, node="pve2"), with_gpu(101, "pve2")]
         for machine in (two, three):
@@ -49,12 +49,12 @@ async def test_a_kernel_without_network_is_given_up(tmp_path, monkeypatch):
 
         # A cancellation does not hide the result of the restart.
         begun = "SELECT operation_id FROM steps WHERE name = 'check_kernel' AND started_at NOTNULL"
-        read = partial(world.call, "GET", RENEWAL)
+        read = partial(world.call, "GET", ROLLOUT)
         await world.when(read, lambda _: world.rows(begun))
         await world.call("POST", f"/api/operations/{world.rows(begun)[0][0]}/cancel")
         order.unlink(missing_ok=True)
         await until(world, "paused")
-        await world.call("POST", f"{RENEWAL}/resume")
+        await world.call("POST", f"{ROLLOUT}/resume")
         over = await failed_update(world)
         assert f"kernel {NEW_KERNEL} did not work, so pve2 has returned to {FIRST_KERNEL}" in over["cause"]
         assert "bridge port does not exist" in (await until(world, "paused"))["paused"]
@@ -63,7 +63,7 @@ async def test_a_kernel_without_network_is_given_up(tmp_path, monkeypatch):
         assert (places(world), running(world)) == (before, {100, 101})
 
         # A new schedule accepts earlier failures, but not their kernel.
-        await world.call("DELETE", RENEWAL, expect=204)
+        await world.call("DELETE", ROLLOUT, expect=204)
         await open_window(world, 5)
         refusal = f"pve3 would boot kernel {NEW_KERNEL}, which did not work on pve2."
         assert refusal in (await last_run(world, "not_started"))["last_run"]["message"]
@@ -87,8 +87,8 @@ async def test_a_kernel_without_network_is_given_up(tmp_path, monkeypatch):
 
 @pytest.mark.simulated
 async def test_a_member_that_hangs_is_reset_into_the_old_kernel(tmp_path):
-    async with cluster_with(tmp_path, 3, members=2) as (world, [machine], [host]):
-        world.patience = 3600
+    async with cluster_with(tmp_path, 3, nodes=2) as (world, [machine], [host]):
+        world.time_limit = 3600
 
         class Power:
             on = True
@@ -113,8 +113,8 @@ async def test_a_member_that_hangs_is_reset_into_the_old_kernel(tmp_path):
 
 @pytest.mark.simulated
 async def test_a_storage_that_apt_has_broken_pauses_the_rest(tmp_path):
-    async with cluster_with(tmp_path, 2, 3, members=1) as (world, [two, three], _):
-        world.patience = 3600
+    async with cluster_with(tmp_path, 2, 3, nodes=1) as (world, [two, three], _):
+        world.time_limit = 3600
         for machine in (two, three):
             offer_updates(machine.root, TOOLS)
         (pvesm := two.root / "usr/local/bin/pvesm").unlink(missing_ok=True)
@@ -127,7 +127,7 @@ async def test_a_storage_that_apt_has_broken_pauses_the_rest(tmp_path):
 
 
 async def test_all_members_download_at_once_and_a_failure_moves_no_guest(tmp_path):
-    async with cluster_with(tmp_path, 2, 3, members=1) as (world, [two, three], _):
+    async with cluster_with(tmp_path, 2, 3, nodes=1) as (world, [two, three], _):
         with world.cluster.edit() as state:
             state.guests.append(Guest(vmid=100, node="pve2"))
         for machine in (two, three):
@@ -142,7 +142,7 @@ async def test_all_members_download_at_once_and_a_failure_moves_no_guest(tmp_pat
 
 async def test_a_wait_shows_its_reason_at_once(tmp_path):
     """The service that had failed before the rollout is no reason."""
-    async with cluster_with(tmp_path, 2, 3, members=1) as (world, [two, _], _hosts):
+    async with cluster_with(tmp_path, 2, 3, nodes=1) as (world, [two, _], _hosts):
         offer_updates(two.root, TOOLS)
         with world.cluster.edit() as state:
             for vmid, wanted in ((100, "started"), (101, "error")):
@@ -157,13 +157,13 @@ async def test_a_wait_shows_its_reason_at_once(tmp_path):
         with world.cluster.edit() as state:
             state.ha_resources[0].state = "started"
         await until(world, "ended_at")
-        assert (await world.call("GET", RENEWAL))["renewal"]["waiting"] is None
+        assert (await world.call("GET", ROLLOUT))["renewal"]["waiting"] is None
 
 
 @pytest.mark.simulated
 @pytest.mark.parametrize("flag", ["--unpin-kernel", "--dismiss"])
 async def test_a_repair_that_needs_a_restart_names_commands_that_end_the_step(tmp_path, flag):
-    async with cluster_with(tmp_path, 3, members=2) as (world, [machine], [host]):
+    async with cluster_with(tmp_path, 3, nodes=2) as (world, [machine], [host]):
         path = f"/api/hosts/{host['id']}"
         offer_updates(machine.root, KERNEL)
         break_kernel(machine.root, Defect.NO_NETWORK)

@@ -11,13 +11,13 @@ from provd.store.database import now
 _ONLINE = "SELECT name FROM node_readings WHERE json_extract(reading, '$.contact') = 'online'"
 _READERS = ("watch", "survey")
 """The background jobs that read the nodes, the guests, their jobs and HA."""
-PATIENCE = 1200
+TIME_LIMIT = 1200
 
 
 async def until_provd_has_reacted(world, seconds):
     """Let this time pass in one step. Then wait for new readings, and for each background job that is due."""
-    registry, since = world.daemon.parts.fleet.background_jobs, now()
-    online = {(name,) for name, is_online in world.member_states().items() if is_online}
+    registry, since = world.daemon.parts.app_state.background_jobs, now()
+    online = {(name,) for name, is_online in world.node_states().items() if is_online}
     await SIMULATOR.get().skip(seconds)
     await _until_empty(lambda: online.symmetric_difference(world.rows(_ONLINE)))
     await _until_empty(partial(_waiting_readers, registry, since))
@@ -26,7 +26,7 @@ async def until_provd_has_reacted(world, seconds):
 
 async def _until_empty(outstanding):
     """Nothing signals an attempt of a background job, so this polls."""
-    deadline = trio.current_time() + PATIENCE
+    deadline = trio.current_time() + TIME_LIMIT
     while left := outstanding():
         assert trio.current_time() < deadline, f"provd has not got to {left}"
         await trio.sleep(10)

@@ -84,12 +84,12 @@ def test_versions_are_ordered_as_by_dpkg(one, other):
 
 
 def test_only_shared_packages_of_proxmox_can_be_behind():
-    members = [
+    nodes = [
         {"qemu-server": "9.1.9", "ceph-fuse": "20.1", "proxmox-kernel-7.0": "7.0.6", "pve-manager": "9.1"},
         {"qemu-server": "9.1.10", "pve-manager": "9.0"},
     ]
     own = {"qemu-server": "9.1.9", "ceph-fuse": "19.2", "pve-manager": "9.2"}
-    assert lags(own, newest(members)) == [Lag("qemu-server", "9.1.9", "9.1.10")]
+    assert lags(own, newest(nodes)) == [Lag("qemu-server", "9.1.9", "9.1.10")]
 
 
 @pytest.mark.parametrize(

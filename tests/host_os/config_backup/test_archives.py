@@ -36,7 +36,7 @@ EMPTY = CHUNK // 4
 """The most bytes of a file without archives."""
 
 
-class Member:
+class ClusterNode:
     def __init__(self, parts, sshd, host, operation, root):
         self.parts, self.sshd, self.host, self.operation, self.root = parts, sshd, host, operation, root
         self.archives, self.prefix, self.reports = parts.host_os.system_reader.archives, f"{root}/"[1:], []
@@ -65,18 +65,24 @@ class Member:
 
 
 @pytest.fixture
-async def member(parts, sshd, tmp_path, monkeypatch):
+async def cluster_node(parts, sshd, tmp_path, monkeypatch):
     monkeypatch.setattr(module, "RESERVE", 1 << 20)
     host = await host_in(parts, State.READY)
     operation = await parts.store.write(lambda db: operations.open_(db, host, Kind.REBUILD, "a test", now()))
-    return Member(parts, sshd, host, operation, tmp_path / "node")
+    return ClusterNode(parts, sshd, host, operation, tmp_path / "node")
 
 
-async def test_a_tree_ends_only_at_the_mount_points(member):
+async def test_a_tree_ends_only_at_the_mount_points(cluster_node):
     for name in ("srv/a/file", "srv/a* [b]/file", "srv/own/file"):
-        member.put(name, b"text")
-    taken = await member.take("srv/", "srv/own/", apart=["srv/a* [b]", "srv/own"])
-    assert sorted(await member.entries(taken)) == ["srv", "srv/a", "srv/a/file", "srv/own", "srv/own/file"]
+        cluster_node.put(name, b"text")
+    taken = await cluster_node.take("srv/", "srv/own/", apart=["srv/a* [b]", "srv/own"])
+    assert sorted(await cluster_node.entries(taken)) == [
+        "srv",
+        "srv/a",
+        "srv/a/file",
+        "srv/own",
+        "srv/own/file",
+    ]
     assert taken.files == 2
 
 
@@ -85,46 +91,50 @@ def can_mount():
 
 
 @pytest.mark.skipif(not can_mount(), reason="needs root for a mount namespace")
-async def test_files_beneath_a_mount_are_archived_beside_those_on_it(member, monkeypatch):
+async def test_files_beneath_a_mount_are_archived_beside_those_on_it(cluster_node, monkeypatch):
     for name in ("mnt/my %nas/notes", "mnt/my %nas/dump/large", "sys/kernel", "run/lock", "tmp/file"):
-        member.put(name, b"beneath")
-    os.truncate(member.root / "mnt/my %nas/dump/large", unpackaged_files.LARGE)
+        cluster_node.put(name, b"beneath")
+    os.truncate(cluster_node.root / "mnt/my %nas/dump/large", unpackaged_files.LARGE)
 
     def mounted(command):
         script = 'mount -t tmpfs nas "$1/$2" && echo on >"$1/$2/notes" && PROVD_ROOT="$1" sh -c "$3"'
-        return f"unshare --mount {shell(script, str(member.root), 'mnt/my %nas', command)}"
+        return f"unshare --mount {shell(script, str(cluster_node.root), 'mnt/my %nas', command)}"
 
     async def run(command, stdin=b""):
-        async with member.sshd.connect() as session:
+        async with cluster_node.sshd.connect() as session:
             return await session.run(mounted(command), stdin)
 
     system = SystemFiles(await transfer.read_facts(run, unpackaged_files._COVERED, "20", "mnt/my %nas"))
     tree = "run/provd-hidden/mnt/my %nas.hidden/"
     assert covered.sizes(system) == {tree: 7, f"{tree}dump/large": unpackaged_files.LARGE}
 
-    member.prefix, open_stream = "", ParamikoSession.open_stream
+    cluster_node.prefix, open_stream = "", ParamikoSession.open_stream
     monkeypatch.setattr(
         ParamikoSession, "open_stream", lambda way, text, data: open_stream(way, mounted(text), data)
     )
-    taken = await member.take(tree, "mnt/my %nas/", apart=unpackaged_files.separately_listed_paths(system))
-    found = {path: one.content for path, one in (await member.entries(taken)).items() if not one.is_directory}
+    taken = await cluster_node.take(
+        tree, "mnt/my %nas/", apart=unpackaged_files.separately_listed_paths(system)
+    )
+    found = {
+        path: one.content for path, one in (await cluster_node.entries(taken)).items() if not one.is_directory
+    }
     assert found == {f"{tree}notes": b"beneath", "mnt/my %nas/notes": b"on\n"}
     with pytest.raises(ProfileFailed, match="mount"):
-        await member.take("run/provd-hidden/mnt/gone.hidden/")
+        await cluster_node.take("run/provd-hidden/mnt/gone.hidden/")
 
 
-async def test_trees_and_single_files_are_archived(member, monkeypatch):
+async def test_trees_and_single_files_are_archived(cluster_node, monkeypatch):
     monkeypatch.setattr(module, "PROGRESS_SECONDS", 0)
     for name in ("opt/large", "opt/odd \n\udcff\\n ", "srv/one", "srv/not", "home/not"):
-        member.put(name, LARGE if name == "opt/large" else b"text")
-    os.link(member.root / "opt/large", member.root / "opt/same")
-    (member.root / "opt/link").symlink_to("/etc")
-    os.mkfifo(member.root / "opt/pipe")
+        cluster_node.put(name, LARGE if name == "opt/large" else b"text")
+    os.link(cluster_node.root / "opt/large", cluster_node.root / "opt/same")
+    (cluster_node.root / "opt/link").symlink_to("/etc")
+    os.mkfifo(cluster_node.root / "opt/pipe")
     with socket.socket(socket.AF_UNIX) as listener, pytest.MonkeyPatch.context() as patch:
-        patch.chdir(member.root / "opt")
+        patch.chdir(cluster_node.root / "opt")
         listener.bind("socket")
-    taken = await member.take("opt/", "srv/one", "home", "gone", "gone too/")
-    found = await member.entries(taken)
+    taken = await cluster_node.take("opt/", "srv/one", "home", "gone", "gone too/")
+    found = await cluster_node.entries(taken)
     assert found.keys() == {
         "opt",
         "opt/large",
@@ -135,140 +145,153 @@ async def test_trees_and_single_files_are_archived(member, monkeypatch):
         "home",
     }
     assert (found["opt/same"].content, found["opt/link"].link) == (LARGE, "/etc")
-    assert found["srv/one"].modified == int((member.root / "srv/one").stat().st_mtime)
+    assert found["srv/one"].modified == int((cluster_node.root / "srv/one").stat().st_mtime)
     assert (taken.files, taken.size) == (5, 2 * len(LARGE) + 8)
-    assert member.on_disk() < len(LARGE) + EMPTY
-    assert member.reports[-1].startswith("archiving: 1")
+    assert cluster_node.on_disk() < len(LARGE) + EMPTY
+    assert cluster_node.reports[-1].startswith("archiving: 1")
 
 
-async def test_logs_that_have_outgrown_the_room_are_named(member, monkeypatch):
+async def test_logs_that_have_outgrown_the_room_are_named(cluster_node, monkeypatch):
     for name, size in {"a": 60, "b": 60, "c": 40, "d": 1000, "e": 0}.items():
-        member.put(name, bytes(size))
+        cluster_node.put(name, bytes(size))
     monkeypatch.setattr(module, "MOST_SKIPPED", 1000)
-    taken = await member.take("a", usual="bcde", room=100)
-    assert list(await member.entries(taken)) == ["a", "c"]
-    assert member.reports[-1].endswith(f": {member.root}/d and all files after it, {member.root}/b")
+    taken = await cluster_node.take("a", usual="bcde", room=100)
+    assert list(await cluster_node.entries(taken)) == ["a", "c"]
+    assert cluster_node.reports[-1].endswith(
+        f": {cluster_node.root}/d and all files after it, {cluster_node.root}/b"
+    )
 
 
 @pytest.mark.parametrize(("room", "entries"), [(100, 9), (200, 2)])
-async def test_a_promised_file_without_room_fails_the_archive(member, monkeypatch, room, entries):
+async def test_a_promised_file_without_room_fails_the_archive(cluster_node, monkeypatch, room, entries):
     monkeypatch.setattr(module, "MOST_ENTRIES", entries)
     for name in ("a", "srv/b"):
-        member.put(name, bytes(60))
+        cluster_node.put(name, bytes(60))
     with pytest.raises(ProfileFailed, match="srv/b no longer fits"):
-        await member.take("a", "srv/", room=room)
-    assert member.archives.of(member.host) == []
+        await cluster_node.take("a", "srv/", room=room)
+    assert cluster_node.archives.of(cluster_node.host) == []
 
 
-async def test_a_file_that_changes_while_it_is_read_is_named(member, monkeypatch):
+async def test_a_file_that_changes_while_it_is_read_is_named(cluster_node, monkeypatch):
     """SSH buffers less than this file."""
     monkeypatch.setattr(module, "PROGRESS_SECONDS", 0)
-    member.put("db", bytes(64 * CHUNK))
+    cluster_node.put("db", bytes(64 * CHUNK))
 
     async def truncate(event, message, level):
-        member.reports.append(message)
-        if len(member.reports) == 4:
-            os.truncate(member.root / "db", 1)
+        cluster_node.reports.append(message)
+        if len(cluster_node.reports) == 4:
+            os.truncate(cluster_node.root / "db", 1)
 
-    member.report = truncate
-    await member.take("db")
-    assert member.reports[-1].endswith(f"may be broken: {member.root}/db")
+    cluster_node.report = truncate
+    await cluster_node.take("db")
+    assert cluster_node.reports[-1].endswith(f"may be broken: {cluster_node.root}/db")
 
 
-async def test_cleaning_waits_for_an_archive_that_is_being_written(member, monkeypatch, nursery):
+async def test_cleaning_waits_for_an_archive_that_is_being_written(cluster_node, monkeypatch, nursery):
     monkeypatch.setattr(module, "PROGRESS_SECONDS", 0)
-    member.put("a", LARGE)
+    cluster_node.put("a", LARGE)
 
     async def clean(*_):
-        nursery.start_soon(member.archives.clean, member.parts.store, now())
+        nursery.start_soon(cluster_node.archives.clean, cluster_node.parts.store, now())
 
-    member.report = clean
-    assert (await member.entries(await member.take("a")))["a"].content == LARGE
+    cluster_node.report = clean
+    assert (await cluster_node.entries(await cluster_node.take("a")))["a"].content == LARGE
 
 
-async def test_what_was_stored_is_verified(member, monkeypatch):
+async def test_what_was_stored_is_verified(cluster_node, monkeypatch):
     monkeypatch.setattr("provd.store.host_os.content.ChunkReader.has", lambda *_: True)
-    member.put("a", b"text")
+    cluster_node.put("a", b"text")
     with pytest.raises(StoreError, match="is missing"):
-        await member.take("a")
+        await cluster_node.take("a")
 
 
 @pytest.mark.parametrize(
     ("name", "error"), [("loop/file", "Too many levels"), ("link/a", "not in a directory")]
 )
-async def test_a_failed_archive_leaves_nothing(member, name, error):
-    member.put("a", LARGE)
-    (member.root / "loop").symlink_to("loop")
-    (member.root / "link").symlink_to(".")
+async def test_a_failed_archive_leaves_nothing(cluster_node, name, error):
+    cluster_node.put("a", LARGE)
+    (cluster_node.root / "loop").symlink_to("loop")
+    (cluster_node.root / "link").symlink_to(".")
     with pytest.raises(ProfileFailed, match=error):
-        await member.take("a", "link", name)
-    await member.archives.clean(member.parts.store, now())
-    assert (member.archives.of(member.host), member.on_disk() < EMPTY) == ([], True)
+        await cluster_node.take("a", "link", name)
+    await cluster_node.archives.clean(cluster_node.parts.store, now())
+    assert (cluster_node.archives.of(cluster_node.host), cluster_node.on_disk() < EMPTY) == ([], True)
 
 
-async def test_the_reserve_of_the_disk_is_neither_offered_nor_used(member, monkeypatch):
+async def test_the_reserve_of_the_disk_is_neither_offered_nor_used(cluster_node, monkeypatch):
     def usage(_):
-        return SimpleNamespace(free=module.RESERVE + 2 * CHUNK - member.on_disk())
+        return SimpleNamespace(free=module.RESERVE + 2 * CHUNK - cluster_node.on_disk())
 
-    assert evolve(member.archives, limit=5).room() == 5
+    assert evolve(cluster_node.archives, limit=5).room() == 5
     monkeypatch.setattr(module, "disk_usage", usage)
-    assert CHUNK < member.archives.room() < 2 * CHUNK
-    member.put("a", LARGE)
+    assert CHUNK < cluster_node.archives.room() < 2 * CHUNK
+    cluster_node.put("a", LARGE)
     with pytest.raises(StoreError, match="has less than"):
-        await member.take("a")
-    assert member.archives.room() == 0
+        await cluster_node.take("a")
+    assert cluster_node.archives.room() == 0
 
 
-async def test_each_archive_is_kept_for_30_days_and_then_frees_its_space(member):
+async def test_each_archive_is_kept_for_30_days_and_then_frees_its_space(cluster_node):
     for content in (LARGE, b"text"):
-        member.put("a", content)
-        await member.take("a")
-        member.operation = evolve(member.operation, id=2)
-    second, first = member.archives.of(member.host)
-    await member.archives.clean(member.parts.store, first.taken_at + timedelta(days=29))
-    assert (await member.entries(first))["a"].content == LARGE
-    await member.archives.clean(member.parts.store, first.taken_at + timedelta(days=30))
-    assert (member.archives.of(member.host), member.on_disk() < EMPTY) == ([second], True)
+        cluster_node.put("a", content)
+        await cluster_node.take("a")
+        cluster_node.operation = evolve(cluster_node.operation, id=2)
+    second, first = cluster_node.archives.of(cluster_node.host)
+    await cluster_node.archives.clean(cluster_node.parts.store, first.taken_at + timedelta(days=29))
+    assert (await cluster_node.entries(first))["a"].content == LARGE
+    await cluster_node.archives.clean(cluster_node.parts.store, first.taken_at + timedelta(days=30))
+    assert (cluster_node.archives.of(cluster_node.host), cluster_node.on_disk() < EMPTY) == ([second], True)
 
 
 @pytest.mark.parametrize(
     ("weeks", "doubt", "kept"), [((6, 6), "it differs", 1), ((6, 0), "", 1), ((0, 6), "", 1), ((6, 6), "", 0)]
 )
-async def test_only_a_time_that_the_cluster_confirms_ends_an_archive(member, monkeypatch, weeks, doubt, kept):
+async def test_only_a_time_that_the_cluster_confirms_ends_an_archive(
+    cluster_node, monkeypatch, weeks, doubt, kept
+):
     """The clock is ahead by `weeks`, before and after the question."""
-    member.put("a", b"text")
-    await member.take("a")
+    cluster_node.put("a", b"text")
+    await cluster_node.take("a")
     times = (now() + timedelta(weeks=one) for one in weeks)
     monkeypatch.setattr("provd.host_os.config_backup.cleanup.now", lambda: next(times))
-    await member.archives.clean(member.parts.store, await confirmed_time(AsyncMock(return_value=doubt)))
-    assert len(member.archives.of(member.host)) == kept
+    await cluster_node.archives.clean(
+        cluster_node.parts.store, await confirmed_time(AsyncMock(return_value=doubt))
+    )
+    assert len(cluster_node.archives.of(cluster_node.host)) == kept
 
 
-async def test_an_archive_outlives_the_correction_of_a_slow_clock(member, monkeypatch):
+async def test_an_archive_outlives_the_correction_of_a_slow_clock(cluster_node, monkeypatch):
     monkeypatch.setattr(module, "now", lambda: now() - timedelta(weeks=6))
-    member.put("a", b"text")
-    archive = await member.take("a")
-    await member.archives.clean(member.parts.store, now())
-    assert member.archives.of(member.host) == [archive]
+    cluster_node.put("a", b"text")
+    archive = await cluster_node.take("a")
+    await cluster_node.archives.clean(cluster_node.parts.store, now())
+    assert cluster_node.archives.of(cluster_node.host) == [archive]
 
 
-async def test_archives_are_deleted_with_their_host(member, nursery):
-    parts = member.parts
-    member.put("a", b"text")
-    await member.take("a")
+async def test_archives_are_deleted_with_their_host(cluster_node, nursery):
+    parts = cluster_node.parts
+    cluster_node.put("a", b"text")
+    await cluster_node.take("a")
     doubt = AsyncMock(return_value="no node answers")
-    clean, _ = SavedFilesCleanup(parts.host_os.system_reader.snapshots, member.archives, doubt).scheduled_jobs
-    parts.fleet.background_jobs.add(clean)
-    nursery.start_soon(run_background_job, parts.fleet, clean)
+    clean, _ = SavedFilesCleanup(
+        parts.host_os.system_reader.backup_files, cluster_node.archives, doubt
+    ).scheduled_jobs
+    parts.app_state.background_jobs.add(clean)
+    nursery.start_soon(run_background_job, parts.app_state, clean)
     await trio.testing.wait_all_tasks_blocked()
-    await parts.fleet.change(lambda change: hosts.remove(change.db, member.host.id))
-    await eventually(lambda: not member.archives.of(member.host))
+    await parts.app_state.change(lambda change: hosts.remove(change.db, cluster_node.host.id))
+    await eventually(lambda: not cluster_node.archives.of(cluster_node.host))
 
 
-async def test_another_database_or_a_lost_file_confuses_nothing(member, tmp_path):
-    archives, host, operation, later = member.archives, member.host, member.operation, now() + timedelta(1)
-    member.put("a", b"text")
-    archive = await member.take("a")
+async def test_another_database_or_a_lost_file_confuses_nothing(cluster_node, tmp_path):
+    archives, host, operation, later = (
+        cluster_node.archives,
+        cluster_node.host,
+        cluster_node.operation,
+        now() + timedelta(1),
+    )
+    cluster_node.put("a", b"text")
+    archive = await cluster_node.take("a")
     with open_store(tmp_path / "new/provd.db") as new:
         await archives.clean(new, now())
     assert archives.taken_by(host, operation) == archive
@@ -279,4 +302,4 @@ async def test_another_database_or_a_lost_file_confuses_nothing(member, tmp_path
         archives.of(host)
     archives.path.unlink()
     assert archives.of(host) == []
-    assert (await member.take("a")).files == 1
+    assert (await cluster_node.take("a")).files == 1

@@ -163,13 +163,15 @@ async def test_an_essential_file_ends_the_attempt(tmp_path, path):
     assert (done.exit_status, done.stdout, root.read(f"etc/pve/{path}")) == (0, "", "saved")
 
 
-@pytest.mark.parametrize(("storages", "fate"), [("", "lost"), ("nfs: nas\n\tcontent backup\n", "unknown")])
-def test_backups_on_the_system_disk_have_died_with_it(storages, fate):
+@pytest.mark.parametrize(
+    ("storages", "coverage"), [("", "lost"), ("nfs: nas\n\tcontent backup\n", "unknown")]
+)
+def test_backups_on_the_system_disk_have_died_with_it(storages, coverage):
     guest = {"nodes/pve1/lxc/101.conf": "rootfs: local:101/vm-101-disk-0.raw\n"}
     saved = ClusterFiles(entries({"corosync.conf": "name: pve1\n", STORAGE: storages, **guest}))
     dead = DeadNode(SystemFiles({"provd/mounts": Entry.of("/ /dev/mapper/pve-root\n")}))
     [found] = saved_recoveries(saved, "pve1", dead, datetime.now(UTC), InfrastructureGuests())
-    assert found.fate == fate
+    assert found.coverage == coverage
 
 
 def test_a_mount_point_from_run_is_on_no_disk():
@@ -188,7 +190,7 @@ def test_the_last_forecast_names_the_backup_of_the_same_guest(name):
     saved, at = ClusterFiles(entries(files)), seen.at + duty_lab.DAY
     [found] = saved_recoveries(saved, "pve1", DeadNode(SystemFiles({})), at, InfrastructureGuests())
     found = with_last_forecast(found, [seen], at)
-    assert found.fate == "unknown"
+    assert found.coverage == "unknown"
     assert ("24 h ago saw the backup nas:backup/b, now 33 h old" in found.message) is (name == "web")
 
 

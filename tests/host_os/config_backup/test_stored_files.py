@@ -28,9 +28,9 @@ async def save(parts, host, entries):
     def add(db):
         config_backup.set_tree(db, config_backup.add(db, host.id, None, NodeFacts(), now()), tree)
 
-    async with parts.host_os.system_reader.snapshots.saving(SystemFiles(entries)) as tree:
+    async with parts.host_os.system_reader.backup_files.saving(SystemFiles(entries)) as tree:
         await parts.store.write(add)
-    return parts.host_os.saved_files.snapshots(host)[0]
+    return parts.host_os.saved_files.config_backups(host)[0]
 
 
 def stored(parts):
@@ -42,7 +42,7 @@ async def joined(pieces):
 
 
 async def test_growth_follows_the_change_and_unused_content_is_deleted(parts):
-    host, files = await host_in(parts, State.READY), parts.host_os.system_reader.snapshots
+    host, files = await host_in(parts, State.READY), parts.host_os.system_reader.backup_files
     lines = [f"{number} {random.Random(number).randbytes(20).hex()}\0" for number in range(20_000)]
     entries = {"large": Entry(LARGE), "copy": Entry(LARGE), "provd/files": Entry.of("".join(lines))}
     entries |= {f"etc/{number}": Entry.of(f"secret {number}") for number in range(1200)}
@@ -75,18 +75,18 @@ async def test_a_snapshot_is_listed_and_downloaded(parts, of_a_release):
         update = "UPDATE snapshots SET tree_id = NULL, seal_context = 'snapshots/1', sealed_archive = ?"
         sealed = parts.seal.seal(archive_of(texts), "snapshots/1")
         await parts.store.write(lambda db: db.execute(update, (sealed,)))
-    [snapshot] = saved.snapshots(host)
-    listed = {path: one.size async for batch in saved.entries(snapshot, "etc/a") for path, one in batch}
+    [backup] = saved.config_backups(host)
+    listed = {path: one.size async for batch in saved.entries(backup, "etc/a") for path, one in batch}
     assert listed == {"etc/a/one": 1, "etc/a/two": 2}
-    assert await joined(saved.content(await saved.entry(snapshot, "etc/ab"))) == b"333"
-    with tarfile.open(fileobj=io.BytesIO(await joined(await saved.tar(snapshot, "etc/a")))) as tar:
+    assert await joined(saved.content(await saved.entry(backup, "etc/ab"))) == b"333"
+    with tarfile.open(fileobj=io.BytesIO(await joined(await saved.tar(backup, "etc/a")))) as tar:
         assert {one.name: tar.extractfile(one).read() for one in tar} == {
             "etc/a/one": b"1",
             "etc/a/two": b"22",
         }
     for read in (saved.entry, saved.tar):
         with pytest.raises(NotFound):
-            await read(snapshot, "etc/none")
-    await parts.host_os.system_reader.snapshots.convert()
-    assert saved.snapshots(host)[0].tree is not None
-    assert (await parts.host_os.system_reader.open(snapshot)).read("etc/ab") == "333"
+            await read(backup, "etc/none")
+    await parts.host_os.system_reader.backup_files.convert()
+    assert saved.config_backups(host)[0].tree is not None
+    assert (await parts.host_os.system_reader.open(backup)).read("etc/ab") == "333"

@@ -157,6 +157,6 @@ async def test_the_advice_for_a_full_disk_works(parts, node):
     node.set_up(3, running=3)
     node.install()
     found = evolve(await node.report(), space=(Space("/boot", "1", 1 << 20),))
-    [concern] = old_kernel_alerts((await context_on(parts, node)).host, found)
-    node.debian.run(*re.findall(r"`(.+?)`", concern.action.advice))
+    [alert] = old_kernel_alerts((await context_on(parts, node)).host, found)
+    node.debian.run(*re.findall(r"`(.+?)`", alert.action.advice))
     assert node.packages() == {image(2), image(3)}

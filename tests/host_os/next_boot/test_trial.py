@@ -9,7 +9,7 @@ from deploy.lab.machine import kernels, packages
 from deploy.lab.machine.kernels import FIRST_KERNEL as OLD
 from deploy.lab.machine.kernels import NEW_KERNEL as NEW
 from lab.cluster_lab import eventually
-from lab.member_lab import open_members
+from lab.member_lab import open_nodes
 from namespaces import bridge, namespaces, obstacle, plug
 from provd.cluster.drain.restart import Restart
 from provd.domain.errors import ClusterFailed
@@ -43,7 +43,7 @@ def restarts(node):
     return node.calls().count("systemctl --no-block reboot")
 
 
-def leftovers(node):
+def unfinished(node):
     return [*node.root.glob("etc/**/provd-*"), *node.root.glob("var/lib/provd-*")]
 
 
@@ -60,7 +60,7 @@ async def test_a_good_kernel_stays_without_a_pin_and_without_provd(node, one_sho
     for _ in range(2):
         await end(node.run)
     assert (await arm(node.run, PEERS)).state is TrialState.NONE
-    assert leftovers(node) == []
+    assert unfinished(node) == []
 
 
 @both_loaders
@@ -73,7 +73,7 @@ async def test_a_kernel_without_a_network_gives_way_to_the_old_one(node, one_sho
     assert (found.state, restarts(node)) == (TrialState.FELL_BACK, 1)
     assert (PEERS[0] in found.journal[0], found.journal[-1]) == (True, "vmbr0: bridge port does not exist")
     await end(node.run)
-    assert (await choice(node), leftovers(node)) == ((OLD, True), [])
+    assert (await choice(node), unfinished(node)) == ((OLD, True), [])
 
 
 async def test_never_restarts_twice(node):
@@ -98,10 +98,10 @@ async def test_never_restarts_a_node_that_runs_guests(node, files):
     assert (restarts(node), await choice(node)) == (0, (OLD, True))
 
 
-@pytest.mark.parametrize(("members", "restarted"), [(1, 1), (2, 0)])
-async def test_never_restarts_a_node_that_has_rejoined(node, members, restarted):
+@pytest.mark.parametrize(("nodes", "restarted"), [(1, 1), (2, 0)])
+async def test_never_restarts_a_node_that_has_rejoined(node, nodes, restarted):
     await arm(node.run, PEERS)
-    node.program("corosync-quorumtool", f"echo 'Nodes:    {members}'")
+    node.program("corosync-quorumtool", f"echo 'Nodes:    {nodes}'")
     await boot(node, network=False)
     assert restarts(node) == restarted
 
@@ -203,25 +203,25 @@ async def test_provd_may_come_before_the_unit(node):
     await boot(node, watch=False)
     assert (await read_trial(node.run)).state is TrialState.TRYING
     await end(node.run)
-    assert (await choice(node), leftovers(node)) == ((NEW, False), [])
+    assert (await choice(node), unfinished(node)) == ((NEW, False), [])
 
 
 async def test_says_when_the_boot_loader_ignores_the_pin(node):
     node.put("boot/grub/grub.cfg", f"menuentry 'Mine' {{\nlinux /vmlinuz-{NEW}\n}}\n")
     assert (await arm(node.run, PEERS)).is_unprotected
-    assert (leftovers(node), (node.root / PIN).exists()) == ([], False)
+    assert (unfinished(node), (node.root / PIN).exists()) == ([], False)
 
 
 @pytest.mark.parametrize("defect", kernels.Defect)
 async def test_a_simulated_member_comes_back_from_a_bad_kernel(tmp_path, defect):
-    async with open_members(tmp_path, 1) as lab:
-        member, said = lab.members["pve1"], []
-        member.say = said.append
+    async with open_nodes(tmp_path, 1) as lab:
+        node, said = lab.nodes["pve1"], []
+        node.say = said.append
 
         async def run(command, stdin=b""):
             environment = {
-                "PROVD_ROOT": str(member.root),
-                "PATH": f"{member.root}/usr/local/bin:/usr/bin:/bin",
+                "PROVD_ROOT": str(node.root),
+                "PATH": f"{node.root}/usr/local/bin:/usr/bin:/bin",
             }
             done = await trio.run_process(
                 ["sh", "-c", command], stdin=stdin, capture_stdout=True, env=environment
@@ -229,15 +229,15 @@ async def test_a_simulated_member_comes_back_from_a_bad_kernel(tmp_path, defect)
             return Completed(0, done.stdout.decode(), "")
 
         await run(f"{kernels.INSTALL_KERNEL}install_kernel {NEW}")
-        kernels.use_systemd_boot(member.root)
-        kernels.break_kernel(member.root, defect)
+        kernels.use_systemd_boot(node.root)
+        kernels.break_kernel(node.root, defect)
         await arm(run, PEERS)
         await run('"$PROVD_ROOT/usr/local/bin/reboot"')
         await eventually(lambda: any(f"in kernel {NEW}" in line for line in said))
         if defect is kernels.Defect.HANGS:
-            await member.power_off()
+            await node.power_off()
             await lab.up("pve1")
-        await eventually(lambda: packages.running_kernel(member.root) == OLD)
+        await eventually(lambda: packages.running_kernel(node.root) == OLD)
         assert (await read_trial(run)).state is TrialState.FELL_BACK
 
 
@@ -249,7 +249,7 @@ async def test_a_pin_ends_only_when_the_kernel_behind_it_has_passed(node, one_sh
         assert (await arm(node.run, PEERS, NEW)).state is TrialState.ARMED
         assert [await boot(node, network=one) for one in networks] == [NEW, OLD][: len(networks)]
         await end(node.run)
-        assert (await choice(node), leftovers(node)) == (expected, [])
+        assert (await choice(node), unfinished(node)) == (expected, [])
 
 
 async def test_the_running_kernel_needs_no_trial_to_end_a_pin(node):

@@ -81,7 +81,7 @@ async def test_the_keys_of_the_cluster_are_listed_but_never_archived(old):
     for path in secrets:
         old.add(path, "secret")
     plan = await old.plan(archive_room=1 << 30)
-    assert {coverage.files(plan, "trixie")[path].fate for path in secrets} == {"lost"}
+    assert {coverage.files(plan, "trixie")[path].coverage for path in secrets} == {"lost"}
     assert not secrets & {
         *coverage.to_archive(plan).promised,
         *coverage.to_archive(plan).usual,

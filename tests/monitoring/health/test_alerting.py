@@ -34,7 +34,7 @@ class Lab:
         self.parts, self.clock, self.judge = parts, clock, parts.monitoring.alerting
 
     def restart(self) -> None:
-        self.judge = Alerting(self.parts.fleet, self.parts.monitoring.node_watch.reports)
+        self.judge = Alerting(self.parts.app_state, self.parts.monitoring.node_watch.reports)
 
     async def lasts(self, *found: Finding, minutes: int = 10) -> list[str]:
         """The events that are notified meanwhile."""
@@ -59,22 +59,22 @@ async def lab(tmp_path: Path, mock_clock: MockClock) -> AsyncIterator[Lab]:
 
 async def test_each_turn_is_notified_once_across_restarts(lab: Lab, mock_clock: MockClock) -> None:
     assert await lab.lasts(PINNED, minutes=4) + await lab.lasts() == []
-    assert await lab.lasts(PINNED) == [Event.CONCERN_BEGAN]
+    assert await lab.lasts(PINNED) == [Event.ALERT_BEGAN]
     lab.restart()
     assert await lab.lasts(minutes=5) == [], "provd has not looked yet"
     assert await lab.lasts(evolve(PINNED, message="Other words.")) == []
-    assert await lab.lasts(WORSE) == [Event.CONCERN_WORSE]
+    assert await lab.lasts(WORSE) == [Event.ALERT_WORSE]
     assert await lab.lasts(minutes=1) + await lab.lasts(WORSE) + await lab.lasts(PINNED) == []
-    assert await lab.lasts(WORSE) == [Event.CONCERN_WORSE]
+    assert await lab.lasts(WORSE) == [Event.ALERT_WORSE]
     assert await lab.lasts(Unseen(name="pinned")) == []
-    assert [one.concern for one in lab.judge.standing([])] == ["pinned"]
-    assert await lab.lasts() == [Event.CONCERN_ENDED]
-    assert await lab.lasts(evolve(PINNED, event=Event.SNAPSHOT_FAILS)) == [Event.SNAPSHOT_FAILS]
+    assert [one.alert_id for one in lab.judge.standing([])] == ["pinned"]
+    assert await lab.lasts() == [Event.ALERT_ENDED]
+    assert await lab.lasts(evolve(PINNED, event=Event.CONFIG_BACKUP_FAILS)) == [Event.CONFIG_BACKUP_FAILS]
 
 
 async def test_restarts_do_not_renew_a_grace_for_ever(lab, mock_clock, monkeypatch):
     patient = evolve(PINNED, grace=timedelta(hours=20))
-    for hours, expected in ((0, []), (12, []), (25, [Event.CONCERN_BEGAN]), (50, [])):
+    for hours, expected in ((0, []), (12, []), (25, [Event.ALERT_BEGAN]), (50, [])):
         monkeypatch.setattr(
             "provd.monitoring.health.alerting.now", lambda hours=hours: now() + timedelta(hours=hours)
         )
@@ -84,11 +84,11 @@ async def test_restarts_do_not_renew_a_grace_for_ever(lab, mock_clock, monkeypat
 
 async def test_a_dead_node_raises_and_solves_nothing_else(lab: Lab, mock_clock: MockClock) -> None:
     known = evolve(PINNED, host=await register(lab.parts, "pve1"))
-    assert await lab.lasts(known) == [Event.CONCERN_BEGAN]
+    assert await lab.lasts(known) == [Event.ALERT_BEGAN]
     dead = await lab.sees(pve1=Reading(contact=Contact.OFFLINE, announced=Status.OFFLINE, quorate=False))
     assert await lab.lasts(*dead, evolve(known, name="other"), minutes=90) == []
     alone = await lab.sees(pve1=Reading(contact=Contact.ONLINE, pools_at=now(), quorate=False))
-    assert await lab.lasts(*alone) == [Event.CONCERN_ENDED, Event.CONCERN_BEGAN]
+    assert await lab.lasts(*alone) == [Event.ALERT_ENDED, Event.ALERT_BEGAN]
 
 
 async def test_an_accepted_condition_returns_if_it_is_worse_or_new(lab: Lab, mock_clock: MockClock) -> None:
@@ -100,12 +100,12 @@ async def test_an_accepted_condition_returns_if_it_is_worse_or_new(lab: Lab, moc
     assert lab.judge.standing([]) == []
     found = [lab.judge.acceptance_of(one) for one in (PINNED, WORSE, evolve(PINNED, is_urgent=True))]
     assert [one and one.by for one in found] == ["anna", None, None]
-    assert await lab.lasts(WORSE) == [Event.CONCERN_WORSE]
+    assert await lab.lasts(WORSE) == [Event.ALERT_WORSE]
     with pytest.raises(NotFound):
         await lab.judge.reopen("pinned", "anna")
     await lab.judge.accept("pinned", [WORSE], "anna")
     assert await lab.lasts() == []
-    assert await lab.lasts(PINNED) == [Event.CONCERN_BEGAN]
+    assert await lab.lasts(PINNED) == [Event.ALERT_BEGAN]
 
 
 async def test_page_status_and_metrics_agree_on_an_acceptance(lab: Lab, mock_clock: MockClock) -> None:

@@ -65,17 +65,17 @@ async def node_with(directory, layout, bootable="a", filesystem="zfs"):
     return node
 
 
-async def concerns(node):
+async def alerts(node):
     return list(of_boot_disks([report("pve1", boot_gap=parse_boot_gap(await node.run(COMMAND)))]))
 
 
 async def repair(node):
     """Follows the advice, and returns its commands."""
-    [concern] = await concerns(node)
-    commands = re.findall(r"`proxmox-boot-tool (.*?)`", concern.action.advice)
+    [alert] = await alerts(node)
+    commands = re.findall(r"`proxmox-boot-tool (.*?)`", alert.action.advice)
     for command in commands:
         assert (await node.run(f"proxmox-boot-tool {command}")).exit_status == 0
-    assert await concerns(node) == ([] if commands else [concern])
+    assert await alerts(node) == ([] if commands else [alert])
     return [one.replace("/dev/disk/by-partuuid/", "") for one in commands]
 
 
@@ -91,7 +91,7 @@ async def repair(node):
     ],
 )
 async def test_booting_is_as_redundant_as_the_pool(tmp_path, layout, bootable):
-    assert await concerns(await node_with(tmp_path, layout, bootable)) == []
+    assert await alerts(await node_with(tmp_path, layout, bootable)) == []
 
 
 @pytest.mark.parametrize(("layout", "bootable"), [(MIRROR, "a"), ("raidz2-0 a b c", "ac")])
@@ -131,22 +131,22 @@ async def test_a_plain_grub_boots_btrfs_and_mdadm(tmp_path, filesystem):
     for name in ("devices/sda3", "devices/sdb3", "allocation/data/raid1/used_bytes"):
         node.put(f"sys/fs/btrfs/5e1f/{name}", "")
     node.put("sys/block/md0/md/level", "raid1\n")
-    [worse] = await concerns(node)
+    [worse] = await alerts(node)
     node.put("dev/sda", "GRUB \0Geom")
-    assert (await concerns(node))[0].facts < worse.facts
+    assert (await alerts(node))[0].facts < worse.facts
     assert await repair(node) == [], "proxmox-boot-tool would write no more pins to the menu of sda"
     node.put("dev/sdb", "GRUB \0Geom")
-    assert await concerns(node) == []
+    assert await alerts(node) == []
 
     partition(node, "b", filesystem="vfat", uuid="b0b0-0000")
     for name in ("sys/firmware/efi/systab", "dev/disk/by-uuid/b0b0-0000/EFI/proxmox/grubx64.efi"):
         node.put(name, "")
     partition(node, "f", filesystem="vfat", uuid="f0f0-0000")  # A guest has this disk.
     node.put("dev/disk/by-uuid/f0f0-0000/EFI/debian/grubx64.efi", "")
-    assert "only /dev/sdb" in (await concerns(node))[0].message, "UEFI ignores the boot sector"
+    assert "only /dev/sdb" in (await alerts(node))[0].message, "UEFI ignores the boot sector"
     partition(node, "a", filesystem="vfat", uuid="a0a0-0000")
     node.put("dev/disk/by-uuid/a0a0-0000/EFI/proxmox/grubx64.efi", "")
-    assert await concerns(node) == []
+    assert await alerts(node) == []
 
 
 async def test_mdadm_can_mirror_the_boot_partition_too(tmp_path):
@@ -157,7 +157,7 @@ async def test_mdadm_can_mirror_the_boot_partition_too(tmp_path):
         partition(node, disk, filesystem="linux_raid_member", uuid="79")
     assert await repair(node) == []
     node.put("boot/efi/EFI/debian/grubx64.efi", "")
-    assert await concerns(node) == []
+    assert await alerts(node) == []
 
 
 @pytest.mark.parametrize("loader", ["ZBM/VMLINUZ.EFI", "zbm/zfsbootmenu.EFI", "refind/refind_x64.efi"])
@@ -168,7 +168,7 @@ async def test_another_boot_loader_counts_and_is_not_overwritten(tmp_path, loade
         assert await repair(node) == []
         partition(node, disk, filesystem="vfat", uuid=f"{disk}000-0000")
         node.put(f"dev/disk/by-uuid/{disk}000-0000/EFI/{loader}", "")
-    assert await concerns(node) == []
+    assert await alerts(node) == []
 
 
 @pytest.mark.parametrize("program", ["zpool", "lsblk", "findmnt"])
@@ -176,7 +176,7 @@ async def test_what_cannot_be_read_is_not_sound(tmp_path, program):
     node = await node_with(tmp_path, MIRROR, "ab")
     node.program(program, "exit 1")
     with pytest.raises(ClusterFailed):
-        await concerns(node)
+        await alerts(node)
 
 
 def test_a_dead_disk_is_one_alarm():

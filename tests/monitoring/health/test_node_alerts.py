@@ -58,9 +58,9 @@ def test_a_jump_of_the_clock_makes_no_outage_long(hours):
 def test_a_release_without_support_names_the_date_and_the_guide():
     reports = [report("pve1", release="8.4.14"), report("pve2", release="9.2.1"), report("pve3")]
     assert kinds(support_alerts(reports, datetime(2026, 8, 31, 23, tzinfo=UTC))) == [Unseen]
-    [concern] = support_alerts(reports, datetime(2026, 9, 1, tzinfo=UTC))
-    assert (concern.facts, "August 2026" in concern.message) == ({"pve1"}, True)
-    assert "https://pve.proxmox.com/wiki/Upgrade_from_8_to_9 " in concern.action.advice
+    [alert] = support_alerts(reports, datetime(2026, 9, 1, tzinfo=UTC))
+    assert (alert.facts, "August 2026" in alert.message) == ({"pve1"}, True)
+    assert "https://pve.proxmox.com/wiki/Upgrade_from_8_to_9 " in alert.action.advice
 
 
 def test_a_node_whose_pools_were_never_read_is_unknown_without_an_alarm():

@@ -52,24 +52,24 @@ async def succeed(_):
 async def registered(clock, parts):
     """They are taken off the list, so that a test can add one at a time."""
     daemon.add_background_jobs(parts, None)
-    found, parts.fleet.background_jobs.scheduled_jobs = parts.fleet.background_jobs.scheduled_jobs, {}
+    found, parts.app_state.background_jobs.scheduled_jobs = parts.app_state.background_jobs.scheduled_jobs, {}
     return found
 
 
-async def notified(parts, clock, concern_id):
+async def notified(parts, clock, alert_id):
     """The events that follow when the present state lasts."""
     _, seen = parts.store.read(activity.bounds)
     for _ in range(2):
         await parts.monitoring.alerting.evaluate(partial(findings_of, parts))
         await clock.run(HOUR, 4)
     rows = parts.store.read(lambda db: activity.after(db, seen, 100))
-    return [one.event for one in rows if one.concern == concern_id]
+    return [one.event for one in rows if one.alert_id == alert_id]
 
 
 @pytest.mark.parametrize("fault", [fail, hang, None], ids=["fails", "hangs", "is skipped"])
 async def test_each_gap_reaches_the_owner_within_three_days(parts, registered, clock, fault):
     await host_in(parts, State.READY)
-    client, background_jobs = create_app(parts).test_client(), parts.fleet.background_jobs
+    client, background_jobs = create_app(parts).test_client(), parts.app_state.background_jobs
 
     async def text(path):
         return await (await client.get(path)).get_data(as_text=True)
@@ -82,7 +82,7 @@ async def test_each_gap_reaches_the_owner_within_three_days(parts, registered, c
         background_jobs.scheduled_jobs = {name: broken}
         assert [one.verdict for one in background_jobs.statuses()] == [JobVerdict.ON_TIME], name
         async with trio.open_nursery() as nursery:
-            nursery.start_soon(run_background_job, parts.fleet, broken)
+            nursery.start_soon(run_background_job, parts.app_state, broken)
             await clock.run(job.overdue_after + MINUTE, 4)
             background_jobs.statuses()
             await clock.run(job.catch_up + MINUTE, 2)
@@ -92,19 +92,19 @@ async def test_each_gap_reaches_the_owner_within_three_days(parts, registered, c
         assert job.event in TOPICS, name
 
         status = await (await client.get("/api/status")).get_json()
-        [concern] = [one for one in status["health"]["attention"] if one["id"] == f"{name}:pve1"]
-        assert [one["message"] for one in status["problems"]].count(concern["message"]) == 1, name
-        assert ("no route to <b>" in concern["message"]) is (fault is fail), name
+        [alert] = [one for one in status["health"]["attention"] if one["id"] == f"{name}:pve1"]
+        assert [one["message"] for one in status["problems"]].count(alert["message"]) == 1, name
+        assert ("no route to <b>" in alert["message"]) is (fault is fail), name
         health = await client.get("/healthz")
         assert name in (await health.get_json())["problems"]
         assert health.status_code == (503 if job.is_vital else 200), name
         assert f'provd_concern{{name="{name}",subject="pve1"}} 1.0' in await text("/metrics")
         assert f'data-concern="{name}"' in await text("/")
         if fault is fail:
-            assert (await client.get(concern["action"]["href"].partition("#")[0])).status_code == 200, name
+            assert (await client.get(alert["action"]["href"].partition("#")[0])).status_code == 200, name
 
         async with trio.open_nursery() as nursery:
-            nursery.start_soon(run_background_job, parts.fleet, evolve(broken, work=succeed))
+            nursery.start_soon(run_background_job, parts.app_state, evolve(broken, work=succeed))
             await clock.run(job.retry + HOUR, 4)
             assert background_jobs.record(job, "pve1").succeeded_at is not None, name
             nursery.cancel_scope.cancel()
@@ -113,7 +113,7 @@ async def test_each_gap_reaches_the_owner_within_three_days(parts, registered, c
             await background_jobs.report(job, "pve1")
             await parts.monitoring.alerting.evaluate(partial(findings_of, parts))
         [last] = parts.store.read(lambda db: activity.latest(db, 1))
-        assert (last.event, last.concern) == (Event.CONCERN_ENDED, f"{name}:pve1")
+        assert (last.event, last.alert_id) == (Event.ALERT_ENDED, f"{name}:pve1")
 
 
 async def test_each_duty_has_time_to_succeed(registered, clock):
@@ -123,8 +123,8 @@ async def test_each_duty_has_time_to_succeed(registered, clock):
 
 
 async def test_without_a_free_thread_provd_is_not_healthy(parts, registered, clock, nursery):
-    parts.fleet.background_jobs.add(registered[THREADS.name])
-    nursery.start_soon(run_background_job, parts.fleet, registered[THREADS.name])
+    parts.app_state.background_jobs.add(registered[THREADS.name])
+    nursery.start_soon(run_background_job, parts.app_state, registered[THREADS.name])
     limiter = trio.to_thread.current_default_thread_limiter()
     limiter.total_tokens = 1
     async with limiter:
@@ -135,7 +135,7 @@ async def test_without_a_free_thread_provd_is_not_healthy(parts, registered, clo
 
 
 async def test_one_cause_is_one_concern(parts, registered, clock, monkeypatch):
-    host, background_jobs = await host_in(parts, State.READY), parts.fleet.background_jobs
+    host, background_jobs = await host_in(parts, State.READY), parts.app_state.background_jobs
     background_jobs.add(evolve(registered[UPDATES.name], subjects=lambda: ["pve1"]))
 
     errors = ["401 Unauthorized"]
@@ -175,4 +175,4 @@ async def test_an_operation_is_no_excuse_for_ever(parts, registered, clock):
     )
     assert await notified(parts, clock, "stalled:pve1") == []
     await clock.run(LONGEST_OPERATION)
-    assert await notified(parts, clock, "stalled:pve1") == [Event.CONCERN_BEGAN]
+    assert await notified(parts, clock, "stalled:pve1") == [Event.ALERT_BEGAN]

@@ -28,14 +28,14 @@ from web.conftest import parts as parts
 from web.page_lab import get, host_in
 
 HOUR, DAY = timedelta(hours=1), timedelta(days=1)
-BEGAN, WORSE, ENDED = Event.CONCERN_BEGAN, Event.CONCERN_WORSE, Event.CONCERN_ENDED
+BEGAN, WORSE, ENDED = Event.ALERT_BEGAN, Event.ALERT_WORSE, Event.ALERT_ENDED
 NO_MIRROR = "Failed to fetch http://download.proxmox.com/debian/pve/dists/trixie/InRelease  404  Not Found"
 
 
 @pytest.fixture
 async def told(clock, parts):
     """Lets the present state last, and returns what is notified. No duty runs, so none is owed."""
-    parts.fleet.background_jobs.scheduled_jobs = {}
+    parts.app_state.background_jobs.scheduled_jobs = {}
     await parts.admin.self_backup.copies.decline("anna")
 
     async def told(hours=3):
@@ -44,7 +44,7 @@ async def told(clock, parts):
             await parts.monitoring.alerting.evaluate(partial(rules.findings_of, parts))
             await clock.run(HOUR)
         rows = parts.store.read(lambda db: activity.after(db, seen, 100))
-        return [(one.event, one.concern) for one in rows if one.concern]
+        return [(one.event, one.alert_id) for one in rows if one.alert_id]
 
     return told
 
@@ -118,14 +118,14 @@ async def test_a_pause_does_not_solve_a_stalled_operation(parts, told, clock):
 async def test_beside_an_accepted_obstacle_only_a_lasting_one_is_news(parts, told, clock, answer, alarm):
     host = await host_in(parts, State.READY)
     await see(parts)
-    parts.fleet.background_jobs.add(ScheduledJob(UPDATES, subjects=lambda: ["pve1"]))
+    parts.app_state.background_jobs.add(ScheduledJob(UPDATES, subjects=lambda: ["pve1"]))
 
     async def after(*answers):
         found = []
         for one in answers:
             report = UpdateReport(at=now(), updates=one)
             await parts.store.write(partial(pending.put_report, host_id=host.id, report=report))
-            await parts.fleet.background_jobs.report(UPDATES, "pve1", error="it fails")
+            await parts.app_state.background_jobs.report(UPDATES, "pve1", error="it fails")
             found += await told(6)
         return found
 
@@ -141,10 +141,10 @@ async def test_one_failure_after_a_long_stop_is_no_alarm(parts, told, clock, nur
     async def work(_):
         return errors.pop() if errors else ""
 
-    parts.fleet.background_jobs.add(scheduled_job := ScheduledJob(UPDATES, work))
-    await parts.fleet.background_jobs.report(UPDATES)
+    parts.app_state.background_jobs.add(scheduled_job := ScheduledJob(UPDATES, work))
+    await parts.app_state.background_jobs.report(UPDATES)
     clock.start += 7 * DAY
-    nursery.start_soon(run_background_job, parts.fleet, scheduled_job)
+    nursery.start_soon(run_background_job, parts.app_state, scheduled_job)
     await clock.run(UPDATES.catch_up, 30)
     assert (errors, await told()) == ([], [])
 

@@ -5,12 +5,12 @@ from attrs import evolve
 
 from provd.domain.health import Contact
 from provd.monitoring.health.start_warnings import StartWarnings
-from web.page_lab import snapshot_of
+from web.page_lab import report_of
 
 
 @pytest.mark.parametrize("was_online", [True, False])
 def test_a_survey_from_before_the_failure_does_not_allow_a_start(was_online):
-    survey = snapshot_of("pve1").survey
+    survey = report_of("pve1").survey
     cluster = evolve(survey.cluster, nodes=(evolve(survey.cluster.nodes[0], online=was_online),))
     survey = evolve(survey, cluster=cluster, replication=())
     warning = StartWarnings(admin=None, store=None).of("pve1", Contact.OFFLINE, survey)

@@ -137,7 +137,7 @@ async def test_the_owner_names_the_guest_of_the_qdevice(read):
 
 async def test_a_storage_that_has_died_with_its_guest_is_not_asked(lab):
     lab.storages["its"] = {"type": "nfs", "shared": 1, "server": "10.0.0.60", "content": "images,backup"}
-    saved, stored, server = await lab.fates(
+    saved, stored, server = await lab.recoveries(
         "rootfs: local-lvm:a\n", "rootfs: its:b\n", f"{CARD}rootfs: local-lvm:c\nmp0: tank:d\n", kind="lxc"
     )
     assert [awaited_servers(one.guest) for one in (saved, stored, server)] == [(102,), (102,), ()]
@@ -157,8 +157,8 @@ async def test_a_bind_mount_waits_for_its_server_and_a_named_storage_for_dns(lab
             role=InfrastructureRole.BACKUP_SERVER, host="far.lan", storage="far", node="pve1", needs_dns=True
         ),
     )
-    lab.view = evolve(lab.view, servers=InfrastructureGuests(services=services))
-    client, _ = await lab.fates("rootfs: local-lvm:a\nmp0: /mnt/a/photos,mp=/a\n", CARD, kind="lxc")
+    lab.view = evolve(lab.view, infrastructure_guests=InfrastructureGuests(services=services))
+    client, _ = await lab.recoveries("rootfs: local-lvm:a\nmp0: /mnt/a/photos,mp=/a\n", CARD, kind="lxc")
     awaited = (*client.guest.disks_wait_for, *client.guest.backups_wait_for)
     assert [(one.vmid, one.role) for one in awaited] == [(101, "storage"), (101, "name_server")]
 

@@ -93,13 +93,13 @@ def test_one_event(one: News, title: str, text: str, path: str) -> None:
     ("event", "message", "topic", "title"),
     [
         (
-            Event.CLUSTER_RENEWAL_PAUSED,
+            Event.CLUSTER_ROLLOUT_PAUSED,
             "the update of the cluster …",
             "attention",
             "The update of the cluster is paused",
         ),
         (
-            Event.CLUSTER_RENEWAL_PAUSED,
+            Event.CLUSTER_ROLLOUT_PAUSED,
             "the reboot of the cluster …",
             "attention",
             "The reboot of the cluster is paused",
@@ -160,13 +160,13 @@ def test_errors_of_apprise_are_shown_without_secrets(url: str, error: str, shown
 
 def test_reports_certificates_that_were_not_renewed_in_time() -> None:
     """Proxmox VE and ACME clients renew theirs earlier."""
-    members = [
+    nodes = [
         Certificate(node="pve1", fingerprint="1", not_after=NOW + timedelta(days=11)),
         Certificate(node="pve2", fingerprint="2", not_after=NOW + timedelta(days=13)),
         Certificate(node="pve3", fingerprint="3"),
     ]
-    assert list(expiring(NOW + timedelta(days=20), members[1:], NOW)) == []
-    own, pve1 = expiring(NOW + timedelta(days=3), members, NOW)
+    assert list(expiring(NOW + timedelta(days=20), nodes[1:], NOW)) == []
+    own, pve1 = expiring(NOW + timedelta(days=3), nodes, NOW)
     assert own.startswith("the HTTPS certificate of provd expires on 2026-12-20")
     assert pve1.startswith("the certificate of node pve1 expires on 2026-12-28")
 
@@ -174,8 +174,8 @@ def test_reports_certificates_that_were_not_renewed_in_time() -> None:
 @pytest.mark.parametrize(
     ("event", "title"),
     [
-        (Event.CLUSTER_RENEWAL_DONE, "The cluster was rebuilt"),
-        (Event.CLUSTER_RENEWAL_PAUSED, "The rebuild of the cluster is paused"),
+        (Event.CLUSTER_ROLLOUT_DONE, "The cluster was rebuilt"),
+        (Event.CLUSTER_ROLLOUT_PAUSED, "The rebuild of the cluster is paused"),
     ],
 )
 def test_a_renewal_has_its_own_titles(event, title):

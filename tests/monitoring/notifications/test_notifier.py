@@ -59,13 +59,13 @@ async def ends(parts: Parts, *hosts: Host, outcome: Outcome = Outcome.FAILED) ->
                 )
             )
 
-    await parts.fleet.change(write)
+    await parts.app_state.change(write)
 
 
 async def noted(parts: Parts, event: Event) -> str:
     """The message of the first activity row with `event`."""
     while True:
-        changed = parts.fleet.change_signal.next()
+        changed = parts.app_state.change_signal.next()
         if found := parts.store.read(lambda db: activity.with_events(db, 0, [event], 1)):
             return found[0].message
         await changed.wait()

@@ -15,12 +15,12 @@ from provd.monitoring.notifications.messages import message_of, news_of
 from provd.monitoring.notifications.outbox import Outbox
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import now, open_store
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 from provd.store.monitoring.notifications import DeliveryProgress
 
 
 def offline(name: str) -> NewActivity:
-    return NewActivity(event=Event.NODE_OFFLINE, message=f"{name} is offline.", concern=f"offline:{name}")
+    return NewActivity(event=Event.NODE_OFFLINE, message=f"{name} is offline.", alert_id=f"offline:{name}")
 
 
 @pytest.fixture(params=[False, True], ids=["person", "webhook"])
@@ -29,7 +29,7 @@ async def outbox(tmp_path: Path, request: pytest.FixtureRequest) -> AsyncIterato
         target="a", last_id=0, topics=frozenset(Topic), error="it is off", is_behind=False
     )
     with open_store(tmp_path / "provd.db") as store:
-        yield Outbox(fleet=Fleet(store, ChangeSignal()), one_by_one=request.param, progress=progress)
+        yield Outbox(app_state=AppState(store, ChangeSignal()), one_by_one=request.param, progress=progress)
 
 
 def delivered(outbox: Outbox, standing: Sequence[NewActivity]) -> list[str]:
@@ -50,8 +50,10 @@ async def test_only_news_that_no_longer_matters_expires(outbox: Outbox) -> None:
         evolve(offline("pve2"), event=Event.NODE_BACK, message="pve2 is back."),
         NewActivity(event=Event.CERTIFICATE_EXPIRES, message="It expires."),
     ]
-    await outbox.fleet.change(lambda change: [change.note(one, now() - timedelta(hours=30)) for one in old])
-    await outbox.fleet.note(offline("pve3"))
+    await outbox.app_state.change(
+        lambda change: [change.note(one, now() - timedelta(hours=30)) for one in old]
+    )
+    await outbox.app_state.note(offline("pve3"))
     found = delivered(outbox, [offline("pve1"), offline("pve3")])
     assert found == ["pve2 is back.", "It expires.", "pve3 is offline.", "pve1 is offline."]
 
@@ -59,14 +61,14 @@ async def test_only_news_that_no_longer_matters_expires(outbox: Outbox) -> None:
 async def test_each_problem_is_named_although_its_row_was_pruned(outbox: Outbox) -> None:
     problems = [offline(f"pve{number}") for number in range(25)]
     assert delivered(outbox, problems) == []
-    await outbox.fleet.note(problems[0])
-    await outbox.fleet.store.write(lambda db: db.execute("DELETE FROM activity"))
+    await outbox.app_state.note(problems[0])
+    await outbox.app_state.store.write(lambda db: db.execute("DELETE FROM activity"))
     assert delivered(outbox, problems) == [one.message for one in problems]
 
 
 async def test_a_row_from_memory_is_not_repeated_when_it_is_written(outbox: Outbox) -> None:
-    with patch.object(outbox.fleet.store, "write", side_effect=StoreUnavailable("the disk is full")):
-        await outbox.fleet.note(offline("pve1"))
+    with patch.object(outbox.app_state.store, "write", side_effect=StoreUnavailable("the disk is full")):
+        await outbox.app_state.note(offline("pve1"))
         assert delivered(outbox, []) == ["pve1 is offline."]
-    await outbox.fleet.note(offline("pve2"))
+    await outbox.app_state.note(offline("pve2"))
     assert delivered(outbox, []) == ["pve2 is offline."]

@@ -22,7 +22,7 @@ from provd.store import hosts, operations
 from provd.store.baremetal import disk_selections
 from provd.store.change_signal import ChangeSignal
 from provd.store.guests import final_backup
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 from provd.store.recovery import failback
 
 PHOTOS = OldVolume(key="mp0", name="data:vm-101-disk-0")
@@ -44,29 +44,29 @@ async def question(store, spared, other=SECOND_HAND):
         disk_selections.put(db, operation.id, selection.after_list(DiskList((DATA, other), "boot")))
         return operation
 
-    fleet = Fleet(store, ChangeSignal())
-    operation = await fleet.change(begin)
-    return fleet, operation, DiskReports(fleet, SimpleNamespace(update=lambda: None), str)
+    app_state = AppState(store, ChangeSignal())
+    operation = await app_state.change(begin)
+    return app_state, operation, DiskReports(app_state, SimpleNamespace(update=lambda: None), str)
 
 
 @pytest.mark.parametrize(
     ("spared", "disk"), [(("DATA01",), SECOND_HAND), (("DATA01",), DATA), (None, DATA), ((), DATA)]
 )
 async def test_a_data_disk_is_refused_until_the_old_volumes_are_given_up(store, spared, disk):
-    fleet, operation, reports = await question(store, spared)
+    app_state, operation, reports = await question(store, spared)
     if disk == DATA:
         with pytest.raises(Conflict, match=f"`provd host volumes pve3 --give-up {PHOTOS.name}`"):
             await reports.select(operation.id, "pve3", [disk.serial], "a test")
-        await fleet.change(lambda it: discard(it, operation.host_id, [PHOTOS.name], "a test"))
+        await app_state.change(lambda it: discard(it, operation.host_id, [PHOTOS.name], "a test"))
     await reports.select(operation.id, "pve3", [disk.serial], "a test")
     assert store.read(lambda db: disk_selections.find(db, operation.id)).erased == (disk,)
 
 
 async def test_a_data_disk_is_refused_while_a_guest_sits_out(store):
     system = Disk(device="/dev/sdb", serial="SYSTEM01", contents=(Content(LVM, "pve"),))
-    fleet, operation, reports = await question(store, None, system)
-    await fleet.change(lambda it: discard(it, operation.host_id, [PHOTOS.name], "a test"))
-    await fleet.change(
+    app_state, operation, reports = await question(store, None, system)
+    await app_state.change(lambda it: discard(it, operation.host_id, [PHOTOS.name], "a test"))
+    await app_state.change(
         lambda it: final_backup.put(it.db, operation.host_id, BackedUpGuest(vmid=102, kind="lxc"))
     )
     with pytest.raises(Conflict, match="guests: guest 102"):
@@ -89,7 +89,7 @@ INSTALLED = (Fact.SCRIPT_FETCHED, Fact.ANSWER_SENT)
     ],
 )
 async def test_a_blank_disk_has_no_old_volume_after_a_failed_installation(store, facts, contents, is_refused):
-    fleet, first, reports = await question(store, ())
+    app_state, first, reports = await question(store, ())
 
     def repeat(change):
         db, disk = change.db, evolve(SECOND_HAND, contents=contents)
@@ -104,7 +104,7 @@ async def test_a_blank_disk_has_no_old_volume_after_a_failed_installation(store,
         disk_selections.put(db, second.id, asking)
         return second
 
-    second = await fleet.change(repeat)
+    second = await app_state.change(repeat)
     with pytest.raises(Conflict, match="--give-up"):
         await reports.select(second.id, "pve3", [DATA.serial], "a test")
     with pytest.raises(Conflict, match="--give-up") if is_refused else nullcontext():

@@ -25,7 +25,7 @@ REPORT = {"boot": "1", "network_interfaces": [{"link": "eth0", "mac": str(SAN)}]
     [(None, None, True), (SAN, None, True), (THIRD, None, False), (THIRD, "eno1", True)],
 )
 async def test_the_order_needs_the_management_card(store, mac, name, erases):
-    fleet, operation, reports = await question(store, ())
+    app_state, operation, reports = await question(store, ())
     reports = evolve(reports, plan_of=lambda _: evolve(GOOD.plan, management_mac=mac, management_nic=name))
     body = json.dumps(REPORT).encode()
     found = disk_list_of(parse_live_info(body))
@@ -34,7 +34,7 @@ async def test_the_order_needs_the_management_card(store, mac, name, erases):
     )
     await store.write(lambda db: disk_selections.put(db, operation.id, selection))
     for _ in range(2):
-        order = await reports.inspected(ActiveHost(fleet.host(operation.host_id), operation), body)
+        order = await reports.inspected(ActiveHost(app_state.host(operation.host_id), operation), body)
         assert order == ("erase /dev/sdb" if erases else "wait")
     log = store.read(lambda db: activity.after(db, 0, 100))
     assert sum(str(THIRD) in line.message for line in log) == (0 if erases else 1)

@@ -83,7 +83,7 @@ async def start_rebuild(parts: Parts, mac: Mac = MAC, *, booted: bool = True) ->
     await parts.operations.start(host.id, Kind.REBUILD, "a test")
     if booted:
         await parts.provisioning.callbacks.boot_scripts.script(str(mac), "192.0.2.9", None)
-    return parts.fleet.host(host.id)
+    return parts.app_state.host(host.id)
 
 
 def token_in(answer: bytes) -> Secret:
@@ -103,7 +103,7 @@ async def test_after_the_answer_the_machine_boots_its_local_disk(parts: Parts) -
         str(MAC), "192.0.2.9", None
     )
     await parts.provisioning.callbacks.installer_requests.answer(posted(MAC), "192.0.2.9")
-    assert parts.fleet.host(host.id).state is State.INSTALLING
+    assert parts.app_state.host(host.id).state is State.INSTALLING
     assert "proxmox-start-auto-installer" not in await parts.provisioning.callbacks.boot_scripts.script(
         str(MAC), "192.0.2.9", None
     )
@@ -127,7 +127,7 @@ async def test_grub_gets_the_installer_until_the_answer(parts: Parts) -> None:
     assert "proxmox-start-auto-installer" in await parts.provisioning.callbacks.boot_scripts.grub_script(
         str(MAC), "192.0.2.9"
     )
-    assert parts.fleet.host(host.id).state is State.PXE_BOOTED
+    assert parts.app_state.host(host.id).state is State.PXE_BOOTED
     await parts.provisioning.callbacks.installer_requests.answer(posted(MAC), "192.0.2.9")
     assert "linux" not in await parts.provisioning.callbacks.boot_scripts.grub_script(str(MAC), "192.0.2.9")
     with pytest.raises(MachineRefused):
@@ -148,7 +148,7 @@ async def test_sends_no_answer_if_the_database_is_full(parts: Parts) -> None:
                 await parts.store.write(lambda db, size=size: db.execute(filler, {"size": size}))
     with pytest.raises(StoreError):
         await parts.provisioning.callbacks.installer_requests.answer(posted(MAC), "192.0.2.9")
-    assert parts.fleet.host(host.id).state is State.PXE_BOOTED
+    assert parts.app_state.host(host.id).state is State.PXE_BOOTED
 
 
 async def test_only_one_of_two_machines_with_the_same_mac_gets_an_answer(parts: Parts) -> None:
@@ -184,7 +184,7 @@ async def test_repeats_the_answer_a_few_times(parts: Parts) -> None:
         assert await parts.provisioning.callbacks.installer_requests.answer(posted(MAC), "192.0.2.9") == first
     with pytest.raises(MachineRefused):
         await parts.provisioning.callbacks.installer_requests.answer(posted(MAC), "192.0.2.9")
-    assert parts.fleet.host(host.id).state is State.INSTALLING
+    assert parts.app_state.host(host.id).state is State.INSTALLING
 
 
 async def test_after_two_minutes_an_answer_is_not_sent_again(parts: Parts) -> None:
@@ -209,7 +209,7 @@ async def test_only_a_machine_with_the_boot_script_gets_an_answer(parts: Parts, 
     before = host.state
     with pytest.raises(MachineRefused):
         await parts.provisioning.callbacks.installer_requests.answer(posted(MAC), "192.0.2.9")
-    assert parts.fleet.host(host.id).state is before
+    assert parts.app_state.host(host.id).state is before
 
 
 async def test_a_machine_with_the_macs_of_two_hosts_gets_no_answer(parts: Parts) -> None:
@@ -229,7 +229,7 @@ async def test_an_unregistered_machine_gets_no_answer(parts: Parts) -> None:
         )
     with pytest.raises(MachineRefused):
         await parts.provisioning.callbacks.installer_requests.answer(posted(MAC), "192.0.2.78")
-    await parts.baremetal.trail.discovered_machines.write()
+    await parts.baremetal.boot_tracker.discovered_machines.write()
     (seen,) = parts.store.read(hosts.sightings)
     assert (seen.mac, seen.address, seen.times) == (MAC, "192.0.2.78", 2)
 
@@ -239,10 +239,10 @@ async def test_other_hardware_gets_no_answer_until_an_operator_accepts_it(parts:
     host = await start_rebuild(parts)
     known = HostIdentity(known=parse_label("G6TN001"), confirmed=True)
     await parts.store.write(lambda db: identities.put(db, host.id, known))
-    stranger = posted(MAC, serial="G6TN002")
+    outsider = posted(MAC, serial="G6TN002")
     for _ in range(2):
         with pytest.raises(MachineRefused):
-            await parts.provisioning.callbacks.installer_requests.answer(stranger, "192.0.2.9")
+            await parts.provisioning.callbacks.installer_requests.answer(outsider, "192.0.2.9")
     warnings = parts.store.read(lambda db: activity.latest(db, 10, host_id=host.id))
     assert [line.event for line in warnings].count(Event.HOST_OTHER_MACHINE) == 1
     seen = parts.store.read(lambda db: identities.get(db, host.id)).undecided
@@ -252,11 +252,11 @@ async def test_other_hardware_gets_no_answer_until_an_operator_accepts_it(parts:
 
     await parts.provisioning.registry.decide_machine(host.id, seen.key, "a test", accept=False)
     with pytest.raises(MachineRefused):
-        await parts.provisioning.callbacks.installer_requests.answer(stranger, "192.0.2.9")
-    assert parts.fleet.host(host.id).state is State.PXE_BOOTED
+        await parts.provisioning.callbacks.installer_requests.answer(outsider, "192.0.2.9")
+    assert parts.app_state.host(host.id).state is State.PXE_BOOTED
 
     await parts.provisioning.registry.decide_machine(host.id, seen.key, "a test", accept=True)
-    assert await parts.provisioning.callbacks.installer_requests.answer(stranger, "192.0.2.9")
+    assert await parts.provisioning.callbacks.installer_requests.answer(outsider, "192.0.2.9")
     assert parts.store.read(lambda db: identities.get(db, host.id)).undecided is None
 
 
@@ -264,7 +264,7 @@ async def test_a_discovered_machine_is_known_after_its_registration(parts: Parts
     """Another one with its MAC is not erased. The known one is, but joins only after a confirmation."""
     with pytest.raises(MachineRefused):
         await parts.provisioning.callbacks.boot_scripts.script(str(MAC), "192.0.2.9", None, "G6TN001")
-    await parts.baremetal.trail.discovered_machines.write()
+    await parts.baremetal.boot_tracker.discovered_machines.write()
     host = await start_rebuild(parts)
     with pytest.raises(MachineRefused):
         await parts.provisioning.callbacks.installer_requests.answer(
@@ -301,7 +301,7 @@ async def test_two_machines_with_one_mac_raise_an_alarm(parts: Parts) -> None:
         await parts.provisioning.callbacks.installer_requests.answer(
             posted(MAC, serial="G6TN002"), "192.0.2.9"
         )
-    assert parts.fleet.host(host.id).state is State.INSTALLING
+    assert parts.app_state.host(host.id).state is State.INSTALLING
     identity = parts.store.read(lambda db: identities.get(db, host.id))
     assert not identity.established
     assert identity.undecided is not None
@@ -324,7 +324,7 @@ async def test_a_wrong_request_does_not_end_the_rebuild(parts: Parts) -> None:
     assert len(found) == 5
     assert "8.2" in found[0]
     assert await parts.provisioning.callbacks.installer_requests.answer(posted(MAC), "192.0.2.9")
-    assert parts.fleet.host(host.id).state is State.INSTALLING
+    assert parts.app_state.host(host.id).state is State.INSTALLING
 
 
 async def test_warns_if_the_installer_may_select_another_nic(parts: Parts) -> None:
@@ -332,12 +332,12 @@ async def test_warns_if_the_installer_may_select_another_nic(parts: Parts) -> No
     first, second, router = MAC, Mac("02:00:00:00:00:02"), Mac("02:00:00:00:00:03")
     host = await start_rebuild(parts)
     for asked_from, warned in ((first, False), (second, True), (router, False)):
-        if parts.fleet.host(host.id).state is not State.PXE_BOOTED:
+        if parts.app_state.host(host.id).state is not State.PXE_BOOTED:
             (operation,) = parts.store.read(operations.active)
             await parts.operations.cancel(operation.id, "a test")
             await parts.operations.start(host.id, Kind.REBUILD, "a test")
             await parts.provisioning.callbacks.boot_scripts.script(str(MAC), "192.0.2.9", None)
-        parts.baremetal.boot.neighbours.heard(IPv4Address("192.0.2.9"), asked_from)
+        parts.baremetal.boot.neighbours.on_contact(IPv4Address("192.0.2.9"), asked_from)
         await parts.provisioning.callbacks.installer_requests.answer(posted(first, second), "192.0.2.9")
         (operation,) = parts.store.read(operations.active)
         messages = parts.store.read(lambda db, id_=operation.id: activity.latest(db, 10, operation_id=id_))
@@ -360,7 +360,7 @@ async def test_fails_if_the_installer_selected_another_nic(parts: Parts) -> None
     await parts.provisioning.callbacks.installer_requests.reports.installed(
         host.id, token_in(answer), json.dumps(report).encode()
     )
-    assert parts.fleet.host(host.id).state is State.FAILED
+    assert parts.app_state.host(host.id).state is State.FAILED
     [over] = parts.store.read(lambda db: operations.latest(db, 9))
     assert f"its management interface is {tower.nics[0].mac} instead of {MAC}" in over.detail
 
@@ -476,7 +476,7 @@ async def test_the_report_needs_a_token(parts: Parts, release: str) -> None:
     await parts.provisioning.callbacks.installer_requests.reports.installed(
         host.id, in_url, json.dumps(report).encode()
     )
-    assert parts.fleet.host(host.id).state is State.INSTALLED
+    assert parts.app_state.host(host.id).state is State.INSTALLED
 
 
 async def test_deletes_encrypted_secrets_from_disk(parts: Parts) -> None:
@@ -517,7 +517,7 @@ async def test_an_invalid_report_changes_nothing(parts: Parts) -> None:
             await parts.provisioning.callbacks.installer_requests.reports.installed(host.id, token, body)
         with pytest.raises(BadDocument):
             await parts.provisioning.callbacks.installer_requests.reports.phoned_home(host.id, token, body)
-    assert parts.fleet.host(host.id).state is State.INSTALLING
+    assert parts.app_state.host(host.id).state is State.INSTALLING
 
 
 def installed_report(*disks: str) -> bytes:
@@ -613,7 +613,7 @@ async def test_only_the_first_report_sets_the_address(parts: Parts) -> None:
     await parts.provisioning.callbacks.installer_requests.reports.phoned_home(
         host.id, token, first_boot_report(host, "192.0.2.66")
     )
-    assert parts.fleet.host(host.id).ip == ip_address("192.0.2.21")
+    assert parts.app_state.host(host.id).ip == ip_address("192.0.2.21")
     assert parts.store.read(lambda db: hosts.host_keys(db, host.id)) == (HOST_KEY,)
 
 
@@ -626,7 +626,7 @@ async def test_the_first_boot_report_adds_missing_host_keys(parts: Parts, report
         await parts.provisioning.callbacks.installer_requests.reports.installed(
             host.id, token, installed_report("/dev/nvme0n1")
         )
-        assert parts.fleet.host(host.id).state is State.INSTALLED
+        assert parts.app_state.host(host.id).state is State.INSTALLED
     await parts.provisioning.callbacks.installer_requests.reports.phoned_home(
         host.id, token, first_boot_report(host, "192.0.2.21")
     )
@@ -646,7 +646,7 @@ async def test_limits_the_activity_rows_of_a_boot_loop(parts: Parts) -> None:
 
 async def messages(parts: Parts) -> list[str]:
     """The activity messages about machines, including delayed ones."""
-    assert await parts.fleet.write_pending()
+    assert await parts.app_state.write_pending()
     lines = parts.store.read(lambda db: activity.after(db, 0, 100))
     return [line.message for line in lines if line.event in ("host.script_fetched", "machine.turned_away")]
 
@@ -658,7 +658,7 @@ async def test_the_local_disk_boots_without_waiting_for_the_database(parts: Part
         assert ": nuc1 boots from its local disk" in await parts.provisioning.callbacks.boot_scripts.script(
             str(MAC), "192.0.2.9", None
         )
-    assert parts.fleet.host(host.id).state is State.REGISTERED
+    assert parts.app_state.host(host.id).state is State.REGISTERED
     assert await messages(parts) == ["192.0.2.9 fetched its boot script: local_disk"]
 
 
@@ -747,7 +747,7 @@ async def test_a_rebuild_needs_an_image(world: Parts) -> None:
     host = await world.provisioning.registry.register(HostDefinition(mac=MAC, server_type="nuc"), "a test")
     with pytest.raises(Conflict, match="provd image import"):
         await world.operations.start(host.id, Kind.REBUILD, "a test")
-    assert world.fleet.host(host.id).state is State.REGISTERED
+    assert world.app_state.host(host.id).state is State.REGISTERED
 
 
 async def test_an_old_ipxe_gets_a_merged_initrd(world: Parts) -> None:
@@ -785,12 +785,12 @@ async def test_a_mac_alone_gets_no_answer(world: Parts) -> None:
     for wrong in (None, "Bearer provd:1-00", "Basic x"):
         with pytest.raises(MachineRefused):
             await world.provisioning.callbacks.installer_requests.answer(posted(MAC), "192.0.2.9", wrong)
-    assert world.fleet.host(host.id).state is State.PXE_BOOTED
+    assert world.app_state.host(host.id).state is State.PXE_BOOTED
     answer = await world.provisioning.callbacks.installer_requests.answer(
         posted(MAC), "192.0.2.9", bearer(world, host)
     )
     assert b"[global]" in answer
-    assert world.fleet.host(host.id).state is State.INSTALLING
+    assert world.app_state.host(host.id).state is State.INSTALLING
 
 
 async def test_too_little_memory_is_a_warning(world: Parts) -> None:
@@ -811,7 +811,7 @@ async def test_an_unregistered_machine_gets_a_menu(world: Parts) -> None:
     assert "listed" in world.provisioning.callbacks.boot_scripts.hello(
         str(MAC), "192.0.2.9", "NUC, serial G6\n"
     )
-    await world.baremetal.trail.discovered_machines.write()
+    await world.baremetal.boot_tracker.discovered_machines.write()
     (seen,) = world.store.read(hosts.sightings)
     assert seen.via == "asks to be registered: NUC, serial G6\\n"
     await world.provisioning.registry.register(HostDefinition(mac=MAC, server_type="nuc"), "a test")
@@ -834,7 +834,10 @@ async def test_a_host_can_select_how_it_leaves_ipxe(world: Parts) -> None:
 
 def what_boots(parts: Parts, host: Host) -> set[Boots | None]:
     """By DHCP and by the rule for scripts and images."""
-    return {parts.baremetal.boot_policy.policy(MAC).boots, parts.fleet.boots(parts.fleet.host(host.id))}
+    return {
+        parts.baremetal.boot_policy.policy(MAC).boots,
+        parts.app_state.boots(parts.app_state.host(host.id)),
+    }
 
 
 @pytest.mark.parametrize("booted", [False, True])
@@ -867,7 +870,7 @@ async def test_no_installer_after_the_end_of_the_offer(
     )
     with pytest.raises(MachineRefused):
         await parts.provisioning.callbacks.installer_requests.answer(posted(MAC), "192.0.2.9")
-    assert parts.fleet.host(host.id).state is (State.PXE_BOOTED if booted else State.PXE_READY)
+    assert parts.app_state.host(host.id).state is (State.PXE_BOOTED if booted else State.PXE_READY)
 
 
 async def test_an_answer_is_not_repeated_if_the_clock_was_set_back(parts: Parts) -> None:
@@ -877,7 +880,7 @@ async def test_an_answer_is_not_repeated_if_the_clock_was_set_back(parts: Parts)
     await parts.store.write(lambda db: db.execute("UPDATE operations SET answered_at = ?", (later,)))
     with pytest.raises(MachineRefused):
         await parts.provisioning.callbacks.installer_requests.answer(posted(MAC), "192.0.2.9")
-    assert parts.fleet.host(host.id).state is State.INSTALLING
+    assert parts.app_state.host(host.id).state is State.INSTALLING
 
 
 async def test_a_restart_does_not_extend_the_offer(tmp_path: Path) -> None:
@@ -891,7 +894,7 @@ async def test_a_restart_does_not_extend_the_offer(tmp_path: Path) -> None:
     async with open_parts(config, {}) as parts:
         parts.operations.resume()
         await trio.testing.wait_all_tasks_blocked()
-        assert parts.fleet.host(host.id).armed_until == host.armed_until
+        assert parts.app_state.host(host.id).armed_until == host.armed_until
         assert parts.baremetal.deadlines.due(host) <= host.armed_until
 
 
@@ -912,11 +915,11 @@ async def test_the_live_system_can_end_the_operation(world: Parts, monkeypatch: 
                 host.id, token, "failed", b"a lie", "192.0.2.66"
             )
     await world.provisioning.callbacks.live_reports.report(host.id, token, "progress", b"Memory: 10 %")
-    assert world.fleet.host(host.id).state is State.PXE_BOOTED
+    assert world.app_state.host(host.id).state is State.PXE_BOOTED
     await world.provisioning.callbacks.live_reports.report(host.id, token, "failed", b"Memory error at 1 GiB")
     over = world.store.read(lambda db: operations.get(db, operation.id))
     assert over.reason.cause == "Memory error at 1 GiB"
-    assert world.fleet.boots(world.fleet.host(host.id)) is Boots.LOCAL_DISK
+    assert world.app_state.boots(world.app_state.host(host.id)) is Boots.LOCAL_DISK
     with pytest.raises(MachineRefused):
         await world.provisioning.callbacks.live_reports.report(host.id, token, "progress", b"late")
 
@@ -936,7 +939,7 @@ async def test_a_hardware_test_runs_in_the_live_system(world: Parts) -> None:
         )
         options = RebuildOptions(test_minutes=minutes)
         operation = await world.operations.start(host.id, Kind.REBUILD, "a test", options)
-        armed_until = world.fleet.host(host.id).armed_until
+        armed_until = world.app_state.host(host.id).armed_until
         assert armed_until is not None
         ends.append(armed_until)
     assert ends[1] - ends[0] > timedelta(minutes=60)

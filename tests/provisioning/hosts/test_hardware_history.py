@@ -35,7 +35,7 @@ def equip(lab: Lab, memory_mib: int, disks: Mapping[str, str], *, started: float
 
     `started`: how many seconds ago it was started.
     """
-    root = lab.members.members["pve1"].root
+    root = lab.nodes.nodes["pve1"].root
     write_file(root / "proc/meminfo", f"MemTotal: {memory_mib * 1024} kB\n")
     os.utime(root / "proc/meminfo", (time.time() - started,) * 2)
     for name, serial in disks.items():
@@ -53,9 +53,9 @@ async def test_notices_a_difference_between_installations(tmp_path: Path) -> Non
         record_hardware(change, host.id, lambda known: known)
 
     async with open_admin(tmp_path, 1) as lab:
-        watch = NodeHardware(lab.fleet, lab.connection)
+        watch = NodeHardware(lab.app_state, lab.connection)
         equip(lab, 32_000, {"nvme0n1": "S6B0"}, started=3600)
-        await lab.fleet.change(register)
+        await lab.app_state.change(register)
         await watch.observe()
         (host,) = lab.store.read(hosts.everyone)
         (entry,) = lab.store.read(lambda db: hardware.history(db, host.id))

@@ -39,7 +39,7 @@ async def test_new_options_replace_all_old_ones(parts: Parts) -> None:
     )
     wishes = HostOptions(local_boot=LocalBoot.SANBOOT, loader="ipxe.efi")
     changed = await parts.provisioning.registry.configure(host.id, wishes, "somebody")
-    assert changed.options == parts.fleet.host(host.id).options == wishes
+    assert changed.options == parts.app_state.host(host.id).options == wishes
     [line] = parts.store.read(lambda db: activity.latest(db, 1))
     assert (line.event, line.message) == ("host.configured", "options changed by somebody")
 
@@ -53,7 +53,7 @@ async def test_rejects_invalid_options(parts: Parts) -> None:
         await parts.provisioning.registry.configure(
             host.id, HostOptions(filesystem="zfs", raid="raid1"), "somebody"
         )
-    assert parts.fleet.host(host.id).options == HostOptions()
+    assert parts.app_state.host(host.id).options == HostOptions()
 
 
 async def test_new_hosts_get_static_addresses(parts: Parts) -> None:
@@ -72,7 +72,7 @@ async def test_new_hosts_get_static_addresses(parts: Parts) -> None:
         await register(3)
     options = HostOptions(mailto="me@example.org")
     definition = HostDefinition(mac=registered[1].mac, server_type="rack", options=options)
-    changed = await parts.fleet.change(
+    changed = await parts.app_state.change(
         lambda change: parts.provisioning.registry.update(change, registered[1], definition, "a test")
     )
     assert changed.options == evolve(options, address=addresses[1])

@@ -132,7 +132,7 @@ async def test_the_operation_looks_again_before_it_takes_the_system(monkeypatch,
     monkeypatch.setattr(steps, "read_system", AsyncMock(side_effect=[found]))
     monkeypatch.setattr(steps, "manual_install_of", lambda _: target().system)
     with pytest.raises(CannotInstall):
-        await steps.TAKE_OVER.do(Mock(host=GOOD.host, fleet=AsyncMock()))
+        await steps.TAKE_OVER.do(Mock(host=GOOD.host, app_state=AsyncMock()))
 
 
 def blockers(it, facts=GOOD):
@@ -246,9 +246,14 @@ def test_a_data_disk_without_a_serial_number_is_not_called_intact():
 )
 def test_an_old_stick_has_to_run_the_router_through_which_it_is_updated(machine, role, result):
     guest = GuestCondition(vmid=100, kind="qemu", node="pve3", volumes=(), machine=machine)
-    fate = evolve(recovery_of(guest, GOOD.at), guest=evolve(guest, serves=(SimpleNamespace(role=role),)))
+    recovery_option = evolve(
+        recovery_of(guest, GOOD.at), guest=evolve(guest, serves=(SimpleNamespace(role=role),))
+    )
     newcomer = GOOD.taking(target(versions={"pve-qemu-kvm": "10.0.2-4"}))
-    assert verdict(guest_checks.machine_types(evolve(dead(), newcomer=newcomer, guests=[fate]))) == result
+    assert (
+        verdict(guest_checks.machine_types(evolve(dead(), newcomer=newcomer, guests=[recovery_option])))
+        == result
+    )
 
 
 INSTALLED = {

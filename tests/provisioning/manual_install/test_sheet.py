@@ -5,7 +5,6 @@ from ipaddress import ip_address
 import pytest
 import trio
 
-from host_os.config_backup.test_daily import member as member
 from provd.cli.provisioning.manual_install import print_sheet
 from provd.domain.baremetal.hardware import Disk
 from provd.domain.baremetal.identity import Identity
@@ -43,15 +42,15 @@ FILES = {
 PATH = "/api/hosts/1/installer-sheet"
 
 
-async def read(member, path=PATH):
-    sheet = await (await get(member.parts, path)).get_json()
+async def read(cluster_node, path=PATH):
+    sheet = await (await get(cluster_node.parts, path)).get_json()
     return sheet, {one["name"]: one["value"] for one in sheet["entries"] if one["value"]}
 
 
-async def test_the_saved_settings_give_the_sheets_of_the_node_and_of_a_new_one(member, capsys):
-    member.files = FILES
-    await member.take()
-    sheet, values = await read(member)
+async def test_the_saved_settings_give_the_sheets_of_the_node_and_of_a_new_one(cluster_node, capsys):
+    cluster_node.files = FILES
+    await cluster_node.take()
+    sheet, values = await read(cluster_node)
     shared = {"release": "8.4", "timezone": "Europe/Berlin", "gateway": "10.0.20.1", "dns": "10.0.20.53"}
     assert values == shared | {
         "filesystem": "zfs (RAID0)",
@@ -68,24 +67,24 @@ async def test_the_saved_settings_give_the_sheets_of_the_node_and_of_a_new_one(m
     said = capsys.readouterr().out
     for text in ("WX1", *values.values(), *console_commands("20", lacp=True), "pve1 --onto 10.0.20.3"):
         assert text in said
-    page = await (await get(member.parts, PATH, **{"X-Fragment": "part"})).get_data(as_text=True)
+    page = await (await get(cluster_node.parts, PATH, **{"X-Fragment": "part"})).get_data(as_text=True)
     assert ("&lt;evil" in page, "<evil" in page) == (True, False)
 
-    new, values = await read(member, "/api/fresh-system/installer-sheet")
+    new, values = await read(cluster_node, "/api/fresh-system/installer-sheet")
     assert values == shared | {"filesystem": "zfs"}
     assert (new["disks"], new["console_commands"]) == ([], console_commands("20", lacp=False))
 
 
-async def test_it_invents_nothing_and_lists_the_newest_disks_with_older_settings(member):
-    await member.take()
-    sheet, values = await read(member)
+async def test_it_invents_nothing_and_lists_the_newest_disks_with_older_settings(cluster_node):
+    await cluster_node.take()
+    sheet, values = await read(cluster_node)
     assert (sheet["disks"], list(values)) == ([], ["fqdn"])
     assert "does not know the disks" in sheet["disk_advice"][0]
-    member.files = FILES
-    await member.take()
-    sheet, values = await read(member, f"{PATH}?snapshot={member.history()[-1].id}")
+    cluster_node.files = FILES
+    await cluster_node.take()
+    sheet, values = await read(cluster_node, f"{PATH}?snapshot={cluster_node.history()[-1].id}")
     assert (len(sheet["disks"]), "address" in values) == (3, False)
-    assert (await get(member.parts, f"{PATH}?snapshot=99")).status_code == 422
+    assert (await get(cluster_node.parts, f"{PATH}?snapshot=99")).status_code == 422
 
 
 @pytest.mark.parametrize(("tag", "lacp"), [("20", False), ("", True), ("20", True)])

@@ -48,9 +48,9 @@ class Lab:
 
     @cached_property
     def cluster(self):
-        members = tuple(evolve(one, online=self.is_up(one.name)) for one in THREE.nodes[-self.size :])
+        nodes = tuple(evolve(one, online=self.is_up(one.name)) for one in THREE.nodes[-self.size :])
         votes = {"qdevice_votes": int(bool(self.qdevice)), "qdevice_online": self.qdevice in ("", "up")}
-        found = evolve(THREE, nodes=tuple(one for one in members if one.name not in self.removed), **votes)
+        found = evolve(THREE, nodes=tuple(one for one in nodes if one.name not in self.removed), **votes)
         return evolve(found, quorate=self.lowered or found.spare_votes() >= 0)
 
     def is_up(self, *names):
@@ -94,8 +94,8 @@ class Lab:
             asked = evolve(asked, survey=facts.survey, newcomer=facts, snapshot=sentinel.saved_settings)
             names = ("access", "old_system", "quorum", "new_key", "ha")
             return [getattr(replacement, name)(asked) for name in names]
-        if purpose in (Purpose.RESTART, Purpose.MAINTENANCE) and (member := check_running_node(facts)).blocks:
-            return [member]
+        if purpose in (Purpose.RESTART, Purpose.MAINTENANCE) and (node := check_running_node(facts)).blocks:
+            return [node]
         erases = purpose is Purpose.REBUILD or (purpose is Purpose.REMOVAL and has("--wipe"))
         moves = purpose is not Purpose.REBUILD or has("--migrate-guests")
         stop_request = StopRequest(
@@ -103,7 +103,7 @@ class Lab:
             guests=Guests.chosen(move=moves, restart=has("--restart-guests")),
             shuts_down=has("--shut-down-guests"),
             erases=erases,
-            given_up=frozenset() if erases or facts.is_online else None,
+            discarded=frozenset() if erases or facts.is_online else None,
         )
         of_rebuild = (quorum.joining, qdevice.qdevice, replication.replication) * (purpose is Purpose.REBUILD)
         return [*conditions.check(stop_request, facts), *(check(facts) for check in of_rebuild)]

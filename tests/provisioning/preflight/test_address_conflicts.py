@@ -59,7 +59,10 @@ async def test_the_record_a_node_or_provd_itself_finds_the_other_machine(
         pxe=SimpleNamespace(enabled=True, lan=("eth0", ip_network("198.51.100.0/24"))),
         proxmox=SimpleNamespace(api_port=8006),
     )
-    admin, arp = SimpleNamespace(servers=SERVERS, run=node.run), {ip_address("198.51.100.7"): OTHER}
+    admin, arp = (
+        SimpleNamespace(infrastructure_guests=SERVERS, run=node.run),
+        {ip_address("198.51.100.7"): OTHER},
+    )
     found = await address_conflicts.AddressConflicts(config, admin, arp.get).find(
         ip_address(address), {OWN}, ask_node=True
     )

@@ -20,7 +20,7 @@ RAIDZ, MIRROR = PoolMember("p", "v", 1, 2), PoolMember("p", "v", 1, 1)
 SYSTEM, LVM_SYSTEM = [RUNNING_SYSTEM], [GROUP, RUNNING_SYSTEM]
 
 
-def member(*held, filesystem="zfs", **state):
+def cluster_node(*held, filesystem="zfs", **state):
     """It is installed on its first disk. `held` has the contents of each disk, or its label of an rpool."""
     labels = [(one,) if isinstance(one, PoolMember) else () for one in held]
     found = tuple(
@@ -43,14 +43,14 @@ def member(*held, filesystem="zfs", **state):
 @pytest.mark.parametrize(
     ("facts", "words"),
     [
-        (member(SYSTEM, RAIDZ), "holds the rest"),
-        (member(SYSTEM, [POOL]), "may hold the rest"),
-        (member(SYSTEM, SYSTEM), "may hold the rest"),
-        (member(SYSTEM, PoolMember("p", "v", 2), PoolMember("p", "v", 2)), "holds the rest"),
-        (member(SYSTEM, RAIDZ, evolve(RAIDZ, pool="other")), "holds the rest"),
-        (member(LVM_SYSTEM, [GROUP], filesystem="ext4"), "both hold"),
-        (member([], LVM_SYSTEM, bios=True), "BIOS"),
-        (member(LVM_SYSTEM, [Content(LVM, "pve-OLD-1A")], bios=True), "BIOS"),
+        (cluster_node(SYSTEM, RAIDZ), "holds the rest"),
+        (cluster_node(SYSTEM, [POOL]), "may hold the rest"),
+        (cluster_node(SYSTEM, SYSTEM), "may hold the rest"),
+        (cluster_node(SYSTEM, PoolMember("p", "v", 2), PoolMember("p", "v", 2)), "holds the rest"),
+        (cluster_node(SYSTEM, RAIDZ, evolve(RAIDZ, pool="other")), "holds the rest"),
+        (cluster_node(LVM_SYSTEM, [GROUP], filesystem="ext4"), "both hold"),
+        (cluster_node([], LVM_SYSTEM, bios=True), "BIOS"),
+        (cluster_node(LVM_SYSTEM, [Content(LVM, "pve-OLD-1A")], bios=True), "BIOS"),
     ],
 )
 def test_a_member_that_would_not_come_back_is_blocked(facts, words):
@@ -64,12 +64,12 @@ def test_a_member_that_would_not_come_back_is_blocked(facts, words):
 @pytest.mark.parametrize(
     ("facts", "renamed"),
     [
-        (member(SYSTEM, MIRROR), True),
-        (member(SYSTEM, RAIDZ, RAIDZ), True),
-        (member(SYSTEM, PoolMember("p", "v", 2), PoolMember("p", "w", 2)), True),
-        (member(SYSTEM, PoolMember(detached=True)), False),
-        (member(SYSTEM, RAIDZ, filesystem="ext4"), False),
-        (member(SYSTEM, [GROUP], bios=True), False),
+        (cluster_node(SYSTEM, MIRROR), True),
+        (cluster_node(SYSTEM, RAIDZ, RAIDZ), True),
+        (cluster_node(SYSTEM, PoolMember("p", "v", 2), PoolMember("p", "w", 2)), True),
+        (cluster_node(SYSTEM, PoolMember(detached=True)), False),
+        (cluster_node(SYSTEM, RAIDZ, filesystem="ext4"), False),
+        (cluster_node(SYSTEM, [GROUP], bios=True), False),
     ],
 )
 def test_an_old_system_that_is_not_in_the_way_is_a_warning(facts, renamed):
@@ -79,7 +79,7 @@ def test_an_old_system_that_is_not_in_the_way_is_a_warning(facts, renamed):
 
 
 def test_only_disks_that_were_read_are_ok():
-    assert boot(member(SYSTEM, [Content(ZFS, "tank")])).result is Result.OK
+    assert boot(cluster_node(SYSTEM, [Content(ZFS, "tank")])).result is Result.OK
     assert boot(evolve(GOOD, machine=None)).result is Result.WARNING
 
 
@@ -92,9 +92,9 @@ def test_an_emmc_cannot_get_the_system(name):
 @pytest.mark.parametrize(
     ("facts", "words"),
     [
-        (member(SYSTEM, SYSTEM, unhealthy=("/dev/nvme0n1",)), "out of use"),
-        (member(SYSTEM, obstacle="it is encrypted", is_encrypted=True), "encrypted"),
-        (member([Content(LUKS), *LVM_SYSTEM], filesystem="ext4"), "encrypted"),
+        (cluster_node(SYSTEM, SYSTEM, unhealthy=("/dev/nvme0n1",)), "out of use"),
+        (cluster_node(SYSTEM, obstacle="it is encrypted", is_encrypted=True), "encrypted"),
+        (cluster_node([Content(LUKS), *LVM_SYSTEM], filesystem="ext4"), "encrypted"),
     ],
 )
 def test_the_state_of_the_system_disks_blocks_whichever_file_system_is_chosen(facts, words):
@@ -103,4 +103,4 @@ def test_the_state_of_the_system_disks_blocks_whichever_file_system_is_chosen(fa
 
 
 def test_an_unhealthy_disk_that_is_left_out_does_not_block():
-    assert not layout(member(SYSTEM, SYSTEM, unhealthy=("/dev/nvme1n1",))).blocks
+    assert not layout(cluster_node(SYSTEM, SYSTEM, unhealthy=("/dev/nvme1n1",))).blocks

@@ -911,7 +911,7 @@ def test_unknown_facts_never_pass(it: RebuildFacts) -> None:
     results = {check.name: check.result for check in run_checks(it).checks}
     if isinstance(it.survey, NoAnswer):
         assert results["cluster"] is UNKNOWN
-    if isinstance(it.survey, Survey) and it.member is not None:
+    if isinstance(it.survey, Survey) and it.cluster_node is not None:
         for field, name in SEEN_BY.items():
             if getattr(it.survey, field) is None and (it.is_online or field != "tasks"):
                 assert results[name] is UNKNOWN
@@ -924,7 +924,7 @@ def test_unknown_facts_never_pass(it: RebuildFacts) -> None:
 @given(a_situation)
 def test_no_member_leaves_without_quorum(it: RebuildFacts) -> None:
     """This cannot be overridden. Exception: a cluster of two whose expected votes can be lowered."""
-    if it.cluster is None or it.member is None:
+    if it.cluster is None or it.cluster_node is None:
         return
     results = {check.name: check for check in run_checks(it).checks}
     others = [node for node in it.cluster.nodes if not it.is_this_host(node.name)]
@@ -948,7 +948,7 @@ def test_a_passed_preflight_leads_to_the_end(it: RebuildFacts) -> None:
     if "quorum" in checks:
         found = quorum_without(cluster.with_off(it.others_off), it.name, can_lower_expected=can_lower)
         assert checks["quorum"].blocks != found.allows_change, found
-    if "joining" in checks and it.member is None and not checks["joining"].blocks:
+    if "joining" in checks and it.cluster_node is None and not checks["joining"].blocks:
         assert obstacle(cluster, it.name, (), votes=1) is None
 
 

@@ -27,9 +27,9 @@ def service(state):
     ],
 )
 def test_a_rebuild_a_new_machine_and_a_replacement_warn(changes, reason):
-    member = evolve(GOOD, survey=evolve(SURVEY, **changes))
-    newcomer = evolve(GOOD, survey=evolve(member.survey, cluster=cluster(2)))
-    reports = map(run_checks, (member, with_facts(member, drain=True), newcomer))
+    node = evolve(GOOD, survey=evolve(SURVEY, **changes))
+    newcomer = evolve(GOOD, survey=evolve(node.survey, cluster=cluster(2)))
+    reports = map(run_checks, (node, with_facts(node, drain=True), newcomer))
     for report in (*reports, run_replacement_checks(evolve(dead(), newcomer=newcomer))):
         [check] = [one for one in report.checks if one.name == NAME]
         assert (check.result, reason in check.message) == ("warning", True)

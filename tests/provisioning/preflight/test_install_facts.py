@@ -46,11 +46,11 @@ def managed_by(name):
 
 
 def corosync(*links, address=None, declared=False):
-    members = tuple(
+    cluster_nodes = tuple(
         evolve(node, links={n: link.format(node.nodeid) for n, link in enumerate(links)}) for node in nodes(3)
     )
     network = address and (Interface(name="eno2", address=ip_interface(address), corosync_link=declared),)
-    return evolve(lab(3, it=BY_HAND, nodes=members), profile=Profile(network=network))
+    return evolve(lab(3, it=BY_HAND, nodes=cluster_nodes), profile=Profile(network=network))
 
 
 @pytest.mark.parametrize(

@@ -8,7 +8,7 @@ from attrs import evolve
 from provd.cli.recovery.replace import _plan
 from provd.domain.updates.packages import Package, Updates
 from provd.updates.checks import GuestConsent, NodeChecks
-from provd.web.updates.api import _outlook_view
+from provd.web.updates.api import _preview_view
 from provisioning.preflight.test_checks import GOOD, cluster, seen
 
 CURL = (Package("curl", "1", "2"),)
@@ -26,7 +26,7 @@ async def test_an_update_promises_no_restart_only_if_none_can_follow(packages, r
     pending = Mock(ask=AsyncMock(return_value=Updates(packages=packages)), check_kernel=lambda *_: [])
     checks = NodeChecks(Mock(collect_node=AsyncMock(return_value=GOOD)), pending)
     found = await checks.update(GOOD.host.id, GuestConsent(), restart=restart)
-    assert _outlook_view(found.report.outlook, "")["summary"] == summary
+    assert _preview_view(found.report.update_preview, "")["summary"] == summary
 
 
 @pytest.mark.parametrize(

@@ -275,12 +275,12 @@ def test_an_address_without_a_cable_blocks(short):
 async def test_only_an_answer_at_its_newest_address_is_a_sign_of_life(store, monkeypatch, listed, answers):
     moved = evolve(host(), state=State.READY, ip=ip_address("10.0.0.3"))
     known = [SimpleNamespace(name=moved.hostname.upper(), address=one) for one in listed]
-    members = SimpleNamespace(
+    nodes = SimpleNamespace(
         is_running=AsyncMock(return_value=False),
         store=store,
         connection=SimpleNamespace(remembered=lambda: known),
     )
-    machines = power_check.OldMachines(members, SimpleNamespace(drivers=lambda _: ()), lambda: (22,))
+    machines = power_check.OldMachines(nodes, SimpleNamespace(drivers=lambda _: ()), lambda: (22,))
     for address in ("10.0.0.3", "10.0.0.9"):
         monkeypatch.setattr(
             power_check, "listening", AsyncMock(side_effect=lambda asked, *_, up=address: {up} & {*asked})

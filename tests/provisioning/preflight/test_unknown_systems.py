@@ -20,7 +20,7 @@ async def test_finds_an_open_api_port_unless_the_address_belongs_to_another_node
     async with listener:
         proxmox = SimpleNamespace(api_port=listener.socket.getsockname()[1])
         config = SimpleNamespace(pxe=SimpleNamespace(enabled=False), proxmox=proxmox)
-        strangers = UnknownSystems(config, lambda _: [IPv4Address("127.0.0.8"), IPv4Address("127.0.0.9")])
+        outsiders = UnknownSystems(config, lambda _: [IPv4Address("127.0.0.8"), IPv4Address("127.0.0.9")])
         host = SimpleNamespace(mac=MAC, options=HostOptions())
-        assert await strangers.find(host, ()) == "127.0.0.9"
-        assert await strangers.find(host, ["127.0.0.9"]) == ""
+        assert await outsiders.find(host, ()) == "127.0.0.9"
+        assert await outsiders.find(host, ["127.0.0.9"]) == ""

@@ -40,7 +40,7 @@ def after(seconds: float, **more: object) -> Evidence:
     return evolve(IN_STATE, now=START + timedelta(seconds=seconds), **more)
 
 
-def heard(hop: Hop, seconds: float, message: str = "x") -> TimedContact:
+def seen(hop: Hop, seconds: float, message: str = "x") -> TimedContact:
     return TimedContact(
         contact=BootContact(mac=MAC, hop=hop, message=message), at=START + timedelta(seconds=seconds)
     )
@@ -74,9 +74,9 @@ def boot(*passed: Hop, missing: str = "", at: float = 30) -> CurrentBoot:
         (after(291, state=State.INSTALLED), True),
         (after(9999, downloading=True), False),
         # A machine that restarts during its installation has lost power.
-        (after(400, state=State.INSTALLING, usual=None, last=heard(Hop.SCRIPT, 100)), False),
-        (after(401, state=State.INSTALLING, usual=None, last=heard(Hop.SCRIPT, 100)), True),
-        (after(401, state=State.INSTALLING, usual=None, last=heard(Hop.FIRST_BOOT_SCRIPT, 100)), False),
+        (after(400, state=State.INSTALLING, usual=None, last=seen(Hop.SCRIPT, 100)), False),
+        (after(401, state=State.INSTALLING, usual=None, last=seen(Hop.SCRIPT, 100)), True),
+        (after(401, state=State.INSTALLING, usual=None, last=seen(Hop.FIRST_BOOT_SCRIPT, 100)), False),
         # A station that did not come is known to be missing long before the state is.
         (after(40, boot=boot(Hop.DISCOVER, missing="was not")), True),
         # That of an earlier state says nothing of this one.
@@ -110,11 +110,11 @@ def test_every_state_has_reasons(state: State) -> None:
         (after(999), ["No DHCP packet came from this MAC", "another network card"], 0),
         (after(999, hears_dhcp=False), ["pxe.enabled is false", "Check that the machine is on"], 0),
         (
-            after(999, last=heard(Hop.LOADER, 5, "read snponly.efi")),
+            after(999, last=seen(Hop.LOADER, 5, "read snponly.efi")),
             ["read snponly.efi, but did not fetch its boot script", "Check that the machine is on"],
             5,
         ),
-        (after(999, last=heard(Hop.LOADER, -5)), ["No DHCP packet came", "still runs the system"], 0),
+        (after(999, last=seen(Hop.LOADER, -5)), ["No DHCP packet came", "still runs the system"], 0),
         (after(999, left_alone=True), ["discovery: off", "No DHCP packet came"], None),
         (
             after(99, boot=boot(Hop.LOADER, missing="was served iPXE, which was not heard")),
@@ -132,17 +132,17 @@ def test_every_state_has_reasons(state: State) -> None:
             0,
         ),
         (
-            after(999, state=State.INSTALLING, last=heard(Hop.DISCOVER, 700)),
+            after(999, state=State.INSTALLING, last=seen(Hop.DISCOVER, 700)),
             ["booted from the network again", "able to reach http://192.0.2.5:8080"],
             700,
         ),
         (
-            after(999, state=State.INSTALLING, last=heard(Hop.ANSWER, 0)),
+            after(999, state=State.INSTALLING, last=seen(Hop.ANSWER, 0)),
             ["did not fetch the first-boot script", "to report"],
             0,
         ),
         (
-            after(999, state=State.INSTALLING, last=heard(Hop.FIRST_BOOT_SCRIPT, 20)),
+            after(999, state=State.INSTALLING, last=seen(Hop.FIRST_BOOT_SCRIPT, 20)),
             ["fetched the first-boot script", "to report"],
             20,
         ),
@@ -153,7 +153,7 @@ def test_every_state_has_reasons(state: State) -> None:
             0,
         ),
         (
-            after(999, state=State.INSTALLED, last=heard(Hop.SCRIPT, 60)),
+            after(999, state=State.INSTALLED, last=seen(Hop.SCRIPT, 60)),
             ["its local disk, which does not start", "may not be able to reach"],
             60,
         ),

@@ -22,26 +22,26 @@ from web.page_lab import config_in, host_in
 
 
 @define
-class Member:
+class ClusterNode:
     """pve1 of a cluster, in place of `ClusterAdmin`."""
 
-    members: int = 3
+    nodes: int = 3
     services: Collection[str] = ()
     answers: bool = True
     in_maintenance: Collection[str] = ()
 
     async def cluster(self, password: None) -> Cluster:
-        names = [f"pve{number + 1}" for number in range(self.members)]
+        names = [f"pve{number + 1}" for number in range(self.nodes)]
         nodes = tuple(Node(name=name, nodeid=place, online=True) for place, name in enumerate(names, start=1))
         return Cluster(name="lab", version=2, quorate=True, nodes=nodes)
 
     async def services_on(self, node: str, password: None) -> list[HaService]:
-        if self.members == 1:
+        if self.nodes == 1:
             raise ClusterFailed("no other node to ask")
         return [HaService(sid=one, node=node, state="started") for one in self.services]
 
     @asynccontextmanager
-    async def open_node(self, name: str) -> AsyncIterator["Member"]:
+    async def open_node(self, name: str) -> AsyncIterator["ClusterNode"]:
         if not self.answers:
             raise SshFailed("no route to host")
         yield self
@@ -55,16 +55,16 @@ class KnownMaintenance(Gate):
         return frozenset(self.reader.admin.in_maintenance)
 
 
-async def apply(directory: Path, member: Member) -> bool:
+async def apply(directory: Path, node: ClusterNode) -> bool:
     """Whether the network is left alone."""
     config = load_config(config_in(directory), {"STATE_DIRECTORY": str(directory / "state")})
     async with open_parts(config, {}) as parts:
         host = await host_in(parts, State.READY)
-        operation = await parts.fleet.change(
+        operation = await parts.app_state.change(
             lambda change: operations.open_(change.db, host, Kind.PROFILE, "a test", change.at)
         )
-        gate = KnownMaintenance(None, StopFactsReader(member), None)
-        services = evolve(parts.sequencer.services, admin=member)
+        gate = KnownMaintenance(None, StopFactsReader(node), None)
+        services = evolve(parts.sequencer.services, admin=node)
         services.by_class.update(parts.sequencer.services.by_class | {Gate: gate})
         context = services.context(operation)
         await set_up.LOG_IN.do(context)
@@ -72,23 +72,25 @@ async def apply(directory: Path, member: Member) -> bool:
 
 
 @pytest.mark.parametrize(
-    ("member", "kept"),
+    ("cluster_node", "kept"),
     [
-        (Member(), False),
-        (Member(members=1), False),
-        (Member(members=2), True),
-        (Member(services=["vm:100"]), True),
-        (Member(in_maintenance=["pve2"]), True),
+        (ClusterNode(), False),
+        (ClusterNode(nodes=1), False),
+        (ClusterNode(nodes=2), True),
+        (ClusterNode(services=["vm:100"]), True),
+        (ClusterNode(in_maintenance=["pve2"]), True),
     ],
     ids=["spare votes", "the only node", "no spare votes", "HA services", "a node in maintenance"],
 )
-async def test_a_network_cannot_cost_the_quorum(tmp_path: Path, member: Member, *, kept: bool) -> None:
+async def test_a_network_cannot_cost_the_quorum(
+    tmp_path: Path, cluster_node: ClusterNode, *, kept: bool
+) -> None:
     """HA would reset the node, or all others."""
-    assert await apply(tmp_path, member) == kept
+    assert await apply(tmp_path, cluster_node) == kept
 
 
 async def test_fails_if_the_member_does_not_answer(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """Before the first step, each of which has its own time limit."""
     monkeypatch.setattr(set_up, "ANSWER_SECONDS", 0.01)
     with pytest.RaisesGroup(DeadlinePassed, flatten_subgroups=True):
-        await apply(tmp_path, Member(answers=False))
+        await apply(tmp_path, ClusterNode(answers=False))

@@ -43,8 +43,8 @@ async def end_trial(context, step="check_kernel", outcome=Outcome.FAILED, **opti
         steps.start_next(db, own, now())
         steps.end_current(db, own, outcome, "", now())
 
-    await context.fleet.store.write(write)
-    return context.fleet.store.read(pending.failed_kernels)
+    await context.app_state.store.write(write)
+    return context.app_state.store.read(pending.failed_kernels)
 
 
 @pytest.mark.parametrize(
@@ -66,19 +66,19 @@ def test_only_the_kernel_that_would_boot_counts(found, gets_it):
 async def test_a_kernel_counts_as_failed_until_that_node_runs_it(context, step):
     assert await end_trial(context, step) == {NEW_KERNEL: "pve1"}
     report = UpdateReport(at=now(), updates=Updates(kernel=NEW_KERNEL))
-    await context.fleet.store.write(lambda db: pending.put_report(db, context.host_id, report))
-    assert context.fleet.store.read(pending.failed_kernels) == {}
+    await context.app_state.store.write(lambda db: pending.put_report(db, context.host_id, report))
+    assert context.app_state.store.read(pending.failed_kernels) == {}
 
 
 async def test_a_restart_that_was_withdrawn_says_nothing_about_the_kernel(context):
     await end_trial(context, "wait_for_boot")
-    await context.fleet.store.write(lambda db: pending.withdraw_restart(db, context.operation.id))
-    assert context.fleet.store.read(pending.failed_kernels) == {}
+    await context.app_state.store.write(lambda db: pending.withdraw_restart(db, context.operation.id))
+    assert context.app_state.store.read(pending.failed_kernels) == {}
 
 
 async def test_a_scheduled_update_that_has_begun_does_not_install_it(context, monkeypatch):
     await end_trial(context, is_scheduled=True)
-    context.services[NodeChecks] = SimpleNamespace(pending=PendingUpdates(context.fleet, None, None))
+    context.services[NodeChecks] = SimpleNamespace(pending=PendingUpdates(context.app_state, None, None))
     monkeypatch.setattr(packages, "read_updates", AsyncMock(return_value=evolve(OLD, packages=(BAD,))))
     with pytest.raises(UpdateFailed, match="did not work on pve1"):
         await packages.INSTALL_UPDATES.do(context)
@@ -95,9 +95,11 @@ async def test_a_new_system_stays_away_from_a_failed_kernel(context, monkeypatch
     assert [call.args[1] for call in pin.await_args_list] == pins
 
 
-@pytest.mark.parametrize("owed", ["restore_packages", "restore_files", "match_versions", "check_restart"])
-def test_each_repair_that_can_change_the_boot_checks_it(owed):
-    assert REPAIR.steps["check_restart"].when(SimpleNamespace(unfinished={owed}))
+@pytest.mark.parametrize(
+    "unfinished_work", ["restore_packages", "restore_files", "match_versions", "check_restart"]
+)
+def test_each_repair_that_can_change_the_boot_checks_it(unfinished_work):
+    assert REPAIR.steps["check_restart"].when(SimpleNamespace(unfinished={unfinished_work}))
 
 
 async def test_a_repair_advises_a_restart_only_if_the_node_would_come_back(context, monkeypatch):

@@ -21,10 +21,10 @@ from provd.provisioning.rebuild.steps import offline_install
     ],
 )
 async def test_the_router_can_come_or_go_during_the_downloads(monkeypatch, before, after, has_failed, waits):
-    owed = {"restore_packages": ""} if has_failed else {}
+    unfinished_work = {"restore_packages": ""} if has_failed else {}
     context = AsyncMock(
-        mark_unfinished=AsyncMock(side_effect=owed.setdefault),
-        has_unfinished=owed.__contains__,
+        mark_unfinished=AsyncMock(side_effect=unfinished_work.setdefault),
+        has_unfinished=unfinished_work.__contains__,
         has_done=lambda step: step == offline_install.CATCH_UP.name,
         incomplete=lambda _, message: Incomplete(message),
     )

@@ -168,7 +168,7 @@ async def test_a_member_without_the_temporary_key_is_left_alone(parts, about_to_
 async def test_no_answer_file_for_a_removed_node_that_is_listed_again(parts, admin):
     """Nothing has paused the operation, as in a copy of provd that runs beside the original."""
     operation = await recorded(parts, Kind.REBUILD, Stage.LEFT)
-    check = GuestCheck(parts.fleet, admin, parts.proxmox.passwords, parts.operations)
+    check = GuestCheck(parts.app_state, admin, parts.proxmox.passwords, parts.operations)
     admin.cluster.side_effect = [UNLISTED, DEAD, OFFLINE]
     assert [bool(await check.objection(operation)) for _ in range(3)] == [False, False, True]
     assert parts.store.read(operations.active)[0].paused

@@ -72,7 +72,7 @@ async def record_rebuild(parts: Parts) -> None:
         operations.open_(change.db, host, Kind.REBUILD, "a test", change.at)
         change.offer_installer(host.id, change.at + timedelta(hours=1), "a test")
 
-    await parts.fleet.change(write)
+    await parts.app_state.change(write)
 
 
 async def lead_to(parts: Parts, goal: State) -> None:
@@ -86,13 +86,13 @@ async def lead_to(parts: Parts, goal: State) -> None:
             [operation] = operations.active(change.db)
             operations.close(change.db, operation.id, Outcome.DONE, operation.reason, change.at)
 
-    await parts.fleet.change(write)
+    await parts.app_state.change(write)
 
 
 async def until_paused(parts: Parts) -> Operation:
     with trio.fail_after(TIMEOUT):
         while True:
-            changed = parts.fleet.change_signal.next()
+            changed = parts.app_state.change_signal.next()
             [operation] = parts.store.read(operations.active)
             if operation.paused:
                 return operation
@@ -169,7 +169,7 @@ async def test_a_container_on_another_node(
         await start_rebuild(parts)
         await lead_to(parts, state)
         nursery.start_soon(
-            RunMarker(run, parts.store).serve, parts.fleet.change_signal, parts.operations.pause
+            RunMarker(run, parts.store).serve, parts.app_state.change_signal, parts.operations.pause
         )
         await until_written(note)
         nursery.cancel_scope.cancel()

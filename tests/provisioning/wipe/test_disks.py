@@ -133,7 +133,7 @@ async def test_disks_with_the_same_serial_number_are_selected_separately(parts: 
     )
     disks = [Disk(device=f"/dev/sd{one}", serial="0000", wwn=f"0x{one}", wwn_id=f"0x{one}") for one in "ab"]
     known = Hardware(identity="", product="", installer=(9, 2), links=(), disks=tuple(disks))
-    await parts.fleet.change(lambda change: hardware.keep(change.db, host.id, known, change.at))
+    await parts.app_state.change(lambda change: hardware.keep(change.db, host.id, known, change.at))
     request = WipeRequest(hostname="pve1", force=True, disks=("0xa",))
     operation = await parts.provisioning.wipe_starter.start(host.id, request, "a test")
     found = parts.store.read(lambda db: wipes.get(db, operation.id))
@@ -154,16 +154,18 @@ async def test_the_order_is_not_repeated_for_other_disks(parts: Parts) -> None:
 async def test_a_machine_that_reports_is_not_reset(parts: Parts) -> None:
     """provd may not know that it has started it already. Nothing is erased until this is certain."""
     host, operation = await begin(parts)
-    await parts.fleet.found(host.id, lambda db: activity.has_in(db, operation.id, [Event.HOST_POWER]) or None)
-    assert parts.fleet.starting == {host.id}
+    await parts.app_state.found(
+        host.id, lambda db: activity.has_in(db, operation.id, [Event.HOST_POWER]) or None
+    )
+    assert parts.app_state.starting == {host.id}
     await ask(parts, operation)
     with trio.fail_after(TIMEOUT):
-        while parts.fleet.starting:
-            await parts.fleet.change_signal.next().wait()
+        while parts.app_state.starting:
+            await parts.app_state.change_signal.next().wait()
     await parts.provisioning.wipe_starter.select_disks(operation.id, "pve1", ["WX1"], "a test")
-    parts.fleet.starting.add(host.id)
+    parts.app_state.starting.add(host.id)
     assert await ask(parts, operation) == "wait\n"
-    parts.fleet.starting.clear()
+    parts.app_state.starting.clear()
     assert await ask(parts, operation) == "erase sda\n"
 
 
@@ -171,7 +173,7 @@ async def test_a_machine_that_does_not_boot_in_time(parts: Parts, monkeypatch: p
     """The time can end while provd is not running."""
     monkeypatch.setattr(HostDeadlines, "installer_end", lambda *_: now() - timedelta(minutes=1))
     host, operation = await begin(parts)
-    await parts.fleet.found(host.id, lambda db: operations.get(db, operation.id).outcome)
+    await parts.app_state.found(host.id, lambda db: operations.get(db, operation.id).outcome)
     ended = parts.store.read(lambda db: operations.get(db, operation.id))
     assert "did not boot the live system" in ended.detail
 
@@ -185,10 +187,12 @@ async def test_a_restart_ends_the_wipe(parts: Parts, monkeypatch: pytest.MonkeyP
     await order(parts, operation)
     await report(parts, operation, "erasing", "sda erasing 10 overwrite")
     await trio.testing.wait_all_tasks_blocked()
-    parts.baremetal.trail.heard(BootContact(mac=MAC, hop=Hop.DISCOVER, message="asked for a boot server"))
-    await parts.fleet.write_pending()
+    parts.baremetal.boot_tracker.on_contact(
+        BootContact(mac=MAC, hop=Hop.DISCOVER, message="asked for a boot server")
+    )
+    await parts.app_state.write_pending()
 
-    await parts.fleet.found(host.id, lambda db: operations.get(db, operation.id).outcome)
+    await parts.app_state.found(host.id, lambda db: operations.get(db, operation.id).outcome)
     ended = parts.store.read(lambda db: operations.get(db, operation.id))
     assert ended.reason.cause == "The machine was rebooted before all disks were erased."
     assert "was erased to 10%" in ended.reason.evidence[0]

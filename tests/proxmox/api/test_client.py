@@ -45,8 +45,8 @@ class Served:
     port: int
 
     async def status(self) -> ClusterStatus:
-        async with self.open() as member:
-            return await member.status()
+        async with self.open() as node:
+            return await node.status()
 
     @asynccontextmanager
     async def open(self, password: Secret = PASSWORD, fingerprint: str = "") -> AsyncIterator[ApiClient]:
@@ -76,8 +76,8 @@ async def served(directory: Path, name: str | None = "lab", profile: str = "pve9
 async def test_status_of_a_cluster(tmp_path: Path) -> None:
     """Name, quorum, version and all members, online or not."""
     async with served(tmp_path) as lab:
-        lab.cluster.add_member("pve2", "127.0.0.2")
-        lab.cluster.add_member("pve3", "127.0.0.3", online=False)
+        lab.cluster.add_cluster_node("pve2", "127.0.0.2")
+        lab.cluster.add_cluster_node("pve3", "127.0.0.3", online=False)
         with lab.cluster.edit() as state:
             state.nodes["pve3"].seen = False
         status = await lab.status()
@@ -94,26 +94,26 @@ async def test_status_without_quorum(tmp_path: Path) -> None:
     """The status says so."""
     async with served(tmp_path) as lab:
         for number in (2, 3):
-            lab.cluster.add_member(f"pve{number}", f"127.0.0.{number}", online=False)
+            lab.cluster.add_cluster_node(f"pve{number}", f"127.0.0.{number}", online=False)
         assert not (await lab.status()).quorate
 
 
 async def test_quorum_after_pvecm_expected(tmp_path: Path) -> None:
     """/cluster/status is wrong for minutes. The HA status is correct."""
-    async with served(tmp_path) as lab, lab.open() as member:
+    async with served(tmp_path) as lab, lab.open() as api:
         with lab.cluster.edit() as state:
             state.quorum_regained_at, state.timings.quorum_seen = time.time(), 0
-        [row] = [row for row in await member.get("/cluster/status") if row["type"] == "cluster"]
+        [row] = [row for row in await api.get("/cluster/status") if row["type"] == "cluster"]
         assert row["quorate"] == 0
-        assert (await member.status()).quorate
+        assert (await api.status()).quorate
 
 
 async def test_status_without_a_cluster(tmp_path: Path) -> None:
     """No name, version 0, and the node itself."""
     async with served(tmp_path, name=None) as lab:
         status = await lab.status()
-        async with lab.open() as member:
-            configured = await member.config_nodes()
+        async with lab.open() as node:
+            configured = await node.config_nodes()
     me = NodeStatus(name="pve1", nodeid=0, ip=ip_address("127.0.0.1"), online=True, local=True)
     assert status == ClusterStatus(name=None, quorate=True, version=0, nodes=(me,))
     assert configured == ()
@@ -122,9 +122,9 @@ async def test_status_without_a_cluster(tmp_path: Path) -> None:
 async def test_configured_nodes(tmp_path: Path) -> None:
     """Numbers in corosync.conf arrive as strings."""
     async with served(tmp_path) as lab:
-        lab.cluster.add_member("pve2", "127.0.0.2", online=False)
-        async with lab.open() as member:
-            nodes = await member.config_nodes()
+        lab.cluster.add_cluster_node("pve2", "127.0.0.2", online=False)
+        async with lab.open() as cluster_node:
+            nodes = await cluster_node.config_nodes()
     assert sorted(nodes, key=lambda node: node.nodeid) == [
         ConfigNode(name=f"pve{n}", nodeid=n, quorum_votes=1, ring0_addr=ip, links={0: ip})
         for n, ip in ((1, "127.0.0.1"), (2, "127.0.0.2"))
@@ -184,9 +184,9 @@ async def test_invalid_addresses(address: str) -> None:
 @pytest.mark.parametrize("profile", ["pve91", "pve81"])
 async def test_errors_contain_the_message_of_the_member(tmp_path: Path, profile: str) -> None:
     """New releases send it in the body, old ones in the status line."""
-    async with served(tmp_path, profile=profile) as lab, lab.open() as member:
+    async with served(tmp_path, profile=profile) as lab, lab.open() as api:
         with pytest.raises(ClusterFailed, match=r"/nowhere answered 501 Method 'GET /nowhere' not impl"):
-            await member.get("/nowhere")
+            await api.get("/nowhere")
 
 
 # --- answers of every kind -------------------------------------------------------------------------
@@ -295,6 +295,6 @@ def test_errors_name_the_parameters() -> None:
 async def test_a_ticket_is_not_shown(tmp_path: Path) -> None:
     """`repr` of a ticket and of a member does not contain it."""
     assert "PVE:root@pam" not in repr(Ticket(ticket="PVE:root@pam:1234"))
-    async with served(tmp_path) as lab, lab.open() as member:
-        assert "PVE" in member.headers["Cookie"]
-        assert "PVE" not in repr(member)
+    async with served(tmp_path) as lab, lab.open() as node:
+        assert "PVE" in node.headers["Cookie"]
+        assert "PVE" not in repr(node)

@@ -40,18 +40,18 @@ PASSING = [(595, "Connection refused"), (596, "Broken pipe"), httpx.RemoteProtoc
 
 @pytest.mark.parametrize("failure", PASSING, ids=str)
 async def test_a_passing_failure_is_not_reported(failure: Failure, autojump_clock: object) -> None:
-    member = failing([*repeat(failure, 15), (200, "OK")] * 3)
-    assert [await member.get("/storage") for _ in range(3)] == ["data"] * 3
+    api = failing([*repeat(failure, 15), (200, "OK")] * 3)
+    assert [await api.get("/storage") for _ in range(3)] == ["data"] * 3
 
 
 @pytest.mark.parametrize("failure", PASSING, ids=str)
 async def test_many_reads_wait_once_for_a_lasting_failure(failure: Failure, autojump_clock: object) -> None:
-    member = failing(repeat(failure))
+    api = failing(repeat(failure))
     for _ in range(2):
         began = trio.current_time()
         for _ in range(10):
             with pytest.raises(ClusterFailed):
-                await member.get("/storage")
+                await api.get("/storage")
         assert repeats.REPEAT_SECONDS <= trio.current_time() - began <= repeats.REPEAT_SECONDS + 1
         await trio.sleep(repeats.REST_SECONDS)
 
@@ -76,9 +76,9 @@ async def test_a_node_with_a_new_certificate_is_asked_itself(
     tmp_path: Path, login: Secret | ApiToken
 ) -> None:
     async with served_cluster(tmp_path, 2) as cluster, ApiLogins() as logins:
-        member = await logins.log_in(f"{NET}.1", cluster.read().api_port, cluster.fingerprint("pve1"), login)
-        before = await member.get("/nodes/pve2/version")
+        api = await logins.log_in(f"{NET}.1", cluster.read().api_port, cluster.fingerprint("pve1"), login)
+        before = await api.get("/nodes/pve2/version")
         with cluster.edit() as state:
             state.nodes["pve2"].cert_changed_at = time.time()
-        assert (await member.send("GET", "/nodes/pve2/version")).status_code == 596
-        assert await member.get("/nodes/pve2/version") == before
+        assert (await api.send("GET", "/nodes/pve2/version")).status_code == 596
+        assert await api.get("/nodes/pve2/version") == before

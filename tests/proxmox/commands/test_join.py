@@ -45,9 +45,9 @@ def host(request: pytest.FixtureRequest, lab: Lab) -> FakeRoot:
 
 async def add_node(lab: Lab, *options: str) -> bytes:
     """Add pve5 on pve1, and return the input for the join."""
-    member = FakeRoot(lab.member)
+    cluster_node = FakeRoot(lab.cluster_node)
     request = {"link0": NEWCOMER} | dict.fromkeys(options, "1")
-    done = await member.run(commands.addnode_command("pve5", request))
+    done = await cluster_node.run(commands.addnode_command("pve5", request))
     assert done.exit_status == 0, done
     return done.stdout.encode() + b"\n"
 
@@ -180,8 +180,8 @@ async def test_reports_what_prevents_a_join(lab: Lab) -> None:
 
 async def test_an_error_does_not_contain_the_key(lab: Lab) -> None:
     """provd's errors quote the output of commands."""
-    shutil.rmtree(lab.member / "etc/corosync")
-    done = await FakeRoot(lab.member).run(commands.addnode_command("pve5", {"link0": NEWCOMER}))
+    shutil.rmtree(lab.cluster_node / "etc/corosync")
+    done = await FakeRoot(lab.cluster_node).run(commands.addnode_command("pve5", {"link0": NEWCOMER}))
     assert done.exit_status != 0
     key = b64encode((lab.cluster.directory / "authkey").read_bytes()).decode()
     assert key not in done.stdout + done.stderr
@@ -196,27 +196,27 @@ def test_the_repr_of_the_files_has_no_key() -> None:
 
 
 @pytest.fixture
-def member(tmp_path: Path) -> FakeRoot:
+def cluster_node(tmp_path: Path) -> FakeRoot:
     return FakeRoot(tmp_path)
 
 
-async def test_the_key_of_the_former_installation_is_removed(member: FakeRoot) -> None:
+async def test_the_key_of_the_former_installation_is_removed(cluster_node: FakeRoot) -> None:
     """But not the current key, nor those of other hosts."""
-    member.put("root/.ssh/id_rsa.pub", PVE3)
-    member.put(f"{DATABASE}/before-join/config.db", "")
+    cluster_node.put("root/.ssh/id_rsa.pub", PVE3)
+    cluster_node.put(f"{DATABASE}/before-join/config.db", "")
     old = "ssh-rsa AAAAB3Nza+old root@pve3\n"
-    member.put(KEYS, f"{OTHERS}{old}{PVE3}{old}")
+    cluster_node.put(KEYS, f"{OTHERS}{old}{PVE3}{old}")
     for _ in range(2):
-        assert (await member.run(commands.finish_command("pve3"))).exit_status == 0
-        assert member.read(KEYS) == OTHERS + PVE3
-    assert list((member.root / DATABASE).iterdir()) == []
+        assert (await cluster_node.run(commands.finish_command("pve3"))).exit_status == 0
+        assert cluster_node.read(KEYS) == OTHERS + PVE3
+    assert list((cluster_node.root / DATABASE).iterdir()) == []
 
 
 @pytest.mark.parametrize("own", [None, "", "\n"])
-async def test_removes_no_key_if_the_current_one_is_unknown(member: FakeRoot, own: str | None) -> None:
+async def test_removes_no_key_if_the_current_one_is_unknown(cluster_node: FakeRoot, own: str | None) -> None:
     """Any of them could be the current one."""
     if own is not None:
-        member.put("root/.ssh/id_rsa.pub", own)
-    member.put(KEYS, OTHERS + PVE3)
-    await member.run(commands.finish_command("pve3"))
-    assert member.read(KEYS) == OTHERS + PVE3
+        cluster_node.put("root/.ssh/id_rsa.pub", own)
+    cluster_node.put(KEYS, OTHERS + PVE3)
+    await cluster_node.run(commands.finish_command("pve3"))
+    assert cluster_node.read(KEYS) == OTHERS + PVE3

@@ -180,9 +180,9 @@ async def copy_of(node: FakeRoot, said: str) -> dict[str, str]:
     name = said.removeprefix("copy ")
     with tarfile.open(f"{node.root}{name}") as archive:
         return {
-            member.name: content.read().decode()
-            for member in archive.getmembers()
-            if (content := archive.extractfile(member)) is not None
+            cluster_node.name: content.read().decode()
+            for cluster_node in archive.getmembers()
+            if (content := archive.extractfile(cluster_node)) is not None
         }
 
 

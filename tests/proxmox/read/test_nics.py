@@ -19,8 +19,8 @@ REPORT = """\
 
 
 async def macs(network, report):
-    member = answering({"/nodes/a/network": network, "/nodes/a/report": report})
-    cards = await read_nics(member, "a") or await read_nics_in_report(member, "a")
+    node = answering({"/nodes/a/network": network, "/nodes/a/report": report})
+    cards = await read_nics(node, "a") or await read_nics_in_report(node, "a")
     return [str(card.mac) for card in cards]
 
 

@@ -19,8 +19,8 @@ async def update(own: OwnGuest, cluster: Cluster) -> str | None:
     """The node that hosts provd."""
     port = cluster.read().api_port
     async with ApiLogins() as logins:
-        member = await logins.log_in(f"{NET}.1", port, cluster.fingerprint("pve1"), PASSWORD)
-        await own.update(member, await read_guests(member))
+        node = await logins.log_in(f"{NET}.1", port, cluster.fingerprint("pve1"), PASSWORD)
+        await own.update(node, await read_guests(node))
     return own.last.node if own.last is not None else None
 
 

@@ -25,7 +25,7 @@ async def watched(directory):
     """With `mock_clock`, no time limit passes on a slow machine, so no request is repeated."""
     async with open_lab(directory) as lab:
         nodes = watch.NodeWatch(
-            fleet=lab.watch._fleet, connection=lab.connection, admin=None, monitor=lab.watch
+            app_state=lab.watch._app_state, connection=lab.connection, admin=None, monitor=lab.watch
         )
         await lab.observe()
         await nodes.observe()

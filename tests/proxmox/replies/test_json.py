@@ -23,7 +23,7 @@ def with_gaps(row):
     return missing + [row | {key: empty} for key in row for empty in ("", None)]
 
 
-def member(*rows):
+def cluster_node(*rows):
     return AsyncMock(**{"get.return_value": list(rows)})
 
 
@@ -102,7 +102,7 @@ def test_a_qdevice_keeps_its_votes(row):
 )
 async def test_a_watchdog_is_not_overlooked(row):
     with suppress(ClusterFailed):
-        found = await read_fencing(member({"type": "fencing", "armed-state": "disarmed"}, row), "a")
+        found = await read_fencing(cluster_node({"type": "fencing", "armed-state": "disarmed"}, row), "a")
         assert found is Fencing.ARMED
 
 
@@ -111,13 +111,13 @@ async def test_an_installed_package_needs_a_version(row):
     manager = {"Package": "pve-manager", "CurrentState": "Installed", "OldVersion": "9"}
     with pytest.raises(ClusterFailed):
         await read_versions(
-            member(manager, row | {"Package": "qemu-server", "CurrentState": "Installed"}), "a"
+            cluster_node(manager, row | {"Package": "qemu-server", "CurrentState": "Installed"}), "a"
         )
 
 
 async def test_a_card_without_an_address_makes_all_unknown():
     cards = ({"type": "eth", "exists": 1, "iface": name} for name in ("enx020000000001", "eno1"))
-    assert await read_nics(member(*cards), "a") == ()
+    assert await read_nics(cluster_node(*cards), "a") == ()
 
 
 @pytest.mark.parametrize(

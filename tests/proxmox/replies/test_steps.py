@@ -86,8 +86,8 @@ async def test_a_new_member_needs_both_files_of_corosync(text):
 
 
 async def test_a_member_is_not_imported_with_unread_disks():
-    importer, node = AsyncMock(fleet=Mock()), Mock()
-    importer.fleet.store.read.return_value = [node]
+    importer, node = AsyncMock(app_state=Mock()), Mock()
+    importer.app_state.store.read.return_value = [node]
     importer.admin.machine_of.return_value = parse_machine(Completed(137, "\n\nMAC=02:00:00:00:00:01", ""))
     with pytest.raises(ClusterFailed, match="could not read its disks"):
         await NodeImporter._read(importer, node, {})

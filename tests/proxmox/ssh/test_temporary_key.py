@@ -12,7 +12,7 @@ from provd.proxmox.ssh.temporary_key import TemporaryKeys
 from provd.store import hosts, operations
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import open_store
-from provd.store.host_changes import Change, Fleet
+from provd.store.host_changes import AppState, Change
 from provd.system.keys import Seal
 
 
@@ -28,7 +28,7 @@ async def test_a_cancelled_operation_needs_no_sealing_key(tmp_path: Path) -> Non
         return operation
 
     with open_store(tmp_path / "provd.db") as store:
-        operation = await Fleet(store, ChangeSignal()).change(begin)
+        operation = await AppState(store, ChangeSignal()).change(begin)
         with pytest.raises(ConfigError, match="another database key"):
             after.check_all(store)
         await store.write(lambda db: operations.decide(db, operation, Outcome.CANCELLED))

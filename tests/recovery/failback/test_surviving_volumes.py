@@ -16,7 +16,7 @@ async def test_a_volume_that_its_storage_does_not_list_is_not_lost(lab):  # noqa
     lab.has("tank")
     lab.view = evolve(lab.view, cluster=cluster(3))
     found = await lab.recovery("rootfs: tank:subvol-100-disk-0\n", kind="lxc")
-    assert (found.fate, "content “Container”" in found.message) == ("unknown", True)
+    assert (found.recovery_option, "content “Container”" in found.message) == ("unknown", True)
 
 
 async def test_an_old_dataset_counts_although_its_storage_does_not_list_it(tmp_path):

@@ -76,7 +76,7 @@ class Lab:
 
     async def contacts(self, **changed):
         readings = {name: Reading(contact=changed.get(name, Contact.ONLINE)) for name in self.hosts}
-        await self.parts.fleet.change(lambda change: node_readings.replace_all(change.db, readings))
+        await self.parts.app_state.change(lambda change: node_readings.replace_all(change.db, readings))
 
     async def has(self, *guests):
         self.guests = guests

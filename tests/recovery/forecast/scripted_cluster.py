@@ -60,7 +60,7 @@ class ScriptedCluster:
         self.survey = evolve(self.survey, cluster=evolve(cluster(3), nodes=cluster(3).nodes[-size:], **more))
 
     def uses(self, *services):
-        self.survey = evolve(self.survey, servers=InfrastructureGuests(services=services))
+        self.survey = evolve(self.survey, infrastructure_guests=InfrastructureGuests(services=services))
 
     def guest(self, vmid, *lines, on="local-lvm", node="pve3", status="running"):
         """A container."""

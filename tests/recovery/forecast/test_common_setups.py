@@ -68,8 +68,10 @@ async def test_a_server_behind_a_router_is_unknown_until_the_owner_names_it(site
     site.back_up(139, "pbs", 5)
     assert gaps(await site.observe()) == [("hidden server", "", "unknown", (100, 139))]
     for answer, risk in (({"is_denied": True}, None), ({"address": "10.9.0.5"}, "loss")):
-        servers = evolve(site.survey.servers, corrections=(Correction(vmid=139, role=role, **answer),))
-        site.survey = evolve(site.survey, servers=servers)
+        servers = evolve(
+            site.survey.infrastructure_guests, corrections=(Correction(vmid=139, role=role, **answer),)
+        )
+        site.survey = evolve(site.survey, infrastructure_guests=servers)
         assert risk_of(await site.observe()) == risk
 
 
@@ -316,7 +318,7 @@ async def test_an_export_in_the_fstab_of_another_node_survives_on_its_data_disk(
     site.guest(100, "mp0: /srv,mp=/data", on="nas", node="pve1")
     scenarios = (await site.observe()).scenarios
     assert [one.guests[0].volumes[1].origin for one in scenarios] == ["data_disk", "nothing"]
-    assert site.survey.servers.services[0].source == "10.0.0.3:/mnt/data/cloud"
+    assert site.survey.infrastructure_guests.services[0].source == "10.0.0.3:/mnt/data/cloud"
 
 
 @pytest.mark.parametrize(

@@ -84,7 +84,7 @@ async def test_a_real_plan_does_not_trust_a_mount_from_the_dead_node(lab):
     await lab.observe()
     view = ClusterObservation.of(evolve(lab.survey, cluster=lab.survey.cluster.with_off(["pve3"])))
     dead = DeadNode(lab.settings, None, frozenset({"10.0.0.3"}))
-    [fate] = await read_recoveries(
+    [recovery_option] = await read_recoveries(
         lambda node, command: lab.nodes[node].run(command), view, "pve3", dead=dead
     )
-    assert [one.key for one in fate.guest.volumes if one.is_found] == ["rootfs"]
+    assert [one.key for one in recovery_option.guest.volumes if one.is_found] == ["rootfs"]

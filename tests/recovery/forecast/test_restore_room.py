@@ -61,6 +61,6 @@ async def test_the_plan_of_a_replacement_warns_with_the_size(after_death, status
     config = f"hostname: files\nrootfs: local-lvm:vm-100-disk-0,size=8G\n{MOUNT}\n"
     after_death.backup(1, config, kind="lxc")
     after_death.answer("storagenas", status)
-    report = run_replacement_checks(evolve(dead(), guests=await after_death.fates(config, kind="lxc")))
+    report = run_replacement_checks(evolve(dead(), guests=await after_death.recoveries(config, kind="lxc")))
     [check] = (check for check in report.checks if check.name == "restore room")
     assert (words in check.message, check.blocks) == (True, False)

@@ -34,7 +34,9 @@ NO_IMAGE = Effect(name="image", severity=Severity.OBSTACLE, message="No installe
 
 def serve(lab, nursery):
     nursery.start_soon(
-        run_background_job, lab.parts.fleet, lab.parts.fleet.background_jobs.scheduled_jobs[FORECAST.name]
+        run_background_job,
+        lab.parts.app_state,
+        lab.parts.app_state.background_jobs.scheduled_jobs[FORECAST.name],
     )
 
 
@@ -81,7 +83,7 @@ async def test_an_operation_ends_a_round_and_causes_another(lab, clock, nursery)
     await lab.check()
     serve(lab, nursery)
     await host_in(lab.parts, State.READY, "pve3", 3)
-    await lab.parts.fleet.note(NewActivity(event=Event.OPERATION_DONE, message="done", operation_id=1))
+    await lab.parts.app_state.note(NewActivity(event=Event.OPERATION_DONE, message="done", operation_id=1))
     await clock.run(20 * MINUTE, 20)
     assert lab.rounds == 2
     lab.gate = trio.Event()
@@ -136,7 +138,7 @@ async def test_removed_nodes_and_a_former_cluster_go(lab, clock):
     assert "provd cluster import" in (await lab.call("GET", "forecast"))["gaps"][0]["advice"]
     await lab.contacts(pve2=Contact.UNLISTED)
     assert [one.node for one in lab.parts.recovery.forecasts.current()] == ["pve1"]
-    await lab.parts.fleet.change(lambda change: forget_cluster(change, ""))
+    await lab.parts.app_state.change(lambda change: forget_cluster(change, ""))
     assert (lab.parts.store.read(forecasts.everyone), lab.parts.recovery.forecasts.marks()) == ({}, ())
 
 

@@ -57,7 +57,13 @@ SERVERS = InfrastructureGuests(
 
 def downtime(*off, **changes):
     return evolve(
-        Downtime(node="pve1", addresses={"10.0.0.11"}, others=(PVE2,), servers=SERVERS, off=frozenset(off)),
+        Downtime(
+            node="pve1",
+            addresses={"10.0.0.11"},
+            others=(PVE2,),
+            infrastructure_guests=SERVERS,
+            off=frozenset(off),
+        ),
         **changes,
     )
 

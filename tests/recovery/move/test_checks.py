@@ -28,7 +28,9 @@ from recovery.replace.test_checks import SYSTEM, dead
 
 read = test_data_locations.read
 ALONE = with_facts(
-    lab(1, nodes=nodes(3)[2:]), sit_out=FinalBackupPlan(), install_facts=InstallFacts(address=STATIC)
+    lab(1, nodes=nodes(3)[2:]),
+    final_backup_plan=FinalBackupPlan(),
+    install_facts=InstallFacts(address=STATIC),
 )
 
 

@@ -24,7 +24,7 @@ BOTH = frozenset({"rootfs", "mp0"})
 BACKUP = Backup("nas:a", NOW - DAY, BOTH)
 OLD_REPLICA = Replica("pve2", NOW - 2 * DAY, BOTH)
 NEW_PARTIAL_REPLICA = Replica("pve2", NOW, frozenset({"rootfs"}))
-RUNNING = Operation(id=7, host_id=1, hostname="pve1", kind=Kind.GUESTS, started_by="me", started_at=NOW)
+RUNNING = Operation(id=7, host_id=1, hostname="pve1", kind=Kind.RESCUE, started_by="me", started_at=NOW)
 DOWN = RecoveryFacts(name="pve1", presence=NodePresence.OFFLINE)
 BACK = RecoveryFacts(name="pve1", presence=NodePresence.ONLINE)
 

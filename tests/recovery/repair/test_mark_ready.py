@@ -73,4 +73,4 @@ async def test_a_host_that_is_offline_stays_failed(parts: Parts) -> None:
     host_id = await cancelled_host(parts)
     with pytest.raises(Conflict, match="not online"):
         await marker(parts, online=False).mark(host_id, "anna")
-    assert parts.fleet.host(host_id).state is State.FAILED
+    assert parts.app_state.host(host_id).state is State.FAILED

@@ -56,14 +56,14 @@ def saved_place(node, volume, **storages):
     )
 
 
-def dead(members=None, life=None, candidate=None, **request):
+def dead(nodes=None, life=None, candidate=None, **request):
     return ReplacementFacts(
         request=ReplaceRequest(**request),
         host=host(),
-        survey=evolve(SURVEY, cluster=members or cluster(5, 3)),
+        survey=evolve(SURVEY, cluster=nodes or cluster(5, 3)),
         newcomer=GOOD,
         life=life or SignsOfLife(),
-        snapshot=None,
+        config_backup=None,
         old=OLD,
         candidate=candidate,
         old_nics=(),
@@ -72,8 +72,8 @@ def dead(members=None, life=None, candidate=None, **request):
     )
 
 
-def with_service(state, members=None, node="pve3"):
-    facts = dead(members)
+def with_service(state, nodes=None, node="pve3"):
+    facts = dead(nodes)
     services = (HaService(sid="vm:100", node=node, state=state),)
     return evolve(facts, survey=evolve(facts.survey, ha_services=services))
 

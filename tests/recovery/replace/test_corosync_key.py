@@ -14,7 +14,7 @@ NODES = tuple(Node(name=f"pve{number}", nodeid=number, online=number != 3) for n
 CLUSTER = Cluster(name="lab", version=1, quorate=True, nodes=NODES)
 
 
-class Members:
+class ClusterNodes:
     def __init__(self, directory):
         self.roots = {name: FakeRoot(directory / name) for name in ("pve1", "pve2", "pve4")}
         self.unreachable = set()
@@ -41,45 +41,45 @@ class Members:
 
 
 @pytest.fixture
-def members(tmp_path):
-    return Members(tmp_path)
+def nodes(tmp_path):
+    return ClusterNodes(tmp_path)
 
 
 async def no_obstacle():
     return ""
 
 
-async def test_corosync_reloads_once_after_all_members_have_the_same_new_key(members, tmp_path):
-    await renew_key(members, CLUSTER, no_obstacle)
-    [(name, key, mode)] = members.files()
+async def test_corosync_reloads_once_after_all_members_have_the_same_new_key(nodes, tmp_path):
+    await renew_key(nodes, CLUSTER, no_obstacle)
+    [(name, key, mode)] = nodes.files()
     assert (name, len(key), mode) == ("authkey", 256, 0o400)
-    assert members.reloads() == ["corosync-cfgtool -R"]
+    assert nodes.reloads() == ["corosync-cfgtool -R"]
     assert len({line.split()[0] for line in (tmp_path / "loaded").read_text().splitlines()}) == 1
 
 
-async def test_no_key_changes_if_a_member_does_not_answer(members):
-    members.unreachable = {"pve4"}
+async def test_no_key_changes_if_a_member_does_not_answer(nodes):
+    nodes.unreachable = {"pve4"}
     with pytest.raises(ClusterFailed, match="pve4"):
-        await renew_key(members, CLUSTER, no_obstacle)
-    assert {root.read(KEY) for root in members.roots.values()} == {OLD}
-    assert members.reloads() == []
+        await renew_key(nodes, CLUSTER, no_obstacle)
+    assert {root.read(KEY) for root in nodes.roots.values()} == {OLD}
+    assert nodes.reloads() == []
 
 
-async def test_the_others_get_the_old_key_back_if_one_cannot_take_the_new_one(members):
-    members.roots["pve2"].program("mv", "echo 'Read-only file system' >&2; exit 1")
+async def test_the_others_get_the_old_key_back_if_one_cannot_take_the_new_one(nodes):
+    nodes.roots["pve2"].program("mv", "echo 'Read-only file system' >&2; exit 1")
     with pytest.raises(KeyUnchanged, match="pve2: Read-only file system"):
-        await renew_key(members, CLUSTER, no_obstacle)
-    assert members.files() == {("authkey", OLD.encode(), 0o400)}
-    assert members.reloads() == []
+        await renew_key(nodes, CLUSTER, no_obstacle)
+    assert nodes.files() == {("authkey", OLD.encode(), 0o400)}
+    assert nodes.reloads() == []
 
 
-async def test_another_attempt_repairs_an_interrupted_exchange(members):
-    members.roots["pve1"].put(f"{KEY}.provd-old", OLD)
-    (members.roots["pve1"].root / KEY).unlink()
-    members.roots["pve1"].put(KEY, "of the interrupted attempt")
-    members.roots["pve2"].put(f"{KEY}.provd-new", "of the interrupted attempt", 0o400)
-    await renew_key(members, CLUSTER, no_obstacle)
-    [(name, key, _)] = members.files()
+async def test_another_attempt_repairs_an_interrupted_exchange(nodes):
+    nodes.roots["pve1"].put(f"{KEY}.provd-old", OLD)
+    (nodes.roots["pve1"].root / KEY).unlink()
+    nodes.roots["pve1"].put(KEY, "of the interrupted attempt")
+    nodes.roots["pve2"].put(f"{KEY}.provd-new", "of the interrupted attempt", 0o400)
+    await renew_key(nodes, CLUSTER, no_obstacle)
+    [(name, key, _)] = nodes.files()
     assert (name, len(key)) == ("authkey", 256)
 
 
@@ -87,14 +87,14 @@ async def test_another_attempt_repairs_an_interrupted_exchange(members):
     ("totem", "expected"),
     [("secauth: on", True), ("crypto_hash: sha256", True), ("secauth: off", False), ("#secauth: on", False)],
 )
-async def test_a_key_counts_only_if_corosync_authenticates(members, totem, expected):
-    members.roots["pve1"].put("etc/corosync/corosync.conf", f"totem {{\n  {totem}\n}}\n")
-    assert await uses_key(members, avoid="pve3") is expected
+async def test_a_key_counts_only_if_corosync_authenticates(nodes, totem, expected):
+    nodes.roots["pve1"].put("etc/corosync/corosync.conf", f"totem {{\n  {totem}\n}}\n")
+    assert await uses_key(nodes, avoid="pve3") is expected
 
 
-async def test_the_key_stays_if_the_last_look_after_the_logins_objects(members):
+async def test_the_key_stays_if_the_last_look_after_the_logins_objects(nodes):
     def files():
-        return {name: root.files("usr", "run") for name, root in members.roots.items()}
+        return {name: root.files("usr", "run") for name, root in nodes.roots.items()}
 
     async def look():
         assert all("etc/corosync/authkey.provd-new" in one for one in files().values())
@@ -102,5 +102,5 @@ async def test_the_key_stays_if_the_last_look_after_the_logins_objects(members):
 
     before = files()
     with pytest.raises(ClusterFailed, match="runs again"):
-        await renew_key(members, CLUSTER, look)
+        await renew_key(nodes, CLUSTER, look)
     assert files() == before

@@ -39,18 +39,18 @@ def facts(guests, *chosen):
 
 def test_the_advised_options_bring_back_a_router_after_the_server_of_its_backup():
     guests = [guest(101, serves=(ROUTER,), **ON_KEEPER), guest(139, serves=(KEEPER,), backup=BACKUP)]
-    assert facts(guests, 101).outlook.starts == ()
+    assert facts(guests, 101).prediction.starts == ()
     advice = guest_checks.servers(facts(guests)).advice
     assert "DHCP server, run `provd host rescue pve3`" in advice
     advised = facts(guests, *map(int, re.findall(r"`--restore-guest (\d+)`", advice)))
-    assert advised.outlook.starts == (139, 101)
+    assert advised.prediction.starts == (139, 101)
     assert re.search("CT 139 .*, then .*CT 101", guest_checks.servers(advised).message)
 
 
 @pytest.mark.parametrize(("unsearched", "is_possible"), [(["pbs"], False), (["pbs", "usb"], True)])
 def test_a_server_needs_a_place_for_its_backup_that_it_does_not_serve(unsearched, is_possible):
     guests = [guest(130, **ON_KEEPER), guest(139, serves=(KEEPER,), **ON_KEEPER | {"unsearched": unsearched})]
-    assert list(map(facts(guests).outlook.can_restore, guests)) == [is_possible] * 2
+    assert list(map(facts(guests).prediction.can_restore, guests)) == [is_possible] * 2
     assert ("provd manual backup-server" not in guest_checks.servers(facts(guests)).advice) is is_possible
 
 
@@ -69,7 +69,7 @@ def test_an_intact_server_starts_unasked_if_it_ran_on_the_node(proof, was_off, h
     record = InfrastructureGuests(
         candidates={} if was_off is None else {101: KnownGuest(vmid=101, is_off=was_off)}
     )
-    assert evolve(facts([router]), servers=record).outlook.starts == starts
+    assert evolve(facts([router]), infrastructure_guests=record).prediction.starts == starts
 
 
 def test_the_summary_tells_good_news_from_bad():
@@ -123,13 +123,13 @@ def test_a_rescued_guest_is_not_said_to_have_needed_no_restore():
     ],
 )
 def test_a_volume_is_only_on_the_old_system_unless_a_copy_is_known(found, keys):
-    assert facts([found]).outlook.only_on_old_system(found) == keys
+    assert facts([found]).prediction.only_on_old_system(found) == keys
 
 
 def test_a_guest_that_may_have_newer_data_is_not_recommended():
     old = evolve(BACKUP, at=GOOD.at - timedelta(days=9))
     guests = [guest(100, backup=old), guest(101, backup=old, unsearched=["usb"]), guest(102)]
-    assert facts(guests).outlook.recommended(GOOD.at) == (100,)
+    assert facts(guests).prediction.recommended(GOOD.at) == (100,)
 
 
 @pytest.mark.parametrize(
@@ -138,4 +138,4 @@ def test_a_guest_that_may_have_newer_data_is_not_recommended():
 def test_data_on_the_old_system_is_needed_unless_all_of_it_is_expendable(marked, is_needed):
     lost = evolve(guest(100), other_losses=("mp0",))
     marks = [Mark(vmid=100, name="", identity="", key=key, by="me", at=GOOD.at) for key in marked]
-    assert facts([lost]).outlook.leaves_needed_data(lost, marks) == is_needed
+    assert facts([lost]).prediction.leaves_needed_data(lost, marks) == is_needed

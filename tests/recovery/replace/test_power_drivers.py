@@ -25,5 +25,5 @@ async def test_the_new_machine_has_only_wake_on_lan(parts, drivers):
     options = evolve(context.host.options, power=drivers)
     await context.store.write(lambda db: hosts.set_options(db, context.host_id, options))
     machine = steps.NewMachine(mac=Mac("02:00:00:00:09:09"), identity=HostIdentity(), cards=())
-    await context.fleet.change(partial(steps._change_machine, context, machine=machine))
+    await context.app_state.change(partial(steps._change_machine, context, machine=machine))
     assert context.host.options.power == (WakeOnLan(),)

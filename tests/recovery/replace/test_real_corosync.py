@@ -82,7 +82,7 @@ class Survivor:
             while await self.is_quorate() is not quorate:
                 await trio.sleep(0.1)
 
-    async def until_members(self, count):
+    async def until_nodes(self, count):
         command = self.command("corosync-quorumtool -s")
         with trio.fail_after(TIMEOUT):
             while True:
@@ -180,7 +180,7 @@ async def test_the_guard_lowers_no_votes_once_a_node_with_a_majority_has_connect
 
             with os.fdopen(os.open(ended, os.O_RDONLY | os.O_NONBLOCK), "rb") as guard:
                 async with running_corosync(second, tmp_path / "pve2", both, key):
-                    await survivor.until_members(2)
+                    await survivor.until_nodes(2)
                 await survivor.until(quorate=False)
                 looks.write(b"\n")
                 with trio.fail_after(TIMEOUT):

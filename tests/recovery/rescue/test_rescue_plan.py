@@ -77,7 +77,7 @@ def facts(*guests, memory=(8, 8), lvm=100, zfs=100, nas=0, **more):
     processor = CpuModel(vendor="GenuineIntel", flags=frozenset({"sse4_2", "aes"}))
     one, two = (Capacity(memory=size << 30, processor=processor) for size in memory)
     sizes = {"lvm": lvm, "zfs": zfs, "nas": nas}
-    members = Migrations(
+    nodes = Migrations(
         each=(),
         room={(node, name): size << 30 for node in NODES for name, size in sizes.items()},
         inactive=frozenset((node, name) for node in NODES for name in SERVED),
@@ -96,8 +96,8 @@ def facts(*guests, memory=(8, 8), lvm=100, zfs=100, nas=0, **more):
             it: StorageDefinition(storage=it, content="images,rootdir", shared=it in SHARED)
             for it in (*sizes, *SERVED)
         },
-        servers=SERVERS,
-        offers=Offers(members=members, cores={"pve1": 4, "pve2": 8}, mappings={("pve2", "usb:stick")}),
+        infrastructure_guests=SERVERS,
+        offers=Offers(migrations=nodes, cores={"pve1": 4, "pve2": 8}, mappings={("pve2", "usb:stick")}),
     )
     return evolve(found, **more)
 
@@ -380,7 +380,7 @@ def test_only_what_ha_and_an_earlier_rescue_have_left_is_done():
 def test_a_pair_shows_its_plan_before_either_consent():
     found = facts(guest(100, ON_NAS), cluster=evolve(cluster(3, 3).without_node("pve2"), quorate=False))
     plan = decide(found, RescueRequest())
-    assert (plan.is_blocked, plan.needs_word, plan.lowers_votes, plan.guests[0].target) == (
+    assert (plan.is_blocked, plan.needs_confirmation, plan.lowers_votes, plan.guests[0].target) == (
         True,
         True,
         True,
@@ -401,7 +401,7 @@ def test_a_pair_shows_its_plan_before_either_consent():
 )
 def test_no_word_helps_without_a_dead_node_and_a_survivor(change):
     plan = decide(facts(**change), RescueRequest(old_system_is_off=True))
-    assert (plan.is_blocked, plan.needs_word) == (True, False)
+    assert (plan.is_blocked, plan.needs_confirmation) == (True, False)
 
 
 @pytest.mark.parametrize(
@@ -442,7 +442,7 @@ def random_facts(pick):
 
 
 def check_orders(found, plan):
-    members, used, started = found.offers.members, Counter(), set()
+    nodes, used, started = found.offers.migrations, Counter(), set()
     stored = {one.vmid: one.stored for one in found.guests}
     assert sorted(one.vmid for one in plan.guests) == sorted(stored)
     assert all(one.advice for one in plan.guests if one.verdict == "cannot_come")
@@ -452,13 +452,13 @@ def check_orders(found, plan):
         assert started.issuperset(order.after)
         started |= {order.vmid} if order.start else set()
         used[order.target] += stored[order.vmid].config.memory * order.start
-        assert used[order.target] <= members.capacities[order.target].memory
+        assert used[order.target] <= nodes.capacities[order.target].memory
         for disk in stored[order.vmid].disks:
             assert disk.storage not in SHARED or disk.key not in (*order.storages, *order.without)
             if storage := order.storages.get(disk.key):
                 place = ("pve1" if storage in SHARED else order.target, storage)
                 used[place] += disk.size
-                assert used[place] <= members.room[place]
+                assert used[place] <= nodes.room[place]
 
 
 @pytest.mark.parametrize("seed", [*range(100, 200), 262, 936, 1025])
@@ -495,7 +495,7 @@ def test_an_idle_cd_image_is_ejected_without_consent(boot):
 )
 def test_an_ha_guest_goes_to_the_next_node_of_its_rule(rules, disk, memory, target):
     found = facts(guest(100, disk, backup=9, ha_state="started"), memory=(64, memory))
-    offers = evolve(found.offers, members=evolve(found.offers.members, services={100: rules}))
+    offers = evolve(found.offers, migrations=evolve(found.offers.migrations, services={100: rules}))
     assert rows(evolve(found, offers=offers))[100].target == target
 
 

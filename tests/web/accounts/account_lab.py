@@ -90,7 +90,7 @@ class Lab:
     async def history(self, event: Event, count: int) -> list[str]:
         """Waits until there are `count` rows."""
         while True:
-            changed = self.parts.fleet.change_signal.next()
+            changed = self.parts.app_state.change_signal.next()
             rows = self.parts.store.read(lambda db: activity.after(db, 0, 1000))
             if len(found := [row.message for row in rows if row.event == event]) >= count:
                 return found
@@ -116,8 +116,8 @@ async def started(directory: Path, cluster: Cluster, fingerprint: str) -> AsyncI
     file.write_text(re.sub(r"existing_node: .*\n.*", named if fingerprint else "", file.read_text()))
     config = load_config(file, {"STATE_DIRECTORY": str(directory / "state")})
     async with open_parts(config, {}) as parts, trio.open_nursery() as nursery:
-        await first_access.follow_configured_cluster(parts.fleet, parts.proxmox.connection)
-        nursery.start_soon(parts.fleet.serve)
+        await first_access.follow_configured_cluster(parts.app_state, parts.proxmox.connection)
+        nursery.start_soon(parts.app_state.serve)
         yield parts
         nursery.cancel_scope.cancel()
 

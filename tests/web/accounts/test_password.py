@@ -173,9 +173,9 @@ async def test_skips_a_node_that_provd_removes_or_replaces(lab, kind, stage, nod
         departures.put(change.db, operation.id, departure)
         return operation
 
-    operation = await lab.parts.fleet.change(leave)
+    operation = await lab.parts.app_state.change(leave)
     await lab.browser().sign_in()
-    await lab.parts.fleet.change(lambda change: end(change, operation, Outcome.DONE))
+    await lab.parts.app_state.change(lambda change: end(change, operation, Outcome.DONE))
     await lab.browser().sign_in()
     assert lab.logins == [(node, "root@pam")] * 2
 

@@ -52,7 +52,7 @@ async def test_refuses_root_and_what_is_no_account(lab):
 
 async def test_a_login_at_a_former_cluster_gives_no_session(lab):
     """The cluster can be changed while a node checks the password."""
-    authenticator = Authenticator(lab.parts.fleet, auth=True)
+    authenticator = Authenticator(lab.parts.app_state, auth=True)
     assert await authenticator.open_account_session("root@pam", OTHER, "", "") is None
 
 

@@ -20,13 +20,13 @@ async def test_an_admin_ends_sessions_and_tokens(tmp_path: Path) -> None:
 
         async def signed_in(name: str, role: Role) -> dict[str, str]:
             link = await auth.create_sign_in_link(parts.store, url, user=User(name=name, role=role))
-            authenticator = auth.Authenticator(parts.fleet, auth=True)
+            authenticator = auth.Authenticator(parts.app_state, auth=True)
             session = await authenticator.open_session(Secret(link.reveal().partition("=")[2]))
             assert session is not None
             return {"Cookie": f"{auth.COOKIE}={session.reveal()}", "Host": "127.0.0.1:8080", "Origin": url}
 
         anna, ben = await signed_in("anna", Role.ADMIN), await signed_in("ben", Role.VIEW)
-        token = await auth.create_token(parts.fleet, "ci", by="a test")
+        token = await auth.create_token(parts.app_state, "ci", by="a test")
         ci = {"Authorization": f"Bearer {token.reveal()}"}
 
         page = Page(await (await client.get("/access", headers=anna)).get_data(as_text=True))

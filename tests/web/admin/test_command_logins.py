@@ -15,7 +15,7 @@ async def test_an_admin_confirms_a_login(tmp_path: Path) -> None:
     async with open_parts(config, {}) as parts:
         client = create_app(parts).test_client()
         here = {"Host": "127.0.0.1:8080"}
-        admin_token = await auth.create_token(parts.fleet, "anna@laptop", by="a test")
+        admin_token = await auth.create_token(parts.app_state, "anna@laptop", by="a test")
         admin = {**here, "Authorization": f"Bearer {admin_token.reveal()}"}
 
         async def post(path: str, body: object, headers: dict[str, str], status: int) -> dict[str, str]:

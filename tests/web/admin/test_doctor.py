@@ -19,7 +19,7 @@ from provd.domain.errors import Conflict
 from provd.monitoring.notifications.notifier import Notifier
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import Store, now
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 from provd.web.admin import doctor as pages
 from provd.web.http import errors
 from provd.web.http.auth import NOBODY
@@ -60,7 +60,7 @@ def app(config: Config, store: Store, doctor: Doctor) -> QuartTrio:
         """What the gate would say of a visitor."""
         g.visitor, g.actor, g.auth_off = NOBODY, "a test", True
 
-    notifier = Notifier(Fleet(store, ChangeSignal()), (), config.dashboard_url)
+    notifier = Notifier(AppState(store, ChangeSignal()), (), config.dashboard_url)
     types = ServerTypes(config.paths.server_types)
     app.register_blueprint(pages.blueprint(doctor, notifier, Pages(types, store)))
     return app

@@ -47,7 +47,7 @@ async def test_what_is_put_off_is_no_problem_but_provd_is_not_ready(tmp_path, gu
 
 
 async def test_closing_the_guide_hides_no_other_problem(parts):
-    parts.fleet.failed_tasks["a task"] = (now(), "it broke")
+    parts.app_state.failed_tasks["a task"] = (now(), "it broke")
     await choose(parts, "closed")
     assert "Background tasks" in await problems(parts)
     assert "it broke" in Page(await html(parts, "/add")).text
@@ -55,7 +55,7 @@ async def test_closing_the_guide_hides_no_other_problem(parts):
 
 async def test_another_problem_does_not_bring_back_what_is_put_off(tmp_path):
     async with new_installation(tmp_path) as parts:
-        parts.fleet.failed_tasks["a task"] = (now(), "it broke")
+        parts.app_state.failed_tasks["a task"] = (now(), "it broke")
         await choose(parts, "closed")
         text = Page(await html(parts, "/add")).text
         assert ("it broke" in text, "Root password" in text) == (True, False)

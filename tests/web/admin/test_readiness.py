@@ -25,7 +25,7 @@ from provd.store.host_changes import Change
 from provd.store.inventory_outbox import PendingRegistration
 from provd.web.admin.readiness import cluster, interface, inventory, loaders, machines
 from timeouts import TIMEOUT
-from web.page_lab import get, register, sighted, snapshot_of
+from web.page_lab import get, register, report_of, sighted
 
 NOW = datetime(2026, 3, 1, 12, tzinfo=UTC)
 MAC = Mac.parse("52:54:00:00:00:01")
@@ -90,7 +90,7 @@ async def test_the_cluster_is_unknown_until_the_first_check(parts: Parts) -> Non
     access = cluster_access(parts.config.proxmox, parts.store, token=token)
     watched = evolve(parts, proxmox=evolve(parts.proxmox, access=access))
     assert cluster(watched).result == "unknown"
-    parts.monitoring.cluster_monitor.last = snapshot_of("pve1", "pve2")
+    parts.monitoring.cluster_monitor.last = report_of("pve1", "pve2")
     assert cluster(watched).result == "ok"
     assert cluster(watched).message == "lab: 2 nodes, quorate."
 
@@ -199,6 +199,6 @@ async def test_the_inventory(parts: Parts) -> None:
         inventory_outbox.put(change.db, pending)
         inventory_outbox.failed(change.db, host.id, "it refuses", NOW)
 
-    await parts.fleet.change(refuse)
+    await parts.app_state.change(refuse)
     assert (inventory(parts).result, inventory(told).result) == ("ok", "blocked")
     assert "it refuses" in inventory(told).message

@@ -228,7 +228,8 @@ async def names(parts):
     )
     daemon.add_background_jobs(parts, None)
     jobs = sorted(
-        (entry.job for entry in parts.fleet.background_jobs.scheduled_jobs.values()), key=lambda job: job.name
+        (entry.job for entry in parts.app_state.background_jobs.scheduled_jobs.values()),
+        key=lambda job: job.name,
     )
     second = timedelta(seconds=1)
     rows = (

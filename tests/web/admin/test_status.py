@@ -61,7 +61,7 @@ async def test_health(parts: Parts) -> None:
 async def test_the_cluster_decides_whether_the_clock_needs_attention(parts):
     """The history has a row from a clock that was ahead."""
     row = NewActivity(event=Event.SETTINGS_CHANGED, message="changed")
-    await parts.fleet.change(lambda change: change.note(row, now() + timedelta(weeks=6)))
+    await parts.app_state.change(lambda change: change.note(row, now() + timedelta(weeks=6)))
     checks = parts.admin.background_checks
     for ahead, count in ((3600, 1), (0, 0)):
         checks.clock, checks.clock_compared_at = check_clock_difference(ahead, "the cluster"), now()

@@ -93,7 +93,7 @@ async def test_a_setting_counts_whatever_the_doctor_found(tmp_path, pxe, text, i
 async def test_a_viewer_gets_no_button_and_no_page_for_admins(tmp_path):
     async with installation(tmp_path, sign_in="on") as parts:
         await sighted(parts, MAC, "192.0.2.7", "PXE")
-        token = await auth.create_token(parts.fleet, "me", by="a test", role=Role.VIEW)
+        token = await auth.create_token(parts.app_state, "me", by="a test", role=Role.VIEW)
         response = await get(parts, "/add", Authorization=f"Bearer {token.reveal()}")
         header, _, content = (await response.get_data(as_text=True)).partition("<main")
         assert str(MAC) in content

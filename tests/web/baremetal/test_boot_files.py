@@ -66,7 +66,7 @@ class World:
                 self,
                 base_url=lambda: BASE,
                 mac_of=self.mac_of,
-                heard=self.contacts.append,
+                on_contact=self.contacts.append,
             )
         )
         return app

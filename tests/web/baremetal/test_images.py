@@ -17,7 +17,7 @@ from provd.config.provisioning import load_config
 from provd.config.server_types import ServerTypes
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import open_store
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 from provd.web.app import IdConverter
 from provd.web.baremetal import images
 from provd.web.http import auth as http_auth
@@ -36,7 +36,7 @@ CHUNK = {"Content-Type": "application/offset+octet-stream"}
 async def jobs(tmp_path: Path) -> AsyncIterator[ImageJobs]:
     config = load_config(EXAMPLES / "provisioning.yaml", {"STATE_DIRECTORY": str(tmp_path / "state")})
     with open_store(config.paths.state_dir / "provd.db") as store:
-        async with open_image_jobs(config, Fleet(store, ChangeSignal())) as jobs:
+        async with open_image_jobs(config, AppState(store, ChangeSignal())) as jobs:
             yield jobs
 
 
@@ -47,9 +47,9 @@ def app_of(jobs: ImageJobs, *, auth: bool = False) -> QuartTrio:
     request_security.install(
         app,
         request_security.SecurityConfig(public_url="http://localhost", auth=auth),
-        jobs.library.fleet,
+        jobs.library.app_state,
     )
-    pages = Pages(ServerTypes(EXAMPLES / "server-types.yaml"), jobs.library.fleet.store)
+    pages = Pages(ServerTypes(EXAMPLES / "server-types.yaml"), jobs.library.app_state.store)
     app.register_blueprint(images.blueprint(jobs, pages))
     assert request_security.unclassified(app) == []
     return app
@@ -294,7 +294,7 @@ async def test_images_need_a_sign_in(jobs: ImageJobs, iso: Path) -> None:
     ):
         assert (await ask(app, method, path))[0] == 401
     assert (await app.test_client().get("/images")).status_code == 302
-    token = await http_auth.create_token(jobs.library.fleet, "laptop", by="a test")
+    token = await http_auth.create_token(jobs.library.app_state, "laptop", by="a test")
     headers = {"Authorization": f"Bearer {token.reveal()}"}
     assert (await ask(app, "GET", "/api/images", headers=headers))[0] == 200
 

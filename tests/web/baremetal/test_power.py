@@ -21,7 +21,7 @@ async def configure(parts: Parts, host: Host, *power: dict[str, Any], status: in
 
 
 def password(parts: Parts, host: Host) -> str:
-    host = parts.fleet.host(host.id)
+    host = parts.app_state.host(host.id)
     [driver] = parts.baremetal.power.drivers(host)
     return parts.baremetal.power.passwords.find(parts.store, host, driver).reveal()
 

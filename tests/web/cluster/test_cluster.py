@@ -101,7 +101,7 @@ async def test_a_check_on_request(tmp_path: Path) -> None:
     async with open_lab(tmp_path) as lab:
         seen = await lab.document("POST", json={})
         assert (seen["name"], seen["quorate"], seen["votes"], seen["spare_votes"]) == ("lab", True, 2, 0)
-        assert [member["name"] for member in seen["members"]] == ["pve1", "pve2"]
+        assert [node["name"] for node in seen["members"]] == ["pve1", "pve2"]
         assert {one["name"]: one["address"] for one in seen["remembered"]} == {
             "pve1": f"{NET}.1",
             "pve2": f"{NET}.2",
@@ -115,7 +115,7 @@ async def test_a_check_on_request(tmp_path: Path) -> None:
     assert TOKEN.secret.reveal() not in html + json.dumps(seen)
 
 
-async def change_members(lab: Lab) -> int:
+async def change_nodes(lab: Lab) -> int:
     """An operation on pve5 that holds the membership lock. Returns its id."""
     mac = Mac.parse("52:54:00:00:00:01")
     host = await lab.parts.provisioning.registry.register(
@@ -133,7 +133,7 @@ async def change_members(lab: Lab) -> int:
 async def test_shows_the_holder_of_the_membership_lock(tmp_path: Path) -> None:
     """With a link to its operation."""
     async with open_lab(tmp_path) as lab:
-        number = await change_members(lab)
+        number = await change_nodes(lab)
         lock = (await lab.document())["lock"]
         assert (lock["operation_id"], lock["hostname"]) == (number, "pve5")
         assert f'href="/ops/{number}"' in await lab.page()
@@ -142,13 +142,13 @@ async def test_shows_the_holder_of_the_membership_lock(tmp_path: Path) -> None:
 async def test_quorum_lost_during_a_join_is_a_warning(tmp_path: Path) -> None:
     """It returns with the end of the operation. The table shows the new member."""
     async with open_lab(tmp_path) as lab:
-        lab.cluster.add_member("pve5", f"{NET}.5", online=False)
+        lab.cluster.add_cluster_node("pve5", f"{NET}.5", online=False)
         with lab.cluster.edit() as state:
             state.nodes["pve5"].votes, state.expected_votes = 2, 4
         assert "quorum" in [one["name"] for one in await problems(lab)]
-        await change_members(lab)
+        await change_nodes(lab)
         assert await problems(lab) == []
-        assert [member["online"] for member in (await lab.document())["members"]] == [True, True, False]
+        assert [node["online"] for node in (await lab.document())["members"]] == [True, True, False]
 
 
 async def problems(lab: Lab) -> list[Any]:
@@ -277,7 +277,7 @@ async def test_a_paused_operation_shows_whether_its_host_is_online(tmp_path: Pat
             host = await lab.parts.provisioning.registry.register(
                 HostDefinition(mac=mac, server_type="c", hostname=f"pve{number}"), "a test"
             )
-            await lab.parts.fleet.change(
+            await lab.parts.app_state.change(
                 lambda change, host=host: operations.open_(change.db, host, Kind.REBUILD, "a test", change.at)
             )
         await lab.parts.operations.pause("the database is old")

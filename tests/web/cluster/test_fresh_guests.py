@@ -32,14 +32,14 @@ async def test_two_checks_follow_a_recovery_of_guests(
     monkeypatch.setattr(monitor.ClusterMonitor, "can_check", True)
     monkeypatch.setattr(monitor.ClusterMonitor, "observe", observe)
     host = await host_in(parts, State.READY)
-    recovery = await parts.fleet.change(
-        lambda it: operations.open_(it.db, host, Kind.GUESTS, "a test", it.at)
+    recovery = await parts.app_state.change(
+        lambda it: operations.open_(it.db, host, Kind.RESCUE, "a test", it.at)
     )
     nursery.start_soon(parts.monitoring.cluster_monitor.serve)
     if not ends_during_a_check:
         may_answer.set()
     await wait(0)
-    await parts.fleet.change(lambda change: end(change, recovery, Outcome.DONE))
+    await parts.app_state.change(lambda change: end(change, recovery, Outcome.DONE))
     may_answer.set()
     await wait(1)
     parts.monitoring.cluster_monitor.check_soon()

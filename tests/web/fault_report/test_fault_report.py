@@ -10,7 +10,7 @@ from provd.domain.text.secrets import Secret
 from provd.parts import Parts
 from provd.web.fault_report import operation, versions
 from provd.web.fault_report.redaction import Redaction
-from web.page_lab import Page, get, host_in, html, note, snapshot_of
+from web.page_lab import Page, get, host_in, html, note, report_of
 
 
 async def test_prefers_the_newest_failed_operation(parts: Parts) -> None:
@@ -35,7 +35,7 @@ async def test_the_page_links_the_report_also_of_a_removed_host(parts: Parts) ->
 
 
 async def test_has_the_releases_of_the_members(parts: Parts) -> None:
-    last = snapshot_of("pve1", "pve2")
+    last = report_of("pve1", "pve2")
     parts.monitoring.cluster_monitor.last = evolve(
         last, survey=evolve(last.survey, releases={"pve1": "9.1.4"})
     )

@@ -38,7 +38,7 @@ async def test_shows_the_details_of_a_machine(parts: Parts) -> None:
 
 async def test_registering_a_discovered_machine_shows_its_serial_number(parts: Parts) -> None:
     """From iPXE's URL. A UUID from DHCP does not replace it, and a placeholder is no number."""
-    heard = parts.baremetal.trail.discovered_machines
+    received = parts.baremetal.boot_tracker.discovered_machines
     client = create_app(parts).test_client()
     for query, label in (
         ("", UUID),
@@ -46,9 +46,9 @@ async def test_registering_a_discovered_machine_shows_its_serial_number(parts: P
         ("?serial=G6TN%20001", "G6TN 001"),
         ("", "G6TN 001"),
     ):
-        heard.sighted(MAC, "192.0.2.7", "PXE", label=UUID)
+        received.sighted(MAC, "192.0.2.7", "PXE", label=UUID)
         assert (await client.get(f"/ipxe/{MAC}{query}")).status_code == 404
-        await heard.write()
+        await received.write()
         [seen] = parts.store.read(hosts.sightings)
         assert seen.label == label
     assert 'data-label="G6TN 001"' in await html(parts, "/add")
@@ -111,7 +111,7 @@ async def test_an_unknown_machine_cannot_be_ignored(parts: Parts, mac: str, stat
 )
 async def test_shows_the_reported_model_as_one_short_text(parts: Parts, query: str, model: str) -> None:
     await get(parts, f"/ipxe/{MAC}?{query}")
-    await parts.baremetal.trail.discovered_machines.write()
+    await parts.baremetal.boot_tracker.discovered_machines.write()
     await sighted(parts, MAC, "192.0.2.7", "a later contact without the model")
     [seen] = (await (await get(parts, "/api/sightings")).get_json())["sightings"]
     assert seen["model"] == model

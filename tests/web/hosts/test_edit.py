@@ -19,7 +19,7 @@ ADDRESS = {"cidr": "192.0.2.21/24", "gateway": "192.0.2.1", "dns": "192.0.2.1"}
 
 
 @pytest.fixture(autouse=True)
-def unchanged_members(monkeypatch):
+def unchanged_nodes(monkeypatch):
     """These tests have no cluster to ask."""
 
     async def refresh(self):
@@ -33,10 +33,10 @@ async def edit(parts, host, **body):
     return response.status_code, await response.get_json()
 
 
-async def add_member(parts, name, mac=None, address="192.0.2.5"):
+async def add_cluster_node(parts, name, mac=None, address="192.0.2.5"):
     links = (Link("eno1", Mac.parse(mac)),) if mac else ()
-    member = NodeMachine(name=name, cluster="lab", addresses=(address,), machine=Identity(links=links))
-    await parts.store.write(partial(node_machines.put, member=member))
+    node = NodeMachine(name=name, cluster="lab", addresses=(address,), machine=Identity(links=links))
+    await parts.store.write(partial(node_machines.put, cluster_node=node))
 
 
 async def test_changes_only_what_is_given(parts):
@@ -72,7 +72,7 @@ async def test_changes_only_what_is_given(parts):
 async def test_a_wrong_value_names_its_field_and_changes_nothing(parts, body, field):
     host, other = await register(parts, "pve1"), await register(parts, "pve2", 2)
     await edit(parts, other, address=ADDRESS | {"cidr": "192.0.2.22/24"})
-    await add_member(parts, "member", "52:54:00:00:00:99")
+    await add_cluster_node(parts, "member", "52:54:00:00:00:99")
     status, problem = await edit(parts, host, serial="G6AN1234", **body)
     assert (status, problem["field"]) == (422, field)
     assert parts.store.read(lambda db: hosts.get(db, host.id)) == host
@@ -84,7 +84,7 @@ async def test_a_member_keeps_its_name(parts, card):
     """Also if provd does not know its cards, or the members at all. Its next address can change."""
     host = await host_in(parts, State.READY)
     if card != "never read":
-        await add_member(parts, "pve1", card)
+        await add_cluster_node(parts, "pve1", card)
     status, problem = await edit(parts, host, hostname="pve9")
     assert (status, problem["field"]) == (422, "hostname")
     assert (await edit(parts, host, hostname="pve1", address=ADDRESS))[0] == 200
@@ -92,8 +92,8 @@ async def test_a_member_keeps_its_name(parts, card):
 
 async def test_a_host_gets_the_name_of_the_member_that_it_is(parts):
     host = await register(parts, "pve1")
-    await add_member(parts, "pve1", "52:54:00:00:00:99")
-    await add_member(parts, "pve2", str(host.mac))
+    await add_cluster_node(parts, "pve1", "52:54:00:00:00:99")
+    await add_cluster_node(parts, "pve2", str(host.mac))
     assert (await edit(parts, host, hostname="pve2"))[1]["hostname"] == "pve2"
 
 
@@ -105,6 +105,6 @@ async def test_a_busy_host_cannot_be_edited(parts):
 
 async def test_an_incomplete_rebuild_keeps_the_name(parts):
     host = await host_in(parts, State.FAILED)
-    await add_member(parts, "pve2", "52:54:00:00:00:99")
+    await add_cluster_node(parts, "pve2", "52:54:00:00:00:99")
     await parts.store.write(lambda db: unfinished_steps.put(db, host.id, "return_guests", "Guests are away."))
     assert "not complete" in (await edit(parts, host, hostname="pve9"))[1]["detail"]

@@ -30,7 +30,7 @@ from provd.web.hosts.host_status import StatusFacts, blocked_actions, status_lin
 from provd.web.json_views import rfc3339
 from provd.web.rendering import RECENT, duration, environment
 from web import node
-from web.page_lab import EVIL, TYPES, Page, active, end, get, host_in, html, note, register, snapshot_of
+from web.page_lab import EVIL, TYPES, Page, active, end, get, host_in, html, note, register, report_of
 
 # --- what is happening now --------------------------------------------------------------------------
 
@@ -167,8 +167,8 @@ async def test_a_late_host_has_reasons(parts: Parts) -> None:
     paths = (f"/hosts/{host.id}", f"/ops/{active(parts)[0].id}")
     for path in paths:
         assert "late" not in Page(await html(parts, path)).all("id")
-    await parts.fleet.change(age)
-    late = delay_of(parts, parts.fleet.host(host.id), active(parts)[0])
+    await parts.app_state.change(age)
+    late = delay_of(parts, parts.app_state.host(host.id), active(parts)[0])
     assert late.reasons
     assert late.reasons[0].at is not None
     for path in paths:
@@ -195,7 +195,7 @@ async def test_a_running_member_that_provd_has_not_installed(parts: Parts) -> No
     """Is not shown like a machine without a system."""
     host = await register(parts, "pve1")
     assert "Not installed by provd yet." in Page(await html(parts, f"/hosts/{host.id}")).text
-    parts.monitoring.cluster_monitor.last = snapshot_of("pve1", "pve2")
+    parts.monitoring.cluster_monitor.last = report_of("pve1", "pve2")
     page = Page(await html(parts, f"/hosts/{host.id}"))
     assert "A node of the cluster. provd has not installed it. A rebuild installs it" in page.text
     assert "Not installed" not in page.text
@@ -219,7 +219,7 @@ async def test_the_progress_bar(parts: Parts) -> None:
         since = timestamp(change.at - timedelta(minutes=4))
         change.db.execute("UPDATE hosts SET state_since = ? WHERE id = ?", (since, first.id))
 
-    await parts.fleet.change(spread)
+    await parts.app_state.change(spread)
     page = Page(await html(parts, f"/hosts/{first.id}"))
     assert "usually 10 min" in page.text
     [bar] = [one for tag, one in page.elements if tag == "progress" and "data-begun" in one]
@@ -387,7 +387,7 @@ async def test_shows_the_hardware(parts: Parts) -> None:
     path = f"/hosts/{host.id}"
     assert "machine" not in Page(await html(parts, path)).all("id")
     machine = Hardware(identity="x", product=EVIL, installer=(9, 2), links=(Link("eno1", host.mac),))
-    await parts.fleet.change(lambda change: hardware.keep(change.db, host.id, machine, change.at))
+    await parts.app_state.change(lambda change: hardware.keep(change.db, host.id, machine, change.at))
     page = Page(await html(parts, path))
     assert {"machine", "no-disks"} <= set(page.all("id"))
     assert f"eno1 {host.mac}, registered here" in page.text
@@ -399,11 +399,11 @@ async def test_shows_the_hardware(parts: Parts) -> None:
         hardware.update(change.db, host.id, lambda _: complete, change.at)
         hardware.remember(change.db, host.id, change.at)
 
-    await parts.fleet.change(lambda change: report(change, 32_029))
+    await parts.app_state.change(lambda change: report(change, 32_029))
     page = Page(await html(parts, path))
     assert "/dev/sda WDC, serial WX1" in page.text
     assert "hardware-changes" not in page.all("id")
-    await parts.fleet.change(lambda change: report(change, 15_893))
+    await parts.app_state.change(lambda change: report(change, 15_893))
     assert "16 GiB less memory" in Page(await html(parts, path)).text
 
 
@@ -425,7 +425,9 @@ async def test_boot_options(parts: Parts) -> None:
     said = (await (await client.get(path)).get_json())["options"]
     changed = await client.patch(path, json={"options": said | {"discovery": "boot-server", "loader": None}})
     assert changed.status_code == 200
-    assert parts.fleet.host(host.id).options == evolve(options, discovery=Discovery.BOOT_SERVER, loader=None)
+    assert parts.app_state.host(host.id).options == evolve(
+        options, discovery=Discovery.BOOT_SERVER, loader=None
+    )
     page = Page(await html(parts, f"/hosts/{host.id}"))
     chosen = [attributes["value"] for _, attributes in page.elements if "selected" in attributes]
     assert chosen == ["compute", "boot-server", "", ""]  # and the default power driver
@@ -475,7 +477,7 @@ async def test_shows_the_last_warning(parts: Parts) -> None:
     await note(parts, "look here", host, Level.WARNING)
     await note(parts, "by the way", host)
     assert shown() == "look here"
-    await parts.fleet.change(lambda change: change.fact(host.id, Fact.PHONED_HOME, "home"))
+    await parts.app_state.change(lambda change: change.fact(host.id, Fact.PHONED_HOME, "home"))
     assert shown() == ""
 
     def fail(change: Change) -> None:
@@ -483,7 +485,7 @@ async def test_shows_the_last_warning(parts: Parts) -> None:
         for _ in range(RECENT + 1):
             change.note(NewActivity(event="x", message="noise", host_id=host.id))
 
-    await parts.fleet.change(fail)
+    await parts.app_state.change(fail)
     assert shown() == "rebuild failed: no power"
 
 

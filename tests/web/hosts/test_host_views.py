@@ -43,10 +43,10 @@ async def test_paginates_the_hosts(parts: Parts) -> None:
             mac = Mac.parse(f"52:54:00:00:{number // 256:02x}:{number % 256:02x}")
             hosts.register(change.db, f"pve{number:03}", mac, "compute", HostOptions(), change.at)
 
-    await parts.fleet.change(lambda change: add(change, range(200)))
+    await parts.app_state.change(lambda change: add(change, range(200)))
     whole = await (await get(parts, "/api/hosts")).get_json()
     assert (len(whole["hosts"]), whole["next"]) == (200, None)
-    await parts.fleet.change(lambda change: add(change, range(200, 450)))
+    await parts.app_state.change(lambda change: add(change, range(200, 450)))
     names: list[str] = []
     sizes: list[int] = []
     path: str | None = "/api/hosts"
@@ -91,7 +91,7 @@ async def test_a_late_host_has_reasons(parts: Parts) -> None:
     host = await host_in(parts, State.PXE_READY)
     path = f"/api/hosts/{host.id}/lateness"
     assert await (await get(parts, path)).get_json() == {"late": False, "reasons": []}
-    parts.baremetal.boot_policy.heard(
+    parts.baremetal.boot_policy.on_contact(
         BootContact(mac=host.mac, hop=Hop.LOADER, message="downloaded snponly.efi by TFTP")
     )
     allowed = parts.baremetal.deadlines.seconds_allowed(host, host.state)
@@ -100,7 +100,7 @@ async def test_a_late_host_has_reasons(parts: Parts) -> None:
     long_ago = evolve(host, state_since=host.state_since - timedelta(seconds=allowed))
     found = delay_of(parts, long_ago, operation)
     assert "downloaded snponly.efi by TFTP" in found.reasons[0].message
-    await parts.fleet.change(lambda change: end(change, operation, Outcome.CANCELLED))
+    await parts.app_state.change(lambda change: end(change, operation, Outcome.CANCELLED))
     assert await (await get(parts, path)).get_json() == {"late": False, "reasons": []}
     assert (await create_app(parts).test_client().get("/api/hosts/99/lateness")).status_code == 404
 

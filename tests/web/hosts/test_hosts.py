@@ -196,7 +196,7 @@ async def test_the_note_of_a_host(parts: Parts) -> None:
         await note(parts, "nothing to mind", host)
     moved = await host_in(parts, State.INSTALLING, "moved", 50)
     await note(parts, "over by now", moved, Level.WARNING)
-    await parts.fleet.change(lambda change: change.fact(moved.id, Fact.INSTALL_REPORTED, "done"))
+    await parts.app_state.change(lambda change: change.fact(moved.id, Fact.INSTALL_REPORTED, "done"))
 
     def both(db: Db) -> tuple[dict[int, str], dict[int, str]]:
         everyone = hosts.everyone(db)

@@ -17,23 +17,23 @@ from provd.store.database import now
 from provd.store.monitoring import node_readings
 from provd.store.updates import rollouts
 from provd.web.words import prose
-from web.page_lab import EVIL, Page, active, app_of, end, get, host_in, html, snapshot_of
+from web.page_lab import EVIL, Page, active, app_of, end, get, host_in, html, report_of
 
 
-def see_member(parts, guests, *, online=True):
-    snapshot = snapshot_of("pve1")
-    [node] = snapshot.survey.cluster.nodes
+def see_node(parts, guests, *, online=True):
+    report = report_of("pve1")
+    [node] = report.survey.cluster.nodes
     node = evolve(node, address=ip_address("2001:db8::5"), online=online)
-    cluster = evolve(snapshot.survey.cluster, nodes=(node,))
-    survey = evolve(snapshot.survey, at=now(), cluster=cluster, guests=guests, releases={"pve1": "9.1.4"})
-    parts.monitoring.cluster_monitor.last = evolve(snapshot, survey=survey)
+    cluster = evolve(report.survey.cluster, nodes=(node,))
+    survey = evolve(report.survey, at=now(), cluster=cluster, guests=guests, releases={"pve1": "9.1.4"})
+    parts.monitoring.cluster_monitor.last = evolve(report, survey=survey)
 
 
 async def test_shows_address_release_and_guests(parts):
     host = await host_in(parts, State.READY)
     guest = Guest(vmid=100, kind="qemu", node="pve1", name=EVIL, status="running")
     others = (evolve(guest, vmid=101, node="pve2"), evolve(guest, vmid=102, template=True))
-    see_member(parts, (guest, evolve(guest, vmid=103, status="stopped"), *others))
+    see_node(parts, (guest, evolve(guest, vmid=103, status="stopped"), *others))
     await parts.store.write(
         lambda db: node_readings.replace_all(db, {"pve1": Reading(contact=Contact.ONLINE)})
     )
@@ -50,7 +50,7 @@ async def test_shows_address_release_and_guests(parts):
 )
 async def test_the_health_counts_and_not_an_old_list_of_nodes(parts, contact, online):
     host = await host_in(parts, State.READY)
-    see_member(parts, (Guest(vmid=100, kind="qemu", node="pve1", name="web", status="running"),))
+    see_node(parts, (Guest(vmid=100, kind="qemu", node="pve1", name="web", status="running"),))
     await parts.store.write(lambda db: node_readings.replace_all(db, {"pve1": Reading(contact=contact)}))
     system = (await (await get(parts, f"/api/hosts/{host.id}/system")).get_json())["system"]
     assert (system["online"], system["guests"][0]["status"]) == (online, "running" if online else "unknown")
@@ -58,7 +58,7 @@ async def test_the_health_counts_and_not_an_old_list_of_nodes(parts, contact, on
 
 async def test_unread_guests_are_not_shown_as_none(parts):
     host = await host_in(parts, State.READY)
-    see_member(parts, None, online=False)
+    see_node(parts, None, online=False)
     tile = Page(await html(parts, "/"))
     assert "No guests" not in tile.text
     assert "proxmox" not in tile.all("data-part")
@@ -71,7 +71,7 @@ async def test_a_cancellation_needs_attention_only_if_a_disk_was_touched(parts):
     await host_in(parts, State.PXE_BOOTED, "pve3", 3)
     outcomes = [Outcome.CANCELLED, Outcome.CANCELLED, Outcome.FAILED]
     for operation, outcome in zip(sorted(active(parts), key=lambda one: one.id), outcomes, strict=True):
-        await parts.fleet.change(lambda change, it=(operation, outcome): end(change, *it, Reason("why")))
+        await parts.app_state.change(lambda change, it=(operation, outcome): end(change, *it, Reason("why")))
     assert Page(await html(parts, "/?show=registered")).tiles == ["pve1"]
     assert Page(await html(parts, "/?show=failed")).tiles == ["pve2", "pve3"]
     assert "mark-ready" not in Page(await html(parts, "/hosts/1")).all("id")

@@ -17,11 +17,11 @@ async def say(address: Address, data: bytes) -> trio.SocketStream:
 
 async def receive(stream: trio.SocketStream, enough: Callable[[bytearray], bool] = lambda _: False) -> bytes:
     """Receive until the end of the connection, or until `enough`. A reset counts as the end."""
-    heard = bytearray()
+    seen = bytearray()
     with trio.fail_after(TIMEOUT), suppress(trio.BrokenResourceError):
-        while not enough(heard) and (data := await stream.receive_some(1 << 20)):
-            heard += data
-    return bytes(heard)
+        while not enough(seen) and (data := await stream.receive_some(1 << 20)):
+            seen += data
+    return bytes(seen)
 
 
 async def ask(address: Address, data: bytes) -> bytes:

@@ -14,7 +14,7 @@ from provd.store import activity
 from provd.store.admin.auth import User
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import Store, now
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 from provd.web.http import auth as http_auth
 from provd.web.http.auth import (
     NOBODY,
@@ -43,12 +43,12 @@ class Clock:
 
 
 @pytest.fixture
-def fleet(store: Store) -> Fleet:
-    return Fleet(store, ChangeSignal())
+def app_state(store: Store) -> AppState:
+    return AppState(store, ChangeSignal())
 
 
-def history(fleet: Fleet) -> list[str]:
-    return [line.message for line in fleet.store.read(lambda db: activity.after(db, 0, 100))]
+def history(app_state: AppState) -> list[str]:
+    return [line.message for line in app_state.store.read(lambda db: activity.after(db, 0, 100))]
 
 
 def token_in(link: Secret) -> Secret:
@@ -62,26 +62,26 @@ def bearer(token: Secret) -> str:
 # --- tokens ---
 
 
-async def test_a_token_identifies_its_user(fleet: Fleet) -> None:
+async def test_a_token_identifies_its_user(app_state: AppState) -> None:
     """Actions are logged with the name of the token."""
-    token = await create_token(fleet, "laptop", by="a test")
+    token = await create_token(app_state, "laptop", by="a test")
     assert re.fullmatch(r"provd_[A-Za-z0-9_-]{43}", token.reveal())
-    visitor = await Authenticator(fleet, auth=True).authenticate(bearer(token), None)
+    visitor = await Authenticator(app_state, auth=True).authenticate(bearer(token), None)
     assert visitor is not None
     assert (visitor.name, visitor.by_token, visitor.session) == ("token laptop", True, None)
     assert visitor.still_valid()
 
 
-async def test_a_revoked_token_is_invalid(fleet: Fleet) -> None:
+async def test_a_revoked_token_is_invalid(app_state: AppState) -> None:
     """At once, for new requests and for open event streams."""
-    token = await create_token(fleet, "laptop", by="a test")
-    visitor = await Authenticator(fleet, auth=True).authenticate(bearer(token), None)
-    await revoke_token(fleet, "laptop", "a test")
-    assert await Authenticator(fleet, auth=True).authenticate(bearer(token), None) is None
+    token = await create_token(app_state, "laptop", by="a test")
+    visitor = await Authenticator(app_state, auth=True).authenticate(bearer(token), None)
+    await revoke_token(app_state, "laptop", "a test")
+    assert await Authenticator(app_state, auth=True).authenticate(bearer(token), None) is None
     assert visitor is not None
     assert not visitor.still_valid()
     with pytest.raises(NotFound):
-        await revoke_token(fleet, "laptop", "a test")
+        await revoke_token(app_state, "laptop", "a test")
 
 
 @pytest.mark.parametrize(
@@ -92,31 +92,31 @@ async def test_a_revoked_token_is_invalid(fleet: Fleet) -> None:
     ],
 )
 async def test_other_credentials_are_invalid(
-    store: Store, fleet: Fleet, header: str, *, is_token: bool
+    store: Store, app_state: AppState, header: str, *, is_token: bool
 ) -> None:
     """A wrong token even together with a valid cookie. Other schemes are those of a reverse proxy."""
-    authenticator = Authenticator(fleet, auth=True)
+    authenticator = Authenticator(app_state, auth=True)
     session = await authenticator.open_session(token_in(await create_sign_in_link(store, "http://x")))
     assert session is not None
     assert await authenticator.authenticate(header, None) is None
     assert (await authenticator.authenticate(header, session.reveal()) is None) == is_token
 
 
-async def test_rejects_invalid_token_names(fleet: Fleet) -> None:
+async def test_rejects_invalid_token_names(app_state: AppState) -> None:
     """Also names that are in use, or reserved for provd."""
     for name in ("", " x", "a" * 65, "a\nb", "<b>", "environment"):
         with pytest.raises(Invalid):
-            await create_token(fleet, name, by="a test")
-    await create_token(fleet, "laptop", by="a test")
+            await create_token(app_state, name, by="a test")
+    await create_token(app_state, "laptop", by="a test")
     with pytest.raises(Conflict):
-        await create_token(fleet, "laptop", by="a test")
+        await create_token(app_state, "laptop", by="a test")
 
 
-async def test_the_database_contains_no_secret(store: Store, fleet: Fleet) -> None:
+async def test_the_database_contains_no_secret(store: Store, app_state: AppState) -> None:
     """Neither tokens, links nor sessions."""
-    token = await create_token(fleet, "laptop", by="a test")
+    token = await create_token(app_state, "laptop", by="a test")
     link = token_in(await create_sign_in_link(store, "http://x"))
-    session = await Authenticator(fleet, auth=True).open_session(link)
+    session = await Authenticator(app_state, auth=True).open_session(link)
     assert session is not None
     held = b"".join(path.read_bytes() for path in store.path.parent.iterdir())
     assert b"laptop" in held
@@ -124,11 +124,11 @@ async def test_the_database_contains_no_secret(store: Store, fleet: Fleet) -> No
         assert secret.reveal().encode() not in held
 
 
-async def test_records_the_last_use_once_per_minute(store: Store, fleet: Fleet) -> None:
+async def test_records_the_last_use_once_per_minute(store: Store, app_state: AppState) -> None:
     """Not for each request."""
     clock = Clock()
-    authenticator = Authenticator(fleet, auth=True, clock=clock)
-    token = await create_token(fleet, "laptop", by="a test")
+    authenticator = Authenticator(app_state, auth=True, clock=clock)
+    token = await create_token(app_state, "laptop", by="a test")
     start = clock.at
     for later, noted in ((0, 0), (59, 0), (60, 60), (61, 60)):
         clock.at = start + later * SECOND
@@ -136,80 +136,80 @@ async def test_records_the_last_use_once_per_minute(store: Store, fleet: Fleet) 
         assert list_tokens(store)[0].last_used_at == start + noted * SECOND
 
 
-async def test_users_can_sign_in_with_a_full_disk(store: Store, fleet: Fleet) -> None:
+async def test_users_can_sign_in_with_a_full_disk(store: Store, app_state: AppState) -> None:
     """The last use is not saved then, and only the first request waits for it."""
-    token = await create_token(fleet, "laptop", by="a test")
+    token = await create_token(app_state, "laptop", by="a test")
     await store.write(lambda db: db.execute("PRAGMA query_only = ON"))
     with pytest.raises(StoreError):
-        await create_token(fleet, "another", by="a test")
-    authenticator, tries = Authenticator(fleet, auth=True), []
+        await create_token(app_state, "another", by="a test")
+    authenticator, tries = Authenticator(app_state, auth=True), []
     store._writer.set_trace_callback(lambda sql: tries.append(sql) if sql == "BEGIN IMMEDIATE" else None)
     for _ in range(3):
         assert await authenticator.authenticate(bearer(token), None) is not None
     assert len(tries) == 1
 
 
-async def test_a_configured_token_is_stored_once(store: Store, fleet: Fleet) -> None:
+async def test_a_configured_token_is_stored_once(store: Store, app_state: AppState) -> None:
     """Another token with its name replaces it."""
-    authenticator = Authenticator(fleet, auth=True)
+    authenticator = Authenticator(app_state, auth=True)
     first, second = Secret("a" * 40), Secret("b" * 40)
     for _ in range(2):
-        assert await accept_token(fleet, "environment", first)
+        assert await accept_token(app_state, "environment", first)
     assert len(list_tokens(store)) == 1
     assert await authenticator.authenticate(bearer(first), None) is not None
-    assert await accept_token(fleet, "environment", second)
+    assert await accept_token(app_state, "environment", second)
     assert await authenticator.authenticate(bearer(first), None) is None
     assert await authenticator.authenticate(bearer(second), None) is not None
 
 
-async def test_a_created_token_can_be_configured(fleet: Fleet) -> None:
+async def test_a_created_token_can_be_configured(app_state: AppState) -> None:
     """It keeps its role, and the token that was configured before is refused."""
-    authenticator, old = Authenticator(fleet, auth=True), Secret("a" * 40)
-    await accept_token(fleet, "environment", old)
-    created = await create_token(fleet, "ci", by="a test", role=Role.VIEW)
-    assert await accept_token(fleet, "environment", created)
+    authenticator, old = Authenticator(app_state, auth=True), Secret("a" * 40)
+    await accept_token(app_state, "environment", old)
+    created = await create_token(app_state, "ci", by="a test", role=Role.VIEW)
+    assert await accept_token(app_state, "environment", created)
     visitor = await authenticator.authenticate(bearer(created), None)
     assert visitor is not None
     assert (visitor.name, visitor.role) == ("token ci", Role.VIEW)
     assert await authenticator.authenticate(bearer(old), None) is None
 
 
-async def test_restart_does_not_undo_a_revocation(fleet: Fleet) -> None:
+async def test_restart_does_not_undo_a_revocation(app_state: AppState) -> None:
     """A configured token that was revoked remains revoked."""
     token = Secret("a" * 40)
-    await accept_token(fleet, "environment", token)
-    await revoke_token(fleet, "environment", "a test")
-    assert not await accept_token(fleet, "environment", token)
-    assert await Authenticator(fleet, auth=True).authenticate(bearer(token), None) is None
+    await accept_token(app_state, "environment", token)
+    await revoke_token(app_state, "environment", "a test")
+    assert not await accept_token(app_state, "environment", token)
+    assert await Authenticator(app_state, auth=True).authenticate(bearer(token), None) is None
 
 
-async def test_a_token_ends_when_it_is_no_longer_configured(fleet: Fleet) -> None:
+async def test_a_token_ends_when_it_is_no_longer_configured(app_state: AppState) -> None:
     """It is valid again with the configuration. A revoked one is not."""
-    authenticator, token = Authenticator(fleet, auth=True), Secret("a" * 40)
+    authenticator, token = Authenticator(app_state, auth=True), Secret("a" * 40)
     for _ in range(2):
-        assert await accept_token(fleet, "environment", token)
+        assert await accept_token(app_state, "environment", token)
         assert await authenticator.authenticate(bearer(token), None) is not None
-        await end_token(fleet, "environment")
+        await end_token(app_state, "environment")
         assert await authenticator.authenticate(bearer(token), None) is None
-    await accept_token(fleet, "environment", token)
-    await revoke_token(fleet, "environment", "a test")
-    await end_token(fleet, "environment")
-    assert not await accept_token(fleet, "environment", token)
+    await accept_token(app_state, "environment", token)
+    await revoke_token(app_state, "environment", "a test")
+    await end_token(app_state, "environment")
+    assert not await accept_token(app_state, "environment", token)
 
 
 @pytest.mark.parametrize("text", ["", "secret", "a" * 31, "a" * 201, "a" * 40 + "\n", "ä" * 40, "a " * 20])
-async def test_rejects_weak_configured_tokens(fleet: Fleet, text: str) -> None:
+async def test_rejects_weak_configured_tokens(app_state: AppState, text: str) -> None:
     """Short tokens, and those that are invalid in a header."""
     with pytest.raises(ConfigError) as caught:
-        await accept_token(fleet, "environment", Secret(text))
+        await accept_token(app_state, "environment", Secret(text))
     assert not text or text not in str(caught.value)
 
 
-async def test_a_token_expires(fleet: Fleet) -> None:
+async def test_a_token_expires(app_state: AppState) -> None:
     """Also for open event streams."""
     clock = Clock()
-    authenticator = Authenticator(fleet, auth=True, clock=clock)
-    token = await create_token(fleet, "ci", by="a test", role=Role.VIEW, lifetime=timedelta(days=1))
+    authenticator = Authenticator(app_state, auth=True, clock=clock)
+    token = await create_token(app_state, "ci", by="a test", role=Role.VIEW, lifetime=timedelta(days=1))
     visitor = await authenticator.authenticate(bearer(token), None)
     assert visitor is not None
     assert (visitor.role, visitor.still_valid()) == (Role.VIEW, True)
@@ -221,14 +221,14 @@ async def test_a_token_expires(fleet: Fleet) -> None:
 # --- links and sessions ---
 
 
-async def test_the_history_has_who_changed_what(fleet: Fleet) -> None:
+async def test_the_history_has_who_changed_what(app_state: AppState) -> None:
     """Sign-ins and changes of tokens and sessions, without secrets."""
-    token = await create_token(fleet, "ci", by="anna", role=Role.VIEW)
-    link = token_in(await create_sign_in_link(fleet.store, "http://x", user=User(name="ben")))
-    session = await Authenticator(fleet, auth=True).open_session(link, "10.0.0.9", "Firefox on Linux")
-    await end_session(fleet, 1, "anna")
-    await revoke_token(fleet, "ci", "anna")
-    lines = history(fleet)
+    token = await create_token(app_state, "ci", by="anna", role=Role.VIEW)
+    link = token_in(await create_sign_in_link(app_state.store, "http://x", user=User(name="ben")))
+    session = await Authenticator(app_state, auth=True).open_session(link, "10.0.0.9", "Firefox on Linux")
+    await end_session(app_state, 1, "anna")
+    await revoke_token(app_state, "ci", "anna")
+    lines = history(app_state)
     assert lines == [
         "token ci with the role view created by anna",
         "ben signed in with the role admin from 10.0.0.9 (Firefox on Linux)",
@@ -239,9 +239,9 @@ async def test_the_history_has_who_changed_what(fleet: Fleet) -> None:
     assert not any(secret.reveal() in line for secret in (token, link, session) for line in lines)
 
 
-async def test_a_link_works_once(store: Store, fleet: Fleet) -> None:
+async def test_a_link_works_once(store: Store, app_state: AppState) -> None:
     """Within its lifetime. It starts a session."""
-    authenticator = Authenticator(fleet, auth=True)
+    authenticator = Authenticator(app_state, auth=True)
     link = await create_sign_in_link(store, "http://192.168.1.100:8080/")
     assert link.reveal().startswith("http://192.168.1.100:8080/sign-in?token=")
     session = await authenticator.open_session(token_in(link))
@@ -260,10 +260,10 @@ async def test_a_link_works_once(store: Store, fleet: Fleet) -> None:
         (timedelta(days=300), http_auth.LONGEST_LINK_LIFETIME),
     ],
 )
-async def test_a_link_expires(store: Store, fleet: Fleet, asked: timedelta, given: timedelta) -> None:
+async def test_a_link_expires(store: Store, app_state: AppState, asked: timedelta, given: timedelta) -> None:
     """After one day at the latest."""
     clock = Clock()
-    authenticator = Authenticator(fleet, auth=True, clock=clock)
+    authenticator = Authenticator(app_state, auth=True, clock=clock)
     link = await create_sign_in_link(store, "http://x", asked)
     clock.at = now() + given
     assert await authenticator.open_session(token_in(link)) is None
@@ -271,10 +271,10 @@ async def test_a_link_expires(store: Store, fleet: Fleet, asked: timedelta, give
     assert await authenticator.open_session(token_in(link)) is not None
 
 
-async def test_a_session_expires(store: Store, fleet: Fleet) -> None:
+async def test_a_session_expires(store: Store, app_state: AppState) -> None:
     """After seven days without a request, thirty days in total, or a sign-out."""
     clock = Clock()
-    authenticator = Authenticator(fleet, auth=True, clock=clock)
+    authenticator = Authenticator(app_state, auth=True, clock=clock)
     start = clock.at
 
     async def opened() -> str:
@@ -298,14 +298,14 @@ async def test_a_session_expires(store: Store, fleet: Fleet) -> None:
     assert not visitor.still_valid()
 
     left = await opened()
-    session = list_sessions(fleet.store, clock.at)[-1]
-    await end_session(fleet, session.id)
+    session = list_sessions(app_state.store, clock.at)[-1]
+    await end_session(app_state, session.id)
     assert await authenticator.authenticate(None, left) is None
 
 
-async def test_with_auth_off_everyone_is_accepted(fleet: Fleet) -> None:
+async def test_with_auth_off_everyone_is_accepted(app_state: AppState) -> None:
     """The activity log says so instead of a name."""
-    authenticator = Authenticator(fleet, auth=False)
+    authenticator = Authenticator(app_state, auth=False)
     assert await authenticator.authenticate(None, None) is NOBODY
     assert await authenticator.authenticate("Bearer nonsense", None) is NOBODY
 
@@ -315,7 +315,7 @@ async def test_with_auth_off_everyone_is_accepted(fleet: Fleet) -> None:
 
 def app(store: Store, *, public_url: str = "http://provd.lan:8080", auth: bool = True) -> QuartTrio:
     app = QuartTrio("test", static_folder=None)
-    install(app, SecurityConfig(public_url=public_url, auth=auth), Fleet(store, ChangeSignal()))
+    install(app, SecurityConfig(public_url=public_url, auth=auth), AppState(store, ChangeSignal()))
     return app
 
 
@@ -352,17 +352,17 @@ async def test_sign_in_by_link_and_form(store: Store) -> None:
     assert "provd sign-in" in await refused.get_data(as_text=True)
 
 
-async def test_sign_out_ends_the_session_itself(store: Store, fleet: Fleet) -> None:
+async def test_sign_out_ends_the_session_itself(store: Store, app_state: AppState) -> None:
     """The old cookie is invalid afterwards."""
     client = app(store).test_client()
     link = token_in(await create_sign_in_link(store, "http://x"))
     signed_in = await client.post("/sign-in", form={"token": link.reveal()}, headers=ORIGIN)
     session = signed_in.headers["Set-Cookie"].partition(";")[0].partition("=")[2]
-    assert await Authenticator(fleet, auth=True).authenticate(None, session) is not None
+    assert await Authenticator(app_state, auth=True).authenticate(None, session) is not None
     left = await client.post("/sign-out", headers=ORIGIN)
     assert (left.status_code, left.headers["Location"]) == (303, "/sign-in")
     assert "Max-Age=0" in left.headers["Set-Cookie"]
-    assert await Authenticator(fleet, auth=True).authenticate(None, session) is None
+    assert await Authenticator(app_state, auth=True).authenticate(None, session) is None
 
 
 async def test_the_cookie_is_secure_with_https(store: Store) -> None:

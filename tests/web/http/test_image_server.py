@@ -338,7 +338,7 @@ async def test_a_rejection_arrives_despite_an_unread_body(site: Site) -> None:
     async with served(site) as address:
         request = get("plain", "Content-Length: 500000", method="PUT")
         async with await say(address, request) as stream:
-            assert (await receive(stream, lambda heard: b"405" in heard)).startswith(b"HTTP/1.1 405 ")
+            assert (await receive(stream, lambda seen: b"405" in seen)).startswith(b"HTTP/1.1 405 ")
             for _ in range(5):
                 await stream.send_all(b"z" * 100_000)
             await stream.send_eof()
@@ -390,10 +390,10 @@ async def test_a_file_that_shrinks_while_it_is_sent(site: Site, caplog: pytest.L
     assert isinstance(big, Extent)
     async with served(site) as address:
         async with await say(address, get("big")) as stream:
-            heard = await receive(stream, lambda heard: len(heard) > 100_000)
+            seen = await receive(stream, lambda seen: len(seen) > 100_000)
             os.truncate(big.path, 1 << 20)
-            heard += await receive(stream)
-        assert len(heard) < BIG
+            seen += await receive(stream)
+        assert len(seen) < BIG
         assert await still_serves(address)
     [line] = [record.getMessage() for record in caplog.records if record.levelno == logging.WARNING]
     assert "shorter than it was" in line
@@ -457,12 +457,12 @@ async def test_a_slow_client_gets_the_whole_file(site: Site, mock_clock: MockClo
         await client.connect(address)
         async with trio.SocketStream(client) as stream:
             await stream.send_all(get("big", CLOSE))
-            heard = 0
+            seen = 0
             while data := await stream.receive_some(1 << 16):
-                heard += len(data)
+                seen += len(data)
                 # Four times the allowed silence for all of it, and little for what the sockets' buffers hold.
                 mock_clock.jump(4 * sendfile.STALL_SECONDS * len(data) / BIG)
-        assert heard > BIG
+        assert seen > BIG
         nursery.cancel_scope.cancel()
 
 
@@ -480,8 +480,8 @@ async def test_a_stalled_client_times_out(site: Site, monkeypatch: pytest.Monkey
         with trio.fail_after(TIMEOUT):
             await finished.wait()
         assert downloads.current() == []
-        heard = await receive(stream)
-    assert len(heard) < BIG
+        seen = await receive(stream)
+    assert len(seen) < BIG
     [progress] = site.told
     assert not progress.complete
     assert 0 < progress.sent < BIG
@@ -499,7 +499,7 @@ async def test_a_stop_ends_all_connections(site: Site, monkeypatch: pytest.Monke
         for request in [get("big")] * 10 + [b"", b"GET /", get("nothing"), get("bytes.only")]:
             streams.append(await say(address, request))
         for stream in streams[:10]:
-            await receive(stream, lambda heard: len(heard) > 100_000)
+            await receive(stream, lambda seen: len(seen) > 100_000)
         assert len(downloads.current()) == 1  # one machine, one file
         began = trio.current_time()
         nursery.cancel_scope.cancel()
@@ -546,7 +546,7 @@ async def test_leaks_no_file_descriptors(site: Site) -> None:
         before = descriptors()
         for request in [get("plain", CLOSE), get("big"), get("nothing"), get("gone"), get("bug"), b"x"] * 5:
             async with await say(address, request) as stream:
-                await receive(stream, lambda heard: bool(heard)) if request != b"x" else None
+                await receive(stream, lambda seen: bool(seen)) if request != b"x" else None
                 stream.socket.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
         with trio.fail_after(TIMEOUT):
             while descriptors() > before:
@@ -598,7 +598,7 @@ async def test_reports_the_progress(site: Site) -> None:
     async with served(site, downloads) as address:
         changed = downloads.change_signal.next()
         async with await say(address, get("big", "Range: bytes=1048576-")) as stream:
-            await receive(stream, lambda heard: len(heard) > 1 << 20)
+            await receive(stream, lambda seen: len(seen) > 1 << 20)
             with trio.fail_after(TIMEOUT):
                 await changed.wait()
             [progress] = downloads.current()

@@ -15,7 +15,7 @@ from provd.store import activity
 from provd.store.admin.auth import User
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import Store
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import AppState
 from provd.web.http import anonymous_limit, errors, request_security
 from provd.web.http.auth import Authenticator, create_sign_in_link, create_token, revoke_token
 from provd.web.http.request_security import (
@@ -31,8 +31,8 @@ from provd.web.http.request_security import (
 HERE = "provd.lan:8080"
 
 
-def fleet_of(store: Store) -> Fleet:
-    return Fleet(store, ChangeSignal())
+def app_state_of(store: Store) -> AppState:
+    return AppState(store, ChangeSignal())
 
 
 def make_app(store: Store, *, auth: bool = True) -> QuartTrio:
@@ -41,7 +41,7 @@ def make_app(store: Store, *, auth: bool = True) -> QuartTrio:
     install(
         app,
         SecurityConfig(public_url=f"http://{HERE}", allowed_hosts=["10.0.0.5"], auth=auth),
-        fleet_of(store),
+        app_state_of(store),
     )
 
     async def who(**_: object) -> dict[str, Any]:
@@ -78,7 +78,7 @@ async def ask(app: QuartTrio, method: str, path: str, **more: Any) -> Any:
 
 async def cookie_of(store: Store, role: Role = Role.ADMIN) -> dict[str, str]:
     link = await create_sign_in_link(store, f"http://{HERE}", user=User(role=role))
-    session = await Authenticator(fleet_of(store), auth=True).open_session(
+    session = await Authenticator(app_state_of(store), auth=True).open_session(
         Secret(link.reveal().partition("=")[2])
     )
     assert session is not None
@@ -86,7 +86,7 @@ async def cookie_of(store: Store, role: Role = Role.ADMIN) -> dict[str, str]:
 
 
 async def bearer_of(store: Store, role: Role = Role.ADMIN) -> dict[str, str]:
-    token = await create_token(fleet_of(store), f"laptop {role}", by="a test", role=role)
+    token = await create_token(app_state_of(store), f"laptop {role}", by="a test", role=role)
     return {"Authorization": f"Bearer {token.reveal()}"}
 
 
@@ -240,9 +240,9 @@ async def test_pages_redirect_to_the_sign_in_page(store: Store, path: str) -> No
 async def test_invalid_credentials_get_a_401(store: Store, bad: dict[str, str]) -> None:
     """The same as missing ones."""
     app = make_app(store)
-    stranger = await (await ask(app, "GET", "/api/hosts")).get_data()
+    outsider = await (await ask(app, "GET", "/api/hosts")).get_data()
     response = await ask(app, "GET", "/api/hosts", headers=bad)
-    assert (response.status_code, await response.get_data()) == (401, stranger)
+    assert (response.status_code, await response.get_data()) == (401, outsider)
 
 
 async def test_limits_anonymous_requests(
@@ -330,15 +330,15 @@ async def test_the_role_decides_what_a_user_can_do(store: Store, credential: Any
 
 async def test_repeated_refusals_are_in_the_history_once(store: Store) -> None:
     """Whatever number of requests there are."""
-    app, fleet = QuartTrio("test", static_folder=None), fleet_of(store)
-    install(app, SecurityConfig(public_url=f"http://{HERE}"), fleet)
+    app, app_state = QuartTrio("test", static_folder=None), app_state_of(store)
+    install(app, SecurityConfig(public_url=f"http://{HERE}"), app_state)
     app.add_url_rule("/api/hosts", "hosts", lambda: "", methods=["POST"])
     viewer = await bearer_of(store, Role.VIEW)
     revoked = await bearer_of(store)
-    await revoke_token(fleet, "laptop admin", "a test")
+    await revoke_token(app_state, "laptop admin", "a test")
     for headers in (viewer, revoked, {"Authorization": "Bearer x"}, {"Authorization": "Bearer y"}) * 2:
         await ask(app, "POST", "/api/hosts", headers=headers)
-    await fleet.write_pending()
+    await app_state.write_pending()
     lines = store.read(lambda db: activity.after(db, 0, 100))
     assert [line.message for line in lines if line.event == Event.ACCESS_REFUSED] == [
         "refused token laptop view: POST /api/hosts needs operate",
@@ -356,7 +356,7 @@ async def ask_from(store: Store, client: str, path: str, method: str = "GET", **
     """With HTTPS required, and a reverse proxy at 10.0.0.2."""
     app = QuartTrio("test", static_folder=None)
     config = SecurityConfig(public_url=SECURE, https_only=True, trusted_proxies=["10.0.0.2"], auth=False)
-    install(app, config, fleet_of(store))
+    install(app, config, app_state_of(store))
     for rule in ("/", "/api/hosts", "/ipxe/<mac>", "/healthz"):
         app.add_url_rule(rule, rule, lambda **_: request.remote_addr, methods=["GET", "POST"])
     return await app.test_client().open(

@@ -289,9 +289,9 @@ async def test_rejects_a_large_chunked_body_early() -> None:
                         await stream.send_all(piece)
 
             nursery.start_soon(pour)
-            heard = await receive(stream, lambda heard: b"413" in heard)
+            seen = await receive(stream, lambda seen: b"413" in seen)
             nursery.cancel_scope.cancel()
-        assert heard.startswith(b"HTTP/1.1 413")
+        assert seen.startswith(b"HTTP/1.1 413")
         assert await still_serves(address)
 
 
@@ -301,12 +301,12 @@ async def test_a_rejection_arrives_despite_an_unread_body(monkeypatch: pytest.Mo
     async with served(Site().app) as address:
         head = b"POST /nowhere HTTP/1.1\r\nHost: x\r\nContent-Length: 500000\r\n\r\n"
         async with await say(address, head) as stream:
-            heard = await receive(stream, lambda heard: b"404" in heard)
+            seen = await receive(stream, lambda seen: b"404" in seen)
             for _ in range(4):
                 await stream.send_all(b"z" * 100_000)
             await stream.send_eof()
             await receive(stream)
-        assert heard.startswith(b"HTTP/1.1 404")
+        assert seen.startswith(b"HTTP/1.1 404")
 
 
 async def test_an_unread_body_closes_the_connection() -> None:
@@ -317,7 +317,7 @@ async def test_an_unread_body_closes_the_connection() -> None:
         assert b"connection: close" in refused.lower()
         length = b"POST /echo HTTP/1.1\r\nHost: x\r\nContent-Length: 2\r\n\r\n"
         async with await say(address, length + b"ok") as stream:
-            kept = await receive(stream, lambda heard: heard.endswith(b"2"))
+            kept = await receive(stream, lambda seen: seen.endswith(b"2"))
         assert b"connection: close" not in kept.lower()
 
 
@@ -354,12 +354,12 @@ async def test_the_client_with_the_most_connections_loses_one(monkeypatch: pytes
         )
         idle = [await stack.enter_async_context(await say(address, GET + b"\r\n")) for _ in range(3)]
         for stream in idle:
-            await receive(stream, lambda heard: b"hello" in heard)
+            await receive(stream, lambda seen: b"hello" in seen)
         for _ in range(2):
             other = await trio.open_tcp_stream(*address, local_address="127.0.0.3")
             await stack.enter_async_context(other)
             await other.send_all(GET + b"\r\n")
-            assert b"hello" in await receive(other, lambda heard: b"hello" in heard)
+            assert b"hello" in await receive(other, lambda seen: b"hello" in seen)
         assert await receive(idle[0]) == b""
         await quiet.send_all(GET + b"Connection: close\r\n\r\n")
         assert b"hello" in await receive(quiet)
@@ -381,11 +381,11 @@ async def test_active_requests_and_signed_in_users_keep_their_connections(
         operator = await say(address, b"GET /signed-in HTTP/1.1\r\nHost: x\r\n\r\n")
         slow = await say(address, b"GET /slow HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n")
         async with operator, slow, AsyncExitStack() as stack:
-            await receive(operator, lambda heard: b"welcome" in heard)
+            await receive(operator, lambda seen: b"welcome" in seen)
             await site.entered.wait()
             for _ in range(10):
                 stream = await stack.enter_async_context(await say(address, GET + b"\r\n"))
-                await receive(stream, lambda heard: b"hello" in heard)
+                await receive(stream, lambda seen: b"hello" in seen)
             site.proceed.set()
             assert (await receive(slow)).endswith(b"at last")
             await operator.send_all(GET + b"Connection: close\r\n\r\n")
@@ -400,13 +400,13 @@ async def test_idle_connection_is_closed(monkeypatch: pytest.MonkeyPatch, mock_c
     monkeypatch.setattr(server, "IDLE_SECONDS", 0.2)
     async with served(Site().app) as address:
         async with await say(address, GET + b"\r\n") as stream:
-            heard = await receive(stream, lambda heard: heard.endswith(b"hello"))
+            seen = await receive(stream, lambda seen: seen.endswith(b"hello"))
             await stream.send_all(GET + b"\r\n")
-            heard += await receive(stream, lambda heard: heard.endswith(b"hello"))
+            seen += await receive(stream, lambda seen: seen.endswith(b"hello"))
             mock_clock.rate = 1
             with trio.fail_after(TIMEOUT):
-                heard += await receive(stream)
-        assert heard.count(b"hello") == 2
+                seen += await receive(stream)
+        assert seen.count(b"hello") == 2
 
 
 async def test_a_pause_does_not_lose_requests(monkeypatch: pytest.MonkeyPatch, mock_clock: MockClock) -> None:
@@ -415,12 +415,12 @@ async def test_a_pause_does_not_lose_requests(monkeypatch: pytest.MonkeyPatch, m
     async with served(Site().app) as address, AsyncExitStack() as stack:
         clients = [await stack.enter_async_context(await say(address, GET + b"\r\n")) for _ in range(10)]
         for client in clients:
-            await receive(client, lambda heard: heard.endswith(b"hello"))
+            await receive(client, lambda seen: seen.endswith(b"hello"))
         for client in clients:
             os.write(client.socket.fileno(), GET + b"\r\n")
         mock_clock.jump(11)
         for client in clients:
-            assert b"hello" in await receive(client, lambda heard: heard.endswith(b"hello"))
+            assert b"hello" in await receive(client, lambda seen: seen.endswith(b"hello"))
 
 
 async def test_slow_headers_time_out(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -434,7 +434,7 @@ async def test_slow_headers_time_out(monkeypatch: pytest.MonkeyPatch) -> None:
 async def test_releases_a_closed_connection_at_once() -> None:
     """Not after the idle timeout."""
     async with served(Site().app) as address, await say(address, GET + b"\r\n") as stream:
-        await receive(stream, lambda heard: heard.endswith(b"hello"))
+        await receive(stream, lambda seen: seen.endswith(b"hello"))
         await stream.send_eof()
         with trio.fail_after(TIMEOUT):
             assert await receive(stream) == b""
@@ -469,7 +469,7 @@ async def test_disconnect_cancels_the_handler() -> None:
     site = Site()
     async with served(site.app) as address:
         async with await say(address, STREAM) as stream:
-            await receive(stream, lambda heard: b"hello" in heard)
+            await receive(stream, lambda seen: b"hello" in seen)
         with trio.fail_after(TIMEOUT):
             await site.left.wait()
 
@@ -502,9 +502,9 @@ async def test_a_stop_does_not_wait_for_event_streams(monkeypatch: pytest.Monkey
         [address] = await nursery.start(serve, site.app, [listen("127.0.0.1:0")])
         for _ in range(50):
             streams.append(await say(address, STREAM))
-            await receive(streams[-1], lambda heard: b"hello" in heard)
+            await receive(streams[-1], lambda seen: b"hello" in seen)
         streams.append(await say(address, b"GET /flood HTTP/1.1\r\nHost: x\r\n\r\n"))
-        await receive(streams[-1], lambda heard: len(heard) > 100_000)
+        await receive(streams[-1], lambda seen: len(seen) > 100_000)
         began = trio.current_time()
         nursery.cancel_scope.cancel()
     assert trio.current_time() - began < TIMEOUT
@@ -521,11 +521,11 @@ async def test_a_stop_waits_for_active_requests(monkeypatch: pytest.MonkeyPatch)
             [address] = await nursery.start(serve, site.app, [listen("127.0.0.1:0")])
             stream = await say(address, b"GET /slow HTTP/1.1\r\nHost: x\r\n\r\n")
             await site.entered.wait()
-            heard: list[bytes] = []
+            seen: list[bytes] = []
 
             async def listen_on() -> None:
                 async with stream:
-                    heard.append(await receive(stream))
+                    seen.append(await receive(stream))
 
             async def proceed_once_the_stop_has_begun() -> None:
                 await trio.testing.wait_all_tasks_blocked()
@@ -536,7 +536,7 @@ async def test_a_stop_waits_for_active_requests(monkeypatch: pytest.MonkeyPatch)
             began = trio.current_time()
             nursery.cancel_scope.cancel()
         assert trio.current_time() - began < TIMEOUT
-    assert heard[0].endswith(b"at last")
+    assert seen[0].endswith(b"at last")
 
 
 async def test_a_stop_waits_for_the_grace_period_only(monkeypatch: pytest.MonkeyPatch) -> None:

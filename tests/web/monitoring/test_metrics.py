@@ -72,7 +72,7 @@ async def test_a_token_of_the_lowest_role_can_read_metrics(tmp_path: Path) -> No
     config = load_config(config_in(tmp_path, auth="on"), {"STATE_DIRECTORY": str(tmp_path / "state")})
     async with open_parts(config, {}) as parts:
         client = create_app(parts).test_client()
-        token = await auth.create_token(parts.fleet, "prometheus", by="a test", role=Role.VIEW)
+        token = await auth.create_token(parts.app_state, "prometheus", by="a test", role=Role.VIEW)
         allowed = await client.get("/metrics", headers={"Authorization": f"Bearer {token.reveal()}"})
         assert allowed.status_code == 200
         assert (await client.get("/metrics")).status_code == 401

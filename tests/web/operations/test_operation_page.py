@@ -61,7 +61,7 @@ async def test_asks_for_a_missing_password(parts: Parts) -> None:
     assert "password-form" not in Page(await html(parts, "/ops/1")).all("id")
     parts.proxmox.passwords.forget(OperationId(1))
     [operation] = active(parts)
-    await parts.fleet.change(lambda change: end(change, operation, Outcome.CANCELLED))
+    await parts.app_state.change(lambda change: end(change, operation, Outcome.CANCELLED))
     assert "password-form" not in Page(await html(parts, "/ops/1")).all("id")
 
 
@@ -112,7 +112,7 @@ async def many_lines(parts: Parts, count: int, message: str = "line") -> None:
             )
             activity.append(change.db, new_activity, change.at)
 
-    await parts.fleet.change(write)
+    await parts.app_state.change(write)
 
 
 # --- why it ended ----------------------------------------------------------------------------------
@@ -129,7 +129,7 @@ async def fail(parts: Parts, reason: Reason, outcome: Outcome = Outcome.FAILED, 
             rejoins.put(change.db, HostId(operation.host_id or 0), retry)
         end(change, operation, outcome, reason)
 
-    await parts.fleet.change(write)
+    await parts.app_state.change(write)
 
 
 def shown(parts: Parts, operation_id: int = 1) -> dict[str, Any]:
@@ -189,7 +189,7 @@ async def test_a_failed_join_can_be_retried(parts: Parts) -> None:
     def begin_anew(change: Change) -> Operation:
         return operations.open_(change.db, host, Kind.REJOIN, "a test", change.at)
 
-    again = await parts.fleet.change(begin_anew)
+    again = await parts.app_state.change(begin_anew)
     told = shown(parts)
     assert (told["retry"], told["newer"]) == (None, again.id)
     assert "retry-form" not in Page(await html(parts, "/ops/1")).all("id")
@@ -203,7 +203,7 @@ async def test_after_the_key_has_expired_only_a_rebuild_is_possible(parts: Parts
     def expire(change: Change) -> None:
         change.db.execute("UPDATE retries SET expires_at = '2020-01-01T00:00:00.000Z'")
 
-    await parts.fleet.change(expire)
+    await parts.app_state.change(expire)
     assert shown(parts)["retry"] == "rebuild"
 
 
@@ -215,7 +215,7 @@ async def test_the_cancel_dialog_depends_on_the_state(parts: Parts) -> None:
     host = await host_in(parts, State.PXE_READY)
     assert "No disk was touched." in Page(await html(parts, "/ops/1")).text
     for fact in (Fact.SCRIPT_FETCHED, Fact.ANSWER_SENT):
-        await parts.fleet.change(lambda change, fact=fact: change.fact(host.id, fact, "x"))  # type: ignore[misc]
+        await parts.app_state.change(lambda change, fact=fact: change.fact(host.id, fact, "x"))  # type: ignore[misc]
     undo = shown(parts)["undo"]
     assert any("may be half written" in sentence for sentence in undo)
     text = Page(await html(parts, "/ops/1")).text
@@ -232,7 +232,7 @@ async def test_cancelling_a_waiting_member_changes_nothing(parts: Parts) -> None
         operation = operations.open_(change.db, host, Kind.REBUILD, "a test", change.at)
         departures.put(change.db, operation.id, a_departure(Stage.ASKED, drain=True))
 
-    await parts.fleet.change(begin)
+    await parts.app_state.change(begin)
     told = shown(parts)
     assert told["undo"] == ["pve1 keeps its system and stays in the cluster."]
     assert [(step["step"], step["place"]) for step in told["steps"]][:2] == [
@@ -400,7 +400,7 @@ async def test_reads_the_stages_of_a_departure(parts: Parts) -> None:
             change.note(NewActivity(event=event, message=EVIL, host_id=host.id, operation_id=operation.id))
         return operation
 
-    operation = await parts.fleet.change(write)
+    operation = await parts.app_state.change(write)
     found = parts.store.read(lambda db: activity.state_change_rows(db, operation.id))
     assert [line.event for line in found] == list(DEPARTURE_EVENTS)
 
@@ -479,7 +479,7 @@ async def test_shows_the_steps_of_the_profile(parts: Parts) -> None:
             profile_steps.plan(change.db, operation.id, [(title, State.FIRST_BOOT) for title in titles])
             profile_steps.finish(change.db, operation.id, "repositories", Outcome.FAILED, EVIL)
 
-    await parts.fleet.change(take)
+    await parts.app_state.change(take)
     assert [step["title"] for step in progress_view(parts, operation)["profile"]] == [
         "repositories",
         "NTP",
@@ -504,7 +504,7 @@ async def test_a_leftover_is_shown_until_it_is_dismissed(parts):
         text = Page(await html(parts, path)).text
         assert EVIL in text
         assert "provd cluster connect" in text
-    await parts.fleet.change(lambda change: dismiss(REGISTRY, change, host.id, "profile", "a test"))
+    await parts.app_state.change(lambda change: dismiss(REGISTRY, change, host.id, "profile", "a test"))
     assert "leftovers" not in Page(await html(parts, "/hosts/1")).all("id")
 
 
@@ -518,7 +518,7 @@ async def test_a_paused_removal_warns_if_it_erases(parts, erases):
             wipes.put(change.db, operation.id, Wipe(disks=()))
         operations.pause_active(change.db, "the clock jumped")
 
-    await parts.fleet.change(begin)
+    await parts.app_state.change(begin)
     assert ("If you continue, all data" in await html(parts, "/ops/1")) == erases
 
 
@@ -531,8 +531,8 @@ async def test_a_pinned_snapshot_can_be_downloaded_and_is_named_before_a_rebuild
         config_backup.pin(change.db, host.id, snapshot)
 
     system = SystemFiles({"etc/hosts": Entry.of("text")})
-    async with parts.host_os.system_reader.snapshots.saving(system) as tree:
-        await parts.fleet.change(take)
+    async with parts.host_os.system_reader.backup_files.saving(system) as tree:
+        await parts.app_state.change(take)
     assert "old-settings" in Page(await html(parts, "/ops/1")).all("id")
     assert (
         SystemFiles(unpack(await (await get(parts, "/api/operations/1/old-settings")).get_data())) == system

@@ -8,7 +8,7 @@ from web.page_lab import register
 async def test_dismisses_one_step(parts):
     host = await register(parts, "pve1")
     for step in ("profile", "inventory"):
-        await parts.fleet.change(
+        await parts.app_state.change(
             lambda change, step=step: unfinished_steps.put_failure(change.db, host.id, step, "failed")
         )
     client, path = create_app(parts).test_client(), f"/api/hosts/{host.id}/leftovers"

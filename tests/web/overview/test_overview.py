@@ -136,7 +136,7 @@ async def test_up_to_date_needs_a_current_answer(tmp_path, report, days, text):
 
 
 async def test_a_tile_shows_the_step_of_an_update(parts):
-    host = parts.fleet.host(2)
+    host = parts.app_state.host(2)
 
     def start(db):
         update = operations.open_(db, host, Kind.UPDATE, "a test", now())
@@ -164,7 +164,7 @@ async def test_the_timeline_draws_only_what_provd_has_watched(parts):
 
 
 async def test_a_fault_of_provd_needs_attention(parts):
-    parts.fleet.failed_tasks["the watch"] = now(), "no luck"
+    parts.app_state.failed_tasks["the watch"] = now(), "no luck"
     assert "no luck" in overview(parts).attention[-1].message
 
 
@@ -214,7 +214,7 @@ async def test_lasting_gaps_do_not_fold_a_new_fault_away(parts):
     ]
     lost = [made_up.guest(100 + n, "a", Origin.NOTHING, cause=one) for n, one in enumerate(causes)]
     await parts.store.write(lambda db: forecast.replace_all(db, [made_up.node("pve1", *lost)]))
-    parts.fleet.failed_tasks["the watch"] = now(), "no luck"
+    parts.app_state.failed_tasks["the watch"] = now(), "no luck"
     assert "no luck" in (await html(parts, "/")).partition('id="more-concerns"')[0]
 
 
@@ -230,8 +230,8 @@ async def test_unread_pools_do_not_hide_trouble_of_the_cluster(parts):
 
 @pytest.mark.parametrize("name", ["guests", "leftovers", "paused"])
 async def test_unfinished_work_is_not_green(parts, name):
-    concern = Alert(name=name, message="It waits.", action=CHECK_CLUSTER, host=parts.fleet.host(2))
-    assert overview_of(parts, parts.monitoring.node_watch.reports(), [concern]).state.tone is Tone.WARNING
+    alert = Alert(name=name, message="It waits.", action=CHECK_CLUSTER, host=parts.app_state.host(2))
+    assert overview_of(parts, parts.monitoring.node_watch.reports(), [alert]).state.tone is Tone.WARNING
 
 
 async def test_after_the_rescue_of_one_guest_the_button_does_not_skip_the_others(parts):
@@ -268,7 +268,7 @@ async def test_the_tile_of_an_uninstalled_host_does_not_tick(parts):
 
 @pytest.mark.parametrize("path", ["/", "/updates", "/recovery"])
 async def test_a_page_works_out_each_answer_once(parts, monkeypatch, path):
-    parts.fleet.failed_tasks["the watch"] = now(), "no luck"
+    parts.app_state.failed_tasks["the watch"] = now(), "no luck"
     parts.admin.background_checks.public_url = blocked(
         "url", "Another machine answers.", advice="Correct it."
     )

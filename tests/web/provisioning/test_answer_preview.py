@@ -47,7 +47,7 @@ async def test_uses_the_reported_hardware(parts: Parts) -> None:
     """Without the registered NIC, the preview is an estimate."""
     host = await register(parts, "pve1")
     machine = Hardware(identity="x", product="NUC", installer=(8, 4), links=(Link("eno1", host.mac),))
-    await parts.fleet.change(lambda change: hardware.keep(change.db, host.id, machine, change.at))
+    await parts.app_state.change(lambda change: hardware.keep(change.db, host.id, machine, change.at))
     found = await preview(parts, host)
     assert (found["machine"], found["release"]) == ("reported", "8.4")
 
@@ -92,7 +92,7 @@ async def test_shows_errors_of_the_installer(parts: Parts) -> None:
     assert refused["problem"] == ""
     assert any("global.keyboard" in sentence for sentence in cast("list[str]", refused["wrong"]))
     old = Hardware(identity="x", product="NUC", installer=(8, 3), links=(Link("eno1", host.mac),))
-    await parts.fleet.change(lambda change: hardware.keep(change.db, host.id, old, change.at))
+    await parts.app_state.change(lambda change: hardware.keep(change.db, host.id, old, change.at))
     found = await preview(parts, host)
     assert found["toml"] == ""
     assert "8.4 or later" in found["problem"]
@@ -110,7 +110,7 @@ async def test_the_release_of_the_preview(parts: Parts) -> None:
         mode_offset=0,
         prepared_sha256="0" * 64,
     )
-    await parts.fleet.change(lambda change: images.add(change.db, image, change.at))
+    await parts.app_state.change(lambda change: images.add(change.db, image, change.at))
     own = evolve(parts.config, proxmox=evolve(parts.config.proxmox, installer_url=""))
     assert answer_view(evolve(parts, config=own), host.id)["release"] == "9.1"
     assert (await preview(parts, host))["release"] == "9.2"

@@ -12,7 +12,7 @@ from scapy.layers.inet import UDP
 from scapy.utils import PcapReader
 
 from provd.baremetal.images.downloads import DownloadProgress
-from provd.baremetal.pxe.boot_progress import BootTrail
+from provd.baremetal.pxe.boot_progress import BootTracker
 from provd.baremetal.pxe.capture import PacketRecorder
 from provd.domain.baremetal.machine_contacts import BootContact, Hop
 from provd.domain.errors import Reason
@@ -23,27 +23,27 @@ from provd.provisioning.progress.last_attempt import last_attempt
 from provd.store import activity, hosts, operations
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import Store, now
-from provd.store.host_changes import Change, Fleet
+from provd.store.host_changes import AppState, Change
 from provd.web import rendering
 from provd.web.app import IdConverter
 from provd.web.http import errors, request_security
 from provd.web.http.request_security import Plane
-from provd.web.provisioning.boot_progress import blueprint, progress_view, trail_view
+from provd.web.provisioning.boot_progress import blueprint, boot_progress_view, progress_view
 
-MAC, STRANGER = Mac("52:54:00:00:00:01"), Mac("52:54:00:00:00:99")
+MAC, UNKNOWN_MACHINE = Mac("52:54:00:00:00:01"), Mac("52:54:00:00:00:99")
 REST = ["report", "phone_home", "ready"]
 """What provd hears of on its web server alone, whatever else it serves."""
 EVIL = "<script>alert('1')</script>"
 
 
 class World:
-    """A fleet with one host, its trail and packet recorder, in a minimal application."""
+    """One host, its boot tracker and packet recorder, in a minimal application."""
 
     def __init__(self, store: Store, **more: Any) -> None:
         self.store = store
-        self.fleet = Fleet(store, ChangeSignal())
+        self.app_state = AppState(store, ChangeSignal())
         urls = {"public_url": "http://provd:8080", "installer_url": "http://provd:8081"}
-        self.trail = BootTrail(self.fleet, **(urls | {"own_images": True} | more))
+        self.boot_tracker = BootTracker(self.app_state, **(urls | {"own_images": True} | more))
         self.recorder = PacketRecorder()
         self.app = QuartTrio("test")
         self.app.url_map.converters["id"] = IdConverter
@@ -53,7 +53,7 @@ class World:
         async def someone() -> None:
             g.actor = "a test"
 
-        self.app.register_blueprint(blueprint(self.fleet, self.trail, self.recorder))
+        self.app.register_blueprint(blueprint(self.app_state, self.boot_tracker, self.recorder))
 
     async def host(self, *facts: Fact) -> Host:
         def make(change: Change) -> Host:
@@ -67,11 +67,11 @@ class World:
                     change.fact(host.id, fact, "a test")
             return hosts.get(change.db, host.id)
 
-        return await self.fleet.change(make)
+        return await self.app_state.change(make)
 
     def contact(self, *hops: Hop, message: str = "was there", address: str = "") -> None:
         for hop in hops:
-            self.trail.heard(BootContact(mac=MAC, hop=hop, message=message, address=address))
+            self.boot_tracker.on_contact(BootContact(mac=MAC, hop=hop, message=message, address=address))
 
     async def stations(self) -> dict[str, str]:
         found = await (await self.app.test_client().get("/api/hosts/1/trail")).get_json()
@@ -79,7 +79,7 @@ class World:
 
     def view(self, host: Host) -> Mapping[str, Any]:
         attempt = self.store.read(lambda db: last_attempt(db, host.id))
-        return trail_view(host, self.trail, self.recorder, attempt)
+        return boot_progress_view(host, self.boot_tracker, self.recorder, attempt)
 
     def messages(self) -> list[str]:
         return [line.message for line in self.store.read(lambda db: activity.after(db, 0, 100))]
@@ -124,7 +124,7 @@ async def test_marks_the_missing_step(store: Store) -> None:
     host = await world.host(Fact.REBUILD_STARTED)
     world.contact(Hop.DISCOVER)
     assert (await world.stations())["loader"] == "expected"
-    await world.trail._report_missing(MAC)
+    await world.boot_tracker._report_missing(MAC)
     assert (await world.stations())["loader"] == "missing"
     view: Any = world.view(host)
     assert "PXE-E18" in view["missing"]["message"]
@@ -170,7 +170,7 @@ async def test_a_new_rebuild_resets_the_trail(store: Store) -> None:
             change.db, host.id, hosts.get(change.db, host.id).state, change.at + timedelta(seconds=1)
         )
 
-    await world.fleet.change(arm)
+    await world.app_state.change(arm)
     found = await world.stations()
     assert found.pop("discover") == "expected"
     assert set(found.values()) == {"ahead"}
@@ -183,12 +183,12 @@ async def finish(world: World, outcome: Outcome, detail: str = "") -> None:
             change.fact(HostId(1), Fact.BROKEN_OFF, detail)
         operations.close(change.db, operation.id, outcome, Reason(detail), change.at)
 
-    await world.fleet.change(close)
+    await world.app_state.change(close)
 
 
 async def tell(world: World, *facts: Fact) -> None:
     for fact in facts:
-        await world.fleet.change(lambda change, fact=fact: change.fact(HostId(1), fact, f"told {fact}"))
+        await world.app_state.change(lambda change, fact=fact: change.fact(HostId(1), fact, f"told {fact}"))
 
 
 WHOLE = (Fact.SCRIPT_FETCHED, Fact.ANSWER_SENT, Fact.INSTALL_REPORTED, Fact.PHONED_HOME)
@@ -207,7 +207,7 @@ async def test_shows_a_whole_rebuild(store: Store) -> None:
     await tell(world, Fact.COMPLETED)
     await finish(world, Outcome.DONE)
     world.contact(Hop.DISCOVER, Hop.LOADER, Hop.SCRIPT)
-    view = world.view(world.fleet.host(host.id))
+    view = world.view(world.app_state.host(host.id))
     stations = {station["hop"]: station for station in view["stations"]}
     assert list(stations) == ["script", "answer", "report", "phone_home", "join", "ready"]
     assert {station["place"] for station in stations.values()} == {"done"}
@@ -254,7 +254,7 @@ async def test_expects_nothing_of_a_member_that_waits_to_leave(store: Store) -> 
     """Its rebuild has started, but its machine does not boot yet."""
     world = World(store)
     host = await world.host()
-    await world.fleet.change(
+    await world.app_state.change(
         lambda change: operations.open_(change.db, host, Kind.REBUILD, "a test", change.at)
     )
     assert set((await world.stations()).values()) == {"ahead"}
@@ -305,11 +305,11 @@ async def test_downloads_the_packets_of_a_host(store: Store) -> None:
         assert [bytes(packet[UDP].payload) for packet in packets] == [b"hello"]
 
 
-@pytest.mark.parametrize("written", [str(STRANGER), str(STRANGER).upper().replace(":", "-")])
+@pytest.mark.parametrize("written", [str(UNKNOWN_MACHINE), str(UNKNOWN_MACHINE).upper().replace(":", "-")])
 async def test_downloads_the_packets_of_an_unregistered_machine(store: Store, written: str) -> None:
     """By MAC in any format. The file name has no colons, which Windows does not allow."""
     world = World(store)
-    world.recorder.record(STRANGER, source=("0.0.0.0", 68), target=("192.0.2.1", 67), payload=b"x")
+    world.recorder.record(UNKNOWN_MACHINE, source=("0.0.0.0", 68), target=("192.0.2.1", 67), payload=b"x")
     response = await world.app.test_client().get(f"/api/sightings/{written}/packets.pcap")
     assert response.status_code == 200
     assert 'filename="52-54-00-00-00-99-' in response.headers["Content-Disposition"]
@@ -321,7 +321,7 @@ async def test_downloads_the_packets_of_an_unregistered_machine(store: Store, wr
         ("/api/hosts/1/packets.pcap", 404),
         ("/api/hosts/2/packets.pcap", 404),
         ("/api/hosts/2/trail", 404),
-        (f"/api/sightings/{STRANGER}/packets.pcap", 404),
+        (f"/api/sightings/{UNKNOWN_MACHINE}/packets.pcap", 404),
         ("/api/sightings/nobody/packets.pcap", 422),
     ],
 )

@@ -29,7 +29,7 @@ async def test_the_pages_of_a_wipe(parts: Parts) -> None:
         wipes.put(change.db, operation.id, Wipe(disks=(KNOWN, NEW), machine=MACHINE, boot="1"))
         return operation
 
-    operation = await parts.fleet.change(begin)
+    operation = await parts.app_state.change(begin)
 
     async def page(path: str) -> str:
         text = await html(parts, path)
@@ -48,7 +48,7 @@ async def test_the_pages_of_a_wipe(parts: Parts) -> None:
         wipe = Wipe(disks=(erased, evolve(NEW, state=DiskState.KEPT)), machine=MACHINE, ordered_at=change.at)
         wipes.put(change.db, operation.id, wipe)
 
-    await parts.fleet.change(erase)
+    await parts.app_state.change(erase)
     link = f"/ops/{operation.id}/certificate"
     for path in (f"/ops/{operation.id}", f"/hosts/{host.id}", "/"):
         assert link in await page(path), path
@@ -75,7 +75,7 @@ async def test_a_cancelled_wipe_names_what_is_lost(parts: Parts) -> None:
         operations.close(change.db, operation.id, Outcome.CANCELLED, Reason("cancelled"), change.at)
         return operation
 
-    operation = await parts.fleet.change(cancel)
+    operation = await parts.app_state.change(cancel)
     page = Page(await html(parts, f"/ops/{operation.id}"))
     assert "Partly erased, so its data is lost: /dev/sda (Disk, serial WX1)." in page.text
     assert "Partly erased 40%" in page.text
@@ -94,7 +94,7 @@ async def test_a_name_finds_the_certificate_of_a_removed_host_but_not_for_its_su
         operations.close(change.db, operation.id, Outcome.DONE, Reason(""), change.at)
         hosts.remove(change.db, host.id)
 
-    await parts.fleet.change(erase_and_remove)
+    await parts.app_state.change(erase_and_remove)
     async with open_commands(parts) as run:
         assert "WX1" in (await run(commands.certificate, "PVE1")).output
         assert "Host pve2 not found" in (await run(commands.certificate, "pve2")).output

@@ -114,7 +114,12 @@ def cluster(results):
         contents=tank,
     )
     pbs = evolve(
-        NAS, storage="pbs", kind="pbs", location="192.168.20.7:main", servers=("120 pbs",), is_encrypted=True
+        NAS,
+        storage="pbs",
+        kind="pbs",
+        location="192.168.20.7:main",
+        infrastructure_guests=("120 pbs",),
+        is_encrypted=True,
     )
     nodes = [
         RunbookNode(
@@ -146,7 +151,7 @@ def cluster(results):
         ssh_port=22,
         nodes=nodes,
         size=len(nodes),
-        servers=(gateway, evolve(gateway, role=InfrastructureRole.NAME_SERVER), backups),
+        infrastructure_guests=(gateway, evolve(gateway, role=InfrastructureRole.NAME_SERVER), backups),
         homes={100: "pve1", 120: "pve2"},
         copies=[
             Place(name=name, kind=kind, taken_at=AT, is_elsewhere=name != "pve1") for name, kind in places

@@ -18,7 +18,7 @@ from provd.store.recovery import forecast
 from provd.web.http import auth
 from provd.web.recovery.dead_node_rows import planned_rows
 from recovery.rescue.test_rescue_plan import ON_FILES, ON_NAS, facts, guest
-from web.page_lab import EVIL, Page, get, host_in, html, snapshot_of
+from web.page_lab import EVIL, Page, get, host_in, html, report_of
 from web.recovery.made_up import AT, homelab
 from web.stored_cluster import open_cluster, see
 
@@ -31,11 +31,11 @@ async def show(parts, contact=Contact.OFFLINE, other=Contact.ONLINE, guests=GUES
     readings |= {"pve1": Reading(contact=other)} if other else {}
     await parts.store.write(lambda db: node_readings.replace_all(db, readings))
     await parts.store.write(lambda db: forecast.replace_all(db, homelab()))
-    snapshot = snapshot_of("pve1", "pve3")
-    nodes = tuple(evolve(node, online=node.name != "pve3") for node in snapshot.survey.cluster.nodes)
-    cluster = evolve(snapshot.survey.cluster, nodes=nodes, quorate=more.get("quorate", True))
-    survey = evolve(snapshot.survey, cluster=cluster, replication=())
-    parts.monitoring.cluster_monitor.last = evolve(snapshot, survey=survey)
+    report = report_of("pve1", "pve3")
+    nodes = tuple(evolve(node, online=node.name != "pve3") for node in report.survey.cluster.nodes)
+    cluster = evolve(report.survey.cluster, nodes=nodes, quorate=more.get("quorate", True))
+    survey = evolve(report.survey, cluster=cluster, replication=())
+    parts.monitoring.cluster_monitor.last = evolve(report, survey=survey)
     page = Page(await html(parts, f"/hosts/{host.id}"))
     assert len(page.all("id")) == len(set(page.all("id")))
     return page
@@ -89,7 +89,7 @@ async def test_a_node_that_may_run_says_what_its_death_would_cost(parts, contact
 async def test_a_viewer_sees_the_guests_but_no_action(tmp_path):
     async with open_cluster(tmp_path, 3, auth="on") as parts:
         await see(parts, dead=["pve3"])
-        token = await auth.create_token(parts.fleet, "me", by="a test", role=Role.VIEW)
+        token = await auth.create_token(parts.app_state, "me", by="a test", role=Role.VIEW)
         response = await get(parts, "/hosts/3", Authorization=f"Bearer {token.reveal()}")
         page = Page(await response.get_data(as_text=True))
     assert "(test) No backup" in page.text
@@ -107,7 +107,7 @@ PLAN = RescuePlan(
     at=AT,
     request=RescueRequest(),
     checks=(impossible("old system", "It may run."),),
-    needs_word=True,
+    needs_confirmation=True,
     guests=(
         planned(3, Source.BACKUP, backup="nas:a", data_at=AT - timedelta(hours=9), losses=(Loss("mp0", ""),)),
         planned(2, after=(3,)),
@@ -127,7 +127,7 @@ def test_the_action_of_a_row_brings_its_servers_along():
 
 
 def test_no_row_has_an_action_if_no_consent_would_help():
-    assert {one.action for one in planned_rows(evolve(PLAN, needs_word=False), ())} == {""}
+    assert {one.action for one in planned_rows(evolve(PLAN, needs_confirmation=False), ())} == {""}
 
 
 @pytest.mark.parametrize("was_off", [False, True])

@@ -115,7 +115,7 @@ async def test_a_viewer_reads_the_page_and_the_sheet_without_buttons(tmp_path):
     config = load_config(config_in(tmp_path, auth="on"), {"STATE_DIRECTORY": str(tmp_path / "state")})
     async with open_parts(config, {}) as parts:
         await store(parts, homelab())
-        token = await auth.create_token(parts.fleet, "me", by="a test", role=Role.VIEW)
+        token = await auth.create_token(parts.app_state, "me", by="a test", role=Role.VIEW)
         for path in ("/recovery", "/recovery/sheet", "/api/recovery/sheet"):
             assert (await get(parts, path)).status_code in (302, 401)
             response = await get(parts, path, Authorization=f"Bearer {token.reveal()}")

@@ -41,12 +41,12 @@ async def test_any_doubt_ends_the_confirmation(tmp_path, monkeypatch, doubt):
     case = SILENT | doubt
     monkeypatch.setattr(confirmation, "read_heartbeat_age", AsyncMock(side_effect=[case["heartbeat"]]))
     async with open_cluster(tmp_path, 3) as parts:
-        host = parts.fleet.host(3)
+        host = parts.app_state.host(3)
 
         def record(change):
             db = change.db
             rescue = operations.open_(
-                db, host, Kind.GUESTS, "a test", now() - timedelta(seconds=case["rescued"])
+                db, host, Kind.RESCUE, "a test", now() - timedelta(seconds=case["rescued"])
             )
             guest_orders.put_orders(
                 db, rescue.id, GuestOrders(guests=(), old_system_is_off=case["confirmed"])
@@ -57,6 +57,6 @@ async def test_any_doubt_ends_the_confirmation(tmp_path, monkeypatch, doubt):
             if case["ran"]:
                 change.note(signs_of_life.new_record(rescue))
 
-        await parts.fleet.change(record)
+        await parts.app_state.change(record)
         lasting = await confirmation.lasting_rescue(parts.store, Mock(), host, "pve3", case["uptime"])
         assert (lasting is not None) == (not doubt)

@@ -31,15 +31,15 @@ async def test_another_card_of_the_dead_node_is_offered_only_for_that_node(parts
 
 
 @pytest.mark.parametrize(
-    ("bios", "is_spare", "result"), [(True, False, WARNING), (False, False, WARNING), (True, True, OK)]
+    ("bios", "is_unused", "result"), [(True, False, WARNING), (False, False, WARNING), (True, True, OK)]
 )
-async def test_only_the_firmware_of_the_new_machine_counts(parts, bios, is_spare, result):
+async def test_only_the_firmware_of_the_new_machine_counts(parts, bios, is_unused, result):
     dead, spare = await register(parts, "pve3"), await register(parts, "spare", 2)
     for host in (dead, spare):
         parts.baremetal.loader_records.set_secure_boot(host, False)
     reader = parts.recovery.replace_starter.reader
     known = InstallFacts(secure_boot=reader.preflight.install_facts.secure_boot.read(dead))
-    candidate = OtherMachine(mac=spare.mac, spare=spare) if is_spare else OtherMachine(mac=OTHER)
+    candidate = OtherMachine(mac=spare.mac, spare=spare) if is_unused else OtherMachine(mac=OTHER)
     request = ReplaceRequest(mac=candidate.mac)
     new = reader._new_host(evolve(dead, layout=Layout(bios=bios)), request, None)
     facts = reader._as_newcomer(evolve(GOOD, install_facts=known), new, candidate, request)

@@ -4,7 +4,6 @@ import pytest
 from attrs import evolve
 
 from cli.advice import Text, commands_in, problem_of
-from host_os.config_backup.test_daily import member as member
 from provd.cli.recovery.runbook import print_recovery_sheet
 from provd.domain.recovery.forecast.result import NodeForecast, Severity
 from provd.domain.text.secrets import Secret
@@ -96,11 +95,11 @@ def test_it_says_what_the_backups_depend_on_and_what_has_none():
     assert [one["unsaved"] for one in sheet["nodes"]] == ["", "", "VM 112 (photos) (scsi1), VM 113 (test)"]
 
 
-async def test_each_form_has_the_stored_facts_and_no_secret(member, capsys):
-    parts, secret = member.parts, "hunter2"
+async def test_each_form_has_the_stored_facts_and_no_secret(cluster_node, capsys):
+    parts, secret = cluster_node.parts, "hunter2"
     parts.proxmox.passwords.configured = Secret(secret)
-    member.files = FILES | {"etc/fstab": f"//nas/a /mnt/a cifs password={secret}", "etc/shadow": HASH}
-    await member.take()
+    cluster_node.files = FILES | {"etc/fstab": f"//nas/a /mnt/a cifs password={secret}", "etc/shadow": HASH}
+    await cluster_node.take()
     place = evolve(NAS, location=f"https://me:{secret}@nas/dump?token={secret}")
     result = evolve(homelab()[0], backup_places=(place,), problem=secret)
     await parts.store.write(lambda db: forecast.replace_all(db, [result]))

@@ -18,20 +18,20 @@ RESCUED = (
 )
 
 
-async def page_after(folder, outcome, progress, fates):
+async def page_after(folder, outcome, progress, recoveries):
     async with open_cluster(folder, 3) as parts:
         await see(parts, dead=["pve3"])
-        host = parts.fleet.host(3)
+        host = parts.app_state.host(3)
 
         def record(db):
-            rescue = operations.open_(db, host, Kind.GUESTS, "a test", now())
+            rescue = operations.open_(db, host, Kind.RESCUE, "a test", now())
             guest_progress.put(db, rescue.id, *progress)
-            for vmid, fate in enumerate(fates, 903):
-                actions = (GuestAction.RESCUE,) if fate is RecoveryOption.BACKUP else ()
+            for vmid, recovery_option in enumerate(recoveries, 903):
+                actions = (GuestAction.RESCUE,) if recovery_option is RecoveryOption.BACKUP else ()
                 found = Finding(
                     name="",
                     node="pve3",
-                    fate=fate,
+                    recovery_option=recovery_option,
                     message="",
                     is_node_online=False,
                     is_template=False,
@@ -45,7 +45,7 @@ async def page_after(folder, outcome, progress, fates):
 
 
 @pytest.mark.parametrize(
-    "fates",
+    "recoveries",
     [
         [RecoveryOption.LOST],
         [RecoveryOption.LOST, RecoveryOption.BACKUP],
@@ -53,17 +53,17 @@ async def page_after(folder, outcome, progress, fates):
         [RecoveryOption.BACKUP],
     ],
 )
-async def test_another_rescue_is_offered_unless_no_copy_is_left(tmp_path, fates):
+async def test_another_rescue_is_offered_unless_no_copy_is_left(tmp_path, recoveries):
     page = await page_after(
-        tmp_path, Outcome.FAILED, [*RESCUED, GuestProgress(903, GuestStage.FAILED)], fates
+        tmp_path, Outcome.FAILED, [*RESCUED, GuestProgress(903, GuestStage.FAILED)], recoveries
     )
     assert "Running again: guest 901. Not rescued: guest 903" in page.text
     assert page.text.count("2 of 3") == page.text.count("Not rescued") == 1
     assert ("903, of which provd found no backup or replica. Keep the old disks" in page.text) == (
-        RecoveryOption.LOST in fates
+        RecoveryOption.LOST in recoveries
     )
-    assert ("/hosts/3#rescue" in page.all("href")) == (fates != [RecoveryOption.LOST])
-    assert ("Next, fix the hardware of pve3" in page.text) == (fates == [RecoveryOption.LOST])
+    assert ("/hosts/3#rescue" in page.all("href")) == (recoveries != [RecoveryOption.LOST])
+    assert ("Next, fix the hardware of pve3" in page.text) == (recoveries == [RecoveryOption.LOST])
 
 
 async def test_a_lost_guest_that_was_left_out_is_named_too(tmp_path):

@@ -41,10 +41,10 @@ RESULT = UpdateResult(
 )
 
 
-async def cluster_of(parts, *answers, days_ago=0, contact=Contact.ONLINE, strangers=()):
+async def cluster_of(parts, *answers, days_ago=0, contact=Contact.ONLINE, outsiders=()):
     """One node for each answer. None: provd has not asked it."""
     hosts, at = await add_nodes(parts, answers, days_ago), now()
-    names = [*(host.hostname for host in hosts), *strangers]
+    names = [*(host.hostname for host in hosts), *outsiders]
 
     def write(db):
         seen = nodes.KnownNode(name="", address="127.0.0.1", fingerprint="", seen_at=at)

@@ -89,7 +89,7 @@ async def parts(parts):
         start(at=at(5))
         add(db, one, at(5), UpdateResult(packages=()), cause="no answer")
         rollouts.end(db, at(5, 6))
-        add(db, two, at(6), kind=Kind.RESTART)
+        add(db, two, at(6), kind=Kind.REBOOT)
         add(db, two, at(7), kind=Kind.REPAIR)
 
     await parts.store.write(write)
@@ -234,6 +234,6 @@ async def test_notifications_have_the_same_words(parts, monkeypatch):
 
     assert text(Event.OPERATION_DONE, 4) == text(Event.OPERATION_FAILED, 2) == f"The end\n{SAID}."
     assert text(Event.OPERATION_DONE, 7) == "The end"
-    assert text(Event.CLUSTER_RENEWAL_DONE).endswith(f"\npve2: {SAID}.")
+    assert text(Event.CLUSTER_ROLLOUT_DONE).endswith(f"\npve2: {SAID}.")
     monkeypatch.setattr("provd.monitoring.notifications.update_results.LONGEST_LIST", 150)
-    assert text(Event.CLUSTER_RENEWAL_DONE) == f"The end\npve1: failed; {SAID}.\nAnd 2 more."
+    assert text(Event.CLUSTER_ROLLOUT_DONE) == f"The end\npve1: failed; {SAID}.\nAnd 2 more."

@@ -65,7 +65,7 @@ async def test_one_node_is_not_called_a_cluster(parts):
 
 
 async def test_shows_what_each_node_needs(parts):
-    await cluster_of(parts, CURRENT, OUTDATED, PINNED, UNSUBSCRIBED, UNSUBSCRIBED, strangers=["nas"])
+    await cluster_of(parts, CURRENT, OUTDATED, PINNED, UNSUBSCRIBED, UNSUBSCRIBED, outsiders=["nas"])
     page = await look(parts)
     assert "pve2 has updates. pve3 holds updates back. 3 nodes may be missing updates." in page.text
     assert page.all("data-host") == ["3", "2", "1"]
@@ -226,7 +226,7 @@ async def test_a_long_history_has_pages_and_links_to_older_lists(parts, monkeypa
 
 async def test_a_viewer_gets_no_button_that_changes_something(tmp_path):
     async with open_cluster(tmp_path, 0, auth="on") as parts:
-        token = await auth.create_token(parts.fleet, "me", by="a test", role=Role.VIEW)
+        token = await auth.create_token(parts.app_state, "me", by="a test", role=Role.VIEW)
 
         async def buttons():
             response = await get(parts, "/updates", Authorization=f"Bearer {token.reveal()}")

@@ -162,12 +162,12 @@ async def ask(interface: LocalInterface, seconds: float) -> Sequence[DhcpServer]
     Unanswered ones are repeated once. Servers are listed in the order of their replies. Raises `OSError`:
     EADDRINUSE if another program uses port 68 exclusively, EACCES without permission.
     """
-    heard: list[tuple[IPv4Address, DhcpOffer]] = []
+    received: list[tuple[IPv4Address, DhcpOffer]] = []
     with await udp.open_udp("0.0.0.0", CLIENT, interface=interface.name, broadcast=True, share=True) as sock:
         async with trio.open_nursery() as nursery:
-            nursery.start_soon(listen, sock, interface, heard)
+            nursery.start_soon(listen, sock, interface, received)
             for _ in range(2):
-                answered = {offer.asked for _, offer in heard}
+                answered = {offer.asked for _, offer in received}
                 for xid, architecture in TRANSACTIONS.items():
                     if FIRMWARES[architecture] not in answered:
                         packet = build_discover(architecture, xid)
@@ -176,36 +176,36 @@ async def ask(interface: LocalInterface, seconds: float) -> Sequence[DhcpServer]
             nursery.cancel_scope.cancel()
     ours = {address.ip: interface.mac for address in interface.addresses}
     neighbours = Neighbours()
-    return by_server(heard, lambda source: ours.get(source) or str(neighbours.mac_of(source) or ""))
+    return by_server(received, lambda source: ours.get(source) or str(neighbours.mac_of(source) or ""))
 
 
 async def listen(
-    sock: trio.socket.SocketType, interface: LocalInterface, heard: list[tuple[IPv4Address, DhcpOffer]]
+    sock: trio.socket.SocketType, interface: LocalInterface, received: list[tuple[IPv4Address, DhcpOffer]]
 ) -> None:
-    """Append each DHCP offer to the probe, with its sender, to `heard`, until `MOST_OFFERS` or cancelled.
+    """Append each DHCP offer to the probe, with its sender, to `received`, until `MOST_OFFERS` or cancelled.
 
     Sends an empty datagram to each new server, so that the kernel learns its MAC.
     """
-    while len(heard) < MOST_OFFERS:
+    while len(received) < MOST_OFFERS:
         datagram = await udp.receive(sock, LARGEST)
         try:
             offer = parse_offer(datagram.data)
         except BadPacket:
             continue
         source = IPv4Address(datagram.peer[0])
-        if all(source != known for known, _ in heard):
+        if all(source != known for known, _ in received):
             # A broadcast adds no ARP entry. An empty datagram to the server does.
             with suppress(OSError):
                 await udp.send(sock, b"", (str(source), DISCARD), ifindex=interface.index)
-        heard.append((source, offer))
+        received.append((source, offer))
 
 
 def by_server(
-    heard: Iterable[tuple[IPv4Address, DhcpOffer]], mac_of: Callable[[IPv4Address], str]
+    received: Iterable[tuple[IPv4Address, DhcpOffer]], mac_of: Callable[[IPv4Address], str]
 ) -> Sequence[DhcpServer]:
     """Group the offers by server, without duplicates."""
     offers: dict[IPv4Address, list[DhcpOffer]] = {}
-    for source, offer in dict.fromkeys(heard):
+    for source, offer in dict.fromkeys(received):
         offers.setdefault(source, []).append(offer)
     return tuple(
         DhcpServer(source=source, mac=mac_of(source), offers=tuple(sent)) for source, sent in offers.items()

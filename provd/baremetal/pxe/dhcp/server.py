@@ -118,7 +118,7 @@ class Responder:
         self._remember(request)
         self._record(request, datagram, answer, dhcp_port)
         if decision.contact is not None:
-            self.boot_policy.heard(decision.contact)
+            self.boot_policy.on_contact(decision.contact)
         if isinstance(decision, NoReply):
             log.debug("ignored DHCP request from %s: %s", request.mac, decision.reason)
             if decision.warning:
@@ -160,7 +160,7 @@ class Responder:
         """Remember which MAC uses the IP address in a DHCPREQUEST. Other messages are ignored."""
         address = request.requested_address or request.ciaddr
         if request.message_type == MessageType.REQUEST and address != NOBODY:
-            self.neighbours.heard(address, request.mac)
+            self.neighbours.on_contact(address, request.mac)
 
 
 async def serve(

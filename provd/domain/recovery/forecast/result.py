@@ -2,8 +2,10 @@
 
 from datetime import datetime
 from enum import StrEnum
+from typing import Annotated
 
 from attrs import frozen
+from cattrs import override
 
 from provd.domain.recovery.rescue import Loss
 from provd.domain.text.wording import guest_label
@@ -258,7 +260,7 @@ class BackupPlace:
     """Its server with the export or datastore, or its directory."""
     survives: tuple[Failure, ...] = ()
     """It can be read after these, if need be when the node and its servers are back."""
-    servers: tuple[str, ...] = ()
+    infrastructure_guests: Annotated[tuple[str, ...], override(rename="servers")] = ()
     """The labels of the guests that it needs."""
     is_encrypted: bool = False
 

@@ -84,7 +84,7 @@ async def for_new_node(old_system: SystemReader, survey: Survey | None) -> Sheet
 
 def _was_node(db: Db, host: Host) -> bool:
     """Whether the host is a node of the cluster, or has a configuration backup from when it was one."""
-    return node_machines.is_member(db, host) or config_backup.latest(db, host.id) is not None
+    return node_machines.is_node(db, host) or config_backup.latest(db, host.id) is not None
 
 
 def _release(old: SystemFiles | None, survey: Survey | None) -> str:

@@ -36,7 +36,7 @@ def usb_stick_advice(facts: RebuildFacts) -> str:
         return ""
     if facts.is_online:
         way = f"`provd host move {name}`"
-    elif facts.member is not None or facts.restoration.newest is not None:
+    elif facts.cluster_node is not None or facts.restoration.newest is not None:
         way = f"`provd host replace {name} --onto ADDRESS`"
     else:
         way = "`provd host join --onto ADDRESS`"

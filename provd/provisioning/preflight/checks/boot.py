@@ -21,12 +21,12 @@ def boot(facts: RebuildFacts) -> Check | None:
     system, asks = new_system(facts, facts.plan), facts.installer.boot_mode is BootMode.LIVE
     if obstacles := system.obstacles(erased, kept):
         message = " ".join(f"{obstacle.reason}." for obstacle in obstacles)
-        if asks and facts.member is None:
+        if asks and facts.cluster_node is None:
             return warning("boot", message, advice=f"When the machine boots, {OFFERS}")
         anyway = f" If you start anyway, {facts.name} reboots. Then {OFFERS}" if asks else ""
         return blocked("boot", message, advice=REMOVE + anyway)
     if unread := [disk.described for disk in kept if disk.contents is None]:
-        if facts.machine is not None or (system.same_disks and facts.member is None):
+        if facts.machine is not None or (system.same_disks and facts.cluster_node is None):
             return None
         message = (
             f"provd has not read {listed(unread)}. An old system there can keep the new one from booting."

@@ -16,12 +16,14 @@ from provd.proxmox.read.risks import Risks
 
 def runs_ceph(facts: RebuildFacts) -> bool:
     """Whether the host's node runs Ceph, according to the cluster, its services or only its disks."""
-    return facts.member is not None and (gate.runs_ceph(facts) or bool(_osd_disks(facts) or _services(facts)))
+    return facts.cluster_node is not None and (
+        gate.runs_ceph(facts) or bool(_osd_disks(facts) or _services(facts))
+    )
 
 
 def osds(facts: RebuildFacts) -> Check | None:
     """Check whether the node runs Ceph, and if so, whether its OSDs survive the rebuild."""
-    survey, node = facts.survey, facts.member
+    survey, node = facts.survey, facts.cluster_node
     if not isinstance(survey, Survey) or node is None:
         return None
     evidence = f"the cluster lists Ceph on {listed(sorted(survey.ceph_nodes or ())) or 'no node'}"

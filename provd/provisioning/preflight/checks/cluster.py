@@ -100,7 +100,7 @@ def credentials(facts: RebuildFacts) -> Check | None:
     at_hand = {"root password": has.password, "API token": has.token, "SSH key": has.ssh_key}
     evidence = ", ".join(f"{name}: {'yes' if there else 'no'}" for name, there in at_hand.items())
     if not has.password and not has.ssh_key:
-        action = "remove and join" if facts.member is not None else "join"
+        action = "remove and join" if facts.cluster_node is not None else "join"
         return impossible(
             "credentials",
             f"provd needs the root password of the cluster or its own SSH key to {action} {facts.name}.",
@@ -109,7 +109,7 @@ def credentials(facts: RebuildFacts) -> Check | None:
         )
     if not has.password:
         return ok("credentials", "provd uses its SSH key.", evidence)
-    if has.ssh_key or facts.member is None:
+    if has.ssh_key or facts.cluster_node is None:
         return ok("credentials", "provd has all credentials that it needs.", evidence)
     return warning(
         "credentials",

@@ -12,7 +12,7 @@ def name(facts: RebuildFacts) -> Check:
         return impossible("name", f"{len(namesakes) + 1} registered hosts are named {facts.name}.")
     if facts.cluster is None:
         return ok("name", f"No other registered host is named {facts.name}.")
-    node = facts.member
+    node = facts.cluster_node
     if node is None:
         return ok("name", f"The name {facts.name} is unique.")
     listed_as = f"node ID {node.nodeid}, address {node.address or 'unknown'}"

@@ -37,7 +37,7 @@ def first_use(facts: RebuildFacts) -> Check | None:
             f"In test installation {test}, this image has made a wrong system or has changed a data disk.",
             advice=f"See `provd operation show {test}`. Use another image, or repeat the test.",
         )
-    if not facts.installer.image_is_new or facts.member is None or not facts.member.online:
+    if not facts.installer.image_is_new or facts.cluster_node is None or not facts.cluster_node.online:
         return None
     name = facts.host.hostname
     return Check(

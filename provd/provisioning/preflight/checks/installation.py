@@ -209,8 +209,8 @@ def plan(facts: RebuildFacts) -> Check:
     """Check that the host's configuration gives a valid install plan, and summarize that plan."""
     if isinstance(facts.plan, NoPlan):
         return impossible("plan", f"The configuration is not valid: {facts.plan}.")
-    if facts.onto is not None:
-        now = facts.onto.system.address
+    if facts.manual_install is not None:
+        now = facts.manual_install.system.address
         address = facts.plan.address.cidr if facts.plan.address is not None else now
         return ok("plan", f"The system at {now} becomes {facts.plan.fqdn} at {address}. No disk is erased.")
     return ok(

@@ -32,7 +32,7 @@ def layout(facts: RebuildFacts) -> Check | None:
     if isinstance(plan, NoPlan):
         return None
     chosen = facts.host.options.filesystem or (facts.server_type and facts.server_type.filesystem)
-    if old is not None and old.obstacle and not chosen and facts.member is not None:
+    if old is not None and old.obstacle and not chosen and facts.cluster_node is not None:
         message = f"provd cannot install {facts.name} as it is: {old.obstacle}. It would get {_system(plan)}."
         return blocked("layout", message, advice=choose)
     if old is not None and facts.contents and (trouble := _check_disk_state(facts, old)):
@@ -53,7 +53,7 @@ def layout(facts: RebuildFacts) -> Check | None:
             advice="Move the data of these partitions to another disk, or rebuild it anyway.",
         )
     if storage := _missing_storage(facts, plan):
-        return (warning if facts.member is None else blocked)(
+        return (warning if facts.cluster_node is None else blocked)(
             "layout",
             f"With {plan.filesystem}, {facts.name} cannot have the cluster's storage {storage}, so guests "
             "that use it cannot run there.",

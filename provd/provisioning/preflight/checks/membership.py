@@ -30,9 +30,9 @@ def other_node(name: str, lookup: Lookup) -> Check | None:
     nodes.
     """
     found, survey = lookup.found, lookup.survey
-    if found is not None and found.member.former:
+    if found is not None and found.cluster_node.former:
         return _unlisted(name, found, "provd no longer manages that cluster")
-    if found is not None and not found.member.is_called(name):
+    if found is not None and not found.cluster_node.is_called(name):
         return _misnamed(name, found)
     if not isinstance(survey, Survey):
         return None
@@ -57,9 +57,10 @@ def _misnamed(name: str, found: Recognized) -> Check:
     result, verb = (impossible, "is") if found.certain else (blocked, "seems to be")
     return result(
         NAME,
-        f"{name} {verb} {found.member}: both have {found.evidence}.",
+        f"{name} {verb} {found.cluster_node}: both have {found.evidence}.",
         advice=f"Remove {name} from provd only (`provd host remove {name} --cluster keep`), and register it "
-        f"as {found.member.name}. If you moved hardware, run `provd cluster forget {found.member.name}`.",
+        f"as {found.cluster_node.name}. If you moved hardware, run `provd "
+        f"cluster forget {found.cluster_node.name}`.",
     )
 
 
@@ -67,9 +68,9 @@ def _unlisted(name: str, found: Recognized, why: str) -> Check:
     """Return the blocking check for a host last seen as a node of a cluster that provd could not check."""
     return blocked(
         NAME,
-        f"{name} was last seen as {found.member}. {why}, so its guests and quorum were not checked.",
+        f"{name} was last seen as {found.cluster_node}. {why}, so its guests and quorum were not checked.",
         f"both have {found.evidence}",
-        f"If it has nothing that you need, run `provd cluster forget {found.member.name}`.",
+        f"If it has nothing that you need, run `provd cluster forget {found.cluster_node.name}`.",
     )
 
 

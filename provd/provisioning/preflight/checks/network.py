@@ -101,7 +101,7 @@ def profile(facts: RebuildFacts) -> Check:
         return warning("network", message, _reported(facts))
     if missing := sorted(needed - {card.new_name for card in cards or ()}):
         adopt = f", or run `provd host adopt {facts.name}`" if facts.install_facts.cards else ""
-        return (warning if facts.member is None else blocked)(
+        return (warning if facts.cluster_node is None else blocked)(
             "network",
             f"The profile needs {listed(missing)}, which {_lacks(facts)}. The host would get only the "
             "network of the installer.",
@@ -250,9 +250,9 @@ def node_address(facts: RebuildFacts) -> Check | None:
     It says whether the node keeps that address, moves to another, or falls back to DHCP.
     """
     static, wanted = facts.install_facts.address, facts.host.options.address
-    if facts.member is None:
+    if facts.cluster_node is None:
         return None
-    in_cluster = facts.member.address if facts.member.online else None
+    in_cluster = facts.cluster_node.address if facts.cluster_node.online else None
     present = static.cidr.ip if static else in_cluster
     if present is None or present == (wanted.cidr.ip if wanted else _installed_ip(facts)):
         return None
@@ -316,7 +316,7 @@ def links(facts: RebuildFacts) -> Check | None:
         return impossible("links", message, evidence, "Remove it from the host's option `links`.")
     for link in wanted:
         if doubt := _link_problem(facts, link, chosen[link.number], planned):
-            return (warning if facts.member is None else blocked)("links", doubt, evidence, advice)
+            return (warning if facts.cluster_node is None else blocked)("links", doubt, evidence, advice)
     hosts = f" provd adds {listed(names)} to its /etc/hosts if it cannot resolve them." if names else ""
     return ok("links", f"The host has an address for each corosync link.{hosts}", evidence)
 

@@ -12,9 +12,9 @@ from provd.proxmox.read.risks import Risks
 
 def system(facts: RebuildFacts) -> Check | None:
     """Check that provd could read from the running node what a rebuild would erase."""
-    if facts.member is None:
+    if facts.cluster_node is None:
         return None
-    if not facts.member.online:
+    if not facts.cluster_node.online:
         message = f"{facts.name} is offline, so provd cannot look for backups and key files on its disks."
         advice = f"If it still starts, start it and check again. If it is dead, replace it. {MAY_STAY_OFF}."
         return warning("system", message, advice=advice)

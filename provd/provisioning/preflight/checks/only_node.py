@@ -43,7 +43,11 @@ def _servers_shut_down(facts: RebuildFacts) -> list[GuestRole]:
 
     In a larger cluster, that is mostly a router with its own NIC.
     """
-    guests = plan_guests(facts.stop_request, facts).sitting_out if facts.choices.sit_out is not None else ()
+    guests = (
+        plan_guests(facts.stop_request, facts).via_backup
+        if facts.choices.final_backup_plan is not None
+        else ()
+    )
     places = Places(facts.stop_request, facts)
     return [
         server

@@ -28,7 +28,7 @@ def unknown_provd_location(facts: RebuildFacts) -> Check | None:
 
     So the owner is asked before a node is erased, or its guests are stopped.
     """
-    if not facts.guards.own_doubt or facts.member is None or not facts.member.online:
+    if not facts.guards.own_doubt or facts.cluster_node is None or not facts.cluster_node.online:
         return None
     return unknown(
         "provd",
@@ -53,7 +53,7 @@ def check_provd(facts: RebuildFacts, plan: GuestPlan, own: Guest | None) -> Iter
         yield ok("provd", f"{facts.guards.own_guest}. It migrates to another node first.")
     elif (plan.shut_down or plan.restarted) and (question := unknown_provd_location(facts)) is not None:
         yield question
-    servers = facts.servers().seeing(services=of_provd()).all if plan.shut_down else ()
+    servers = facts.infrastructure_guests().seeing(services=of_provd()).all if plan.shut_down else ()
     needed = {server.vmid for server in servers if server.role in NETWORK}
     if routers := [guest.label for guest in plan.shut_down if guest.vmid in needed]:
         yield warning(

@@ -15,7 +15,7 @@ def processor(facts: RebuildFacts) -> Check | None:
     if ours is None or facts.product is not Product.PVE or not isinstance(facts.survey, Survey):
         return None
     theirs = facts.survey.processors
-    own = theirs.get(facts.member.name) if facts.member is not None else None
+    own = theirs.get(facts.cluster_node.name) if facts.cluster_node is not None else None
     wanted = own or next(iter(theirs.values()), ours)
     if wanted is ours or (own is None and ours in theirs.values()):
         return None

@@ -22,7 +22,7 @@ def qdevice(facts: RebuildFacts) -> Check | None:
     if not facts.credentials.ssh_key:
         message = f"provd needs its SSH key to connect {facts.name} to the QDevice."
         return blocked("qdevice", message, votes, f"Run `provd cluster connect`, or {SET_UP_AGAIN}.")
-    if facts.member is None and facts.restoration.plan is None and len(cluster.nodes) % 2 == 0:
+    if facts.cluster_node is None and facts.restoration.plan is None and len(cluster.nodes) % 2 == 0:
         message = f"With {facts.name}, the cluster has an odd number of nodes and needs no QDevice."
         return blocked("qdevice", message, votes, f"First {REMOVE_QDEVICE}")
     message = (

@@ -11,7 +11,7 @@ from provd.provisioning.preflight.facts import RebuildFacts
 
 def joining(facts: RebuildFacts) -> Check | None:
     """Check that quorum holds from the moment the cluster lists the joining host until it votes."""
-    cluster, rest, node = facts.cluster, facts.rest, facts.member
+    cluster, rest, node = facts.cluster, facts.rest, facts.cluster_node
     if cluster is None or rest is None or not rest.nodes or cluster.is_standalone:
         return None
     name, offline = facts.name, listed(rest.offline)

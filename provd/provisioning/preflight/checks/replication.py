@@ -11,7 +11,7 @@ from provd.provisioning.preflight.facts import RebuildFacts
 
 def replication(facts: RebuildFacts) -> Check | None:
     """Check that provd can suspend the node's replication jobs, which needs its SSH key and consent."""
-    if facts.member is None:
+    if facts.cluster_node is None:
         return None
     jobs = jobs_of(facts)
     if not jobs:
@@ -28,7 +28,7 @@ def replication(facts: RebuildFacts) -> Check | None:
     labels = {guest.vmid: guest.label for guest in known or ()}
     guests = listed([labels.get(vmid, str(vmid)) for vmid in sorted({job.guest for job in jobs})])
     old_data = ""
-    if not facts.member.online and any(job.target == facts.member.name for job in jobs):
+    if not facts.cluster_node.online and any(job.target == facts.cluster_node.name for job in jobs):
         old_data = (
             "If one of them has started from its replica, provd keeps its old volumes unless you have "
             f"discarded them, and HA ignores it meanwhile. See `provd host rescue {facts.name} --dry-run`. "
@@ -47,6 +47,6 @@ def protected_volumes_erased(facts: RebuildFacts) -> Check | None:
     The ok-to-stop gate only checks nodes, but a machine keeps its disks when it leaves the cluster.
     """
     released = facts.restoration.released_disks
-    if facts.member is not None or (released and released == facts.disk_selection.names):
+    if facts.cluster_node is not None or (released and released == facts.disk_selection.names):
         return None
     return protected_volumes.erased(protected_volumes.copies_on(facts.name, facts.survey, facts.away))

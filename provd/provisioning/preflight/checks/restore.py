@@ -13,7 +13,7 @@ from provd.provisioning.preflight.facts import RebuildFacts
 def rebuild_forecast(facts: RebuildFacts) -> RestorePreview | None:
     """Return what a rebuild restores, changes, archives and loses, or None if no old system is known."""
     files = facts.restoration.forecast
-    if files is None and facts.member is None:
+    if files is None and facts.cluster_node is None:
         return None
     files = files or RestorePreview(
         lost=[PreviewItem("all settings and data on the system disk, which provd could not read")]
@@ -45,7 +45,7 @@ def _installer_forecast(facts: RebuildFacts) -> RestorePreview:
         if old.other_partitions:
             forecast.lost.append(PreviewItem("other partitions of the system disks", old.other_partitions))
     forecast.comes_back.append(PreviewItem(", ".join(kept)))
-    if facts.member is not None and facts.host.options.nodeid in (None, facts.member.nodeid):
+    if facts.cluster_node is not None and facts.host.options.nodeid in (None, facts.cluster_node.nodeid):
         forecast.comes_back.append(PreviewItem("node ID and votes"))
     forecast.changes.append(
         PreviewItem("new SSH keys for the host and for root, and empty logs", is_usual=True)

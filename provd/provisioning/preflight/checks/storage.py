@@ -36,7 +36,7 @@ def how_to_restrict(facts: RebuildFacts, name: str) -> str:
     if not isinstance(facts.survey, Survey) or facts.cluster is None:
         return ""
     nodes = [node.name for node in facts.cluster.nodes]
-    when = "once no guest needs it there" if facts.member is not None else "on a node"
+    when = "once no guest needs it there" if facts.cluster_node is not None else "on a node"
     return "".join(
         f"To take {name} away from {facts.name}, "
         f"run `{restriction(storage, facts.name, nodes).command}` {when}."
@@ -54,14 +54,14 @@ def _new_storage(facts: RebuildFacts) -> LocalStorage | None:
     if isinstance(plan, NoPlan):
         return None
     own = LOCAL_STORAGES[options_key(plan.filesystem)]
-    if facts.onto is not None:
-        if own.id not in facts.onto.fresh.storages:
+    if facts.manual_install is not None:
+        if own.id not in facts.manual_install.fresh.storages:
             return None
         machine = machine_of(old) if old is not None else None  # The host has the new layout already.
         layout = machine.layout if machine is not None else None
     elif isinstance(plan.disk_options, LvmOptions) and plan.disk_options.maxvz == 0:
         return None
-    if facts.member is None and facts.restoration.plan is None:
+    if facts.cluster_node is None and facts.restoration.plan is None:
         return own
     before = layout.filesystem if layout is not None else None
     return own if before and options_key(before) != options_key(plan.filesystem) else None

@@ -9,7 +9,7 @@ from provd.provisioning.preflight.facts import RebuildFacts
 
 def way_back(facts: RebuildFacts) -> Check | None:
     """Say how the old system comes back, also without provd. Block while an earlier rebuild keeps it away."""
-    if facts.cluster is None or facts.member is None:
+    if facts.cluster is None or facts.cluster_node is None:
         return None
     name = facts.name
     if facts.old_system.awaits_old_system:
@@ -24,4 +24,4 @@ def way_back(facts: RebuildFacts) -> Check | None:
     check = ok("way back", f"{name} keeps its old system until the installer gets its answer file.")
     if not facts.credentials.ssh_key or facts.choices.keep_entry:  # provd disables nothing.
         return check
-    return evolve(check, advice=console_advice_in(facts.cluster, facts.member.name))
+    return evolve(check, advice=console_advice_in(facts.cluster, facts.cluster_node.name))

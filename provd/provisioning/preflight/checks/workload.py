@@ -19,7 +19,7 @@ def own_guest(facts: RebuildFacts) -> Check | None:
         return None
     moving = guests(facts.stop_request, facts)
     stays = any(
-        guest.vmid == facts.guards.own_vmid for guest in plan_guests(facts.stop_request, facts).sitting_out
+        guest.vmid == facts.guards.own_vmid for guest in plan_guests(facts.stop_request, facts).via_backup
     )
     if facts.drains and moving is not None and not moving.blocks and not stays:
         return warning("provd", f"{facts.guards.own_guest}. It migrates to another node first.")

@@ -65,8 +65,8 @@ async def _confirm(context: Context) -> str:
     Anyone can have the host's MAC address, and the next steps let the machine into the cluster. Raises
     `DeadlinePassed` when only `JOIN_TIME` is left of the temporary key's lifetime.
     """
-    fleet, host_id = context.fleet, context.host_id
-    identity = fleet.store.read(lambda db: identities.get(db, host_id))
+    app_state, host_id = context.app_state, context.host_id
+    identity = app_state.store.read(lambda db: identities.get(db, host_id))
     if identity.established or context.services.config.identity is not NewMachines.CONFIRM:
         return "" if identity.established else "skipped: the configuration trusts new machines"
     if identity.undecided is not None:
@@ -78,7 +78,7 @@ async def _confirm(context: Context) -> str:
         )
     remaining = (context.services.keys.expiry(context) or now()) - JOIN_TIME - now()
     with trio.move_on_after(max(0.0, remaining.total_seconds())):
-        await fleet.found(host_id, lambda db: identities.get(db, host_id).established or None)
+        await app_state.found(host_id, lambda db: identities.get(db, host_id).established or None)
         return "an operator has confirmed it"
     raise DeadlinePassed(
         f"Nobody confirmed the machine within {duration((KEY_LIVES - JOIN_TIME).total_seconds())}.",

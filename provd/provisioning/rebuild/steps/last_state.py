@@ -51,8 +51,8 @@ async def save_last_state(context: Context) -> tuple[int, ClusterFiles]:
             config_backup.set_tree(db, pinned.id, tree)
         return new
 
-    async with old_system.snapshots.saving(with_cluster_files(system, cluster)) as tree:
-        saved_id = await context.fleet.change(write)
+    async with old_system.backup_files.saving(with_cluster_files(system, cluster)) as tree:
+        saved_id = await context.app_state.change(write)
     stored = context.store.read(lambda db: config_backup.find(db, saved_id))
     saved = await open_cluster_files(old_system, stored) if stored is not None else None
     if saved is None or any(cluster_changes(saved.files, cluster)):
@@ -61,7 +61,7 @@ async def save_last_state(context: Context) -> tuple[int, ClusterFiles]:
     own = {guest.vmid for guest in guests if guest.node == context.node}
     if context.node not in saved.nodes or own - {guest.vmid for guest in saved.guests}:
         raise _not_saved(context, "provd's copy of /etc/pve lacks the node or one of its guests")
-    await context.fleet.background_jobs.report(CONFIG_BACKUP_JOB, context.host.hostname)
+    await context.app_state.background_jobs.report(CONFIG_BACKUP_JOB, context.host.hostname)
     message = f"saved and verified its last settings, with {len(saved.files)} files of /etc/pve"
     await context.report(Event.SETTINGS_SAVED, message)
     return saved_id, saved

@@ -32,7 +32,7 @@ async def _catch_up(context: Context) -> None:
     if not await uplink.reaches_repository(context.run):
         await context.mark_unfinished(AWAIT.name, "Its downloads began without the internet.")
         await context.include(AWAIT.name)
-    await context.fleet.change(partial(start_servers.plan_remaining_steps, context, CATCH_UP.name))
+    await context.app_state.change(partial(start_servers.plan_remaining_steps, context, CATCH_UP.name))
 
 
 async def _defer_failed_downloads(context: Context) -> str:

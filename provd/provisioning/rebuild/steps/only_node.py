@@ -42,7 +42,7 @@ async def _release(context: Context) -> None:
         saved_id, saved = await save_last_state(context)
         if len(saved.nodes) > 1:
             raise CannotInstall(f"{context.node} is no longer the only node.", advice=["Rebuild it again."])
-        revival = Revival(cluster=saved.name, snapshot_id=saved_id, others={})
+        revival = Revival(cluster=saved.name, config_backup_id=saved_id, others={})
 
     def begin(change: Change) -> None:
         """Record that the node has left, and offer the installer."""
@@ -93,7 +93,7 @@ async def _undo(context: Context) -> None:
     if (record := own_record(context)) is not None:
         await enable.undo(context, record)
     elif context.has_left and context.host.state not in ANSWERED and await old_system_runs(context):
-        await context.fleet.change(lambda change: _record(context, change.db, Stage.ASKED, None))
+        await context.app_state.change(lambda change: _record(context, change.db, Stage.ASKED, None))
 
 
 def advice_after_failure(context: Context) -> Iterator[str]:

@@ -37,7 +37,7 @@ def _has_config_backup(situation: Situation) -> bool:
 
     Only the identity of a host that joins is verified, and the files have secrets.
     """
-    return situation.joins and (situation.is_member or situation.pinned)
+    return situation.joins and (situation.is_node or situation.pinned)
 
 
 def part_title(name: str) -> str:
@@ -126,7 +126,7 @@ async def _compare(context: Context) -> str:
             change.note(context.activity(Event.SETTINGS_MISSING, line))
         change.note(context.activity(Event.SETTINGS_MISSING, result, level))
 
-    await context.fleet.change(write)
+    await context.app_state.change(write)
     if missing:
         raise Incomplete(result)
     return result

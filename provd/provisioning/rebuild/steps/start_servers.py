@@ -73,7 +73,7 @@ async def _postpone(context: Context) -> str:
     if not (servers := uplink.dead_servers(context)):
         return "none of its guests is a server"
     if context.has_unfinished(unfinished_steps.BRING_BACK):
-        await context.fleet.change(
+        await context.app_state.change(
             lambda change: uplink.mark_servers_unfinished(change.db, context.host_id, servers)
         )
     reason, wanted = await uplink.why_no_uplink(context), {uplink.START_SERVERS}
@@ -82,7 +82,7 @@ async def _postpone(context: Context) -> str:
     if reason or any(server.role not in NETWORK for server in servers):
         wanted |= set(_CLIENTS)
     names = [name for name in _LATE if name in wanted]
-    await context.fleet.change(
+    await context.app_state.change(
         lambda change: steps.move(change.db, context.operation.id, names, START_NETWORK.name)
     )
     return f"{reason}, so its packages come after the join" if reason else "its packages need none of them"
@@ -105,7 +105,7 @@ async def postpone_downloads_if_offline(context: Context) -> bool:
         steps.include(change.db, context.operation.id, uplink.CATCH_UP)
         steps.move(change.db, context.operation.id, names, uplink.CATCH_UP)
 
-    await context.fleet.change(write)
+    await context.app_state.change(write)
     return True
 
 
@@ -140,7 +140,7 @@ async def _start_network(context: Context) -> str:
     """
     if not (servers := uplink.dead_servers(context)):
         return "there are none"
-    await context.fleet.change(partial(plan_remaining_steps, context, START_NETWORK.name))
+    await context.app_state.change(partial(plan_remaining_steps, context, START_NETWORK.name))
     vmids = {server.vmid for server in servers if server.role in NETWORK}
     if running := await _bring_up(context, vmids):
         await uplink.wait_for_uplink(context)
@@ -244,7 +244,7 @@ def needing_uplink(step: Step) -> Step:
 
 def has_servers(situation: Situation) -> bool:
     """Whether the operation has infrastructure guests of the host to start, such as a router."""
-    if (backup_plan := situation.options.safeguards.sit_out) is not None:
+    if (backup_plan := situation.options.safeguards.final_backup_plan) is not None:
         return any(guest.serves for guest in backup_plan.guests or ())
     if unfinished_steps.BRING_BACK in situation.unfinished:
         return True

@@ -32,7 +32,7 @@ async def _add_storage(context: Context) -> str:
             if filesystem not in RAIDS:
                 raise ProfileFailed(f"the installer has none for the file system {filesystem!r}")
             own, storages = LOCAL_STORAGES[options_key(filesystem)], await admin.storages(context.password)
-            nodes = [member.name for member in (await admin.cluster(context.password)).nodes]
+            nodes = [cluster_node.name for cluster_node in (await admin.cluster(context.password)).nodes]
             if change := addition(own, node, storages):
                 await run_script(context.run, f"{own.probe} && {change.command}")
     except (ClusterFailed, ProfileFailed, SshFailed, trio.TooSlowError) as exc:

@@ -82,7 +82,7 @@ def _why_off(server: Service, downtime: Downtime) -> str:
     if machine := downtime.stopped(server):
         return f"stops with {machine}"
     # Its address can be that of a reverse proxy, and then only its name tells.
-    guests = downtime.servers.candidates.values()
+    guests = downtime.infrastructure_guests.candidates.values()
     named = [guest.vmid for guest in guests if server.label and guest.name.lower() == server.label]
     if behind := downtime.off.intersection(named):
         return f"seems to run in {downtime.names(behind)}"

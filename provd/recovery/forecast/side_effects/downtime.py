@@ -17,7 +17,7 @@ class Downtime:
     node: str
     addresses: frozenset[str]
     others: tuple[Node, ...] = ()
-    servers: InfrastructureGuests
+    infrastructure_guests: InfrastructureGuests
     off: frozenset[int] = frozenset()
     """The guests that run now and would stay off, also those on other nodes that lose their disks."""
     restarted: frozenset[int] = frozenset()
@@ -29,7 +29,7 @@ class Downtime:
 
     def names(self, vmids: Iterable[int]) -> str:
         """Return these guests as a list in prose, each as "guest" with its label."""
-        return listed([self.servers.candidates[vmid].label for vmid in sorted(set(vmids))])
+        return listed([self.infrastructure_guests.candidates[vmid].label for vmid in sorted(set(vmids))])
 
     def stopped(self, service: Service) -> str:
         """Return the node or guests with which a service stops, like `guest 100 router`.
@@ -38,17 +38,17 @@ class Downtime:
         """
         if service.is_machine(self.node, self.addresses):
             return self.node
-        serving = self.servers.guests_at(service)
+        serving = self.infrastructure_guests.guests_at(service)
         return self.names(serving) if serving and self.off.issuperset(serving) else ""
 
     def may_hide(self, service: Service) -> bool:
         """Whether the service might run unnoticed in a guest that stops, as behind a router with DHCP."""
-        service = self.servers.completed(service)
+        service = self.infrastructure_guests.completed(service)
         if not service.addresses:
-            return not self.servers.guests_at(service)
+            return not self.infrastructure_guests.guests_at(service)
         is_known = (
             service.macs
-            or self.servers.guests_at(service)
+            or self.infrastructure_guests.guests_at(service)
             or is_on_internet(service)
             or any(_is_node(service, node) for node in self.others)
         )

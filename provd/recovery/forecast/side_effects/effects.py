@@ -36,7 +36,7 @@ def what_else_stops(
         node=death.node,
         addresses=death.today.dead.addresses,
         others=cluster.without_node(death.node).nodes,
-        servers=death.today.servers,
+        infrastructure_guests=death.today.infrastructure_guests,
         off=frozenset(death.affected_guests) - death.stopped - restarted,
         restarted=restarted,
         saved=frozenset(vmid for vmid, guest in guests.items() if guest.way is not Way.NONE),

@@ -64,11 +64,13 @@ def lost_by_provd(downtime: Downtime, role: InfrastructureRole) -> str:
     """
     if lost := _lost_in_use(downtime, role, PROVD):
         return listed(lost)
-    if not any((service.role, service.node) == (role, PROVD) for service in downtime.servers.services):
+    if not any(
+        (service.role, service.node) == (role, PROVD) for service in downtime.infrastructure_guests.services
+    ):
         return listed(_lost_in_use(downtime, role, downtime.node.lower()))
     named = {
         server.vmid
-        for server in downtime.servers.all
+        for server in downtime.infrastructure_guests.all
         if server.role is role and server.proof is RoleEvidence.OWNER
     }
     return downtime.names(_lost_unused(downtime, role) & named)
@@ -81,7 +83,7 @@ def _lost_in_use(downtime: Downtime, role: InfrastructureRole, user: str) -> lis
     """
     each = [
         downtime.stopped(service)
-        for service in downtime.servers.services
+        for service in downtime.infrastructure_guests.services
         if (service.role, service.node) == (role, user)
     ]
     return sorted(set(each) - {""}) if role is InfrastructureRole.GATEWAY or all(each) else []
@@ -92,7 +94,7 @@ def _lost_unused(downtime: Downtime, role: InfrastructureRole) -> set[int]:
 
     Only their names or the owner identify these, so any other running guest with that role is a spare.
     """
-    servers = downtime.servers
+    servers = downtime.infrastructure_guests
     running = {
         server.vmid
         for server in servers.all

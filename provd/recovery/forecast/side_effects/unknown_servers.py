@@ -12,7 +12,7 @@ def of_hidden_servers(downtime: Downtime, guests: Collection[GuestForecast]) -> 
 
     Behind a router, the node does not see which NIC answers.
     """
-    servers = downtime.servers
+    servers = downtime.infrastructure_guests
     for service in servers.services:
         if service.node != downtime.node.lower() or not service.via or (role := service.role) is None:
             continue

@@ -39,7 +39,7 @@ class InstallerPolicy:
     def policy(self, mac: Mac) -> Policy:
         return INSTALL
 
-    def heard(self, contact: BootContact) -> None:
+    def on_contact(self, contact: BootContact) -> None:
         if not self.quiet:
             say(mac=str(contact.mac), hop=contact.hop, message=contact.message)
 

@@ -127,8 +127,8 @@ async def test_works_beside_a_dhcp_server(lan: Lan) -> None:
         assert sharing == "ALONE"
         with lan.firmware() as firmware:
             await get_lease(firmware, "10.77.0.1")
-    heard = json.loads((lan.directory / "provd.log").read_text().splitlines()[1])
-    assert heard["message"] == "UEFI x64 asked for a boot server and got x64.efi by TFTP"
+    seen = json.loads((lan.directory / "provd.log").read_text().splitlines()[1])
+    assert seen["message"] == "UEFI x64 asked for a boot server and got x64.efi by TFTP"
 
 
 async def test_serves_the_configured_lan_only(lan: Lan) -> None:
@@ -232,7 +232,7 @@ async def test_a_raw_socket_replaces_the_udp_socket(lan: Lan) -> None:
             relay = trio.socket.from_stdlib_socket(plain)
             await relay.sendto(asked, ("10.77.0.2", 67))
             with trio.fail_after(TIMEOUT):
-                while read((heard := await relay.recvfrom(2048))[0]).yiaddr != "0.0.0.0":
+                while read((seen := await relay.recvfrom(2048))[0]).yiaddr != "0.0.0.0":
                     pass
-        assert heard[1] == ("10.77.0.2", 67)
-        check_reply(heard[0], asked, server="10.77.0.2")
+        assert seen[1] == ("10.77.0.2", 67)
+        check_reply(seen[0], asked, server="10.77.0.2")

@@ -157,8 +157,8 @@ def test_lists_all_servers_with_their_offers(lan: Lan) -> None:
     lan.dnsmasq(router, DHCP)
     lan.dnsmasq(rogue, "dhcp-range=10.77.0.0,proxy", "pxe-service=X86-64_EFI,rogue,rogue.efi")
     lan.dnsmasq(here, "dhcp-range=10.77.0.0,proxy", "pxe-service=x86PC,own,undionly")
-    heard = ask(here, offers=7)
-    by_source = {each["source"]: each for each in heard}
+    seen = ask(here, offers=7)
+    by_source = {each["source"]: each for each in seen}
     assert set(by_source) == {ROUTER, ROGUE, PROVD}
     assert not by_source[ROUTER]["proxy"]
     assert by_source[ROUTER]["address"].startswith("10.77.0.1")
@@ -167,7 +167,7 @@ def test_lists_all_servers_with_their_offers(lan: Lan) -> None:
     for namespace, address in ((router, ROUTER), (rogue, ROGUE), (here, PROVD)):
         shown = inside(namespace, "cat", "/sys/class/net/up0/address").stdout.strip()
         assert by_source[address]["mac"] == shown
-    asked = {each["firmware"] for each in heard if each["source"] == ROUTER}
+    asked = {each["firmware"] for each in seen if each["source"] == ROUTER}
     assert asked == {"BIOS", "UEFI x64", "UEFI x64 by HTTP"}
 
 

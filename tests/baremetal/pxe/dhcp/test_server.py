@@ -44,13 +44,13 @@ Endpoint = tuple[str, int]
 
 @define
 class FixedPolicy:
-    strangers: set[str] = field(factory=set)
+    outsiders: set[str] = field(factory=set)
     contacts: list[BootContact] = field(factory=list)
 
     def policy(self, mac: Mac) -> Policy:
-        return Policy(boots=None) if str(mac) in self.strangers else INSTALL
+        return Policy(boots=None) if str(mac) in self.outsiders else INSTALL
 
-    def heard(self, contact: BootContact) -> None:
+    def on_contact(self, contact: BootContact) -> None:
         self.contacts.append(contact)
 
 
@@ -178,7 +178,7 @@ async def test_the_boot_server_replies_to_the_source_port(world: World) -> None:
 
 async def test_reports_but_does_not_answer_unregistered_machines(world: World) -> None:
     """The boot policy decides what to do with the contact."""
-    world.desk.strangers.add(MAC)
+    world.desk.outsiders.add(MAC)
     await world.broadcast(packet())
     await world.hears_nothing_more()
     assert world.desk.contacts[0] == BootContact(

@@ -216,13 +216,13 @@ async def test_ignores_other_ports_and_addresses() -> None:
     async with (
         open_server() as server,
         Client(server.address) as client,
-        Client(server.address) as stranger,
+        Client(server.address) as outsider,
     ):
         with trio.fail_after(TIMEOUT):
             await client.ask("exact")
             first = await client.receive()
             for data in (ack(1), error(0), b"x"):
-                await stranger.send(data, first.peer)
+                await outsider.send(data, first.peer)
             assert client.waiting() == []
             await client.send(ack(1))
             assert (await client.receive()).block == 2
@@ -231,7 +231,7 @@ async def test_ignores_other_ports_and_addresses() -> None:
             await client.send(ack(3))
             (read,) = await server.wait_reads(1)
         assert read.outcome is TransferOutcome.DONE
-        assert stranger.waiting() == []
+        assert outsider.waiting() == []
 
 
 async def test_a_repeated_request_starts_one_transfer() -> None:
@@ -501,13 +501,13 @@ async def test_forged_requests_do_not_block_clients(
             for client in (older, younger):
                 await client.ask("loader.efi", **options)
                 await client.receive()
-            for number, (client, given_up) in enumerate(((one, older), (two, younger)), 1):
+            for number, (client, discarded) in enumerate(((one, older), (two, younger)), 1):
                 await client.ask("loader.efi", **options)
                 first = await client.receive()
                 await client.send(ack(0 if first.opcode == OACK else 1))
                 await client.receive()
                 reads = await server.wait_reads(number)
-                assert (reads[-1].outcome, reads[-1].peer) == (TransferOutcome.GAVE_UP, given_up.address[0])
+                assert (reads[-1].outcome, reads[-1].peer) == (TransferOutcome.GAVE_UP, discarded.address[0])
             await reader.send(error(0))
             reads = await server.wait_reads(3)
             assert (reads[-1].outcome, reads[-1].peer) == (TransferOutcome.ABORTED, reader.address[0])
