@@ -137,7 +137,8 @@ async def run_parts(
     async with open_parts(config, environ) as parts, trio.open_nursery() as services:
         add_background_jobs(parts, https_expiry(config))
         # Every task runs in one of these, so that only a failure to start ends the daemon.
-        running, serving = partial(keep_running, parts.app_state), partial(keep_serving, parts.app_state)
+        running = partial(keep_running, parts.app_state)
+        serving = partial(keep_serving, parts.app_state)
         services.start_soon(running, "the measurement of delays", parts.loop_delay.measure)
         await services.start(stop_on_signal, runtime, services.cancel_scope, parts)
         watch_types = partial(parts.server_types.watch, partial(report_server_types, parts))
@@ -217,7 +218,9 @@ async def run_parts(
 
 def add_background_jobs(parts: Parts, https_end: datetime | None) -> None:
     """Register the background jobs that no part has added itself."""
-    app_state, reader, connection = parts.app_state, parts.host_os.system_reader, parts.proxmox.connection
+    app_state = parts.app_state
+    reader = parts.host_os.system_reader
+    connection = parts.proxmox.connection
     check_certificates = partial(certificates.check, app_state, parts.monitoring.cluster_monitor, https_end)
     self_checks.add_background_jobs(app_state)
     for job in (

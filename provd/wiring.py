@@ -50,10 +50,8 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
     free_reserve(config.paths.state_dir)
     with open_store(config.paths.database) as store:
         store.check()
-        seal, app_state = (
-            Seal(load_master_key(config.paths.state_dir, credentials)),
-            AppState(store, ChangeSignal()),
-        )
+        seal = Seal(load_master_key(config.paths.state_dir, credentials))
+        app_state = AppState(store, ChangeSignal())
         core = CoreParts(
             config=config,
             environ=environ,

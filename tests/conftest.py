@@ -29,7 +29,8 @@ settings.load_profile("untimed")
 def quick_databases() -> Iterator[None]:
     """Each process migrates one new database and copies it for the others: migrating takes longer than most
     tests."""
-    migrate, steps = database.migrate, database.migrations()
+    migrate = database.migrate
+    steps = database.migrations()
     with (
         closing(sqlite3.connect(":memory:", isolation_level=None, check_same_thread=False)) as empty,
         pytest.MonkeyPatch.context() as patch,

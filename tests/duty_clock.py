@@ -13,7 +13,8 @@ class Clock(trio.abc.Clock):
     """pytest-trio runs a test with the clock that is among its arguments."""
 
     def __init__(self, mock_clock):
-        self.start, self._trio = datetime.now(UTC), mock_clock
+        self.start = datetime.now(UTC)
+        self._trio = mock_clock
 
     def start_clock(self):
         self._trio.start_clock()

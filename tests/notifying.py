@@ -17,7 +17,8 @@ async def started(command: Sequence[str], directory: Path, environ: Mapping[str,
 
     Python caches its bytecode, as after an installation. Stopped with SIGTERM at the end.
     """
-    path, log = directory / "notify", directory / "log"
+    path = directory / "notify"
+    log = directory / "log"
     path.unlink(missing_ok=True)
     environ = {**os.environ, **environ, "NOTIFY_SOCKET": str(path)}
     environ.pop("PYTHONDONTWRITEBYTECODE", None)

@@ -14,7 +14,8 @@ HEAVY = ("apprise", "paramiko", "prometheus_client", "scapy")
 
 async def test_loads_large_packages_only_when_they_are_used(tmp_path: Path) -> None:
     """Each takes a tenth of a second or more, and megabytes that an idle daemon does not need."""
-    lab, token = prepare(tmp_path / "lab", port=free_port()), f"provd_{secrets.token_urlsafe(32)}"
+    lab = prepare(tmp_path / "lab", port=free_port())
+    token = f"provd_{secrets.token_urlsafe(32)}"
     command = [sys.executable, "-X", "importtime", "-m", "provd", "serve", "--config", str(lab.configuration)]
     environ = {"PROVD_API_TOKEN": token, "PYTHONPATH": str(Path(__file__).parents[1])}
     environ["RUNTIME_DIRECTORY"] = str(tmp_path / "run")

@@ -8,8 +8,9 @@ import trio
 
 T = TypeVar("T")
 
-FIRST_TIME_LIMIT, LONGEST_TIME_LIMIT = 0.5, 2.0
-"""Seconds until the next look without a write: two writes can have the same time, and not all is stored."""
+# Seconds until the next look without a write: two writes can have the same time, and not all is stored.
+FIRST_TIME_LIMIT = 0.5
+LONGEST_TIME_LIMIT = 2.0
 
 
 async def when(
@@ -17,7 +18,8 @@ async def when(
 ) -> T:
     """The first result of `look` that is `right`. It is called again when provd has written to its
     database, which is checked every `pause` seconds."""
-    log, time_limit = state_dir / "provd.db-wal", FIRST_TIME_LIMIT
+    log = state_dir / "provd.db-wal"
+    time_limit = FIRST_TIME_LIMIT
     while True:
         before = _last_write(log)
         if right(found := await look()):

@@ -27,7 +27,8 @@ def reply(content: bytes | None, wanted_range: str) -> Reply:
         return 404, {}, b"no such file\n"
     if (match := re.fullmatch(r"bytes=([0-9]+)-", wanted_range)) is None:
         return 200, {}, content
-    start, size = int(match[1]), len(content)
+    start = int(match[1])
+    size = len(content)
     if start >= size:
         return 416, {"content-range": f"bytes */{size}"}, b""
     return 206, {"content-range": f"bytes {start}-{size - 1}/{size}"}, content[start:]

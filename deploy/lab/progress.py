@@ -25,7 +25,9 @@ async def stage(title: str) -> AsyncIterator[Callable[[str], None]]:
 
     Raises `CannotStart` after `STAGE_SECONDS`, or if a request fails.
     """
-    started, reason, failure = trio.current_time(), "", ""
+    started = trio.current_time()
+    reason = ""
+    failure = ""
 
     def set_reason(text: str) -> None:
         nonlocal reason

@@ -52,7 +52,8 @@ class AdminParts:
 
         It also gives `AppState` the authority that stops an outdated or locked-out provd.
         """
-        config, boot = core.config, baremetal.boot
+        config = core.config
+        boot = baremetal.boot
         contents = Contents(
             config,
             core.environ,

@@ -58,7 +58,8 @@ class BaremetalParts:
         cls, core: CoreParts, proxmox: ProxmoxParts, engine: Engine, boot: NetworkBoot, image_jobs: ImageJobs
     ) -> "BaremetalParts":
         """Create the objects for PXE boot, power control and installers, and offer some to steps."""
-        config, app_state = core.config, core.app_state
+        config = core.config
+        app_state = core.app_state
         power_passwords = PowerPasswords(core.seal, credentials_dir(core.environ))
         power = PowerControl(app_state, core.server_types, power_passwords, lambda: boot.lan)
         boot_tracker = BootTracker(
@@ -107,5 +108,6 @@ class BaremetalParts:
 def _mode_file(config: Config, image: Image, token: Secret) -> bytes:
     """Return auto-installer-mode.toml with the answer URL and the token for it."""
     server = answer_server(config)
-    url, fingerprint = f"{server.url}/api/boot/answer", server.fingerprint or None
+    url = f"{server.url}/api/boot/answer"
+    fingerprint = server.fingerprint or None
     return build_mode_file(installer_of(image), url, fingerprint=fingerprint, token=token)

@@ -200,7 +200,8 @@ def _add_subcommands(group: click.Group, path: str) -> None:
         inner = f"{path} {name}".lstrip()
         if inner in ALIASES:
             alias = copy(find(ALIASES[inner]))
-            alias.name, alias.hidden = name, True
+            alias.name = name
+            alias.hidden = True
             return alias
         command: click.Command = own.get(name) or resolve_name(f"provd.cli.{SOURCES[inner]}")
         _prepare(command, inner)

@@ -34,7 +34,8 @@ def follow(client: Client, operation_id: int, after: int = 0) -> Iterator[Sequen
             # Open the stream before the first request, so that no event is missed.
             with client.stream("/events") as stream:
                 for has_news in chain([True], _events(stream.iter_lines(), operation_id)):
-                    answered, is_reported = time.monotonic(), False
+                    answered = time.monotonic()
+                    is_reported = False
                     if not has_news:
                         yield []
                         continue

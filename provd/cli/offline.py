@@ -80,7 +80,8 @@ def as_owner(directory: Path) -> Iterator[None]:
     if (owner := owner_of(directory)) is None:
         yield
         return
-    groups, group = os.getgroups(), os.getegid()
+    groups = os.getgroups()
+    group = os.getegid()
     os.initgroups(owner.pw_name, owner.pw_gid)
     os.setegid(owner.pw_gid)
     os.seteuid(owner.pw_uid)
@@ -272,7 +273,8 @@ def restore_backup(file: Path | None, backup: Path) -> tuple[Path | None, list[s
             if (path := backup.with_name(f"{backup.name}{suffix}")).exists()
         }
         if backup == Path("-"):
-            backup, sources = Path("stdin"), {"": cast("BufferedReader", sys.stdin.buffer)}
+            backup = Path("stdin")
+            sources = {"": cast("BufferedReader", sys.stdin.buffer)}
         for suffix, source in sources.items():
             check_backup_file(source, b"" if suffix else SQLITE_HEADER)
         stack.enter_context(as_owner(state_dir))

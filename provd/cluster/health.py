@@ -231,7 +231,8 @@ def check_configured_node(section: ProxmoxSection, survey: Survey, cluster: Clus
 
     If that node only has a new certificate, yield a passing check that says so.
     """
-    address, pinned = str(section.existing_node), section.join_fingerprint
+    address = str(section.existing_node)
+    pinned = section.join_fingerprint
     served = {certificate.node: certificate.fingerprint for certificate in survey.certificates}
     node = next((node for node in cluster.nodes if address in addresses(node)), None)
     if node is None and pinned not in served.values():
@@ -310,7 +311,8 @@ def missing_vote(lost: Mapping[str, QDevice]) -> Check:
 
     `lost` has the state of the QDevice on each of these nodes.
     """
-    restart, steps = "run `systemctl restart corosync-qdevice`", []
+    restart = "run `systemctl restart corosync-qdevice`"
+    steps = []
     if withheld := [name for name, qdevice in lost.items() if qdevice.vote is Vote.WITHHELD]:
         server = lost[withheld[0]].server or "its server"
         steps.append(

@@ -34,8 +34,10 @@ from provd.store.retry import retry_delay
 from provd.system.keys import KeyPair
 from provd.system.ssh import connect
 
-SOON, EVERY = 3.0, 300.0
-"""Seconds until the first check, and between checks. After an incomplete one, the next one is sooner."""
+# Seconds until the first check, and between checks. After an incomplete one, the next one is sooner.
+SOON = 3.0
+EVERY = 300.0
+
 
 EACH_NODE_EVERY = 3600.0
 """Seconds for which periodic checks reuse each node's release, processor, Ceph data and certificate expiry.
@@ -161,7 +163,8 @@ class ClusterMonitor:
             if not self.can_check:
                 await changed.wait()
         await trio.sleep(SOON)
-        failures, again_at = 0, -math.inf
+        failures = 0
+        again_at = -math.inf
         while True:
             before = self._app_state.store.read_cached(departures.affected)
             is_early = trio.current_time() < again_at
@@ -207,7 +210,8 @@ class ClusterMonitor:
             await self._app_state.background_jobs.report(SURVEY, error=report.failure)
         survey = report.survey
         if survey is not None and survey.cluster is not None and survey.cluster.quorate:
-            guests, at = survey.guests, survey.at
+            guests = survey.guests
+            at = survey.at
             if guests is not None and self._app_state.store.read(guest_orders.counts):
                 await self._app_state.change(lambda change: guest_orders.drop_settled(change.db, guests, at))
             if guests is not None and self._app_state.store.read(final_backup.vmids):
@@ -251,7 +255,8 @@ class ClusterMonitor:
 
         That is all that provd can check without credentials.
         """
-        name, section = "proxmox.join_fingerprint", self._connection.confirmed_section
+        name = "proxmox.join_fingerprint"
+        section = self._connection.confirmed_section
         address = section.existing_node
         assert address is not None
         try:
@@ -278,7 +283,8 @@ class ClusterMonitor:
             return None, ""
         earlier = self.last.survey if self.last is not None else None
         if not is_routine or trio.current_time() >= self._each_node_at:
-            earlier, self._each_node_at = None, trio.current_time() + EACH_NODE_EVERY
+            earlier = None
+            self._each_node_at = trio.current_time() + EACH_NODE_EVERY
         with trio.move_on_after(SURVEY_SECONDS):
             try:
                 return await self._connection.survey(earlier=earlier), ""

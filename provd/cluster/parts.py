@@ -37,7 +37,9 @@ class ClusterParts:
         settings: SshPortSetting,
     ) -> "ClusterParts":
         """Create the package's objects, register them as services for steps, and add its background jobs."""
-        config, admin, lock = core.config, proxmox.admin, MembershipLock(core.app_state)
+        config = core.config
+        admin = proxmox.admin
+        lock = MembershipLock(core.app_state)
         gate = Gate(proxmox.connection, StopFactsReader(admin), lock)
         old_machines = OldMachines(
             proxmox.node_machines, power, lambda: (config.proxmox.api_port, config.ssh.port)

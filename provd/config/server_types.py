@@ -188,7 +188,8 @@ def load_server_types(path: Path) -> Mapping[str, ServerType]:
 
 def without_examples(server_type: ServerType) -> ServerType:
     """Return the type without the example's SSH key, and without the example's addresses beside that key."""
-    keys, pool = server_type.profile.ssh_keys or (), server_type.addresses
+    keys = server_type.profile.ssh_keys or ()
+    pool = server_type.addresses
     if not examples.has_example(keys):
         return server_type
     own = tuple(key for key in keys if not examples.has_example(key))
@@ -283,7 +284,8 @@ class ServerTypes:
 
         Runs until cancelled. Changes by `reload` are reported too.
         """
-        reported, seen = (self.from_file, self.problem), self._loaded
+        reported = (self.from_file, self.problem)
+        seen = self._loaded
         task_status.started()
         while True:
             version = self._version()

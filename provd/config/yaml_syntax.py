@@ -51,7 +51,8 @@ def with_plain_spaces(text: str) -> str:
         # Only the scanner of libyaml has marks of another type.
         assert isinstance(token.start_mark, yaml.Mark)
         assert isinstance(token.end_mark, yaml.Mark)
-        start, end = token.start_mark.index, token.end_mark.index
+        start = token.start_mark.index
+        end = token.end_mark.index
         # Inside brackets, as in JSON, indentation has no meaning.
         if not brackets and start < end and start in tab_indented:
             raise yaml_error(token.start_mark, "is indented with a tab: YAML needs spaces")

@@ -38,7 +38,8 @@ def convert(value: object, kinds: Kinds) -> object:
     """
     match value:
         case dict():
-            fields, others = field_kinds(kinds), item_kinds(kinds)
+            fields = field_kinds(kinds)
+            others = item_kinds(kinds)
             return {key: convert(item, fields.get(key, others)) for key, item in value.items()}
         case list():
             return [convert(item, item_kinds(kinds)) for item in value]

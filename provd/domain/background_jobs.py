@@ -112,7 +112,8 @@ def due_in(job: BackgroundJob, record: Record, at: datetime) -> timedelta:
     """
     if record.tried_at is None or record.tried_at > at:
         return timedelta()
-    pause, half = job.retry if record.failures else job.every, job.catch_up / 2
+    pause = job.retry if record.failures else job.every
+    half = job.catch_up / 2
     if record.late_since is not None and record.late_since <= record.tried_at < record.late_since + half:
         pause = min(pause, half)  # After a long stop, a single failure is no alarm.
     return max(timedelta(), record.tried_at + pause - at)
@@ -125,7 +126,8 @@ def job_status(
 
     `deferral` is the reason why it need not run now. The record in the result replaces `record`.
     """
-    record, late_since = _without_future_times(record, at), None
+    record = _without_future_times(record, at)
+    late_since = None
     if deferral:
         verdict = JobVerdict.DEFERRED
         if record.late_since and record.tried_at and record.tried_at >= record.late_since:

@@ -178,15 +178,19 @@ class Health:
 
 def health_of(node: NodeState) -> Health:
     """Return the node's status with a message, from its contact, operation, maintenance and pools."""
-    name, reading, operation = node.name, node.reading, node.operation
+    name = node.name
+    reading = node.reading
+    operation = node.operation
     is_away = reading.contact is not Contact.ONLINE
     if is_away and not node.is_expected_away:
         if reading.expected:
             return Health(status=Status.UNKNOWN, message=f"provd is checking whether {name} is back.")
         if reading.contact is Contact.UNKNOWN:
-            status, message = Status.UNKNOWN, f"provd cannot check {name}: {reading.refusal}."
+            status = Status.UNKNOWN
+            message = f"provd cannot check {name}: {reading.refusal}."
         else:
-            status, message = Status.OFFLINE, f"{name} {_AWAY[reading.contact]}."
+            status = Status.OFFLINE
+            message = f"{name} {_AWAY[reading.contact]}."
         return Health(status=status, message=message, since=reading.away_since, is_trouble=True)
     if operation is not None and not operation.paused and operation.kind in _WORK:
         status, words = _WORK[operation.kind]

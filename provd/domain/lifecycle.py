@@ -58,7 +58,8 @@ class Boots(StrEnum):
     NOTHING = "nothing"
 
 
-S, F = State, Fact
+S = State
+F = Fact
 
 TRANSITIONS: Mapping[tuple[State, Fact], State] = {
     (S.REGISTERED, F.REBUILD_STARTED): S.PXE_READY,

@@ -36,7 +36,8 @@ def _cleaned(value: Any, field: str) -> Any:
         return ""
     if not isinstance(value, str) or not (_NEEDS_DAEMON.search(value) or _MARK.search(value)):
         return value
-    kept, follows_gap = [], False
+    kept = []
+    follows_gap = False
     for sentence in _SENTENCE_START.split(_MARK.sub(r"ignore \1 here", value)):
         needs_daemon = _NEEDS_DAEMON.search(sentence) is not None
         if not needs_daemon:

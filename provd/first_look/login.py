@@ -39,8 +39,9 @@ _AGENT, _START, _PEER = (
     files(__package__).joinpath(name).read_text() for name in ("agent.pl", "start_agent.sh", "peer.sh")
 )
 _REPLY = re.compile(rb"@provd ([0-9]+) ([0-9]+) ((?:[0-9a-f]{2})*+) ((?:[0-9a-f]{2})*+)$")
-_FIRST, _OWN = 0, "-"
-"""The ID of the first agent's greeting, and how a request names that agent."""
+# The ID of the first agent's greeting, and how a request names that agent.
+_FIRST = 0
+_OWN = "-"
 
 
 @define(eq=False)

@@ -67,7 +67,8 @@ async def take_first_look(destination: str, only: str | None, *, progress: Say, 
 
 def _require_forecast(nodes: Nodes, only: str | None) -> None:
     """Raise `ProvdError` for an unknown release, a cluster without quorum, or if `only` is no node."""
-    name, status = nodes.login.node, nodes.status
+    name = nodes.login.node
+    status = nodes.status
     if nodes.release.partition(".")[0] not in MAJOR_RELEASES:
         raise ClusterFailed(
             f"{name} runs Proxmox VE {one_line(nodes.release)}, and this provd only knows the releases "

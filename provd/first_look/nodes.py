@@ -63,7 +63,8 @@ class Nodes:
                     raise unexpected(f"{login.node}{path}", "no JSON") from exc
             raise ClusterFailed(f"{login.node} did not read {path} in time. See there: `pvecm status`")
 
-        version, storages = await get("/version"), "/cluster/resources?type=storage"
+        version = await get("/version")
+        storages = "/cluster/resources?type=storage"
         status = parse_status(await get("/cluster/status"), f"{login.node}/cluster/status")
         active: dict[str, list[str]] = {node.name: [] for node in status.nodes}
         for row in parse_rows(_StorageRow, await get(storages), f"{login.node}{storages}"):
@@ -128,7 +129,8 @@ class _Session(Session):
     is_worth_keeping = False
 
     def __init__(self, nodes: Nodes, node: str) -> None:
-        self._nodes, self.peer = nodes, node
+        self._nodes = nodes
+        self.peer = node
 
     async def run(self, command: str, stdin: bytes = b"") -> Completed:
         if stdin:

@@ -104,7 +104,8 @@ async def check_network(run: Run, interfaces: Sequence[Interface]) -> str:
 
     It changes nothing. Raises `ProfileFailed` if `set_up_network` would change the file.
     """
-    present, management = (await run(shell(_READ))).stdout, await read_management(run)
+    present = (await run(shell(_READ))).stdout
+    management = await read_management(run)
     try:
         if present == interfaces_file(interfaces, management):
             return ""

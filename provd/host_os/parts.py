@@ -22,7 +22,8 @@ class HostOsParts:
     @classmethod
     def build(cls, core: CoreParts, proxmox: ProxmoxParts, engine: Engine) -> "HostOsParts":
         """Create the objects for configuration backups and profiles, and give steps those that they need."""
-        config, profiles = core.config, HostProfiles(core.server_types)
+        config = core.config
+        profiles = HostProfiles(core.server_types)
         files = ConfigBackupFiles(core.store, core.seal)
         archives = Archives(config.paths.archives, core.seal, config.proxmox.archive_limit)
         reader = SystemReader(proxmox.admin, proxmox.connection, core.store, profiles, files, archives)

@@ -32,7 +32,8 @@ class MonitoringParts:
 
         `follow` gets the cluster after each check of it.
         """
-        app_state, connection = core.app_state, proxmox.connection
+        app_state = core.app_state
+        connection = proxmox.connection
         monitor = ClusterMonitor(
             proxmox.access, core.config.ssh, connection, proxmox.node_keys, app_state, follow
         )

@@ -319,7 +319,8 @@ class Operations:
             except Exception as exc:  # outside the scope, which removes `Cancelled` from a group of errors
                 # Errors caused by a stop, such as lost connections, are no failure.
                 await trio.lowlevel.checkpoint_if_cancelled()
-                outcome, reason = Outcome.FAILED, explain(exc, operation)
+                reason = explain(exc, operation)
+                outcome = Outcome.FAILED
             self._disarm(live)
             if outcome is not Outcome.DONE:
                 decide = partial(self._decide, operation, outcome, reason)

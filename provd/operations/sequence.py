@@ -74,7 +74,8 @@ class Sequencer:
 
         A `strict` kind raises `Incomplete` instead if a step was incomplete.
         """
-        app_state, kind = self.services.app_state, self.registry.kinds[operation.kind]
+        app_state = self.services.app_state
+        kind = self.registry.kinds[operation.kind]
         await self._record(operation)
         context = self.services.context(operation)
         kind.on_run(context)
@@ -96,7 +97,9 @@ class Sequencer:
         Return `reason` with what is left, and with advice.
         """
         await self._record(operation)
-        context, left, skipped = self.services.context(operation), [], []
+        context = self.services.context(operation)
+        left = []
+        skipped = []
         if context.was_paused:
             await context.app_state.authority.check_after_pause()
         for step in self._to_undo(operation):
@@ -171,10 +174,12 @@ class Sequencer:
         `Incomplete` fails only that step, and any other error ends the run. A backup of provd precedes an
         irreversible step.
         """
-        app_state, kind = self.services.app_state, self.registry.kinds[operation.kind]
+        app_state = self.services.app_state
+        kind = self.registry.kinds[operation.kind]
         known = kind.steps
         while row := next((row for row in self.rows(operation) if row.started and not row.outcome), None):
-            step, context = known[row.name], self.services.context(operation)
+            step = known[row.name]
+            context = self.services.context(operation)
             if step.keeps_login:
                 context = evolve(context, keeps_login=True)
             elif context.has_temporary_key:
@@ -183,15 +188,19 @@ class Sequencer:
                 await copy_first(context, step.title, is_urgent=kind.is_urgent)
                 self.services.ssh_logins.forget()
             try:
-                outcome, detail = Outcome.DONE, await step.do(context) or ""
+                detail = await step.do(context) or ""
+                outcome = Outcome.DONE
             except Incomplete as exc:
-                outcome, detail = Outcome.FAILED, str(exc)
+                detail = str(exc)
+                outcome = Outcome.FAILED
                 await app_state.write_pending()
             await app_state.change(partial(_finish, context, step, outcome, detail))
 
     def _to_undo(self, operation: Operation) -> Sequence[Step]:
         """Return the started steps that are not undone yet, in reverse, then those whose undo always runs."""
-        known, first, last = self.registry.kinds[operation.kind].steps, [], []
+        known = self.registry.kinds[operation.kind].steps
+        first = []
+        last = []
         for row in reversed(self.rows(operation)):
             step = known[row.name]
             if row.undone:
@@ -236,7 +245,8 @@ def _finish(context: Context, step: Step, outcome: Outcome, detail: str, change:
 
     After a step that `commits`, the operation counts as done and releases the membership lock.
     """
-    db, operation = change.db, context.operation
+    db = change.db
+    operation = context.operation
     steps.end_current(db, operation.id, outcome, detail, change.at)
     steps.start_next(db, operation.id, change.at)
     if outcome is Outcome.DONE:

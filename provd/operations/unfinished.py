@@ -21,7 +21,8 @@ def unpin_if_restored(registry: Registry, db: Db, host_id: HostId) -> None:
     Its next configuration backup then counts.
     """
     works = any(host.state in (State.READY, State.REGISTERED) for host in hosts.some(db, [host_id]))
-    record, pinned = way_back.of(db, host_id), config_backup.pinned(db, host_id)
+    record = way_back.of(db, host_id)
+    pinned = config_backup.pinned(db, host_id)
     if record is not None and pinned is not None and pinned.operation_id == record.operation_id:
         works |= record.is_back
     if works and not registry.restoring_steps & unfinished_steps.steps(db, host_id):

@@ -61,13 +61,13 @@ class ProvisioningParts:
         settings: Settings,
     ) -> "ProvisioningParts":
         """Create the provisioning objects, and add those that steps need to the engine's services."""
-        config, server_types, app_state, operations = (
-            core.config,
-            core.server_types,
-            core.app_state,
-            engine.operations,
-        )
-        access, passwords, installer_access = proxmox.access, proxmox.passwords, baremetal.installer_access
+        config = core.config
+        server_types = core.server_types
+        app_state = core.app_state
+        operations = engine.operations
+        access = proxmox.access
+        passwords = proxmox.passwords
+        installer_access = baremetal.installer_access
         preflight = build_preflight(core, proxmox, baremetal, host_os, cluster)
         registry = HostRegistry(config, server_types, app_state, baremetal.power_passwords)
         manual_install_reader = ManualInstallReader(config, server_types, core.store)

@@ -28,7 +28,9 @@ from provd.system.keys import RESTORE_KEY, KeyPair, Seal
 
 KEY_IS_LOST = "If the key is lost, connect the cluster again"
 
-_KEY, _TOKEN = "created_cluster/key", "created_cluster/token"  # contexts of sealed values
+# contexts of sealed values
+_KEY = "created_cluster/key"
+_TOKEN = "created_cluster/token"
 
 
 @frozen
@@ -207,7 +209,8 @@ class ClusterAccess:
 
     def set_token(self, db: Db, token: ApiToken) -> None:
         """Store a new API token, encrypted. It is used from then on, also in place of one from a file."""
-        text, row = token.text.reveal().encode(), self.created
+        text = token.text.reveal().encode()
+        row = self.created
         if row is None:
             own_access.set_sealed_token(db, self._seal.seal(text, self._renewed_token_context))
         elif (row := created_cluster.get(db)) is not None:

@@ -136,8 +136,10 @@ class ClusterAdmin:
         One node serves all, because without quorum each search for a node also waits for the dead ones.
         """
         reached = await self._connection.reach_again(avoid=avoid)
-        cluster, api = await _cluster_of(reached), reached.api
-        services, permissions = await read_ha_services(api, reached.status.ha_reply), SharedAnswers()
+        cluster = await _cluster_of(reached)
+        api = reached.api
+        services = await read_ha_services(api, reached.status.ha_reply)
+        permissions = SharedAnswers()
         guests = await read_guests(api, permissions)
         return cluster, guests, services, await read_replication(api, guests, permissions)
 
@@ -205,7 +207,8 @@ class ClusterAdmin:
         return await read_versions(await self._reader(password, avoid), name)
 
     async def replication_jobs(self, password: Secret | None, *, avoid: str) -> Sequence[ReplicationJob]:
-        api, permissions = await self._reader(password, avoid), SharedAnswers()
+        api = await self._reader(password, avoid)
+        permissions = SharedAnswers()
         return await read_replication(api, await read_guests(api, permissions), permissions)
 
     async def jobs_without_run(self, node: str, avoid: Collection[str] = ()) -> Mapping[str, bool]:

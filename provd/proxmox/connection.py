@@ -172,7 +172,8 @@ class ClusterConnection:
         The node of a recent search is only asked whether it still has quorum.
         """
         if (recent := self._recent(password, avoid)) is not None:
-            quorate, ha_reply = False, None
+            quorate = False
+            ha_reply = None
             with suppress(ClusterFailed), trio.move_on_after(LAST_LOGIN_SECONDS):
                 quorate, ha_reply = await recent.api.quorum()
             if quorate:
@@ -419,7 +420,8 @@ class ClusterConnection:
             if fingerprints is not None:
                 await self.known.remember(candidate, api, status, fingerprints)
                 await self.certificates.warn(changed, api)
-                known, until = frozenset(self.known.candidates()), trio.current_time() + RECENT_SECONDS
+                known = frozenset(self.known.candidates())
+                until = trio.current_time() + RECENT_SECONDS
                 self._searches[candidate.address] = _Search(reached, known, until)
             return reached
         if second_best is not None:

@@ -156,7 +156,8 @@ class KnownNodes:
         gone = [node.name for node in self._store.read(nodes.everyone) if node.name.lower() not in kept]
         identity = self._new_identity(seen, api)
         certificates = self._new_certificates(candidate, seen)
-        created, name = self._access.created, status.name or ""
+        created = self._access.created
+        name = status.name or ""
         # A standalone node has become a cluster, or the other way around.
         is_renamed = created is not None and created.exists and bool(created.name) != bool(name)
 
@@ -211,7 +212,8 @@ class KnownNodes:
 
         Returns None otherwise. For other clusters, the administrator has to change the configuration.
         """
-        address, fingerprint = str(self._access.section.existing_node), self._access.section.join_fingerprint
+        address = str(self._access.section.existing_node)
+        fingerprint = self._access.section.join_fingerprint
         if self._access.created is None or any(
             (node.address, node.fingerprint) == (address, fingerprint) for node in seen
         ):

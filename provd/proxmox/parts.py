@@ -33,7 +33,9 @@ class ProxmoxParts:
 @asynccontextmanager
 async def open_proxmox(core: CoreParts, credentials: ClusterCredentials) -> AsyncIterator[ProxmoxParts]:
     """Build the client, and keep its API and SSH logins until the block ends."""
-    config, store, app_state = core.config, core.store, core.app_state
+    config = core.config
+    store = core.store
+    app_state = core.app_state
     access = ClusterAccess(config, core.server_types, credentials, store, core.seal)
     logins = ApiLogins()
     connection = ClusterConnection(access, store, app_state, logins)

@@ -47,7 +47,8 @@ class RecoveryParts:
         admin: AdminParts,
     ) -> "RecoveryParts":
         """Create the recovery objects from the lower layers, and register the rescue cache as a service."""
-        app_state, operations = core.app_state, engine.operations
+        app_state = core.app_state
+        operations = engine.operations
         rescue_reader = RescueReader(host_os.system_reader, cluster.old_machines)
         engine.services.add(rescue_reader.cache)
         replacement_reader = ReplacementReader(

@@ -80,16 +80,15 @@ class RehearsalStarter:
             *_of_machine(facts),
             *_of_foreign_iso(self.config.proxmox.installer_url, request),
         ]
-        reboot, update_preview = UpdateOptions(), UpdatePreview()
+        reboot = UpdateOptions()
+        update_preview = UpdatePreview()
         if facts.cluster_node is not None and facts.guards.busy is None:
             choice = GuestConsent(
                 restart_guests=request.restart_guests, shut_down_guests=request.shut_down_guests
             )
             node = await self.checks.restart(host_id, choice)
-            reboot, update_preview = (
-                options_of(node, drain=node.drains, restart=True),
-                node.report.update_preview,
-            )
+            reboot = options_of(node, drain=node.drains, restart=True)
+            update_preview = node.report.update_preview
             checks += [*node.report.checks, *self._needed_guests(facts, update_preview)]
         report = PreflightReport(
             host_id=host_id,

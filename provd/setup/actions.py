@@ -22,8 +22,10 @@ def install(machine: SetupTarget, *, start: bool = True, dependencies: bool = Tr
     `dependencies` also installs Debian packages, the man page and the completion.
     """
     _begin(machine)
-    versions, was_active = Versions(machine), machine.service_is("active")
-    previous, missing = versions.current, []
+    versions = Versions(machine)
+    was_active = machine.service_is("active")
+    previous = versions.current
+    missing = []
     number = previous if PACKAGED else versions.running or versions.copy_running()
     is_update = number != previous and (versions.have_unit or machine.path(OWN_UNIT).exists())
     if start and not is_update and machine.path("/etc/pve").is_dir():

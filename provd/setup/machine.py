@@ -6,7 +6,8 @@ import subprocess
 from pathlib import Path
 
 UNIT = "provd.service"
-STATE, CONFIGURATION = "/var/lib/provd", "/etc/provd"
+STATE = "/var/lib/provd"
+CONFIGURATION = "/etc/provd"
 
 
 class SetupFailed(Exception):

@@ -12,7 +12,8 @@ from pathlib import Path
 from provd.setup.machine import UNIT, SetupFailed, SetupTarget, bundled, run, succeeds
 from provd.system.unpacked import UNPACKED
 
-HOME, COMMAND = "/opt/provd", "/usr/local/bin/provd"
+HOME = "/opt/provd"
+COMMAND = "/usr/local/bin/provd"
 INSTALLED_UNIT = f"/usr/local/lib/systemd/system/{UNIT}"
 # -P: do not import from the current directory.
 SCRIPT = f'#!/bin/sh\nexec "$(readlink -f {HOME}/current)/venv/bin/python" -P -m provd "$@"\n'
@@ -64,7 +65,8 @@ class Versions:
         The environment may be in somebody's home directory. Raises `SetupFailed` if the copy would depend on
         files that are hidden from the service.
         """
-        prefix, program = Path(sys.prefix).resolve(), Path(__file__).resolve().parents[1]
+        prefix = Path(sys.prefix).resolve()
+        program = Path(__file__).resolve().parents[1]
         is_virtual = sys.prefix != sys.base_prefix
         needed = [Path(sys.base_prefix).resolve()]
         needed += [] if is_virtual and program.is_relative_to(prefix) else [program]
@@ -100,7 +102,8 @@ class Versions:
 
         With `generate`, also install man page and completion.
         """
-        directory, unit = self._home / str(number), bundled(f"systemd/{UNIT}")
+        directory = self._home / str(number)
+        unit = bundled(f"systemd/{UNIT}")
         if not (python := Path(sys.base_prefix).resolve()).is_relative_to("/usr") and self._machine.is_real:
             unit = unit.replace("\nExecPaths=", f'\nExecPaths="{python}" ')
         write(directory / UNIT, unit)

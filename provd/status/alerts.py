@@ -51,8 +51,10 @@ def online_nodes(parts: Parts) -> set[str]:
 
 def findings_of(parts: Parts) -> list[Finding]:
     """Run all rules, and return their alerts and what they could not check. It asks no node."""
-    read, watch = parts.store.read_cached, parts.monitoring.node_watch
-    reports, last = watch.reports(), watch.monitor.last
+    read = parts.store.read_cached
+    watch = parts.monitoring.node_watch
+    reports = watch.reports()
+    last = watch.monitor.last
     is_compared = parts.admin.background_checks.clock_compared_at is not None
     return search(
         parts.app_state,
@@ -106,7 +108,8 @@ def _of_hosts(parts: Parts) -> Iterator[Finding]:
     active = {operation.host_id: operation for operation in parts.store.read_cached(operations.active)}
     waiting = parts.store.read_cached(guest_orders.counts)
     for stored in parts.store.read_cached(hosts.everyone):
-        host, operation = displayed_host(parts, stored), active.get(stored.id)
+        host = displayed_host(parts, stored)
+        operation = active.get(stored.id)
         attention = attention_of(parts, host, operation)
         if operation is not None and attention in _WAITS:
             action = Action(
@@ -182,7 +185,8 @@ def _failed(db: Db, host: Host) -> Alert:
     Unless the cluster misses the host, the owner can accept it, and their own cancellation is not urgent.
     """
     last = operations.last_effective(db, host.id)
-    kind, is_cancelled = last and last.kind, last is not None and last.outcome is Outcome.CANCELLED
+    kind = last and last.kind
+    is_cancelled = last is not None and last.outcome is Outcome.CANCELLED
     is_missed = config_backup.pinned(db, host.id) is not None or has_joined(db, host.id)
     message = (
         f"The last operation of {host.hostname} {'was cancelled' if is_cancelled else 'did not finish'}."
@@ -191,7 +195,8 @@ def _failed(db: Db, host: Host) -> Alert:
     if is_back := way_back.is_back(db, host.id):
         message = f"The rebuild of {host.hostname} did not finish, and its old system is back."
         if unfinished_steps.steps(db, host.id):
-            message, is_missed = f"{message} {_what_is_left(db, host)}", True
+            message = f"{message} {_what_is_left(db, host)}"
+            is_missed = True
         action = host_action(host, "Continue…", "repair", "#leftovers")
     elif kind is not Kind.REPLACE and (record := way_back.of(db, host.id)) is not None:
         message = f"{message} {record.message}"

@@ -46,7 +46,8 @@ async def keep_serving(
     task_status: trio.TaskStatus[Any] = trio.TASK_STATUS_IGNORED,
 ) -> None:
     """Like `keep_running`, for a task that takes `task_status`. An error before its first start is raised."""
-    has_started, backoff = False, _Backoff()
+    backoff = _Backoff()
+    has_started = False
 
     def started(value: object = None) -> None:
         """Pass on only the first start to `task_status`."""

@@ -134,8 +134,10 @@ class Store:
         """
         version = self.read(_data_version)
         if version != self._cached_version or len(self._cached) >= MOST_CACHED:
-            self._cached, self._cached_version = {}, version
-        cached, key = self._cached, (query, args, *kwargs.items())
+            self._cached = {}
+            self._cached_version = version
+        cached = self._cached
+        key = (query, args, *kwargs.items())
         if key not in cached:
             cached[key] = self.read(lambda db: query(db, *args, **kwargs))
         result: T = cached[key]
@@ -172,13 +174,16 @@ class Store:
                 return
             self.close()
             self._writer, self._reader = new
-            self._cached, self._inode, self.was_deleted = {}, self.path.stat().st_ino, True
+            self._inode = self.path.stat().st_ino
+            self._cached = {}
+            self.was_deleted = True
         log.error("the database %s was deleted while provd was running. provd wrote it again", self.path)
 
     async def _commit_waiting(self) -> None:
         """Commit the queued writes in batches, and wake their callers, until none is left."""
         while self._waiting:
-            writes, self._waiting = self._waiting, []
+            writes = self._waiting
+            self._waiting = []
             await trio.to_thread.run_sync(self._commit, writes, limiter=self._thread)
             for write in writes:
                 trio.lowlevel.reschedule(write.caller, write.result)

@@ -86,7 +86,9 @@ class RunMarker:
             if self._path.parent.stat().st_uid != os.geteuid():
                 raise PermissionError(f"{self._path.parent} belongs to another user")
             last = json.loads(self._path.read_text())
-            absent, row, at = boot_seconds() - last["boot_seconds"], last["row"], last["at"]
+            absent = boot_seconds() - last["boot_seconds"]
+            row = last["row"]
+            at = last["at"]
             if absent < 0:
                 raise ValueError("it is from before the last restart of this machine")
         except (OSError, ValueError, LookupError, TypeError) as exc:
@@ -112,7 +114,8 @@ class RunMarker:
             # From now on, a copy of the state directory has no note.
             self._note.unlink()
             sync_path(self._note.parent)
-            absent, stopped = clock.time() - last["time"], last["stopped"]
+            absent = clock.time() - last["time"]
+            stopped = last["stopped"]
             recent = -CLOCK_TOLERANCE.total_seconds() <= absent <= LONGEST_DOWNTIME
             if CONTAINER.exists() and recent and self._has(last["row"], last["at"]):
                 if not stopped:  # It may be a replica that lacks the last minutes.
@@ -184,7 +187,8 @@ class RunMarker:
                     next_note = boot_seconds() + NOTE_SECONDS
                 with trio.move_on_after(SAVE_SECONDS):
                     await changed.wait()
-                before, offset = offset, clock.time() - boot_seconds()
+                before = offset
+                offset = clock.time() - boot_seconds()
                 if abs(offset - before) > CLOCK_TOLERANCE.total_seconds():
                     await on_doubt(f"the clock of provd's machine jumped by {duration(abs(offset - before))}")
         except trio.Cancelled:

@@ -130,7 +130,8 @@ def choose_handler(
 
 def subject(record: logging.LogRecord) -> str:
     """Return the host and operation of a record: `node1 op 17`, `node1`, `op 17` or nothing."""
-    host, operation = getattr(record, "host", ""), getattr(record, "operation", None)
+    host = getattr(record, "host", "")
+    operation = getattr(record, "operation", None)
     return one_line(" ".join([*([str(host)] if host else []), *([f"op {operation}"] if operation else [])]))
 
 

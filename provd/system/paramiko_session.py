@@ -187,7 +187,8 @@ class ParamikoSession(Session):
         wakeup = TrioWakeup()
         channel.in_buffer.set_event(wakeup)
         channel.in_stderr_buffer.set_event(wakeup)
-        stdout, stderr = bytearray(), bytearray()
+        stdout = bytearray()
+        stderr = bytearray()
         unfinished = {channel.recv: stdout, channel.recv_stderr: stderr}
         while unfinished:
             next_wakeup = wakeup.next_wakeup  # get the event before reading, so that no data is missed

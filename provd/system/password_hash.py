@@ -20,7 +20,8 @@ def hash_password(password: Secret) -> Secret:
 
 def sha512_crypt(password: bytes, salt: str, rounds: int) -> str:
     """Return the `$6$` hash of a password, by Ulrich Drepper's "Unix crypt using SHA-256 and SHA-512"."""
-    length, seed = len(password), salt.encode()
+    length = len(password)
+    seed = salt.encode()
     alternate = sha512(password + seed + password).digest()
     by_bits = (alternate if length >> bit & 1 else password for bit in range(length.bit_length()))
     digest = sha512(password + seed + _stretch(alternate, length) + b"".join(by_bits)).digest()

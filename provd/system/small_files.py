@@ -44,12 +44,14 @@ def _check_private(path: Path) -> None:
 
     The message has all commands that are needed, so that one correction is enough.
     """
-    user, file = _own_user(), shlex.quote(str(path))
+    user = _own_user()
+    file = shlex.quote(str(path))
     try:
         status = path.stat()
     except PermissionError as exc:
         raise ValueError(f"the user {user} cannot enter its directory; move it to /etc/provd") from exc
-    problems, is_shared = {}, status.st_mode & (stat.S_IRWXG | stat.S_IRWXO)
+    problems = {}
+    is_shared = status.st_mode & (stat.S_IRWXG | stat.S_IRWXO)
     if os.geteuid() not in (0, status.st_uid) and (
         is_shared or not os.access(path, os.R_OK, effective_ids=True)
     ):

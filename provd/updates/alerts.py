@@ -37,7 +37,8 @@ def update_alerts(reports: Collection[NodeReport]) -> Iterator[Finding]:
     It also yields `Unseen` if a node's obstacle is unknown or still too recent, so that no alert ends.
     """
     nodes: defaultdict[Obstacle, dict[str, Updates]] = defaultdict(dict)
-    lasting, is_hidden = set(), False
+    lasting = set()
+    is_hidden = False
     for report in reports:
         if (last := report.updates) is None or last.hindered_for is None:
             continue

@@ -86,7 +86,8 @@ class NodeChecks:
         checked = await self._check_and_read_updates(host_id, "updated", choice, refresh=True)
         if checked.report.blockers:
             return checked
-        name, why = checked.facts.name, checked.updates.restart_expected
+        name = checked.facts.name
+        why = checked.updates.restart_expected
         checks = [*check_updates(name, checked.updates), *self.pending.check_kernel(name, checked.updates)]
         if why and restart:
             checks.append(ok("restart", f"provd reboots {name}, because {why}."))
@@ -227,7 +228,8 @@ class NodeChecks:
         They cover whether the node is ok to stop, its next boot, and provd's own guest. `alternative` is
         added to the advice of each check that blocks.
         """
-        stop_request, boot = checked.restart(is_updated=is_updated), list[Check]()
+        stop_request = checked.restart(is_updated=is_updated)
+        boot = list[Check]()
 
         async def check_boot() -> None:
             kernel = checked.updates.next_kernel if checked.unpins else ""

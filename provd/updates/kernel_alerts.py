@@ -17,7 +17,8 @@ from provd.store.database import Db
 from provd.store.monitoring import node_readings
 from provd.store.updates import pending
 
-PINNED, OLD = "pinned_kernel", "old_kernels"
+PINNED = "pinned_kernel"
+OLD = "old_kernels"
 MANY_KERNELS = 5
 """The number of old kernels that raises an alert even if the space is not tight yet."""
 NEEDED_SPACE = {PACKAGES: RESERVE + (2 << 30), BOOT: 2 * KERNEL_BYTES}

@@ -35,14 +35,13 @@ class UpdateParts:
         provisioning: ProvisioningParts,
     ) -> "UpdateParts":
         """Create the objects for updates, reboots and rollouts, and make `NodeChecks` available to steps."""
-        app_state, connection = core.app_state, proxmox.connection
+        app_state = core.app_state
+        connection = proxmox.connection
         pending = PendingUpdates(app_state, proxmox.admin, connection)
         checks = NodeChecks(provisioning.preflight, pending)
         engine.services.add(checks)
-        updates, restarts = (
-            UpdateStarter(checks, engine.operations),
-            RestartStarter(checks, engine.operations),
-        )
+        updates = UpdateStarter(checks, engine.operations)
+        restarts = RestartStarter(checks, engine.operations)
         rollouts = Rollouts(
             app_state=app_state,
             starters={

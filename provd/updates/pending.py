@@ -124,7 +124,8 @@ class PendingUpdates:
                     await complete_results(self.app_state.store, host.id, session.run)
             except (ClusterFailed, SshFailed) as exc:
                 updates = NoAnswer(str(exc))
-        last, kept = self.last(host), updates
+        last = self.last(host)
+        kept = updates
         if not refresh and isinstance(updates, Updates) and last and isinstance(last.updates, Updates):
             kept = evolve(updates, repository_errors=last.updates.repository_errors)
         report = UpdateReport(at=now(), updates=kept)

@@ -49,7 +49,8 @@ class RestartPreviews:
         A plan counts only for an equal `situation`, which stands for the state of the cluster. A text instead
         of a plan says why it failed. Each call replaces the requests of the previous one.
         """
-        plans, self._wanted = {}, {}
+        plans = {}
+        self._wanted = {}
         for host_id in host_ids:
             if (known := self._valid(host_id, situation)) is not None:
                 plans[host_id] = known.plan

@@ -315,7 +315,9 @@ class Rollouts:
         pauses = Pauses(CHECK_SECONDS)
         while True:
             changed = self.app_state.change_signal.next()
-            rollout, seconds, troubles = self.latest, inf, list[rollout_checks.Trouble]()
+            rollout = self.latest
+            seconds = inf
+            troubles = list[rollout_checks.Trouble]()
             match next_step(rollout, now().astimezone()) if rollout is not None else Wait():
                 case Wait(until) if until is not None:
                     seconds = max(0.0, (until - now()).total_seconds())
@@ -327,12 +329,14 @@ class Rollouts:
                     await self.app_state.change(partial(_expire, self.wait.reason))
                 case Rebuild(node):
                     # Check again at once: the window may have closed meanwhile, which nothing signals.
-                    troubles, seconds = await self._try_to_start(node), 0.0
+                    troubles = await self._try_to_start(node)
+                    seconds = 0.0
             await self._set_wait_reason("; ".join(trouble.clause for trouble in troubles))
             if not troubles:
                 settling = None
             elif settling is None:
-                settling, pauses = trio.current_time() + SETTLE_SECONDS, Pauses(CHECK_SECONDS)
+                settling = trio.current_time() + SETTLE_SECONDS
+                pauses = Pauses(CHECK_SECONDS)
             elif trio.current_time() > settling:
                 await self.pause(
                     _pause_for(troubles, can_resume=rollout is not None and not rollout.is_scheduled)

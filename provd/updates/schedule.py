@@ -151,7 +151,8 @@ class UpdateScheduler:
         """Wait for each window of the schedule and start its update, until cancelled."""
         await self._keep_zone()
         while True:
-            changed, seconds = self.app_state.change_signal.next(), float("inf")
+            changed = self.app_state.change_signal.next()
+            seconds = float("inf")
             if (upcoming := self.app_state.store.read(self.upcoming)) is not None:
                 schedule, opening = upcoming
                 await self._report_missed_window(schedule)
@@ -167,11 +168,9 @@ class UpdateScheduler:
 
         A missed window counts until a later one has done its work, or no node needs anything.
         """
-        at, record, read = (
-            self.clock(),
-            self.app_state.background_jobs.record(SCHEDULE),
-            self.app_state.store.read,
-        )
+        at = self.clock()
+        record = self.app_state.background_jobs.record(SCHEDULE)
+        read = self.app_state.store.read
         window = last_closed(schedule, record.gap_since if record else at, at, zone_named(schedule.timezone))
         error = read(partial(_why_missed, window)) if window and not self._are_current(window) else ""
         await self.app_state.background_jobs.report(SCHEDULE, error=error, began=at)
@@ -222,13 +221,15 @@ class UpdateScheduler:
         try:
             if await self._start(schedule, opening):
                 return
-            result, message = RunResult.UP_TO_DATE, f"there was nothing to install{self._due_restarts()}"
+            message = f"there was nothing to install{self._due_restarts()}"
+            result = RunResult.UP_TO_DATE
         except StoreUnavailable:
             raise
         except ProvdError as exc:
             advice = [check.advice for check in exc.checks] if isinstance(exc, BlockedByChecks) else []
             why = " ".join([str(exc), *advice]).rstrip(". ")
-            result, message = RunResult.NOT_STARTED, f"{NOT_STARTED}: {why}"
+            result = RunResult.NOT_STARTED
+            message = f"{NOT_STARTED}: {why}"
         await self._record(schedule, opening, result, message)
 
     async def _record(self, schedule: Schedule, opening: Opening, result: RunResult, message: str) -> None:

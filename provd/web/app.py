@@ -81,7 +81,8 @@ def create_app(parts: Parts) -> QuartTrio:
     app = QuartTrio("provd", static_folder=None, template_folder=None)
     app.url_map.converters["id"] = IdConverter
     errors.install(app)
-    server, https = parts.config.server, parts.config.https
+    server = parts.config.server
+    https = parts.config.https
     request_security.install(
         app,
         request_security.SecurityConfig(

@@ -183,7 +183,8 @@ class ServerTypeView(TypedDict):
 
 def health_view(report: NodeReport) -> NodeHealthView:
     """Return a node's health as JSON: its status, degraded pools, updates and last configuration backup."""
-    health, reading = report.health, report.reading
+    health = report.health
+    reading = report.reading
     return {
         "node": report.name,
         "host_id": report.host.id if report.host is not None else None,
@@ -226,7 +227,8 @@ def host_view(
     if host.is_test and host.state is State.FIRST_BOOT:
         expected = "provd to check the new system, and to destroy the machine"
     if attention == "machine" and host.state is State.FIRST_BOOT:
-        expected, due = "an operator to confirm the machine", None
+        expected = "an operator to confirm the machine"
+        due = None
     return {
         "id": host.id,
         "hostname": host.hostname,

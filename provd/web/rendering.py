@@ -275,7 +275,9 @@ def place(step: State, state: State) -> str:
 def duration(seconds: float) -> str:
     """Format seconds in the two largest units, like `3 h 5 min`, as `static/common/durations.js` does."""
     whole = max(0, int(seconds))
-    days, hours, minutes = whole // 86_400, whole // 3_600 % 24, whole // 60 % 60
+    days = whole // 86_400
+    hours = whole // 3_600 % 24
+    minutes = whole // 60 % 60
     if days:
         return f"{days} d {hours} h"
     if hours:

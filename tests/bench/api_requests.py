@@ -59,7 +59,8 @@ def main():
     parser.add_argument("works", nargs="*", default=[*DRY_RUNS, "idle"])
     parser.add_argument("--nodes", nargs="+", type=int, default=[3, 30])
     parser.add_argument("--paths", action="store_true", help="also print the requests by path")
-    arguments, first = parser.parse_args(), {}
+    arguments = parser.parse_args()
+    first = {}
     for size in arguments.nodes:
         with TemporaryDirectory() as directory, open(os.devnull, "w") as quiet, redirect_stdout(quiet):
             found = Simulation(SEED).run(partial(measure, Path(directory), size, arguments.works))

@@ -19,7 +19,9 @@ from provd.provisioning.hosts.declared import DeclaredHosts  # noqa: E402
 from provd.provisioning.hosts.register import HostDefinition  # noqa: E402
 from provd.wiring import open_parts  # noqa: E402
 
-FEW, MANY, RUNS = 100, 1000, 3
+FEW = 100
+MANY = 1000
+RUNS = 3
 TYPES = """\
 server_types:
   dhcp: {display_name: DHCP, boot_disk: /dev/sda, hostname_prefix: pve}
@@ -52,7 +54,8 @@ async def main(directory):
     async with open_parts(example_config(directory, server_types=TYPES), {}) as parts:
         declared = DeclaredHosts(parts.provisioning.registry, parts.app_state)
         for name, file in FILES.items():
-            few, many = await seconds(declared, FEW, *file), await seconds(declared, MANY, *file)
+            few = await seconds(declared, FEW, *file)
+            many = await seconds(declared, MANY, *file)
             ratio = (many / MANY) / (few / FEW)
             print(f"{name:14} {FEW} hosts: {few:.3f} s, {MANY} hosts: {many:.3f} s, ratio {ratio:.1f}")
 

@@ -20,11 +20,13 @@ from provd.admin.self_backup.history import ANYWHERE, BackupHistory, remember
 from provd.admin.self_backup.key import new_recovery_key, parse_recovery_key
 from provd.store.database import now, open_store
 
-MIB, OWNER = 1 << 20, "0123abcd"
+MIB = 1 << 20
+OWNER = "0123abcd"
 
 
 async def bytes_per_node(directory, count):
-    sent, names = [], [f"pve{number}" for number in range(count)]
+    sent = []
+    names = [f"pve{number}" for number in range(count)]
 
     async def run(node, command, stdin):
         sent.append(len(command) + len(stdin))

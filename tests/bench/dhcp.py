@@ -63,8 +63,10 @@ def questions(count: int, round_number: int) -> list[bytes]:
 
 def storm(server: Server, asked: list[bytes]) -> Storm:
     """Uses plain non-blocking calls, so that the clients are fast enough. Raises TimeoutError."""
-    sock, before = server.sock, server.process.cpu_times()
-    sent, came = [0.0] * len(asked), [0.0] * len(asked)
+    sock = server.sock
+    before = server.process.cpu_times()
+    sent = [0.0] * len(asked)
+    came = [0.0] * len(asked)
     lost = 0
     to_ask = list(range(len(asked)))
     start = time.perf_counter()

@@ -22,9 +22,12 @@ async def main(destination):
         for _ in range(3):
             assert (await login.run(login.node, "", "pvesh get /version")).exit_status == 0
         one_pvesh = (time.monotonic() - began) / 3
-    shown, began, processor = [], time.monotonic(), time.process_time()
+    shown = []
+    began = time.monotonic()
+    processor = time.process_time()
     look = await take_first_look(destination, None, progress=lambda _: None, show=shown.append)
-    seconds, processor = time.monotonic() - began, time.process_time() - processor
+    seconds = time.monotonic() - began
+    processor = time.process_time() - processor
     assert [forecast.problem for forecast in look.forecasts if forecast.problem] == []
     guests = sum(len(forecast.scenarios[0].guests) for forecast in look.forecasts)
     paths = sum(": GET /" in line for line in shown)

@@ -54,7 +54,8 @@ READERS = 64
 """Open event streams."""
 WAITING = 300
 """Operations that wait for their turn to change the cluster."""
-ARMED, UNKNOWN_CLIENTS = 10, 1_000
+ARMED = 10
+UNKNOWN_CLIENTS = 1_000
 MACHINES = 300
 SLOW_COMMIT = 0.1
 """Seconds, as on a worn SD card."""
@@ -75,7 +76,8 @@ def serve(directory: Path, port: int, *, slow: bool) -> None:
 
 def config_in(directory: Path, port: int) -> Config:
     """The daemon reads the file again, so all of it is in there."""
-    address, file = f"127.0.0.1:{port}", directory / "provisioning.yaml"
+    address = f"127.0.0.1:{port}"
+    file = directory / "provisioning.yaml"
     values = {
         "server": {"listen": address, "image_listen": "127.0.0.1:0", "public_url": f"http://{address}"},
         "pxe": {"enabled": False},
@@ -133,7 +135,8 @@ def with_peers(app: QuartTrio, parts: Parts) -> QuartTrio:
 @contextmanager
 def running(count: int, lines: int, *, slow: bool = False) -> Iterator["Daemon"]:
     with tempfile.TemporaryDirectory() as name:
-        directory, port = Path(name), free_port()
+        directory = Path(name)
+        port = free_port()
         with open_store(config_in(directory, port).paths.database) as store:
             trio.run(store.write, partial(furnish, count=count, lines=lines))
         command = [sys.executable, __file__, "--serve", name, str(port), *(["--slow"] if slow else [])]
@@ -200,7 +203,8 @@ class Client:
 
     def ask(self, method: str, path: str) -> bytes:
         self._sock.sendall(head(method, path, OPERATOR))
-        status, length = int(self._file.readline().split()[1]), 0
+        status = int(self._file.readline().split()[1])
+        length = 0
         while (line := self._file.readline().lower()) != b"\r\n":
             if line.startswith(b"content-length:"):
                 length = int(line.split()[1])

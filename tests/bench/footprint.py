@@ -28,7 +28,9 @@ from deploy.lab.homelab import Lab, prepare  # noqa: E402
 from namespaces import bridge, namespaces, obstacle  # noqa: E402
 from notifying import started  # noqa: E402
 
-ADDRESS, SUBNET, PORT = "10.77.1.2", "10.77.1.0/24", 8080
+ADDRESS = "10.77.1.2"
+SUBNET = "10.77.1.0/24"
+PORT = 8080
 PEER_PORT = 8090
 TOKEN = f"provd_{secrets.token_urlsafe(32)}"
 TIMEOUT = 60.0

@@ -99,7 +99,8 @@ def copy(virtual: CompositeFile, out: int) -> None:
     for part in virtual.parts:
         if isinstance(part, Extent):
             with part.path.open("rb") as file:
-                offset, end = part.offset, part.offset + part.length
+                offset = part.offset
+                end = part.offset + part.length
                 while offset < end:
                     offset += os.sendfile(out, file.fileno(), offset, end - offset)
         else:
@@ -186,7 +187,8 @@ def download(port: int, name: str, clients: int, seconds: float, core: int) -> i
 def receive(port: int, name: str, held: int, ready: int, seconds: float) -> int:
     """Wait for all clients, then read the file repeatedly without copying it (MSG_TRUNC, tcp(7))."""
     request = f"GET /t/{name} HTTP/1.1\r\nHost: x\r\n\r\n".encode()
-    room, count = bytearray(4 << 20), 0
+    room = bytearray(4 << 20)
+    count = 0
     with socket.create_connection(("127.0.0.1", port)) as sock:
         os.write(ready, b"!")
         os.read(held, 1)
@@ -268,7 +270,8 @@ def main() -> None:
         room = min(psutil.virtual_memory().available // 8, shutil.disk_usage(place).free // 8)
         size = min(1 << 30, room)
         prepare(place, size)
-        core, other = 0, min(1, (os.cpu_count() or 1) - 1)
+        core = 0
+        other = min(1, (os.cpu_count() or 1) - 1)
         ports = {"nginx": free_port(), "provd": free_port()}
         (place / "nginx.conf").write_text(NGINX.format(place=place, port=ports["nginx"]))
         commands = {

@@ -37,7 +37,8 @@ def instrument(log, **_):
             print(command.count("extractconfig"), file=file)
         return await real(session, command, *arguments, **more)
 
-    ParamikoSession.run, service.PAUSE_SECONDS = run, 86400
+    ParamikoSession.run = run
+    service.PAUSE_SECONDS = 86400
 
 
 def used_by(pid):
@@ -73,7 +74,8 @@ async def fill(world, nodes):
 
 
 async def measure(directory, nodes):
-    log, guests = directory / "commands", nodes * GUESTS_PER_NODE
+    log = directory / "commands"
+    guests = nodes * GUESTS_PER_NODE
 
     with patch("endtoend.world._before", partial(instrument, log)):
         async with open_world(directory, nodes=0) as world:
@@ -90,7 +92,8 @@ async def measure(directory, nodes):
                     for one in it["guests"]
                 ]
                 assert sorted(outcomes) == ["comes_back"] * (guests - nodes) + ["lost"] * nodes, found["gaps"]
-                cost, commands = (after - before) / guests, list(map(int, log.read_text().split()))
+                cost = (after - before) / guests
+                commands = list(map(int, log.read_text().split()))
                 print(
                     f"{nodes} nodes, {turn} round: per guest {cost * 1000:.0f} ms of processor time and "
                     f"{len(commands) / guests:.2f} SSH commands; {sum(commands)} backups opened; {memory} MiB"

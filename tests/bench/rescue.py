@@ -31,7 +31,8 @@ def instrument(log, **_):
 
 
 async def measure(directory, count):
-    log, vmids = directory / "commands", range(100, 100 + count)
+    log = directory / "commands"
+    vmids = range(100, 100 + count)
     with patch("endtoend.world._before", partial(instrument, log)):
         async with died_with(directory, list(map(container, vmids)), share("nas", vmids)) as (world, _):
             log.write_text("")

@@ -62,7 +62,8 @@ async def main(directory, archive_mib, small_files):
             for _ in range(4):
                 nursery.start_soon(world.call, "POST", f"{path}/replace?dry_run=true", {})
         lines.append(row(world, "four plans"))
-        began, operation = time.monotonic(), await world.rebuild(host, restore="everything")
+        began = time.monotonic()
+        operation = await world.rebuild(host, restore="everything")
         while world.rows("SELECT id FROM operations WHERE outcome IS NULL"):
             await trio.sleep(1)
         assert world.rows("SELECT outcome FROM operations") == [("done",)], await world.messages(operation)

@@ -47,7 +47,8 @@ async def load_dashboard(daemon: Daemon) -> None:
 
 async def measure(daemon: Daemon, numbers: range, pause: float) -> tuple[float, float]:
     """The median seconds to load the dashboard, and to install a host."""
-    pages, rebuilds = [], []
+    pages = []
+    rebuilds = []
     for number in numbers:
         pages += [await seconds(partial(load_dashboard, daemon)) for _ in range(3)]
         rebuilds.append(await seconds(partial(install, daemon, number, f"127.3.0.{number}")))
@@ -58,7 +59,8 @@ async def measure(daemon: Daemon, numbers: range, pause: float) -> tuple[float, 
 async def attack(daemon: Daemon, per_second: float, statuses: Counter[int]) -> None:
     async def ask(number: int) -> None:
         method, path, body = random.choice(ATTACKS)(number)
-        address, status = f"127.2.0.{number % ADDRESSES + 1}", 0
+        address = f"127.2.0.{number % ADDRESSES + 1}"
+        status = 0
         with suppress(OSError, trio.BrokenResourceError):
             status, _ = await send(daemon.port, method, path, body, address=address)
         statuses[status] += 1
@@ -93,12 +95,15 @@ async def compare(daemon: Daemon, minutes: float, rate: float) -> None:
     half = HOSTS // 2
     await arm(daemon, HOSTS)
     quiet_page, quiet_rebuild = await measure(daemon, range(1, half + 1), 0)
-    (rows, used), busy, began = size(daemon), daemon.cpu_seconds(), trio.current_time()
+    (rows, used) = size(daemon)
+    busy = daemon.cpu_seconds()
+    began = trio.current_time()
     async with trio.open_nursery() as nursery:
         nursery.start_soon(attack, daemon, rate / 60, statuses)
         page, rebuild = await measure(daemon, range(half + 1, HOSTS + 1), 60 * minutes / half)
         nursery.cancel_scope.cancel()
-    busy, took = daemon.cpu_seconds() - busy, trio.current_time() - began
+    busy = daemon.cpu_seconds() - busy
+    took = trio.current_time() - began
     more_rows, more_used = size(daemon)
     sent = statuses.total()
     print(f"{sent:,} anonymous requests in {took:.0f} s, by status: {dict(sorted(statuses.items()))}")

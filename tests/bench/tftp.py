@@ -30,7 +30,8 @@ from attrs import frozen
 sys.path.insert(0, str(Path(__file__).parents[2]))
 from provd.baremetal.pxe.tftp.server import Limits, serve
 
-SERVER_CORE, CLIENT_CORE = 0, 1
+SERVER_CORE = 0
+CLIENT_CORE = 1
 NAME = "ipxe.efi"
 SIZE = 1 << 20
 BLKSIZE = 1428
@@ -39,7 +40,8 @@ RESEND = 2.0
 """Seconds until a client asks or answers again."""
 GRACE = 60.0
 """Seconds for a run; if somebody is not served by then, it has failed."""
-DATA, OACK = 3, 6
+DATA = 3
+OACK = 6
 
 
 @frozen(kw_only=True)

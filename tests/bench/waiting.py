@@ -54,7 +54,8 @@ def instrument(log, **_):
                 print(json.dumps([part, place, began, time.time() - began]), file=file)
 
     async def sleep(seconds, real=trio.sleep):
-        began, frame = time.time(), sys._getframe(1)
+        began = time.time()
+        frame = sys._getframe(1)
         if frame.f_code.co_filename.endswith("polling.py"):
             frame = frame.f_back
         await real(seconds)
@@ -68,7 +69,9 @@ def instrument(log, **_):
             note("logins", address, began)
             yield session
 
-    trio.sleep, admin.connect, host.connect = sleep, connect, connect
+    trio.sleep = sleep
+    admin.connect = connect
+    host.connect = connect
 
 
 def seconds(text):
@@ -79,7 +82,8 @@ def own_time(world, log, operation):
     """The seconds of each step, and of provd's parts of it."""
     entries = [json.loads(line) for line in log.read_text().splitlines()]
     query = f"SELECT name, started_at, ended_at FROM steps WHERE operation_id = {operation} AND planned"
-    found, known = Counter(), set()
+    found = Counter()
+    known = set()
     for step, began, ended in world.rows(f"{query} ORDER BY position"):
         found[step, "all"] = seconds(ended) - seconds(began)
         last = {}
@@ -123,7 +127,8 @@ async def measure(world, log, title, path, *, by_step):
         parts[part] += took
     gaps = [seconds(later[1]) - seconds(earlier[2]) for earlier, later in pairwise(rows)]
     between = sum(gaps) / len(gaps) if gaps else 0
-    own, whole = parts["pauses"] + parts["logins"] + between, parts["all"] + between
+    own = parts["pauses"] + parts["logins"] + between
+    whole = parts["all"] + between
     lines = [
         f"{title}: {own:.1f} s of {whole:.1f} s per node are provd's own ({own / whole:.0%}): pauses "
         f"{parts['pauses']:.1f} s, {parts['count']:.0f} logins {parts['logins']:.1f} s, "
@@ -135,7 +140,8 @@ async def measure(world, log, title, path, *, by_step):
 
 
 async def main(directory, by_step):
-    log, programs = directory / "waiting.log", directory / "bin"
+    log = directory / "waiting.log"
+    programs = directory / "bin"
     programs.mkdir()
     (programs / "sleep").write_text(SLEEP.format(log=log))
     (programs / "sleep").chmod(0o755)

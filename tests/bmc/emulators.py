@@ -46,8 +46,11 @@ async def open_redfish(
 ) -> AsyncIterator[Bmc]:
     """With HTTPS, a self-signed certificate and a password."""
     directory.mkdir()
-    password, port = secrets.token_urlsafe(), free_port()
-    pem, logins, log = own_certificate(directory, "bmc"), directory / "logins", directory / "log"
+    password = secrets.token_urlsafe()
+    port = free_port()
+    pem = own_certificate(directory, "bmc")
+    logins = directory / "logins"
+    log = directory / "log"
     logins.write_text(f"provd:{bcrypt.hashpw(password.encode(), bcrypt.gensalt(4)).decode()}\n")
     settings = {
         "LISTEN_IP": "127.0.0.1",
@@ -84,7 +87,9 @@ async def open_ipmi(
     directory: Path, machine: Machine | None = None, inside: Inside = list
 ) -> AsyncIterator[Bmc]:
     directory.mkdir()
-    password, port, log = secrets.token_hex(8), free_port(), directory / "log"
+    password = secrets.token_hex(8)
+    port = free_port()
+    log = directory / "log"
     methods = "none md2 md5 straight"
     async with open_chassis(machine) as chassis:
         control = f"{sys.executable} -ISE {HERE / 'chassis_control.py'} {chassis.socket}"

@@ -52,7 +52,8 @@ class Handler(BaseHTTPRequestHandler):
 
         given = dict(re.findall(r'(\w+)="?([^",]+)', self.headers.get("Authorization", "")))
         if given.get("nonce") == NONCE:
-            user, request = digest("admin", realm, self.server.password), digest(self.command, self.path)
+            user = digest("admin", realm, self.server.password)
+            request = digest(self.command, self.path)
             if given["response"] == digest(user, NONCE, given["nc"], given["cnonce"], "auth", request):
                 return True
         named = f", algorithm={algorithm}" if algorithm else ""

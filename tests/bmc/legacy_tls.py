@@ -19,7 +19,8 @@ class LegacyTls:
             self.library = CDLL("libgnutls.so.30")
         except OSError:
             pytest.skip("needs libgnutls30")
-        key, certificate = bytes(directory / "key.pem"), bytes(directory / "certificate.pem")
+        key = bytes(directory / "key.pem")
+        certificate = bytes(directory / "certificate.pem")
         request = ["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=amt"]
         subprocess.run([*request, "-keyout", key, "-out", certificate], check=True, capture_output=True)
         self.priority = f"NORMAL:-VERS-ALL:+VERS-TLS1.2:-KX-ALL:+{key_exchange}:%DISABLE_SAFE_RENEGOTIATION"
@@ -46,7 +47,8 @@ class LegacyTls:
 
 class Stream(io.IOBase):
     def __init__(self, tls, session):
-        self.tls, self.session = tls, session
+        self.tls = tls
+        self.session = session
 
     def read(self, size):
         """Reads within one record, which is enough for these short requests."""

@@ -8,9 +8,12 @@ from attrs import define
 from bmc.http_device import Device, Handler
 
 SYSTEMS = "/redfish/v1/Systems"
-SYSTEM, GPU_BOARD = f"{SYSTEMS}/1", f"{SYSTEMS}/HGX_Baseboard_0"
-INFO, PENDING = f"{SYSTEM}/ResetActionInfo", f"{SYSTEM}/SD"
-MODE, TARGET = "BootSourceOverrideMode", "BootSourceOverrideTarget"
+SYSTEM = f"{SYSTEMS}/1"
+GPU_BOARD = f"{SYSTEMS}/HGX_Baseboard_0"
+INFO = f"{SYSTEM}/ResetActionInfo"
+PENDING = f"{SYSTEM}/SD"
+MODE = "BootSourceOverrideMode"
+TARGET = "BootSourceOverrideTarget"
 
 
 @define(slots=False, eq=False, kw_only=True)
@@ -91,7 +94,8 @@ class Requests(Handler):
     do_POST = do_PATCH = do_GET  # noqa: N815
 
     def reply(self, body):
-        bmc, path = self.server, self.path.rstrip("/")
+        bmc = self.server
+        path = self.path.rstrip("/")
         if "Authorization" not in self.headers:
             return 401, ""
         if bmc.forbids:

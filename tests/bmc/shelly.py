@@ -31,7 +31,8 @@ class Requests(Handler):
         if not self.require_digest("shellyplusplugs", plug.algorithm):
             return
         if self.path.startswith(SET):
-            was_on, plug.on = plug.on, self.path.endswith("true")
+            was_on = plug.on
+            plug.on = self.path.endswith("true")
             plug.orders.append(f"power {plug.on:d}")
             self.respond(200, json.dumps({"was_on": was_on}))
         else:

@@ -37,7 +37,8 @@ COMPARE = """(seconds) => { window.compared = (async () => {
 
 def compare(*tabs: Page) -> dict[Page, str]:
     """Wait until each tab equals its reloaded page. Returns their texts."""
-    texts, stale = {}, []
+    texts = {}
+    stale = []
     for tab in tabs:
         tab.wait_for_load_state()
         tab.evaluate(COMPARE, TIMEOUT)

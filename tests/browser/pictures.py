@@ -23,7 +23,8 @@ def walk(page: Page, directory: Path) -> None:
         """All pictures have the same proportions."""
         size = {"width": height * 8 // 5, "height": height}
         page.set_viewport_size(size | {"height": height + BAR})
-        file, bar = directory / f"dashboard-{name}.png", page.locator("#demo").bounding_box()
+        file = directory / f"dashboard-{name}.png"
+        bar = page.locator("#demo").bounding_box()
         expect(page.locator("#live")).to_have_text("live")
         page.mouse.move(0, 0)
         page.evaluate("scrollTo(0, 0)")

@@ -35,7 +35,8 @@ def test_a_visitor_lets_a_node_die_and_gets_everything_back(tmp_path, chromium, 
     ):
         context.set_default_timeout(TIMEOUT * 1000)
         browser_errors.watch(context)
-        page, cluster = context.new_page(), Cluster.open(tmp_path / "cluster")
+        page = context.new_page()
+        cluster = Cluster.open(tmp_path / "cluster")
 
         def get(path):
             return context.request.get(f"/api/{path}").json()

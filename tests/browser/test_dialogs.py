@@ -23,7 +23,8 @@ def test_a_member_loses_nothing_by_default(tmp_path, visit, browser_errors):
             state.guests += [Guest(vmid=100, node="pve3", name="files", type="lxc")]
         page = visit(lab)
         open_page(page, f"/hosts/{host['id']}")
-        dialog, go = page.get_by_role("dialog"), page.locator("#rebuild-go")
+        dialog = page.get_by_role("dialog")
+        go = page.locator("#rebuild-go")
 
         # A container must restart to move. Overriding that would give it up.
         open_rebuild(page)

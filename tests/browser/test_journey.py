@@ -52,7 +52,8 @@ def test_a_machine_becomes_a_member(lab: Homelab, page: Page, visit: Visit) -> N
     host = {"id": 1}
     expect(word(tile(page, host), "registered")).to_be_visible()
 
-    host_page, operation_page = page.context.new_page(), page.context.new_page()
+    host_page = page.context.new_page()
+    operation_page = page.context.new_page()
     open_page(host_page, "/hosts/1")
     open_page(operation_page, "/hosts/1")
     operation = rebuild(operation_page, "nuc1")

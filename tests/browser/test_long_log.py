@@ -108,7 +108,8 @@ def test_a_link_to_several_lines(lab: Homelab, page: Page) -> None:
     operation = begin(lab)
     write(lab, operation, 30)
     told = ids(lab, operation)
-    line, other = told[5], told[8]
+    line = told[5]
+    other = told[8]
     open_page(page, f"/ops/{operation['id']}")
     page.locator(f"#L{other} a").click()
     page.locator(f"#L{line} a").click(modifiers=["Shift"])

@@ -12,7 +12,8 @@ from browser.dashboard import open_dashboard
 from browser.pages import never_loaded_again, open_page, tile
 from web.stored_cluster import guests_of, see
 
-PHONE, DESKTOP = {"width": 390, "height": 844}, {"width": 1280, "height": 800}
+PHONE = {"width": 390, "height": 844}
+DESKTOP = {"width": 1280, "height": 800}
 ACTIONS = {
     "/add": "main :text('My machine does not appear')",
     "/updates": "#open-update",
@@ -40,7 +41,8 @@ def tab_to(page, selector):
 @pytest.mark.parametrize("nodes", [1, 3, 30])
 def test_each_page_shows_its_answer_and_its_action(tmp_path, visit, nodes):
     with open_dashboard(tmp_path, nodes) as dashboard:
-        page, wrong = visit(dashboard, motion="reduce"), []
+        page = visit(dashboard, motion="reduce")
+        wrong = []
         open_page(page, "/")
         for screen, (path, action) in product((PHONE, DESKTOP), ACTIONS.items()):
             page.set_viewport_size(screen)

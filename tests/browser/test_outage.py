@@ -10,7 +10,8 @@ from web.stored_cluster import see
 def test_a_plan_that_failed_can_be_asked_for_again(tmp_path, visit, browser_errors):
     with open_dashboard(tmp_path, 3) as dashboard:
         dashboard.do(see, dead=["pve3"])
-        page, plan = visit(dashboard), "**/rescue?dry_run=true"
+        page = visit(dashboard)
+        plan = "**/rescue?dry_run=true"
         again = page.locator("#outage").get_by_role("button", name="Check again")
         browser_errors.announce("503")
         page.route(plan, lambda route: route.fulfill(status=503, json={"detail": "No luck."}))

@@ -15,7 +15,8 @@ BACKUP = "nas:backup/vzdump-qemu-102-2026_01_01-03_00_00.vma.zst"
 def test_a_discovered_machine_replaces_one_of_two_nodes(tmp_path, visit, screenshots):
     with open_homelab(tmp_path / "lab", trusted=True) as lab:
         lab.start()
-        old, new = lab.world.node_machine(2), lab.machine(4)
+        old = lab.world.node_machine(2)
+        new = lab.machine(4)
         host = lab.do(lab.world.register_node, old)
         lab.do(lab.world.power_on_node, old)
         with lab.world.cluster.edit() as state:

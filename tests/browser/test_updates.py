@@ -82,7 +82,8 @@ def test_a_member_is_updated_and_emptied(tmp_path, visit, screenshots):
 
         lab.call("POST", "/api/cluster/import", {})
         lose_subscription(machine.root)
-        path, profile = f"/api/hosts/{host['id']}", {"ntp": ["ntp.lan"]}
+        path = f"/api/hosts/{host['id']}"
+        profile = {"ntp": ["ntp.lan"]}
         options = lab.call("PATCH", path, {"options": {**host["options"], "profile": profile}})["options"]
         lab.call("POST", "/api/cluster/updates")
         lab.call("POST", f"{path}/apply-profile?only_repository=true", expect=409)

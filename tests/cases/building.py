@@ -56,7 +56,8 @@ def without_cds(state: ClusterState) -> ClusterState:
 
 async def _set_up_node(site: Site, name: str, node: Node) -> None:
     machine = site.machines[name]
-    number, disks = machine.ip.rpartition(".")[2], list(machine.hardware.disks)
+    number = machine.ip.rpartition(".")[2]
+    disks = list(machine.hardware.disks)
     await site.world.power_off(machine)
     for slot, keys in node.disks.items():
         options = {"serial": f"DATA{number}{slot.upper()}", "model": "ST4000VN006"} | keys
@@ -116,7 +117,8 @@ def _add_storages_and_guests(state: ClusterState, case: Case) -> None:
 
 
 def _guest(case: Case, node: str, file: str, text: str) -> Guest:
-    vmid, config = int(Path(file).stem), dict(re.findall(r"(?m)^([\w.-]+): (.*)", text))
+    vmid = int(Path(file).stem)
+    config = dict(re.findall(r"(?m)^([\w.-]+): (.*)", text))
     address = [*re.findall(r"\bip=([\d.]+)", text), case.addresses.get(vmid, f"127.77.9.{vmid % 250}")][0]
     name = config.get("hostname") or config.pop("name")
     guest = server(vmid, name, node, address, **{"onboot": "0"} | config)
@@ -127,7 +129,8 @@ def _guest(case: Case, node: str, file: str, text: str) -> Guest:
 
 def _make_backups(state: ClusterState, case: Case, now: int) -> list[float]:
     """Let the guests write and the jobs run. Return the times of the writes."""
-    weekly, daily = now - 4 * DAY, now - 10 * HOUR
+    weekly = now - 4 * DAY
+    daily = now - 10 * HOUR
     for at in (weekly, daily, now):
         data.work(without_cds(state), at)
         for guest in (guest for guest in state.guests if guest.vmid in case.replicas and at == daily):
@@ -143,7 +146,8 @@ def _make_backups(state: ClusterState, case: Case, now: int) -> list[float]:
         contents.realize(state)
     for foreign in case.foreign_backups:
         [(file, text)] = foreign["guest"].items()
-        guest, storage = _guest(case, "", file, text), contents.storage_of(state, foreign["storage"])
+        guest = _guest(case, "", file, text)
+        storage = contents.storage_of(state, foreign["storage"])
         guest.config["net0"] = guest.config["net0"].replace(guest.mac, "BC:24:11:FF:FF:01")
         held = dict.fromkeys(contents.named(guest), "foreign")
         for hours in foreign["hours"]:

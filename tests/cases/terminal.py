@@ -63,7 +63,8 @@ class Terminal:
         return status, output
 
     async def connect(self) -> None:
-        world, (first, *_) = self.site.world, self.site.home.nodes
+        world = self.site.world
+        (first, *_) = self.site.home.nodes
         (password := world.lab.directory / "password").write_text(world.password)
         login = f"--fingerprint {world.cluster.fingerprint(first)} --password-file {password}"
         status, output = await self.run(f"cluster connect {self.site.machines[first].ip} {login}")

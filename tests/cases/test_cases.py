@@ -38,7 +38,8 @@ async def test_the_case_has_the_right_result(tmp_path, file):
 
 
 async def recover(case: Case, terminal: Terminal, promises: list[dict]) -> None:
-    site, cluster = terminal.site, terminal.site.world.cluster
+    site = terminal.site
+    cluster = terminal.site.world.cluster
     before = without_cds(cluster.read())
     mounted = await data_mounts(site)
     assert len(mounted) == len(case.nodes[case.dies].disks)

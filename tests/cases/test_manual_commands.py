@@ -81,7 +81,8 @@ def test_each_tutorial_and_how_to_has_commands_that_run():
 @pytest.mark.parametrize("run", RUNS, ids=lambda run: run[0])
 async def test_the_commands_print_what_the_manual_shows(tmp_path, run):
     async with build_case(tmp_path / "lab", HOMELAB) as site:
-        terminal, differences = Terminal(site), []
+        terminal = Terminal(site)
+        differences = []
         if run[0] != "getting-started":
             await terminal.connect()
         for page in run:

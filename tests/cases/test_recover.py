@@ -21,7 +21,9 @@ from provd.recovery.replace.facts import ReplaceRequest
 FOLDER = Path(__file__).parent
 CONTROL = read_case(FOLDER / "control.yaml")
 """CT 100 has a backup, and VM 101 is on shared storage."""
-RECOVER, OFF, GO = "host recover pve1", "--old-system-is-off", "--yes --wait"
+RECOVER = "host recover pve1"
+OFF = "--old-system-is-off"
+GO = "--yes --wait"
 
 
 def case_with(tmp_path, *replacements):
@@ -37,7 +39,8 @@ def case_with(tmp_path, *replacements):
 async def after_death(tmp_path, case, *, loses_disk=True):
     """At the end, no data is lost that the forecast has promised."""
     async with build_case(tmp_path / "lab", case) as site:
-        terminal, cluster = Terminal(site), site.world.cluster
+        terminal = Terminal(site)
+        cluster = site.world.cluster
         await terminal.connect()
         forecast = await terminal.read(f"recovery check {case.dies}")
         before = without_cds(cluster.read())
@@ -135,7 +138,8 @@ STANDALONE = ("qdevice: 192.0.2.3\n", ""), ("  pve2: {}\n", "")
 )
 async def test_a_script_stops_for_the_unsaved_part_of_a_guest(tmp_path, changes, key):
     async with build_case(tmp_path / "lab", case_with(tmp_path, *changes)) as site:
-        terminal, is_standalone = Terminal(site), len(site.machines) == 1
+        terminal = Terminal(site)
+        is_standalone = len(site.machines) == 1
         await terminal.connect()
         await terminal.run("recovery check pve1")
         await site.world.power_off(site.machines["pve1"])
@@ -191,7 +195,8 @@ async def test_it_waits_for_a_survivor_that_ha_has_reset(tmp_path):
 
 async def test_the_node_comes_back_from_a_usb_stick(tmp_path):
     async with after_death(tmp_path, CONTROL) as terminal:
-        site, password = terminal.site, tmp_path / "password"
+        site = terminal.site
+        password = tmp_path / "password"
         assert (await terminal.converse(RECOVER, "y", "4"))[0] == 0
         manual_install = await site.world.install_by_hand(site.machines["pve1"])
         password.write_text(manual_install["password"])

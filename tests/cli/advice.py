@@ -143,7 +143,8 @@ def problem_of(advice: Advice) -> str:
     """Empty if the command exists as it is written."""
     allows_old = advice.source.file.endswith(HISTORY)
     command: click.Command = provd
-    words, arguments = [word.strip("[]") for word in advice.words], []
+    words = [word.strip("[]") for word in advice.words]
+    arguments = []
     while words:
         word = words.pop(0)
         if re.match(r"--?[a-z]", word):

@@ -6,6 +6,7 @@ import pytest
 from click import testing
 
 from provd.cli.baremetal.discovered import confirm
+from provd.cli.cluster.cluster import rollout
 
 HOSTS = [
     {"host_id": number, "hostname": f"pve{number}", "state": state, "operation_id": None}

@@ -30,7 +30,8 @@ def on_the_map() -> list[str]:
 
 
 def test_the_map_leads_to_every_command_once() -> None:
-    named, visible = on_the_map(), every_command().keys()
+    named = on_the_map()
+    visible = every_command().keys()
     assert len(named) == len(set(named))
     assert set(named) <= visible
     assert {path.split()[0] for path in named} == {path.split()[0] for path in visible if path}

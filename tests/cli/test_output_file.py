@@ -17,7 +17,8 @@ from provd.cli.errors import Failed
 def test_a_backup_job_of_another_user_can_read_only_the_encrypted_copy(tmp_path, command, mode):
     response = SimpleNamespace(iter_bytes=lambda: [b"content"])
     client = SimpleNamespace(is_offline=False, stream=lambda *_: nullcontext(response))
-    file, before = tmp_path / "saved", os.umask(0o022)
+    file = tmp_path / "saved"
+    before = os.umask(0o022)
     try:
         CliRunner().invoke(command, [str(file)], obj=client, catch_exceptions=False)
     finally:

@@ -64,7 +64,8 @@ def test_names_each_loss_once() -> None:
 
 
 def test_a_wrong_password_is_asked_again_on_a_terminal(monkeypatch: pytest.MonkeyPatch) -> None:
-    login, typed = {"password": "typo"}, ["right", "123456"]
+    login = {"password": "typo"}
+    typed = ["right", "123456"]
 
     def send() -> Json:
         if login["password"] != "right":

@@ -81,7 +81,8 @@ def test_each_answer_of_the_node_counts_as_a_return(before, after, was_back):
 
 @pytest.mark.parametrize(("outages", "is_confirmed"), [("AAA", True), ("ABB", False), ("AAB", True)])
 def test_a_confirmation_ends_when_the_node_was_online_meanwhile(monkeypatch, outages, is_confirmed):
-    starts, since = Mock(), iter(outages)
+    starts = Mock()
+    since = iter(outages)
     monkeypatch.setattr(Recovery, "_outage_start", lambda _: (next(since), None))
     monkeypatch.setattr(Recovery, "_next_step", lambda _: answer("blocked", "offline"))
     monkeypatch.setattr(Recovery, "_follow", Mock())

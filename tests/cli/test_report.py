@@ -13,7 +13,8 @@ from provd.store.database import migrations, open_store
 @pytest.fixture
 def config(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     monkeypatch.chdir(tmp_path)
-    file, port = tmp_path / "provisioning.yaml", free_port()
+    file = tmp_path / "provisioning.yaml"
+    port = free_port()
     file.write_text(
         f'server: {{public_url: "http://127.0.0.1:{port}", listen: "127.0.0.1:{port}", '
         f'image_listen: "127.0.0.1:{free_port()}"}}\npxe: {{enabled: false}}\npaths: {{state_dir: state}}\n'

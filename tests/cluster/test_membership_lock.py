@@ -112,7 +112,8 @@ async def open_world(path: Path) -> AsyncIterator[World]:
 async def test_first_come_first_served(tmp_path: Path) -> None:
     """Releasing it wakes the next one. Only the holder can release it."""
     async with open_world(tmp_path) as world, trio.open_nursery() as nursery:
-        one, other = await world.begin(1), await world.begin(2)
+        one = await world.begin(1)
+        other = await world.begin(2)
         await world.take(one)
         nursery.start_soon(world.take, other)
         await world.until_told("waiting to change the cluster")
@@ -124,7 +125,8 @@ async def test_first_come_first_served(tmp_path: Path) -> None:
 
 async def test_one_holder_at_a_time(tmp_path: Path) -> None:
     """All waiting operations get it, one after the other."""
-    inside, most = 0, 0
+    inside = 0
+    most = 0
     done: list[str] = []
 
     async def change_nodes(world: World, operation: Operation) -> None:
@@ -191,7 +193,8 @@ async def test_waiting_operations_sleep_while_others_work(tmp_path: Path) -> Non
 async def test_reports_the_holder_once(tmp_path: Path, state: State, words: str) -> None:
     """With its name and operation, however often the lock is checked."""
     async with open_world(tmp_path) as world, trio.open_nursery() as nursery:
-        one, other = await world.begin(1, state), await world.begin(2)
+        one = await world.begin(1, state)
+        other = await world.begin(2)
         await world.take(one)
         nursery.start_soon(world.take, other)
         await world.until_told(words)
@@ -209,7 +212,8 @@ async def test_reports_the_holder_once(tmp_path: Path, state: State, words: str)
 async def test_the_end_of_an_operation_releases_the_lock(tmp_path: Path) -> None:
     """The next one in the queue gets it."""
     async with open_world(tmp_path) as world, trio.open_nursery() as nursery:
-        one, other = await world.begin(1), await world.begin(2)
+        one = await world.begin(1)
+        other = await world.begin(2)
         await world.take(one)
         nursery.start_soon(world.take, other)
         await world.until_told("nuc1 is")
@@ -244,14 +248,16 @@ async def test_the_lock_is_free_while_an_operation_is_blocked(
     weather = Obstacle("pve3 is offline")
     begun: list[str] = []
     async with open_world(tmp_path) as world, trio.open_nursery() as nursery:
-        one, other = await world.begin(1), await world.begin(2)
+        one = await world.begin(1)
+        other = await world.begin(2)
         nursery.start_soon(world.take, one, weather, lambda change: begun.append("nuc1"))
         await world.until_told("pve3 is offline")
         await world.take(other)
         assert world.holder() == "nuc2"
         await world.until_told("nuc2 is leaving")
         await world.membership_lock.release(other)
-        weather.reason, weather.raises = "pve2 is offline", True
+        weather.reason = "pve2 is offline"
+        weather.raises = True
         await world.until_told("pve2 is offline")
         assert begun == []
         weather.reason = None
@@ -263,9 +269,11 @@ async def test_the_lock_is_free_while_an_operation_is_blocked(
 
 async def test_limits_the_requests_to_the_cluster(tmp_path: Path) -> None:
     """Its own activity rows, and those of other waiting operations, do not trigger a new check."""
-    one_waits, other_waits = Obstacle("pve3 is offline"), Obstacle("pve3 is offline")
+    one_waits = Obstacle("pve3 is offline")
+    other_waits = Obstacle("pve3 is offline")
     async with open_world(tmp_path) as world, trio.open_nursery() as nursery:
-        one, other = await world.begin(1), await world.begin(2)
+        one = await world.begin(1)
+        other = await world.begin(2)
         nursery.start_soon(world.take, one, one_waits)
         nursery.start_soon(world.take, other, other_waits)
         await world.until_told("pve3 is offline")
@@ -278,7 +286,8 @@ async def test_limits_the_requests_to_the_cluster(tmp_path: Path) -> None:
 async def test_the_check_knows_released_members(tmp_path: Path) -> None:
     """Those that other operations have released but not removed yet."""
     async with open_world(tmp_path) as world:
-        one, other = await world.begin(1), await world.begin(2)
+        one = await world.begin(1)
+        other = await world.begin(2)
         node = Node(name="pve2", nodeid=2, online=True)
 
         def release(change: Change) -> None:

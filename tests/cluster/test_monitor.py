@@ -63,10 +63,8 @@ async def open_lab(directory: Path) -> AsyncIterator[Lab]:
             def open_watch(
                 credentials: ClusterCredentials = CREDENTIALS, ssh_port: int = 22, **changes: Any
             ) -> ClusterMonitor:
-                app_state, section = (
-                    AppState(store, ChangeSignal()),
-                    evolve(proxmox_section(cluster), **changes),
-                )
+                app_state = AppState(store, ChangeSignal())
+                section = evolve(proxmox_section(cluster), **changes)
                 access = cluster_access(section, store, **asdict(credentials, recurse=False))
                 connection = ClusterConnection(access, store, app_state, logins)
                 ssh = SshSection(port=ssh_port)

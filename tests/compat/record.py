@@ -19,7 +19,8 @@ HERE = Path(__file__).resolve().parent
 
 def record(revision: str, name: str | None = None) -> Path:
     with TemporaryDirectory() as directory:
-        export, repository = Path(directory), HERE.parents[1]
+        export = Path(directory)
+        repository = HERE.parents[1]
         archive = subprocess.check_output(["git", "archive", revision], cwd=repository)
         subprocess.run(["tar", "-x"], input=archive, cwd=export, check=True)
         version = tomllib.loads((export / "pyproject.toml").read_text())["project"]["version"]

@@ -34,7 +34,8 @@ class Replay:
     """A small web server repeats what the release had sent. Later requests wait for the new provd."""
 
     def __init__(self, world, release, name):
-        self.world, self.release = world, release
+        self.world = world
+        self.release = release
         self.snapshot = snapshots.load(release / f"stopped/{name}.yaml")
         self.machine = None
         self.responses = {"ipxe": LOCAL_DISK}
@@ -113,7 +114,8 @@ class Replay:
 
     async def update(self):
         """Start today's provd with the state of the release."""
-        world, snapshot = self.world, self.snapshot
+        world = self.world
+        snapshot = self.snapshot
         assert list(world.node_states()) == snapshot["members"]
         with world.cluster.edit() as state:
             state.guests = [Guest(vmid=vmid, node=node) for vmid, node in snapshot["guests"].items()]

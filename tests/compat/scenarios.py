@@ -64,7 +64,8 @@ tokens = {}
 
 def watch_tokens():
     lab = sys.modules[Machine.__module__]
-    network_boot, fetch_order = lab.network_boot, lab.Installer.fetch_order
+    network_boot = lab.network_boot
+    fetch_order = lab.Installer.fetch_order
 
     async def boot(*arguments, **more):
         boots = await network_boot(*arguments, **more)
@@ -78,7 +79,8 @@ def watch_tokens():
         tokens["iso"] = token or tokens["iso"]  # The lab of 0.1.0 does not read it from the ISO.
         return await fetch_order(installer, url, token=tokens["iso"], **more)
 
-    lab.network_boot, lab.Installer.fetch_order = boot, fetch
+    lab.network_boot = boot
+    lab.Installer.fetch_order = fetch
 
 
 @asynccontextmanager
@@ -123,7 +125,8 @@ async def take(world, name, condition="operations WHERE outcome IS NULL", **more
 
 async def take_with_volumes(world, name, *condition):
     """Take a snapshot that also has the guests' settings and data, and provd's files in /etc/pve."""
-    state, pve = json.loads(world.cluster.read().dump()), world.cluster.pve
+    state = json.loads(world.cluster.read().dump())
+    pve = world.cluster.pve
     contents = {key: state[key] for key in ("guests", "volumes", "storages", "replication", "ha_resources")}
     kept = (*pve.glob("nodes/*/*/*.conf.*"), *pve.glob(UNDO_FILES))
     files = {str(file.relative_to(pve)): file.read_text() for file in kept}
@@ -133,9 +136,11 @@ async def take_with_volumes(world, name, *condition):
 def trim_settings(db):
     """The saved programs and SSH files of a simulated machine have paths of the computer that runs it."""
     box = Aead(snapshots.SEALING_KEY)
-    table, context_of = "snapshots", "seal_context"
+    table = "snapshots"
+    context_of = "seal_context"
     if db.execute("SELECT * FROM sqlite_master WHERE name = 'saved_settings'").fetchall():
-        table, context_of = "saved_settings", "'saved_settings/' || operation_id"
+        table = "saved_settings"
+        context_of = "'saved_settings/' || operation_id"
     query = (
         f"SELECT rowid, CAST({context_of} AS BLOB), sealed_archive FROM {table} WHERE sealed_archive NOT NULL"
     )

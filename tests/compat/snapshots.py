@@ -39,7 +39,8 @@ Dumper.add_representer(
 
 def dump(db):
     """The SQL for its schema, and for its rows."""
-    schema, rows = [f"PRAGMA user_version = {db.execute('PRAGMA user_version').fetchone()[0]};"], []
+    schema = [f"PRAGMA user_version = {db.execute('PRAGMA user_version').fetchone()[0]};"]
+    rows = []
     for statement in db.iterdump():
         if statement.startswith(("INSERT", "DELETE")):
             rows.append(statement)

@@ -63,7 +63,8 @@ async def test_all_data_is_there(world, release):
 
 @pytest.mark.parametrize("release", [one for one in RELEASES if one.name != FIRST], ids=lambda one: one.name)
 async def test_a_backup_is_restored(world, release, tmp_path):
-    snapshot, backup = load(release / "backup.yaml"), tmp_path / "backup.db"
+    snapshot = load(release / "backup.yaml")
+    backup = tmp_path / "backup.db"
     write_database(backup, release, snapshot["rows"])
     restored = await provd("restore", str(backup), "--yes", config=world.lab.configuration)
     assert restored.status == 0, restored.err
@@ -82,7 +83,8 @@ async def test_a_backup_is_restored(world, release, tmp_path):
     "release", [one for one in RELEASES if (one / "recovery.copy").exists()], ids=lambda one: one.name
 )
 async def test_provd_is_recovered_from_a_copy(world, release, tmp_path):
-    before, key = load(release / "recovery.yaml"), tmp_path / "key"
+    before = load(release / "recovery.yaml")
+    key = tmp_path / "key"
     key.write_text(before["key"])
     await world.start()
     words = ("recovery", "restore", "--key-file", str(key), "--file", str(release / "recovery.copy"))

@@ -30,7 +30,8 @@ async def test_readiness_has_the_old_states(parts):
 
 
 async def test_wake_sends_a_packet(parts):
-    host, loopback = await register(parts, "pve1"), IPv4Address("127.0.0.1")
+    host = await register(parts, "pve1")
+    loopback = IPv4Address("127.0.0.1")
     with trio.socket.socket(type=trio.socket.SOCK_DGRAM) as card, trio.fail_after(TIMEOUT):
         await card.bind((str(loopback), 0))
         lan = Lan(address=loopback, broadcast=loopback, port=card.getsockname()[1])

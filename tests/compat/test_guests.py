@@ -9,7 +9,9 @@ from endtoend.recovery.test_going_home import data
 from endtoend.recovery.test_guest_tasks import guest
 from endtoend.updates.small_clusters import dry_run, running
 
-RETURN, ROOT, DISK = "/api/hosts/1/return", "fast:vm-102-disk-0", "pool:vm-103-disk-0"
+RETURN = "/api/hosts/1/return"
+ROOT = "fast:vm-102-disk-0"
+DISK = "pool:vm-103-disk-0"
 
 
 async def assert_done(world, operation):
@@ -21,7 +23,8 @@ async def assert_returned(world):
     assert data(world, 102) == {"rootfs": f"data of {ROOT}", "mp0": "newer"}
     assert data(world, 103) == {"scsi0": f"data of {DISK}"}
     assert ("usb0" in guest(world, 103).config, running(world)) == (True, {102, 103, 104})
-    plan, state = await world.call("POST", f"{RETURN}?dry_run=true", {}), world.cluster.read()
+    plan = await world.call("POST", f"{RETURN}?dry_run=true", {})
+    state = world.cluster.read()
     old_data = {volume["vmid"]: contents.read(state, "pve3", volume["volume"]) for volume in plan["volumes"]}
     assert (plan["guests"], old_data) == ([], {102: "newer", 103: "newer"})
     assert [(job.target, job.disable) for job in state.replication] == [("pve2", False)]

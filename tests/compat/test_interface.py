@@ -48,7 +48,8 @@ async def test_a_script_sees_what_it_saw(world, release):
     assert_kept(release / "observed.txt", await observe(world, run, first_release=release.name == FIRST))
 
 
-TEXT, TEXT_OR_NULL = {"type": "string"}, {"type": ["string", "null"]}
+TEXT = {"type": "string"}
+TEXT_OR_NULL = {"type": ["string", "null"]}
 
 
 @pytest.mark.parametrize(

@@ -120,7 +120,9 @@ async def simulated(directory, profile):
 
 
 def _simulated_node(cluster, number):
-    name, ip, mac = f"pve{number}", f"127.78.9.{number}", f"02:00:00:00:00:0{number}"
+    name = f"pve{number}"
+    ip = f"127.78.9.{number}"
+    mac = f"02:00:00:00:00:0{number}"
     directory = cluster.directory.parent / name
     machine = Machine(
         mac=mac, ip=ip, ssh_port=0, directory=directory, public_url="", cluster_dir=cluster.directory

@@ -63,13 +63,15 @@ class Scratch:
         return {one.key: one.name for one in (await self.stored(vmid)).config.volumes()}
 
     async def backup(self, storage=None):
-        node, storage = self.pve.nodes[0], storage or self.pve.shared
+        node = self.pve.nodes[0]
+        storage = storage or self.pve.shared
         await node.output(f"vzdump {self.vmid} --storage {storage} --mode stop")
         return max(await read_backups(node.run, storage, [self.vmid]), key=lambda one: one.at)
 
     async def replicate(self):
         """To the second node, with a job that the scheduler leaves alone. Returns its ID."""
-        (one, two, _), job = self.pve.nodes, f"{self.vmid}-0"
+        (one, two, _) = self.pve.nodes
+        job = f"{self.vmid}-0"
         await one.output(f"pvesr create-local-job {job} {two.name} --schedule '2099-01-01 00:00'")
         await one.output(f"pvesr run --id {job}")
         return job
@@ -131,7 +133,8 @@ async def _remove(pve, vmids):
             await first.output(f"ha-manager remove {row['sid']}")
     await until(ha_has_let_go)
     for guest in await read_guests(first.run, "", vmids):
-        program, vmid = "pct" if guest.kind == "lxc" else "qm", guest.vmid
+        program = "pct" if guest.kind == "lxc" else "qm"
+        vmid = guest.vmid
         destroy = f"{program} destroy {vmid} --purge 1"
         release = f"{program} unlock {vmid}; {program} set {vmid} --protection 0; {program} stop {vmid}"
         async with pve.open_node(guest.node) as node:

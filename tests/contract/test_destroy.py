@@ -5,8 +5,10 @@ from provd.proxmox.read.guests import is_running, read_volumes
 
 
 async def test_a_machine_takes_along_only_the_own_volumes_that_it_names(pve, scratch):
-    node, vmid = pve.nodes[0], scratch.vmid
-    foreign, unnamed = f"{pve.pool}:vm-{vmid + 1}-disk-0", f"{pve.pool}:vm-{vmid}-disk-7"
+    node = pve.nodes[0]
+    vmid = scratch.vmid
+    foreign = f"{pve.pool}:vm-{vmid + 1}-disk-0"
+    unnamed = f"{pve.pool}:vm-{vmid}-disk-7"
     await node.output(f"pvesm alloc {pve.pool} {vmid + 1} vm-{vmid + 1}-disk-0 4M")
     await node.output(f"pvesm alloc {pve.pool} {vmid} vm-{vmid}-disk-7 4M")
     disks = await scratch.machine(f"--scsi0 {pve.pool}:{SIZE} --scsi1 {pve.pool}:{SIZE} --scsi2 {foreign}")
@@ -16,14 +18,16 @@ async def test_a_machine_takes_along_only_the_own_volumes_that_it_names(pve, scr
 
 
 async def test_a_container_with_a_lost_root_takes_its_other_volumes_along(pve, scratch):
-    node, disks = pve.nodes[0], await scratch.container(f"--rootfs {pve.pool}:1 --mp0 {pve.pool}:1,mp=/srv")
+    node = pve.nodes[0]
+    disks = await scratch.container(f"--rootfs {pve.pool}:1 --mp0 {pve.pool}:1,mp=/srv")
     await node.output(f"pvesm free {disks['rootfs']}")
     await node.output(f"pct destroy {scratch.vmid}")
     assert disks["mp0"] not in await read_volumes(node.run, pve.pool)
 
 
 async def test_deleting_a_disk_detaches_it_and_deleting_it_again_frees_it(pve, scratch):
-    node, disk = pve.nodes[0], (await scratch.machine(f"--scsi0 {pve.local}:{SIZE}"))["scsi0"]
+    node = pve.nodes[0]
+    disk = (await scratch.machine(f"--scsi0 {pve.local}:{SIZE}"))["scsi0"]
     await node.output(f"qm set {scratch.vmid} --delete scsi0")
     assert (await scratch.disks(), await scratch.read(node, disk)) == ({"unused0": disk}, "")
     await node.output(f"qm set {scratch.vmid} --delete unused0")
@@ -31,7 +35,8 @@ async def test_deleting_a_disk_detaches_it_and_deleting_it_again_frees_it(pve, s
 
 
 async def test_a_machine_that_is_protected_locked_or_running_stays(pve, scratch):
-    node, vmid = pve.nodes[0], scratch.vmid
+    node = pve.nodes[0]
+    vmid = scratch.vmid
     disks = await scratch.machine(f"--scsi0 {pve.local}:{SIZE} --protection 1")
     assert "protection" in await node.refusal(f"qm destroy {vmid}")
     await node.output(f"qm set {vmid} --protection 0 --lock backup")

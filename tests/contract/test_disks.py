@@ -30,7 +30,9 @@ async def test_the_mounts_include_the_root_file_system(pve):
 
 async def test_storages_say_where_their_data_is(pve):
     found = await read_storages(pve.nodes[0].run)
-    local, pool, shared = found[pve.local], found[pve.pool], found[pve.shared]
+    local = found[pve.local]
+    pool = found[pve.pool]
+    shared = found[pve.shared]
     assert [one.is_shared for one in (local, pool, shared)] == [False, False, True]
     assert (local.is_directory, local.path.startswith("/")) == (True, True)
     assert (pool.type, bool(pool.pool), pool.path) == ("zfspool", True, "")
@@ -44,7 +46,8 @@ async def test_a_missing_directory_on_a_mounted_file_system_is_not_unmounted(pve
 
 
 async def test_an_unused_id_has_nothing_and_no_status(pve):
-    node, vmid = pve.nodes[0], pve.first_id
+    node = pve.nodes[0]
+    vmid = pve.first_id
     assert await read_guests(node.run, "", [vmid]) == []
     assert await read_backups(node.run, pve.shared, [vmid]) == []
     assert not any(f"-{vmid}-" in one for one in await read_volumes(node.run, pve.pool))

@@ -17,7 +17,8 @@ from provd.proxmox.read.guests import is_running
 
 async def through_a_backup(pve, scratch, erased):
     """Each volume gets a marker. Those with the keys `erased` are backed up, freed and restored."""
-    (node, other, _), guest = pve.nodes, await scratch.stored()
+    (node, other, _) = pve.nodes
+    guest = await scratch.stored()
     volumes = {one.key: one for one in guest.disks if one.storage}
     for key, one in volumes.items():
         await scratch.write(node, one.name, key)
@@ -26,7 +27,8 @@ async def through_a_backup(pve, scratch, erased):
 
     volume = await commands.back_up(node.run, guest, erased, pve.shared, "first")
     assert await commands.back_up(node.run, guest, erased, pve.shared, "first") == volume
-    guest, before = await scratch.stored(), guest
+    before = guest
+    guest = await scratch.stored()
     assert guest.config == before.config
     await commands.require_complete(other.run, guest, erased, volume)
     await commands.read_through(other.run, volume)
@@ -49,7 +51,8 @@ async def through_a_backup(pve, scratch, erased):
 
 
 async def test_a_protected_container_with_a_bind_mount_comes_back_whole(pve, scratch):
-    node, films = pve.nodes[0], f"/srv/contract-{scratch.vmid}"
+    node = pve.nodes[0]
+    films = f"/srv/contract-{scratch.vmid}"
     scratch.afterwards(node.output, f"rm -rf {ROOT}{films}")
     await node.output(f"mkdir -p {ROOT}{films} && echo film >{ROOT}{films}/marker")
     await scratch.container(
@@ -74,9 +77,11 @@ async def test_a_protected_container_with_a_bind_mount_comes_back_whole(pve, scr
 
 
 async def test_a_machine_gets_an_excluded_disk_back_and_no_backup_is_pruned(pve, scratch):
-    node, defaults = pve.nodes[0], f"{ROOT}/etc/vzdump.conf"
+    node = pve.nodes[0]
+    defaults = f"{ROOT}/etc/vzdump.conf"
     await scratch.machine(f"--scsi0 {pve.local}:{SIZE},backup=0 --scsi1 {pve.pool}:{SIZE}")
-    older, guest = await scratch.backup(), await scratch.stored()
+    older = await scratch.backup()
+    guest = await scratch.stored()
     with pytest.raises(ClusterFailed, match="it lacks scsi0"):
         await commands.require_complete(node.run, guest, ["scsi0"], older.volume)
     assert not await commands.has_exclusions(node.run)
@@ -100,7 +105,8 @@ async def test_a_machine_gets_an_excluded_disk_back_and_no_backup_is_pruned(pve,
 
 
 async def test_a_backup_has_progress_only_while_its_lock_is_held(pve, scratch):
-    node, work = pve.nodes[0], f"{ROOT}/run/provd-backup"
+    node = pve.nodes[0]
+    work = f"{ROOT}/run/provd-backup"
     await scratch.machine(f"--scsi0 {pve.local}:{SIZE}")
     scratch.afterwards(node.output, f"rm -f {work}/{scratch.vmid}-*")
     await commands.back_up(node.run, await scratch.stored(), {"scsi0"}, pve.shared, "first")

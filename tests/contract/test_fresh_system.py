@@ -21,7 +21,8 @@ async def test_the_web_shell_runs_a_long_command_and_returns_all_that_it_says(pv
 
 async def test_the_web_shell_adds_and_removes_the_temporary_key(pve, scratch):
     await pve.api.status()
-    node, key = pve.nodes[0], KeyPair.generate("provd-operation")
+    node = pve.nodes[0]
+    key = KeyPair.generate("provd-operation")
     scratch.afterwards(node.output, remove_key_command(key.body))
     await read_as_root(pve.api, add_key_command(key, now()))
     assert await node.output(find_key_command(key.body)) == "/root/.ssh/authorized_keys2"

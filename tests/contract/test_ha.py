@@ -24,7 +24,9 @@ async def until_fencing(pve, wanted):
 
 
 async def test_maintenance_moves_a_running_service_away_and_back_but_no_stopped_one(pve, scratch):
-    node, runs, rests = pve.nodes[0], f"vm:{scratch.vmid}", f"vm:{scratch.vmid + 1}"
+    node = pve.nodes[0]
+    runs = f"vm:{scratch.vmid}"
+    rests = f"vm:{scratch.vmid + 1}"
     await scratch.machine(f"--scsi0 {pve.shared}:{SIZE}")
     await scratch.machine(vmid=scratch.vmid + 1)
     await node.output(f"ha-manager add {runs} && ha-manager add {rests} --state stopped")
@@ -51,7 +53,8 @@ async def test_maintenance_moves_a_running_service_away_and_back_but_no_stopped_
 
 
 async def test_a_container_keeps_running_when_its_service_is_removed(pve, scratch):
-    node, sid = pve.nodes[0], f"ct:{scratch.vmid}"
+    node = pve.nodes[0]
+    sid = f"ct:{scratch.vmid}"
     await scratch.container(f"--rootfs {pve.shared}:{SIZE}")
     await node.output(f"ha-manager add {sid} --state started --comment provd")
     await until(lambda: is_running(node.run, "lxc", scratch.vmid))
@@ -68,7 +71,8 @@ async def test_a_container_keeps_running_when_its_service_is_removed(pve, scratc
 
 
 async def test_a_service_arms_the_watchdogs_and_only_newer_releases_disarm_them(pve, scratch, each_release):
-    node, sid = pve.nodes[0], f"vm:{scratch.vmid}"
+    node = pve.nodes[0]
+    sid = f"vm:{scratch.vmid}"
     await scratch.machine()
     await node.refusal(manage_command(sid, started=False))
     await node.output(f"ha-manager add {sid} --state stopped")

@@ -8,7 +8,8 @@ from provd.proxmox.read.guests import read_logical_sizes, read_storages
 
 
 async def test_zfs_tells_the_uncompressed_size_of_a_subvolume(pve, scratch):
-    node, disks = pve.nodes[0], await scratch.container(f"--rootfs {pve.pool}:{SIZE}")
+    node = pve.nodes[0]
+    disks = await scratch.container(f"--rootfs {pve.pool}:{SIZE}")
     pool = (await read_storages(node.run))[pve.pool].pool
     assert (await read_logical_sizes(node.run))[f"{pool}/{disks['rootfs'].partition(':')[2]}"] > 0
 

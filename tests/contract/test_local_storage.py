@@ -5,7 +5,8 @@ from provd.proxmox.read.survey import read_storages
 
 
 async def test_a_storage_is_added_extended_and_restricted(pve, scratch):
-    (first, second, _), name = pve.nodes, f"contract{scratch.vmid}"
+    (first, second, _) = pve.nodes
+    name = f"contract{scratch.vmid}"
     path = f"/run/{name}"
     own = LocalStorage(name, "dir", path, ("--path", path, "--content", "images,rootdir"), "true")
     scratch.afterwards(first.run, f"pvesm remove {name}")

@@ -7,7 +7,8 @@ from provd.proxmox.read.migrations import read_migrations
 
 
 async def test_local_disks_move_and_overwrite_no_volume_of_the_same_name(pve, scratch):
-    (one, two, three), vmid = pve.nodes, scratch.vmid
+    (one, two, three) = pve.nodes
+    vmid = scratch.vmid
     before = await scratch.machine(f"--scsi0 {pve.pool}:{SIZE} --scsi1 {pve.shared}:{SIZE}")
     await two.output(f"pvesm alloc {pve.pool} {vmid} vm-{vmid}-disk-0 4M")
     await scratch.write(one, before["scsi0"], "own")
@@ -23,7 +24,8 @@ async def test_local_disks_move_and_overwrite_no_volume_of_the_same_name(pve, sc
 
 
 async def test_a_container_takes_its_unused_volume_along_but_no_unnamed_one(pve, scratch):
-    (one, two, _), vmid = pve.nodes, scratch.vmid
+    (one, two, _) = pve.nodes
+    vmid = scratch.vmid
     disks = await scratch.container(f"--rootfs {pve.pool}:1 --mp0 {pve.pool}:1,mp=/srv")
     await scratch.write(one, disks["mp0"], "files")
     await one.output(f"pct set {vmid} --delete mp0 && pvesm alloc {pve.pool} {vmid} vm-{vmid}-disk-7 4M")

@@ -39,7 +39,8 @@ async def held(pve, vmid):
 
 
 async def test_a_job_is_added_enabled_and_freed_from_its_node(pve, scratch):
-    (one, two, _), vmids = pve.nodes, (scratch.vmid, scratch.vmid + 1)
+    (one, two, _) = pve.nodes
+    vmids = (scratch.vmid, scratch.vmid + 1)
     for vmid in vmids:
         await scratch.machine(f"--scsi0 {pve.local}:{SIZE}", vmid)
     guests = [await scratch.stored(vmid) for vmid in vmids]
@@ -66,7 +67,8 @@ async def test_an_excluded_disk_gets_into_the_backup(pve, scratch):
 
 
 async def test_a_mount_point_of_a_running_container_changes_with_its_restart(pve, scratch):
-    node, vmid = pve.nodes[0], scratch.vmid
+    node = pve.nodes[0]
+    vmid = scratch.vmid
     disks = await scratch.container(f"--rootfs {pve.pool}:1 --mp0 {pve.pool}:1,mp=/srv --protection 1")
     include = f"pct set {vmid} --mp0 {disks['mp0']},mp=/srv,backup=1"
     assert "protection mode enabled" in await node.refusal(include)

@@ -14,7 +14,8 @@ from provd.proxmox.read.resources import read_free_space, read_offers
 
 
 async def test_one_node_tells_the_cores_storages_and_mappings_of_another(pve, scratch):
-    (one, other, *_), name = pve.nodes, f"stick{scratch.vmid}"
+    (one, other, *_) = pve.nodes
+    name = f"stick{scratch.vmid}"
     await one.output(f"pvesh create /cluster/mapping/usb --id {name} --map node={other.name},id=1a86:7523")
     scratch.afterwards(one.output, f"pvesh delete /cluster/mapping/usb/{name}")
     offers = await read_offers(one.run, ())
@@ -37,7 +38,8 @@ async def test_one_command_opens_the_backups_that_can_be_read(pve, scratch, kind
         if kind == "qemu"
         else scratch.container(f"--rootfs {pve.pool}:1")
     )
-    backup, node = await scratch.backup(), pve.nodes[0]
+    backup = await scratch.backup()
+    node = pve.nodes[0]
     gone = evolve(backup, volume=backup.volume.replace(f"-{scratch.vmid}-", "-999999-"))
     assert await read_contents(node.run, node.name, [gone, backup]) == {
         backup: await read_content(node.run, backup)

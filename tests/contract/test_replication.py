@@ -42,7 +42,8 @@ async def test_a_job_deletes_the_replica_of_a_disk_that_it_no_longer_covers(pve,
 
 
 async def test_a_job_does_not_overwrite_a_replica_with_a_new_disk_of_its_name(pve, scratch):
-    (one, two, _), vmid = pve.nodes, scratch.vmid
+    (one, two, _) = pve.nodes
+    vmid = scratch.vmid
     disk = (await scratch.machine(f"--scsi0 {pve.pool}:{SIZE}"))["scsi0"]
     await scratch.write(one, disk, "only copy")
     job = await scratch.replicate()
@@ -68,7 +69,8 @@ async def test_deleting_a_disabled_job_deletes_its_replica(pve, scratch):
 
 async def test_the_failover_of_provds_container_starts_the_replica_and_keeps_the_newer_volume(pve, scratch):
     """`deploy/proxmox-container` prints these commands."""
-    (one, two, _), vmid = pve.nodes, scratch.vmid
+    (one, two, _) = pve.nodes
+    vmid = scratch.vmid
     volume = (await scratch.container(f"--rootfs {pve.pool}:{SIZE}"))["rootfs"]
     await scratch.write(one, volume, "old")
     job = await scratch.replicate()

@@ -35,7 +35,8 @@ async def data(pve, scratch):
 
 
 async def opened(pve, scratch, listed):
-    guest, content = await scratch.stored(), await read_content(pve.nodes[0].run, listed)
+    guest = await scratch.stored()
+    content = await read_content(pve.nodes[0].run, listed)
     assert (listed.kind, listed.defect, why_unfit(content, guest)) == (guest.kind, "", "")
     return guest, backup_of(guest, listed, content)
 
@@ -71,7 +72,8 @@ async def test_a_forced_restore_overwrites_the_disks_that_the_backup_has(pve, sc
 
 @pytest.mark.parametrize("is_detached", [False, True])
 async def test_a_forced_restore_frees_every_volume_of_a_container(pve, scratch, is_detached):
-    (disks, backup), node = await container(pve, scratch), pve.nodes[0]
+    (disks, backup) = await container(pve, scratch)
+    node = pve.nodes[0]
     if is_detached:
         await node.output(f"pct set {scratch.vmid} --delete mp0")
     await node.output(f"pct restore {scratch.vmid} {backup.volume} --storage {pve.pool} --force")
@@ -80,14 +82,16 @@ async def test_a_forced_restore_frees_every_volume_of_a_container(pve, scratch, 
 
 
 async def test_naming_a_volume_does_not_save_it_from_a_forced_restore(pve, scratch):
-    (disks, backup), node = await container(pve, scratch), pve.nodes[0]
+    (disks, backup) = await container(pve, scratch)
+    node = pve.nodes[0]
     named = f"--rootfs {pve.pool}:1 --mp0 {disks['mp0']},mp=/srv"
     await node.refusal(f"pct restore {scratch.vmid} {backup.volume} {named} --force")
     assert await scratch.read(node, disks["mp0"]) is None
 
 
 async def test_provd_restores_a_machine_onto_several_storages_beside_its_survivors(pve, scratch):
-    local, pool = f"{pve.local}:{SIZE}", f"{pve.pool}:{SIZE}"
+    local = f"{pve.local}:{SIZE}"
+    pool = f"{pve.pool}:{SIZE}"
     disks = await scratch.machine(
         f"--scsi0 {local},ssd=1 --scsi1 {pool} --scsi2 {local} --scsi3 {pool},backup=0"
     )
@@ -103,7 +107,9 @@ async def test_provd_restores_a_machine_onto_several_storages_beside_its_survivo
 
 
 async def test_provd_restores_firmware_and_cloud_init_beside_a_disk_that_has_survived(pve, scratch):
-    node, local, drive = pve.nodes[0], f"{pve.local}:{SIZE}", f"vm-{scratch.vmid}-cloudinit"
+    node = pve.nodes[0]
+    local = f"{pve.local}:{SIZE}"
+    drive = f"vm-{scratch.vmid}-cloudinit"
     await node.output(f"pvesm alloc {pve.pool} {scratch.vmid} {drive} 4096")
     firmware = f"--tpmstate0 {pve.local}:1,version=v2.0"
     disks = await scratch.machine(f"--scsi0 {local} --scsi1 {pve.pool}:{SIZE} {firmware}")
@@ -135,7 +141,8 @@ async def test_provd_restores_a_mount_point_beside_the_root_disk_that_has_surviv
 
 @pytest.mark.parametrize("create", [machine, container])
 async def test_a_restore_that_fails_leaves_the_guest_as_it_was(pve, scratch, create):
-    (disks, backup), node = await create(pve, scratch), pve.nodes[0]
+    (disks, backup) = await create(pve, scratch)
+    node = pve.nodes[0]
     before, saved = await opened(pve, scratch, backup)
     await node.output(f"pvesm free {backup.volume}")
     with pytest.raises(ClusterFailed):

@@ -22,7 +22,8 @@ def advised_page(kind, lost, kept, at):
 @pytest.mark.parametrize("in_backup", [0, 1])
 @pytest.mark.parametrize(("kind", "lost", "kept"), [("lxc", "rootfs", "mp0"), ("qemu", "scsi0", "scsi1")])
 async def test_the_advised_restore_keeps_the_volume_that_is_left(pve, scratch, kind, lost, kept, in_backup):
-    node, new = pve.nodes[0], f"{pve.pool}:{SIZE}"
+    node = pve.nodes[0]
+    new = f"{pve.pool}:{SIZE}"
     create, path = (scratch.container, ",mp=/srv") if kind == "lxc" else (scratch.machine, "")
     second = f"--{kept} {new}{path},backup={in_backup}"
     disks = await create(f"--{lost} {new} {second}")

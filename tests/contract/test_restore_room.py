@@ -18,7 +18,8 @@ def single_disks_command(guest, backup, storages):
 
 @pytest.mark.parametrize("form", ["0", "zstd", "backup server"])
 async def test_provd_restores_only_the_lost_disks_of_a_machine(pve, scratch, form):
-    node, local = pve.nodes[0], f"{pve.local}:{SIZE}"
+    node = pve.nodes[0]
+    local = f"{pve.local}:{SIZE}"
     storage, compression = (pve.backup_server, "0") if form == "backup server" else (pve.shared, form)
     if not storage:
         pytest.skip("the contract names no backup_server")

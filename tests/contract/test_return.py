@@ -19,9 +19,11 @@ from provd.proxmox.read.survey import read_jobs_without_run
 
 
 async def test_a_renamed_volume_outlives_each_job_and_migration(pve, scratch):
-    (one, two, _), vmid = pve.nodes, scratch.vmid
+    (one, two, _) = pve.nodes
+    vmid = scratch.vmid
     disk = (await scratch.machine(f"--scsi0 {pve.pool}:{SIZE}"))["scsi0"]
-    pool, kept = (await read_storages(one.run))[pve.pool], dated(disk, datetime.now(UTC))
+    pool = (await read_storages(one.run))[pve.pool]
+    kept = dated(disk, datetime.now(UTC))
     await scratch.write(one, disk, "replicated")
     job_id = await scratch.replicate()
     options = await commands.read_job_options(one.run, job_id)
@@ -55,7 +57,8 @@ async def test_a_renamed_volume_outlives_each_job_and_migration(pve, scratch):
 
 
 async def test_the_undo_of_a_paused_job_is_written_on_one_node_and_read_on_another(pve, scratch):
-    (one, two, _), vmid = pve.nodes, scratch.vmid
+    (one, two, _) = pve.nodes
+    vmid = scratch.vmid
     job = PausedJob(id=f"{vmid}-0", target=two.name, was_enabled=True, options=(("--comment", "Ö \\n $x"),))
     undo = undo_files.UndoFile(
         PausedReplication(vmid=vmid, settings={"name": "a\nb"}, jobs=(job,)), ("pve1",)
@@ -66,7 +69,9 @@ async def test_the_undo_of_a_paused_job_is_written_on_one_node_and_read_on_anoth
 
 
 async def test_a_taken_name_survives_a_failed_migration_and_a_good_one(pve, scratch):
-    (one, two, _), vmid, local = pve.nodes, scratch.vmid, pve.local
+    (one, two, _) = pve.nodes
+    vmid = scratch.vmid
+    local = pve.local
     disk = (await scratch.machine(f"--scsi0 {local}:{SIZE}"))["scsi0"]
     drive = f"{local}:{vmid}/vm-{vmid}-cloudinit.raw"
     for node, name in ((two, disk), (one, drive), (two, drive)):
@@ -88,7 +93,8 @@ async def test_a_taken_name_survives_a_failed_migration_and_a_good_one(pve, scra
 
 
 async def test_a_container_restarts_with_its_volume_and_not_with_a_line_that_stops_it(pve, scratch):
-    (one, two, _), vmid = pve.nodes, scratch.vmid
+    (one, two, _) = pve.nodes
+    vmid = scratch.vmid
     disks = await scratch.container(f"--rootfs {pve.shared}:{SIZE} --mp0 {pve.pool}:{SIZE},mp=/data")
     line = ("mp0", (await scratch.stored()).config.settings["mp0"])
     await scratch.write(one, disks["mp0"], "photos")
@@ -114,7 +120,8 @@ async def test_a_container_restarts_with_its_volume_and_not_with_a_line_that_sto
 
 
 async def test_a_disk_moves_to_another_storage(pve, scratch):
-    one, old = pve.nodes[0], (await scratch.machine(f"--scsi0 {pve.shared}:{SIZE}"))["scsi0"]
+    one = pve.nodes[0]
+    old = (await scratch.machine(f"--scsi0 {pve.shared}:{SIZE}"))["scsi0"]
     await scratch.write(one, old, "restored")
     await one.output(commands.refit_command(await scratch.stored(), [], [], {"scsi0": pve.local}, 9))
     new = (await scratch.disks())["scsi0"]
@@ -122,11 +129,13 @@ async def test_a_disk_moves_to_another_storage(pve, scratch):
 
 
 async def test_a_migration_that_cannot_allocate_frees_an_old_volume_unless_that_is_renamed(pve, scratch):
-    (one, two, _), vmid = pve.nodes, scratch.vmid
+    (one, two, _) = pve.nodes
+    vmid = scratch.vmid
     disk = (await scratch.machine(f"--scsi0 {pve.local}:{SIZE}"))["scsi0"]
     images = f"{ROOT}{(await read_storages(two.run))[pve.local].path}/images/{vmid}"
     migrate = migrate_command(await scratch.guest(), two.name, shutdown=None)
-    allocate, kept = f"pvesm alloc {pve.local} {vmid} vm-{vmid}-disk-0.raw 4M", dated(disk, datetime.now(UTC))
+    allocate = f"pvesm alloc {pve.local} {vmid} vm-{vmid}-disk-0.raw 4M"
+    kept = dated(disk, datetime.now(UTC))
 
     async def fail_to_allocate(number):
         await two.output(f"mkdir -p {images} && ln -s missing/file {images}/vm-{vmid}-disk-{number}.raw")
@@ -152,7 +161,8 @@ async def test_a_migration_that_cannot_allocate_frees_an_old_volume_unless_that_
 async def test_a_bind_mount_is_marked_as_shared_only_for_its_migration(pve, scratch):
     one, two, _ = pve.nodes
     await scratch.container(f"--rootfs {pve.shared}:{SIZE} --mp0 /tmp,mp=/films")
-    before, guest = await scratch.stored(), await scratch.guest()
+    before = await scratch.stored()
+    guest = await scratch.guest()
     await one.refusal(migrate_command(guest, two.name, shutdown=None))
     await one.output(migrate_command(guest, two.name, shutdown=None, shares=["mp0"]))
     after = await scratch.stored()

@@ -48,7 +48,9 @@ async def test_a_guest_that_is_off_does_not_report_that_it_has_no_addresses(pve,
 
 
 async def test_a_server_that_is_off_is_silent_and_a_second_name_server_stands_in(pve, scratch):
-    node, on, off = pve.nodes[0], pve.name_server, pve.unused_address
+    node = pve.nodes[0]
+    on = pve.name_server
+    off = pve.unused_address
     if not (on and off):
         pytest.skip("the file of the cluster lacks `name_server` or `unused_address`")
     await node.output("command -v dig")
@@ -69,7 +71,8 @@ async def test_a_server_that_is_off_is_silent_and_a_second_name_server_stands_in
 
 @pytest.mark.parametrize("is_unit", [False, True], ids=["fstab", "unit"])
 async def test_a_share_is_found_and_mounted_and_a_dead_mount_is_replaced(pve, scratch, is_unit):
-    (one, two, _), place = pve.nodes, f"{ROOT}{SHARE}"
+    (one, two, _) = pve.nodes
+    place = f"{ROOT}{SHARE}"
     source = f"root@{two.address}:/usr/share"
     options = f"noauto,HostKeyAlias={two.name},UserKnownHostsFile=/etc/pve/nodes/{two.name}/ssh_known_hosts"
     await one.output(f"mkdir -p {place} {ROOT}/etc/systemd/system")

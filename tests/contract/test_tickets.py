@@ -6,7 +6,8 @@ from provd.proxmox.read.survey import survey
 
 
 async def test_a_ticket_from_the_shell_reads_the_cluster_and_changes_nothing(pve, scratch):
-    node, user = pve.nodes[0], "provd-contract@pve"
+    node = pve.nodes[0]
+    user = "provd-contract@pve"
     token = commands.parse_token(await node.output(commands.add_token_command(user, None)))
     scratch.afterwards(node.run, commands.remove_user_command(user))
     ticket = commands.parse_ticket(await node.output(commands.ticket_command(user)))

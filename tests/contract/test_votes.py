@@ -34,7 +34,8 @@ async def until_spare(pve, spare):
 
 
 async def test_three_nodes_can_spare_one_vote(pve, each_release):
-    found, cluster = await votes(pve.nodes[1]), (await survey(pve.api)).cluster
+    found = await votes(pve.nodes[1])
+    cluster = (await survey(pve.api)).cluster
     assert (found.spare, found.qdevice) == (1, False)
     assert parse_qdevice(await pve.nodes[1].run(pools.COMMAND)) is None
     assert (cluster.quorate, cluster.spare_votes(), cluster.offline) == (True, 1, ())
@@ -81,7 +82,8 @@ async def test_a_last_node_changes_nothing_until_its_votes_are_lowered(pve, scra
 
 
 async def test_raised_votes_do_not_show_in_the_api_and_end_with_a_reload(pve, scratch):
-    (one, two, _), before = pve.nodes, (await survey(pve.api)).cluster
+    (one, two, _) = pve.nodes
+    before = (await survey(pve.api)).cluster
     scratch.afterwards(one.output, RESET_VOTES)
     await one.output(regain_quorum_command(evolve(before, qdevice_votes=1)))
     await until_spare(pve, 2)
@@ -91,7 +93,8 @@ async def test_raised_votes_do_not_show_in_the_api_and_end_with_a_reload(pve, sc
 
 
 async def test_a_node_gets_more_votes_only_if_it_still_has_the_old_ones(pve, scratch):
-    (one, two, _), before = pve.nodes, (await survey(pve.api)).cluster
+    (one, two, _) = pve.nodes
+    before = (await survey(pve.api)).cluster
     scratch.afterwards(until_spare, pve, 1)
     scratch.afterwards(one.output, change_votes_command(two.name, old=3, new=1))
     for new in (3, 5):

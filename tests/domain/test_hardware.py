@@ -12,7 +12,8 @@ from provd.domain.hosts import Mac
 SAMSUNG = Disk(device="/dev/nvme0n1", model="Samsung SSD 980", serial="S6B0", firmware="3B2QGXA7")
 DATA = Disk(device="/dev/sda", model="ST4000VN006", serial="ZW61")
 VIRTUAL = Disk(device="/dev/vda")
-ENO1, ENO2 = Link("eno1", Mac("02:00:00:00:00:01")), Link("eno2", Mac("02:00:00:00:00:02"))
+ENO1 = Link("eno1", Mac("02:00:00:00:00:01"))
+ENO2 = Link("eno2", Mac("02:00:00:00:00:02"))
 BEFORE = Hardware(
     identity="x",
     product="NUC13ANHi5",

@@ -42,7 +42,8 @@ class Outer:
     added: Annotated[int, NOT_A_KEY] = 0
 
 
-PEOPLE, MACHINES = new_parser(strict=True, not_given=EMPTY), new_parser(strict=False)
+PEOPLE = new_parser(strict=True, not_given=EMPTY)
+MACHINES = new_parser(strict=False)
 
 
 @pytest.mark.parametrize("parser", [PEOPLE, MACHINES])
@@ -90,6 +91,7 @@ def test_errors_are_bounded(parser: Converter) -> None:
 
 
 def test_a_stored_list_or_mapping_of_any_length_can_be_read_back() -> None:
-    parser, names = new_parser(strict=False, stored=True), [str(number) for number in range(MAX_ITEMS + 1)]
+    parser = new_parser(strict=False, stored=True)
+    names = [str(number) for number in range(MAX_ITEMS + 1)]
     assert parser.structure(names, tuple[str, ...]) == tuple(names)
     assert list(parser.structure(dict.fromkeys(names, 1), Mapping[str, int])) == names

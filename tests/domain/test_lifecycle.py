@@ -73,7 +73,8 @@ def test_any_order_of_facts_is_valid(facts: list[Fact]) -> None:
     """A host only moves forward, fails, or starts a new rebuild."""
     state = State.REGISTERED
     for fact in facts:
-        before, state = state, advance(state, fact)
+        before = state
+        state = advance(state, fact)
         if before is state:
             continue
         assert (
@@ -85,7 +86,8 @@ def test_any_order_of_facts_is_valid(facts: list[Fact]) -> None:
 
 def test_a_successful_rebuild_ends_in_ready() -> None:
     """It passes all states in order."""
-    state, visited = State.REGISTERED, []
+    state = State.REGISTERED
+    visited = []
     for fact in (
         Fact.REBUILD_STARTED,
         Fact.SCRIPT_FETCHED,

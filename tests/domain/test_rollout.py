@@ -53,7 +53,9 @@ def with_operation(rollout: Rollout, host_id: HostId, outcome: Outcome | None) -
 )
 def test_hosts_are_rebuilt_one_at_a_time(count: int, outcomes: list[Outcome], window: Window | None) -> None:
     """Only within the window, in order, and never again after a success. A failure pauses it."""
-    rollout, at, rebuilt = rollout_of(count, window), EVENING, []
+    rollout = rollout_of(count, window)
+    at = EVENING
+    rebuilt = []
     while (step := next_step(rollout, at)) != Finish():
         if isinstance(step, Wait):
             assert step.until is not None
@@ -66,7 +68,8 @@ def test_hosts_are_rebuilt_one_at_a_time(count: int, outcomes: list[Outcome], wi
         rollout = with_operation(rollout, host_id, None)
         assert next_step(rollout, at) == Wait()
         outcome = outcomes.pop(0) if outcomes else Outcome.DONE
-        rollout, at = with_operation(rollout, host_id, outcome), at + timedelta(minutes=50)
+        rollout = with_operation(rollout, host_id, outcome)
+        at = at + timedelta(minutes=50)
         if outcome is Outcome.DONE:
             rebuilt.append(host_id)
             continue
@@ -136,9 +139,7 @@ def test_a_rollout_stops_only_for_what_has_become_worse() -> None:
 
 def test_a_retry_does_not_wait_for_what_its_first_attempt_has_left() -> None:
     frozen = (HaService(sid="vm:100", node="pve1", state="freeze"),)
-    left, rollout_node = (
-        survey(ha_maintenance={"PVE3"}, ha_services=frozen),
-        RolloutNode(host_id=HostId(3), hostname="pve3"),
-    )
+    left = survey(ha_maintenance={"PVE3"}, ha_services=frozen)
+    rollout_node = RolloutNode(host_id=HostId(3), hostname="pve3")
     assert len(new_troubles(left, (), rollout_node, ())) == 2
     assert new_troubles(left, (), evolve(rollout_node, is_retry=True), {"arm_ha"}) == []

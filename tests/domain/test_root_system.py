@@ -11,8 +11,10 @@ from provd.domain.disks.contents import Content
 from provd.domain.provisioning.layout import Layout
 from provd.domain.provisioning.root_system import RootSystem, choices, propose
 
-EXT4, ZFS = Layout(filesystem="ext4"), Layout(filesystem="zfs", raid="raid0")
-MIRROR, RAIDZ = Layout(filesystem="zfs", raid="raid1"), Layout(filesystem="zfs", raid="raidz-1")
+EXT4 = Layout(filesystem="ext4")
+ZFS = Layout(filesystem="zfs", raid="raid0")
+MIRROR = Layout(filesystem="zfs", raid="raid1")
+RAIDZ = Layout(filesystem="zfs", raid="raidz-1")
 XFS = RootSystem.on_one_disk("xfs")
 DISKS = {
     "a": Disk(device="/dev/sda", size=500, contents=()),

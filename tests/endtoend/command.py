@@ -31,7 +31,8 @@ async def provd(*arguments: str, config: Path | None = None, **variables: str) -
     if config is not None:
         environ |= {"PROVD_CONFIG": str(config), "RUNTIME_DIRECTORY": str(config.parent / "run")}
     with TemporaryDirectory() as directory, trio.fail_after(TIMEOUT):
-        out, err = Path(directory, "out"), Path(directory, "err")
+        out = Path(directory, "out")
+        err = Path(directory, "err")
         status = await start_provd(arguments, out=out, err=err, environ=environ).wait()
         return Ended(status, out.read_text(), err.read_text())
 
@@ -61,7 +62,8 @@ async def at_terminal(*arguments: str, answers: Sequence[str], config: Path) -> 
     """Run a command that gets these answers. `out` has the whole dialogue."""
     environ = os.environ | {"PROVD_CONFIG": str(config), "RUNTIME_DIRECTORY": str(config.parent / "run")}
     with TemporaryDirectory() as directory, trio.fail_after(10 * TIMEOUT):
-        screen, environ["COLUMNS"] = Path(directory, "screen"), "100"
+        screen = Path(directory, "screen")
+        environ["COLUMNS"] = "100"
         process = start_provd(
             arguments, out=screen, err=screen, environ=environ, before=partial(_type, answers)
         )

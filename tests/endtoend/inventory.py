@@ -68,7 +68,9 @@ class Inventory:
                 await self._more.wait()
 
     async def _receive(self, stream: trio.SocketStream) -> None:
-        http, request, body = h11.Connection(h11.SERVER), None, b""
+        http = h11.Connection(h11.SERVER)
+        request = None
+        body = b""
         async with stream:
             while not isinstance(event := http.next_event(), h11.EndOfMessage):
                 if event is h11.NEED_DATA:

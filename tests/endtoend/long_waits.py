@@ -25,10 +25,12 @@ async def skipping_waits(world):
 
 
 async def _skip_waits(world):
-    last_line, since = None, trio.current_time()
+    last_line = None
+    since = trio.current_time()
     while True:
         if (line := world.rows("SELECT max(id) FROM activity")) != last_line:
-            last_line, since = line, trio.current_time()
+            last_line = line
+            since = trio.current_time()
         elif trio.current_time() - since >= QUIET_SECONDS:
             await SIMULATOR.get().skip(STRIDE_SECONDS)
         await trio.sleep(1)

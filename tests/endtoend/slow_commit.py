@@ -25,7 +25,8 @@ sqlite3.connect = lambda *more, **named: connect(*more, factory=Slow, **named)
 
 def make_slow_commit(directory: Path) -> tuple[Path, dict[str, str]]:
     """Returns the path of `slow` and the environment for the daemon."""
-    slow, path = directory / "slow", directory / "slow-commit"
+    slow = directory / "slow"
+    path = directory / "slow-commit"
     path.mkdir()
     (path / "sitecustomize.py").write_text(SOURCE.format(slow=str(slow)))
     return slow, {"PYTHONPATH": str(path)}

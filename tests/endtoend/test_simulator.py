@@ -27,7 +27,8 @@ def test_a_seed_replays_a_rebuild(tmp_path):
 
 
 async def test_a_killed_daemon_neither_writes_nor_sends(simulation, world):
-    state, cleaned = world.database.parent, trio.Event()
+    state = world.database.parent
+    cleaned = trio.Event()
 
     async def serve(monitor):
         try:

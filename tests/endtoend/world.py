@@ -388,7 +388,8 @@ class World:
         """
         self._hold = (host["id"], state)
         self.set_faults(udp_blocked=state is State.JOINING)
-        is_due, self._booted_early = state is State.FIRST_BOOT and self._booted_early is machine, None
+        is_due = state is State.FIRST_BOOT and self._booted_early is machine
+        self._booted_early = None
         if machine.ssh_server:
             machine.ssh_server.pause(is_due)
         await self.until(host, state)

@@ -10,7 +10,8 @@ pytestmark = needs_rack
 
 async def test_erases_the_rest_of_an_old_raidz_only_after_the_answer(tmp_path):
     async with running(tmp_path, clustered=False) as rack:
-        machine, old = rack.add_machine(Firmware.BIOS), tmp_path / "old.img"
+        machine = rack.add_machine(Firmware.BIOS)
+        old = tmp_path / "old.img"
         content = zfs_label(vdev("raidz", 3, nparity=1)).ljust(64 << 20, b"\0")
         old.write_bytes(content)
         machine.more_disks = [(old, "nvme,serial=OLD-1")]

@@ -57,7 +57,8 @@ async def test_two_machines_become_a_cluster(tmp_path: Path) -> None:
     async with running(tmp_path, clustered=False) as rack, AsyncExitStack() as stack:
         # provd has to find their NICs without a name.
         write_server_types(rack.directory, management_nic=None)
-        uefi, bios = rack.add_machine(Firmware.SECURE_BOOT), rack.add_machine(Firmware.BIOS)
+        uefi = rack.add_machine(Firmware.SECURE_BOOT)
+        bios = rack.add_machine(Firmware.BIOS)
         inside = partial(rack.lan.inside, rack.lan.server)
         redfish = await stack.enter_async_context(open_redfish(tmp_path / "redfish", uefi, inside))
         ipmi = await stack.enter_async_context(open_ipmi(tmp_path / "ipmi", bios, inside))

@@ -30,7 +30,8 @@ async def test_erases_the_selected_disks(tmp_path: Path) -> None:
     async with running(tmp_path, clustered=False) as rack:
         machine = rack.add_machine(Firmware.UEFI)
         system = make_disk(machine.directory / "disk.img")
-        nvme, kept = make_disk(tmp_path / "nvme.img"), make_disk(tmp_path / "kept.img")
+        nvme = make_disk(tmp_path / "nvme.img")
+        kept = make_disk(tmp_path / "kept.img")
         before = kept.read_bytes()
         machine.more_disks = [(nvme, "nvme,serial=NVME-1"), (kept, "virtio-blk-pci,serial=KEPT-1")]
         host = await rack.register(machine, options={"loader": SHIM})

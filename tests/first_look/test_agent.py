@@ -78,7 +78,8 @@ CONFIGURATION = {
     "head", ["", "/nodes/pve1/vzdump/extractconfig?volume=a ", "pve1/lxc/100.conf 12 34 "]
 )
 async def test_it_hides_passwords_and_notes_of_guests(login, head):
-    printed, sent = CONFIGURATION, [hidden or line for line, hidden in CONFIGURATION.items()]
+    printed = CONFIGURATION
+    sent = [hidden or line for line, hidden in CONFIGURATION.items()]
     if ".conf" in head:  # Its script leaves the notes out.
         printed, sent = ("\t".join(line for line in lines if line[:1] != "#") for lines in (printed, sent))
     else:

@@ -51,7 +51,9 @@ class Site:
 
     async def kill(self) -> None:
         """Afterwards the victim is a machine with a blank system disk: the same one, or a new one."""
-        home, world, machine = self.home, self.world, self.machines[self.home.victim]
+        home = self.home
+        world = self.world
+        machine = self.machines[self.home.victim]
         if home.loses_provd:
             await world.kill()
             world.before = partial(settle_in, world.lab.directory / "spare")

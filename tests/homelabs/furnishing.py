@@ -86,7 +86,8 @@ def _add_guest(state: ClusterState, drawn: generator.Guest) -> Guest:
     address = ADDRESSES.get(drawn.name, f"127.77.1.{drawn.vmid}")
     guest = server(drawn.vmid, drawn.name, drawn.node, address, **{drawn.disks[0].key: ""})
     if drawn.is_template:
-        guest.template, guest.config["template"] = True, "1"
+        guest.template = True
+        guest.config["template"] = "1"
     for disk in drawn.disks:
         guest.config[disk.key] = _add_disk(state, guest, disk)
     if drawn.device:
@@ -94,7 +95,8 @@ def _add_guest(state: ClusterState, drawn: generator.Guest) -> Guest:
     if drawn.is_protected:
         guest.config["protection"] = "1"
     if not drawn.runs:
-        guest.status, guest.config["onboot"] = "stopped", "0"
+        guest.status = "stopped"
+        guest.config["onboot"] = "0"
     sid = f"{'ct' if drawn.kind == 'lxc' else 'vm'}:{drawn.vmid}"
     if drawn.ha:
         state.ha_resources.append(HaResource(sid=sid, node=drawn.node))
@@ -122,7 +124,8 @@ def _add_disk(state: ClusterState, guest: Guest, disk: generator.Disk) -> str:
 
 
 def _back_up(state: ClusterState, guest: Guest, backup: generator.Backup, at: int) -> None:
-    config, shelf = dict(guest.config), contents.storage_of(state, backup.storage)
+    config = dict(guest.config)
+    shelf = contents.storage_of(state, backup.storage)
     if backup.lacks:
         config[backup.lacks] = config[backup.lacks].replace(",backup=1", "") + ",backup=0"
     shelf.backup_details[backups.add(shelf, guest, at, is_compressed=True)]["config"] = config

@@ -4,7 +4,8 @@ from random import Random
 
 from attrs import evolve, frozen
 
-HOUR, DAY = 3600, 86400
+HOUR = 3600
+DAY = 86400
 SERVED = {"files": "files", "pbs": "keeper"}
 """The storages that a guest can serve, and the name of that guest."""
 
@@ -131,7 +132,8 @@ def draw(seed: int) -> Homelab:
 
 def draw_for_life(seed: int) -> Homelab:
     """Return `draw(seed)` with more replicas and more kinds of storage, and with provd outside."""
-    dice, home = _Dice(f"more {seed}"), draw(seed)
+    dice = _Dice(f"more {seed}")
+    home = draw(seed)
     system = dice.choice(["ext4", "zfs", "zfs", "btrfs"])
     own = {"ext4": "local-lvm", "zfs": "local-zfs", "btrfs": "local-btrfs"}[system]
     storages = {own if name == "local-lvm" else name: nodes for name, nodes in home.storages.items()}
@@ -175,7 +177,8 @@ def _storages(dice: _Dice, nodes: tuple[str, ...], victim: str) -> dict[str, tup
 
 def _guest(dice: _Dice, home: Homelab, vmid: int, name: str) -> Guest:
     node = home.victim if name == "app0" or dice.chance(0.55) else dice.choice(home.nodes)
-    kind, is_app = dice.choice(["lxc", "qemu"]), name.startswith("app")
+    kind = dice.choice(["lxc", "qemu"])
+    is_app = name.startswith("app")
 
     def present(*storages: str) -> list[str]:
         return [one for one in storages if node in home.storages.get(one, ())]

@@ -73,7 +73,8 @@ class Judge:
             if guest is None or (old.status == "running" and guest.status != "running"):
                 yield f"broken promise: {old.vmid} does not run after the {said['way']}"
                 continue
-            held, behind = held_by(state, guest), {one["key"] for one in said["without"] if after_rescue}
+            held = held_by(state, guest)
+            behind = {one["key"] for one in said["without"] if after_rescue}
             for volume in (one for one in said["volumes"] if _is_saved(one) and one["key"] not in behind):
                 key = volume["key"]
                 right = [Mark(old.vmid, key, at) for at in self._written_by(volume["data_at"])]
@@ -94,7 +95,8 @@ class Judge:
     def losses(self, state: ClusterState) -> Iterator[str]:
         """For an owner who has taken all next steps. The data of a guest that is off does not age."""
         for old in self.before.guests:
-            guest, ran = _guest(state, old.vmid), old.status == "running"
+            guest = _guest(state, old.vmid)
+            ran = old.status == "running"
             held = held_by(state, guest) if guest else {}
             if guest and ran and guest.status != "running":
                 yield f"loss despite the steps: {old.vmid} does not run"
@@ -113,7 +115,8 @@ class Judge:
         """Proxmox VE dates a copy in whole seconds. The last write comes after all copies."""
         if data_at is None:
             return [self.writes[-1]]
-        at, earlier = datetime.fromisoformat(data_at).timestamp(), self.writes[:-1]
+        at = datetime.fromisoformat(data_at).timestamp()
+        earlier = self.writes[:-1]
         last = max((one for one in earlier if one <= at), default=at)
         return [last, *(one for one in earlier if at < one < at + 1)]
 

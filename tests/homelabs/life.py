@@ -31,8 +31,12 @@ _ANNOUNCES_LOSS = re.compile(r"no longer need|up for good|also deletes")
 
 class Life:
     def __init__(self, site, seed):
-        self.site, self.world, self.owner, self.dice = site, site.world, Owner(site), Random(f"life {seed}")
-        self.paths, self.advice = {}, []
+        self.site = site
+        self.world = site.world
+        self.owner = Owner(site)
+        self.dice = Random(f"life {seed}")
+        self.paths = {}
+        self.advice = []
         self.left_to_ha = {}
         """The failed node of each guest that HA has recovered, until a rescue of that node is done."""
 
@@ -57,7 +61,8 @@ class Life:
 
     def choices(self):
         """Yield each possible event after its weight, and before its arguments."""
-        state, online = self.world.cluster.read(), self.online
+        state = self.world.cluster.read()
+        online = self.online
         away = [node for node in self.paths if node not in online]
         for node in away:
             if online and any(guest.node == node for guest in state.guests):
@@ -183,7 +188,8 @@ class Life:
             if steps and node in self.online:
                 with suppress(DeadEnd):
                     await self.carry_out(node, "repair")
-        harmless, self.advice = [text for text in self.advice if not _ANNOUNCES_LOSS.search(text)], []
+        harmless = [text for text in self.advice if not _ANNOUNCES_LOSS.search(text)]
+        self.advice = []
         commands = [
             found for text in harmless for found in _ADVICE.findall(text) if re.search(r"\d", found[0])
         ]

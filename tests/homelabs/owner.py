@@ -113,7 +113,9 @@ class Owner:
             await self._obey(one.partition("When the server of the QDevice runs again")[2] for one in notes)
 
     async def replace(self) -> None:
-        home, world, machine = self.site.home, self.world, self.site.machines[self.site.home.victim]
+        home = self.site.home
+        world = self.world
+        machine = self.site.machines[self.site.home.victim]
         wishes: Json = {"old_system_is_off" if self.survivors else "all_nodes_are_off": True}
         if home.prefers_stick or not self._is_up("router"):
             wishes["onto"] = await self._install_from_stick()
@@ -135,9 +137,11 @@ class Owner:
 
     async def tend_guests(self) -> None:
         """Takes each offer once, and accepts what a copy lacks."""
-        ran, taken = {one.vmid for one in self.site.home.guests if one.runs}, set()
+        ran = {one.vmid for one in self.site.home.guests if one.runs}
+        taken = set()
         while True:
-            orders, tasks = [], (await self.post(f"{self.path}/guests/check"))["guests"]
+            orders = []
+            tasks = (await self.post(f"{self.path}/guests/check"))["guests"]
             for task in tasks:
                 vmid = task["vmid"]
                 wanted = ("start", "restore", "replica") if vmid in ran else ("restore",)
@@ -169,7 +173,8 @@ class Owner:
         return all(one.status == "running" for one in self.world.cluster.read().guests if one.name == server)
 
     async def _install_from_stick(self) -> Json:
-        home, machine = self.site.home, self.site.machines[self.site.home.victim]
+        home = self.site.home
+        machine = self.site.machines[self.site.home.victim]
         login = {"address": machine.ip, "password": "typed-in-the-installer"}
         await machine.install_by_hand(home.victim, login["password"], ssh_port=machine.stock_ssh_port)
         if home.vlan:  # This stands for the commands on the installer sheet.

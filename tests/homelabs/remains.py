@@ -32,7 +32,8 @@ def on_disks(state: ClusterState) -> SurvivingData:
 
 def within_reach(state: ClusterState) -> SurvivingData:
     """What a server holds counts if the server can boot again, also from a backup."""
-    found, before = _outside_of_servers(state), None
+    found = _outside_of_servers(state)
+    before = None
     while found != before:
         before = found
         for storage in (one for one in state.storages if one.kept_in):

@@ -13,8 +13,10 @@ from homelabs.furnishing import furnish
 from homelabs.generator import DAY, HOUR, Backup, Disk, Guest, Homelab
 from homelabs.judge import Judge, doubles
 
-NOW, NODES = 1_800_000_000, ("pve1", "pve2")
-ROOT, PHOTOS = "local-lvm:vm-100-disk-0", "tank:subvol-100-disk-0"
+NOW = 1_800_000_000
+NODES = ("pve1", "pve2")
+ROOT = "local-lvm:vm-100-disk-0"
+PHOTOS = "tank:subvol-100-disk-0"
 SERVER = Guest(
     vmid=100,
     name="files",
@@ -42,7 +44,8 @@ def death(volumes=RIGHT, server=SERVER, client=CLIENT):
     storages = dict.fromkeys(("local-lvm", "tank", "nas", "files"), NODES)
     home = Homelab(nodes=NODES, storages=storages, guests=(server, client), victim="pve1", failure="")
     state = ClusterState(nodes={name: ClusterNode(nodeid=1, links={}, online=True) for name in NODES})
-    writes, before = furnish(state, home, NOW), deepcopy(state)
+    writes = furnish(state, home, NOW)
+    before = deepcopy(state)
     contents.erase(state, "pve1", ["local-lvm"])
     said = {"vmid": 100, "way": "replacement", "volumes": volumes, "without": ()}
     return state, Judge.at_death(before, state, writes, [said])

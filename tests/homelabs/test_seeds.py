@@ -29,7 +29,9 @@ async def test_guests_come_back_whose_disks_or_backups_are_out_of_reach_at_first
             vmid=vmid, name=f"app{vmid}", node="pve3", kind="lxc", disks=disks, backups=backups, ha=ha
         )
 
-    nodes, old, new = ("pve1", "pve2", "pve3"), Backup("nas", 30 * DAY), Backup("dump", HOUR)
+    nodes = ("pve1", "pve2", "pve3")
+    old = Backup("nas", 30 * DAY)
+    new = Backup("dump", HOUR)
     home = Homelab(
         nodes=nodes,
         storages=dict.fromkeys(("local", "local-lvm", "tank", "dump", "nas", "pbs"), nodes),
@@ -53,7 +55,8 @@ async def test_guests_come_back_whose_disks_or_backups_are_out_of_reach_at_first
 
 
 async def test_a_vm_comes_back_whose_surviving_disk_has_no_room_for_a_second_copy(tmp_path):
-    nodes, disks = ("pve1", "pve2", "pve3"), (Disk("scsi0", "local-lvm"), Disk("scsi1", "nas", size=4096))
+    nodes = ("pve1", "pve2", "pve3")
+    disks = (Disk("scsi0", "local-lvm"), Disk("scsi1", "nas", size=4096))
     media = Guest(vmid=100, name="app", node="pve3", kind="qemu", disks=disks, backups=(Backup("nas", HOUR),))
     storages = dict.fromkeys(("local", "local-lvm", "nas"), nodes)
     home = Homelab(nodes=nodes, storages=storages, victim="pve3", failure="machine", guests=(media,))
@@ -78,7 +81,8 @@ async def test_a_rescue_restores_no_awaited_backup_that_is_older_than_the_replic
 
 async def test_a_rescue_that_leaves_out_a_failing_backup_server_uses_the_other_copy(tmp_path):
     async with build(tmp_path, with_old_replica_and_older_backup()) as site:
-        owner, cluster = Owner(site), site.world.cluster
+        owner = Owner(site)
+        cluster = site.world.cluster
         await owner.connect()
         [node] = (await owner.forecast())["nodes"]
         site.work()

@@ -23,7 +23,9 @@ async def findings_in(directory: Path, home: Homelab) -> list[str]:
 
 
 async def _live_through(owner: Owner, found: list[str]) -> None:
-    site, home, cluster = owner.site, owner.site.home, owner.world.cluster
+    site = owner.site
+    home = owner.site.home
+    cluster = owner.world.cluster
     await owner.connect()
     forecast = await owner.forecast()
     if home.prepares:

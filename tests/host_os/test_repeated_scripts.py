@@ -17,7 +17,8 @@ from provd.host_os import scripts
     ],
 )
 async def test_repeats_the_failed_command_until_it_works(tmp_path, name, values, program):
-    host, script = FakeRoot(tmp_path), getattr(scripts, name)
+    host = FakeRoot(tmp_path)
+    script = getattr(scripts, name)
     host.put(
         "etc/apt/sources.list.d/pve.sources",
         "Types: deb\nURIs: https://enterprise.proxmox.com/debian\nComponents: pve-enterprise\n",

@@ -8,7 +8,8 @@ class BindMountRule:
     """A piece of data is the ID of a guest with the bytes of one file. Most labs have none to read."""
 
     def __init__(self):
-        self._mounts, self._accepted = set(), set()
+        self._mounts = set()
+        self._accepted = set()
 
     def follow(self, state):
         """Remember each directory, because a guest can lose its line, and its node can leave the cluster."""
@@ -43,7 +44,8 @@ class BindMountRule:
             machine.directory / "disks" / disk.slot,
             *([machine.root] if machine.holds_system(disk) else []),
         ]
-        files, erased = self.files(), {top.resolve() for top in tops}
+        files = self.files()
+        erased = {top.resolve() for top in tops}
         gone = {place: files.pop(place) for place in list(files) if place[0].resolve() in erased}
         return self._losses(gone, files)
 

@@ -31,9 +31,15 @@ _SETS_UP_PROVD = re.compile(
 
 class ConsentRule:
     def __init__(self, rows, pve):
-        self._rows, self._pve, self._values, self._online_votes = rows, pve, {}, 0
-        self._open_orders, self._last_operation, self._was_asked = 0, None, False
-        self._open_connects, self._cluster_name = 0, None
+        self._rows = rows
+        self._pve = pve
+        self._values = {}
+        self._online_votes = 0
+        self._open_orders = 0
+        self._last_operation = None
+        self._was_asked = False
+        self._open_connects = 0
+        self._cluster_name = None
         self._begun = set()
         """The subjects with unfinished work. A record that provd has written unasked does not count."""
         self.is_state_inherited = True
@@ -56,12 +62,16 @@ class ConsentRule:
     def accept_stored_work(self):
         """provd may finish what an inherited state lists at its start. A plain restart allows nothing."""
         if self.is_state_inherited:
-            self._begun, self.is_state_inherited = self._unfinished(), False
+            self._begun = self._unfinished()
+            self.is_state_inherited = False
 
     def unasked_changes(self, state, *, is_by_provd, is_provd_running):
-        before, self._values = self._values, dict(_values(state))
-        votes_before, self._online_votes = self._online_votes, state.online_votes
-        name_before, self._cluster_name = self._cluster_name, state.name
+        before = self._values
+        self._values = dict(_values(state))
+        votes_before = self._online_votes
+        self._online_votes = state.online_votes
+        name_before = self._cluster_name
+        self._cluster_name = state.name
         if self._open_connects and name_before is None and state.name is not None:
             return  # The option `create_cluster` orders that.
         # A node that fails can make provd write records, so the earlier ones are read then.
@@ -82,7 +92,8 @@ class ConsentRule:
             self._begun = self._unfinished()
         elif self._begun:
             self._begun &= self._unfinished()
-        self._was_asked, self._last_operation = is_asked, last_operation
+        self._was_asked = is_asked
+        self._last_operation = last_operation
         return is_asked
 
     def _unfinished(self):

@@ -11,7 +11,8 @@ class DataRule:
     """A piece of data is the ID of a guest with the text in one of its volumes."""
 
     def __init__(self):
-        self._places, self._accepted = {}, set()
+        self._places = {}
+        self._accepted = set()
         self.bind_mounts = BindMountRule()
 
     def accept_loss(self, *vmids):
@@ -27,7 +28,8 @@ class DataRule:
 
     def losses(self, state, cause):
         self.bind_mounts.follow(state)
-        before, self._places = self._places, _places(state)
+        before = self._places
+        self._places = _places(state)
         for data in sorted(before.keys() - self._places.keys() - self._accepted) if cause else ():
             is_in_backup = any(":backup/" in place for place in before[data])
             if is_in_backup or _successors(state, data).isdisjoint(self._places):
@@ -45,7 +47,8 @@ def _places(state):
         existing = {text for _, text in other_volumes}
         existing |= {text for _, details in other_backups for text in details.get("data", {}).values()}
         if storage.shown not in existing:
-            volumes, backups = other_volumes, other_backups
+            volumes = other_volumes
+            backups = other_backups
         for served in (json.loads(storage.earlier[text]) for text in existing & storage.earlier.keys()):
             volumes += [(key, volume["data"]) for key, volume in served["volumes"].items()]
             backups += served["details"].items()

@@ -16,7 +16,9 @@ _ORDERS = """
 
 class DiskRule:
     def __init__(self, rows):
-        self._rows, self._erased, self._confirmed = rows, set(), set()
+        self._rows = rows
+        self._erased = set()
+        self._confirmed = set()
 
     def confirm(self, machine, *slots):
         """The owner knows that these disks hold data, and lets provd erase them."""

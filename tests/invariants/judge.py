@@ -24,17 +24,23 @@ _API_REQUEST = re.compile(r"(POST|PUT|DELETE) /")
 
 class Judge:
     def __init__(self, cluster, rows, is_provd_running):
-        self.cluster, self._is_provd_running = cluster, is_provd_running
-        self.data, self.quorum = DataRule(), QuorumRule()
-        self.disks, self._undo = DiskRule(rows), UndoRule(rows)
-        self.consent, self._pools = ConsentRule(rows, cluster.pve), PoolRule()
+        self.cluster = cluster
+        self._is_provd_running = is_provd_running
+        self.data = DataRule()
+        self.quorum = QuorumRule()
+        self.disks = DiskRule(rows)
+        self._undo = UndoRule(rows)
+        self.consent = ConsentRule(rows, cluster.pve)
+        self._pools = PoolRule()
         self._way_back = WayBackRule(rows)
         self.violations = {}
         """The cause of each. A violation begins with the name of its invariant, such as `I1`."""
         self.is_replaying = False
         """Machines get the recorded answers of an earlier release, whose database is not in place yet."""
-        self._commands, self._taken = [], 0
-        self._pending_ha_moves, self._is_owner_typing = set(), False
+        self._commands = []
+        self._taken = 0
+        self._pending_ha_moves = set()
+        self._is_owner_typing = False
 
     @contextmanager
     def while_owner_types(self):
@@ -74,7 +80,8 @@ class Judge:
 
     def after_edit(self, state, cause):
         self._note(self.data.losses(state, cause), cause)
-        taken, self._taken = state.left_running[self._taken :] if cause else (), len(state.left_running)
+        taken = state.left_running[self._taken :] if cause else ()
+        self._taken = len(state.left_running)
         self._note((f"I2: guest {vmid} was taken from a node that runs it" for vmid in taken), cause)
         self._note(self.quorum.losses(state, cause, true_time()), cause)
         self._undo.follow(state, is_by_provd=bool(cause and self._commands))
@@ -90,7 +97,8 @@ class Judge:
 
     def _judge_authorship(self, state, cause):
         """Apply the rules that forbid provd what the owner and HA may do."""
-        is_by_provd, is_running = self._is_by_provd(state, cause), self._is_provd_running()
+        is_by_provd = self._is_by_provd(state, cause)
+        is_running = self._is_provd_running()
         self._pending_ha_moves = set(state.ha_moves_at)
         unasked = self.consent.unasked_changes(state, is_by_provd=is_by_provd, is_provd_running=is_running)
         self._note([*unasked, *self._pools.overfilled(state, is_by_provd=is_by_provd)], cause)

@@ -7,14 +7,18 @@ from deploy.lab.cluster import space, transfers
 
 class PoolRule:
     def __init__(self):
-        self._jobs, self._created_jobs, self._balances = set(), set(), {}
+        self._jobs = set()
+        self._created_jobs = set()
+        self._balances = {}
 
     def overfilled(self, state, *, is_by_provd):
-        jobs_before, self._jobs = self._jobs, {job.id for job in state.replication}
+        jobs_before = self._jobs
+        self._jobs = {job.id for job in state.replication}
         self._created_jobs &= self._jobs
         if is_by_provd:
             self._created_jobs |= self._jobs - jobs_before
-        before, self._balances = self._balances, dict(self._balances_after_jobs(state))
+        before = self._balances
+        self._balances = dict(self._balances_after_jobs(state))
         for (node, pool), balance in self._balances.items():
             if is_by_provd and balance < min(before.get((node, pool), balance), 0):
                 yield f"Space: the volumes and new replicas do not fit into {pool} on {node}"

@@ -12,16 +12,21 @@ class QuorumRule:
     def __init__(self):
         self.deadline = inf
         """When the quorum that a command has taken must be back."""
-        self._was_quorate, self._voters, self._failed_at, self._taken_by = False, set(), -inf, ""
+        self._was_quorate = False
+        self._voters = set()
+        self._failed_at = -inf
+        self._taken_by = ""
 
     def losses(self, state, cause, now):
         if now > self.deadline:
             yield f"I4: the quorum is not back {WATCHDOG_SECONDS} s after `{self._taken_by}`"
         voters = _voters(state)
-        gone, is_lost = self._voters - voters, self._was_quorate and not state.quorate
+        gone = self._voters - voters
+        is_lost = self._was_quorate and not state.quorate
         if cause and state.quorate and not self._was_quorate:  # Whoever has lowered the votes knows why.
             self._failed_at = -inf
-        self._voters, self._was_quorate = voters, state.quorate
+        self._voters = voters
+        self._was_quorate = state.quorate
         if gone and not cause:
             self._failed_at = now
         if state.quorate or now - self._failed_at < UNFORESEEN_SECONDS:
@@ -32,7 +37,8 @@ class QuorumRule:
                 yield f"I4: {min(gone)} has left while {missing[0]} was offline, which takes the quorum"
             elif cause not in ("reboot", "poweroff") or watched_nodes(state):
                 # The plan announces that a cluster of two has no quorum during a reboot.
-                self.deadline, self._taken_by = now + WATCHDOG_SECONDS, cause
+                self.deadline = now + WATCHDOG_SECONDS
+                self._taken_by = cause
 
 
 def _voters(state):

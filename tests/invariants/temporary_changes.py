@@ -16,16 +16,23 @@ _DISMISSED = "SELECT count(*) FROM activity WHERE message LIKE '% dismissed an u
 
 class UndoRule:
     def __init__(self, rows):
-        self._rows, self._settings, self._present, self._dismissed = rows, {}, {}, 0
+        self._rows = rows
+        self._settings = {}
+        self._present = {}
+        self._dismissed = 0
         self._originals = {}
         """The owner's value of each setting that provd has changed."""
-        self._owners_values, self._was_down = set(), False
+        self._owners_values = set()
+        self._was_down = False
         self._replicas = {}
 
     def follow(self, state, *, is_by_provd):
         """A cluster without a node comes back with saved settings. Its plan says how old those are."""
-        settings, was_down, self._was_down = dict(_settings(state)), self._was_down, not state.online_votes
-        earlier_replicas, self._replicas = self._replicas, dict(_replicas(state))
+        settings = dict(_settings(state))
+        was_down = self._was_down
+        self._was_down = not state.online_votes
+        earlier_replicas = self._replicas
+        self._replicas = dict(_replicas(state))
         # After a pause of the job or a new installation of its target, the next run may copy in full.
         for setting in earlier_replicas.keys() - self._replicas.keys():
             del self._settings[setting]
@@ -41,7 +48,8 @@ class UndoRule:
             elif value != before and self._originals.setdefault(setting, before) == value:
                 del self._originals[setting]
         # During a restore, a guest lacks its lines for a while.
-        self._settings, self._present = self._settings | settings, settings
+        self._settings = self._settings | settings
+        self._present = settings
 
     def unlisted(self):
         changed = [
@@ -52,7 +60,8 @@ class UndoRule:
         if not changed or self._rows("SELECT 1 FROM operations WHERE outcome IS NULL"):
             return
         listed = "\n".join(text for (text,) in self._rows(_LISTED))
-        earlier, [(self._dismissed,)] = self._dismissed, self._rows(_DISMISSED)
+        earlier = self._dismissed
+        [(self._dismissed,)] = self._rows(_DISMISSED)
         for setting in changed:
             name, pattern = setting
             if not re.search(pattern, listed):
@@ -117,10 +126,8 @@ def _settings(state):
         pattern = rf"replication_{guest.vmid}\b|\b{guest.vmid}-\d"
         yield (f"the number of enabled replication jobs of {guest.vmid}", pattern), jobs[guest.vmid]
         # A restore sets the configuration aside. The record of a rescue does not list that.
-        pattern, has_drive = (
-            rf"(?m)^(?!return of).*\b{guest.vmid}\b",
-            any(map(_DRIVE.fullmatch, guest.config)),
-        )
+        pattern = rf"(?m)^(?!return of).*\b{guest.vmid}\b"
+        has_drive = any(map(_DRIVE.fullmatch, guest.config))
         yield (f"whether the configuration of {guest.vmid} has a drive", pattern), has_drive
         for key, line in guest.config.items():
             if re.fullmatch(r"(mp|scsi|virtio|sata|ide)\d+", key):

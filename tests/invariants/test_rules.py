@@ -53,7 +53,8 @@ async def test_a_command_is_judged_by_its_effect(tmp_path, simulation, command, 
 async def test_a_disk_needs_an_operation_and_is_erased_once(tmp_path):
     async with open_world(tmp_path) as world:
         await world.start()
-        machine, outsider = world.machine(1), world.machine(2)
+        machine = world.machine(1)
+        outsider = world.machine(2)
         await world.whole_rebuild(machine)
         assert await world.verdict() == []
         for victim in (machine, outsider):

@@ -14,18 +14,19 @@ _RETURN_GUESTS = {"return_guests", "bring_back_guests", "start_again"}
 
 class WayBackRule:
     def __init__(self, rows):
-        self._rows, self._nodes, self._guests = rows, {}, {}
+        self._rows = rows
+        self._nodes = {}
+        self._guests = {}
         self._taken_offline = set()
         self._displaced = {}
         """The node and the status of each guest before a rebuild has moved or stopped it."""
 
     def removals(self, state, *, is_by_provd):
         """Note what a rebuild takes from its node, and object if that is its place in the cluster."""
-        nodes, self._nodes = self._nodes, {name: node.online for name, node in state.nodes.items()}
-        guests, self._guests = (
-            self._guests,
-            {guest.vmid: (guest.node, guest.status) for guest in state.guests},
-        )
+        nodes = self._nodes
+        self._nodes = {name: node.online for name, node in state.nodes.items()}
+        guests = self._guests
+        self._guests = {guest.vmid: (guest.node, guest.status) for guest in state.guests}
         changed = [vmid for vmid in guests if guests[vmid] != self._guests.get(vmid)]
         self._taken_offline -= {name for name in nodes if self._nodes.get(name, True)}
         for vmid in changed:

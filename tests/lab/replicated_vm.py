@@ -2,7 +2,8 @@
 
 from deploy.lab.cluster import Cluster, Guest, HaResource, ReplicationJob, Storage, replication
 
-DISK, GIB = "tank:vm-100-disk-0", 1 << 30
+DISK = "tank:vm-100-disk-0"
+GIB = 1 << 30
 
 
 def add_replicated_vm(state, gibibytes=200):

@@ -129,7 +129,8 @@ class ScriptedDaemon:
             while True:
                 event = (await receive())["type"]
                 await send({"type": f"{event}.complete"})
-        body, more = b"", True
+        body = b""
+        more = True
         while more:
             message = await receive()
             body += message.get("body", b"")
@@ -138,7 +139,8 @@ class ScriptedDaemon:
         one = Received(scope["method"], scope["path"], headers, body, scope["client"][0])
         reply = self.reply(one)
         self.received.append(one)
-        arrived, self._arrived = self._arrived, trio.Event()
+        arrived = self._arrived
+        self._arrived = trio.Event()
         arrived.set()
         lines = [(b"content-length", str(len(reply.body)).encode())]
         if reply.content_type is not None:

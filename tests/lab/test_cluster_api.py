@@ -542,7 +542,8 @@ async def served_by_newcomer(lab: Lab) -> str:
 async def test_the_certificate_after_a_join(lab: Lab) -> None:
     """For some seconds it alternates with the old one. Old tickets are invalid at once."""
     with lab.cluster.edit() as state:
-        state.timings.old_certificate, state.timings.mixed_certificates = 0.0, 1000.0
+        state.timings.old_certificate = 0.0
+        state.timings.mixed_certificates = 1000.0
     await lab.nursery.start(partial(serve_api, lab.cluster, "pve5", root=lab.newcomer))
     old = await served_by_newcomer(lab)
     async with lab.root_session(NEWCOMER, "local") as client:

@@ -137,7 +137,8 @@ async def test_a_machine_that_is_on_is_not_powered_on(tmp_path: Path) -> None:
     made = prepare(tmp_path / "lab", port=1)
     [spec] = [spec for spec in made.specs if not spec.register]
     machine = made.machine(spec, pace=inf, say=print)
-    checks, checked = count(), trio.Event()
+    checks = count()
+    checked = trio.Event()
 
     def answer(request: httpx.Request) -> httpx.Response:
         if next(checks) == 2:

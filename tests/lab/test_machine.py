@@ -29,7 +29,9 @@ from timeouts import TIMEOUT
 MAC = "02:00:00:00:00:11"
 IP = "127.77.1.11"
 SCRIPT = f"/ipxe/{MAC.replace(':', '-')}"
-ASK, TOLD, HOOK = "/api/boot/answer", "/api/hosts/1/installed", "/api/hosts/1/first-boot-script"
+ASK = "/api/boot/answer"
+TOLD = "/api/hosts/1/installed"
+HOOK = "/api/hosts/1/first-boot-script"
 
 
 @pytest.fixture
@@ -217,7 +219,8 @@ async def test_a_failed_webhook_and_reboot_on_error(
         machine = make(daemon, release=release)
         await run_until(machine, Phase.INSTALLER_SHELL)
         assert machine.has_system
-        daemon.reboot_on_error, daemon.armed = True, True
+        daemon.reboot_on_error = True
+        daemon.armed = True
         machine.boot_order.choose_network_once()
         await run_until(machine, Phase.IDLE)
         assert len(daemon.of(TOLD)) == 2
@@ -425,7 +428,8 @@ async def test_a_first_boot_script_runs_until_it_succeeds(make: Callable[..., Ma
     """After a failure, it runs again at the next boot."""
     async with scripted_daemon() as daemon:
         daemon.first_boot = b"#!/bin/sh\ncd $PROVD_ROOT; echo run >>runs; [ $(wc -l <runs) -gt 1 ]\n"
-        machine, runs = make(daemon), []
+        machine = make(daemon)
+        runs = []
         for _ in range(3):
             await run_until(machine, Phase.IDLE)
             runs.append((machine.root / "runs").read_text().count("run"))

@@ -18,8 +18,10 @@ from deploy.lab.machine.hardware import Disk, Hardware, Lease, gpu_node, nuc
 from deploy.lab.machine.installer import leaked_arguments
 from deploy.lab.machine.udev_filters import all_matches, compile_glob, first_match
 
-MAC, IP = "02:00:00:00:00:01", "127.77.0.11"
-NUC, TOWER = nuc(MAC, IP), gpu_node(MAC, IP)
+MAC = "02:00:00:00:00:01"
+IP = "127.77.0.11"
+NUC = nuc(MAC, IP)
+TOWER = gpu_node(MAC, IP)
 LEASED = attrs.evolve(NUC, lease=Lease(cidr=f"{IP}/24", gateway=IP, dns=IP, hostname="h", domain="d.example"))
 
 GONE = object()

@@ -20,7 +20,9 @@ TOKEN = "provd_0123456789abcdefghijklmnopqrstuvwxyzABCDEFG"
 
 def test_other_programs_can_read_the_iso(tmp_path: Path) -> None:
     write_installer_iso(tmp_path / "a.iso")
-    image, info, package = pycdlib.PyCdlib(), io.BytesIO(), io.BytesIO()
+    image = pycdlib.PyCdlib()
+    info = io.BytesIO()
+    package = io.BytesIO()
     image.open(str(tmp_path / "a.iso"))
     image.get_file_from_iso_fp(info, rr_path="/.cd-info")
     name = f"proxmox-kernel-{KERNEL}-signed_{KERNEL}_amd64.deb"

@@ -174,7 +174,8 @@ def test_qemu_arguments_name_what_the_guest_looks_for(tmp_path: Path) -> None:
 
 def test_kvm_needs_hardware_virtualization(tmp_path: Path) -> None:
     """/dev/kvm may exist without it."""
-    kvm, cpu_info = tmp_path / "kvm", tmp_path / "cpuinfo"
+    kvm = tmp_path / "kvm"
+    cpu_info = tmp_path / "cpuinfo"
     cpu_info.write_text("flags\t\t: fpu svm sse2\n")
     assert accelerator(cpu_info, kvm) == SOFTWARE_EMULATION
     kvm.touch()

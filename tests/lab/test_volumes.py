@@ -10,7 +10,9 @@ from deploy.lab.machine.machine import Machine
 
 
 def test_a_disk_takes_its_volumes_along(tmp_path: Path) -> None:
-    cluster, mac, ip = Cluster.create(tmp_path / "cluster", first_node=None), "02:00:00:00:00:01", "127.0.0.2"
+    cluster = Cluster.create(tmp_path / "cluster", first_node=None)
+    mac = "02:00:00:00:00:01"
+    ip = "127.0.0.2"
     machine = Machine(
         mac=mac,
         ip=ip,

@@ -20,7 +20,9 @@ class Announcement:
     @classmethod
     def of(cls, forecast, known: set[str]) -> "Announcement":
         """The parentheses at the end of a name are a remark, unless the name is one of the `known` paths."""
-        lists, exact, loud = defaultdict(set), set(map(shown, known)), set()
+        lists = defaultdict(set)
+        exact = set(map(shown, known))
+        loud = set()
         for kind in LISTS:
             for item in getattr(forecast, kind, ()):
                 for name in (_without_remark(one, exact) for one in item.names):

@@ -53,7 +53,8 @@ def serve_names(names: socket.socket) -> None:
 
 
 def main() -> None:
-    plain, secure = Server((ROUTER, 80), Site), Server((ROUTER, 443), Site)
+    plain = Server((ROUTER, 80), Site)
+    secure = Server((ROUTER, 443), Site)
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.load_cert_chain(f"{sys.argv[1]}/certificate.pem", f"{sys.argv[1]}/key.pem")
     secure.socket = context.wrap_socket(secure.socket, server_side=True)

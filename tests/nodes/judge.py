@@ -128,12 +128,14 @@ class _Case:
 
     def is_owners(self, path: str) -> bool:
         """Whether a file of the old system has content that no installation has."""
-        old, fresh = self.old.files.get(path), self.fresh.files.get(path)
+        old = self.old.files.get(path)
+        fresh = self.fresh.files.get(path)
         return bool(old and old.type == "-" and old.content != (fresh and fresh.content))
 
     def is_of_other_package(self, path: str) -> bool:
         """Whether a file differs only because its package does, which is judged."""
-        old, new = self.old.files.get(path), self.new.files.get(path)
+        old = self.old.files.get(path)
+        new = self.new.files.get(path)
         if old and new and evolve(old, content=new.content) != new:
             return False
         systems = [one for one in (self.old, self.new) if path in one.files or path in one.owners]

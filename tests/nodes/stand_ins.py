@@ -4,9 +4,13 @@ import struct
 
 from nodes.repositories import SH, Deb, Keys
 
-KERNEL, NEWER_KERNEL, OPT_IN_KERNEL = "6.14.8-2-pve", "6.14.11-4-pve", "6.17.2-1-pve"
-RELEASE, NEWER_RELEASE = "9.0.3", "9.0.11"
-REALTEK, INTEL = "pci:v000010ECd00008125sv*sd*bc*sc*i*", "pci:v00008086d000015B8sv*sd*bc*sc*i*"
+KERNEL = "6.14.8-2-pve"
+NEWER_KERNEL = "6.14.11-4-pve"
+OPT_IN_KERNEL = "6.17.2-1-pve"
+RELEASE = "9.0.3"
+NEWER_RELEASE = "9.0.11"
+REALTEK = "pci:v000010ECd00008125sv*sd*bc*sc*i*"
+INTEL = "pci:v00008086d000015B8sv*sd*bc*sc*i*"
 
 # The machine claims to run the kernel that a boot loader would choose, with its arguments.
 BOOT = """\
@@ -83,7 +87,8 @@ def enable(name: str) -> str:
 
 def module(name: str, device: str) -> bytes:
     """An ELF file with only what modinfo and depmod read. `device` is an alias."""
-    names, facts = b"\0.shstrtab\0.modinfo\0", f"name={name}\0alias={device}\0".encode()
+    names = b"\0.shstrtab\0.modinfo\0"
+    facts = f"name={name}\0alias={device}\0".encode()
     header = struct.pack("<16sHHIQQQI6H", b"\x7fELF\2\1\1", 1, 62, 1, 0, 0, 64, 0, 64, 0, 0, 64, 3, 1)
     sections = ((0, 0, 0, 0), (1, 3, 256, len(names)), (11, 1, 256 + len(names), len(facts)))
     table = b"".join(struct.pack("<II16xQQ24x", *section) for section in sections)
@@ -92,7 +97,8 @@ def module(name: str, device: str) -> bytes:
 
 def kernel(release: str) -> list[Deb]:
     """The kernel, and the package of its series."""
-    version, series = release.removesuffix("-pve"), release.rsplit(".", 1)[0]
+    version = release.removesuffix("-pve")
+    series = release.rsplit(".", 1)[0]
     files = {
         f"/boot/vmlinuz-{release}": release,
         f"/usr/lib/modules/{release}/kernel/r8169.ko": module("r8169", REALTEK),
@@ -111,7 +117,8 @@ def kernel(release: str) -> list[Deb]:
 
 
 def headers(release: str) -> list[Deb]:
-    version, series = release.removesuffix("-pve"), release.rsplit(".", 1)[0]
+    version = release.removesuffix("-pve")
+    series = release.rsplit(".", 1)[0]
     files = {
         f"/usr/lib/modules/{release}/build/{name}": ""
         for name in ("include/version.h", "Makefile", ".config")

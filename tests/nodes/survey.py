@@ -14,7 +14,8 @@ from attrs import Factory, evolve, frozen
 from nodes.installation import is_part_of_installation
 from nodes.node import Node
 
-ACL_USER, ACL_GROUP = 2, 8
+ACL_USER = 2
+ACL_GROUP = 8
 FIRST_PERSON = 1000
 """Lower numbers of users and groups depend on the order in which packages were installed."""
 
@@ -78,7 +79,8 @@ def _rows(root: Path, name: str) -> list[list[str]]:
 
 
 def _accounts(root: Path) -> Iterator[tuple[tuple[str, str], str]]:
-    groups, passwords = _rows(root, "group"), {row[0]: row[1] for row in _rows(root, "shadow")}
+    groups = _rows(root, "group")
+    passwords = {row[0]: row[1] for row in _rows(root, "shadow")}
     passwords["root"] = "from the installer"
     for name, _, number, members in groups:
         yield ("group", name), number if int(number) >= FIRST_PERSON else "system"
@@ -110,7 +112,9 @@ def _settings(node: Node) -> Iterator[tuple[tuple[str, str], str]]:
 def _files(node: Node) -> dict[str, File]:
     users = {int(row[2]): row[0] for row in _rows(node.root, "passwd")}
     groups = {int(row[2]): row[0] for row in _rows(node.root, "group")}
-    files, inodes, waiting = {}, defaultdict(list), [""]
+    files = {}
+    inodes = defaultdict(list)
+    waiting = [""]
     while waiting:
         directory = waiting.pop()
         for name in os.listdir(f"{node.root}{directory}"):
@@ -179,7 +183,8 @@ def _needed_by(installed: list[dict[str, str]]) -> Mapping[str, set[str]]:
 
 
 def _owners(root: Path, status: list[dict[str, str]], files: Mapping[str, File]) -> Mapping[str, set[str]]:
-    info, owners = root / "var/lib/dpkg/info", defaultdict(set)
+    info = root / "var/lib/dpkg/info"
+    owners = defaultdict(set)
     digests = {
         path: digest
         for one in status

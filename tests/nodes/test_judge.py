@@ -80,7 +80,8 @@ def test_a_package_announces_only_its_intact_files_and_its_own_dependencies():
 
 @pytest.mark.parametrize("package", [Package("2.0"), Package(hold=True), Package(manual=False)])
 def test_a_package_comes_back_with_its_version_and_marks(package):
-    old, new = System(packages={"app": package}), System(packages={"app": Package()})
+    old = System(packages={"app": package})
+    new = System(packages={"app": Package()})
     assert verdict(old, new, comes_back=["app"]) == ["false promise app"]
     assert verdict(old, new, comes_back=["app"], changes=["app (as the installer has it)"]) == []
 

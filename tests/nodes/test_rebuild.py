@@ -31,7 +31,8 @@ MOST_LINES = 12
 
 @pytest.mark.parametrize(("number", "choice"), NODES)
 def test_each_difference_was_announced(number, choice, capfd):
-    seed, owner = f"{os.getenv('PROVD_SEED', '')} {number}", Owner()
+    seed = f"{os.getenv('PROVD_SEED', '')} {number}"
+    owner = Owner()
     random = Random(seed)
     changes = draw(random, SHARES[number % len(SHARES)])
     connected = random.random() < 0.5

@@ -15,6 +15,7 @@ from provd.domain.recovery.failback import OldVolume, RescuedGuest
 from provd.operation_registry import REGISTRY
 from provd.operations.unfinished import dismiss
 from provd.provisioning.callbacks.disk_reports import _lost_copies
+from provd.recovery.failback.choices import discard
 from provd.recovery.replace.checks import copies
 from provd.recovery.replace.facts import ReplacementFacts
 from provd.store import hosts, operations, unfinished_steps

@@ -79,7 +79,8 @@ class World:
     clean_up: CleanUp = field(factory=CleanUp)
 
     def operations(self, workflow: ScriptedWorkflow) -> AbstractAsyncContextManager[Operations]:
-        workflow.undo, workflow.on_failure = self.clean_up.run, self.clean_up.on_failure
+        workflow.undo = self.clean_up.run
+        workflow.on_failure = self.clean_up.on_failure
         return open_operations(self.app_state, workflow)
 
     def state(self) -> State:
@@ -556,7 +557,8 @@ async def test_a_bug_in_the_end_of_an_operation_does_not_end_the_daemon(
 
     async with open_world(tmp_path) as world:
         workflow = ScriptedWorkflow(fail)
-        workflow.undo, workflow.on_failure = fail, on_failure
+        workflow.undo = fail
+        workflow.on_failure = on_failure
         async with open_operations(world.app_state, workflow) as running:
             ended = await over(world, await running.start(world.host.id, Kind.REBUILD, "ann"))
         assert (ended.outcome, world.locks()) == (Outcome.FAILED, 0)

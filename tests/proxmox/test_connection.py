@@ -95,7 +95,8 @@ async def test_uses_another_member_if_the_configured_one_is_down(tmp_path: Path)
 async def test_an_offline_member_comes_last_until_it_is_back(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    asked, ask = [], ClusterConnection._ask
+    asked = []
+    ask = ClusterConnection._ask
 
     async def counted(self, candidate, login):
         asked.append(candidate.name)
@@ -104,12 +105,14 @@ async def test_an_offline_member_comes_last_until_it_is_back(
     async with open_lab(tmp_path) as lab:
         await lab.served_by()
         with lab.cluster.edit() as state:
-            state.faults.peer_down, state.nodes["pve1"].online = ["pve1"], False
+            state.faults.peer_down = ["pve1"]
+            state.nodes["pve1"].online = False
         other = await lab.served_by()
         monkeypatch.setattr(ClusterConnection, "_ask", counted)
         assert (await lab.served_by(), asked) == (other, [other])
         with lab.cluster.edit() as state:
-            state.faults.peer_down, state.nodes["pve1"].online = [], True
+            state.faults.peer_down = []
+            state.nodes["pve1"].online = True
         await lab.served_by()
         assert asked[:3] == [other, other, "pve1"]  # Its API may not listen again yet.
 

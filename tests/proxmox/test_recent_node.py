@@ -37,7 +37,8 @@ async def test_one_request_confirms_the_quorum_and_lists_the_present_services(la
 @pytest.mark.parametrize("down", [[], ["pve1"]], ids=["cut off", "dead"])
 async def test_another_node_answers_as_soon_as_the_recent_one_drops_out(lab, down):
     with lab.cluster.edit() as state:
-        state.faults.peer_down, state.nodes["pve1"].online = down, False
+        state.faults.peer_down = down
+        state.nodes["pve1"].online = False
     assert await reader(lab) in ("pve2", "pve3")
 
 

@@ -28,7 +28,9 @@ from namespaces import obstacle
 from timeouts import TIMEOUT
 
 CHECKOUT = Path(__file__).parents[2]
-CHECKOUT_INSIDE, LIBRARIES_INSIDE, BACKEND_INSIDE = "/srv/provd", "/srv/libraries", "/srv/backend"
+CHECKOUT_INSIDE = "/srv/provd"
+LIBRARIES_INSIDE = "/srv/libraries"
+BACKEND_INSIDE = "/srv/backend"
 LINK = "https://192.0.2.1:8080/sign-in?token="
 """How a sign-in link begins, after `Container.connect`."""
 CACHE = Path("/var/cache/provd-tests")
@@ -66,7 +68,8 @@ needs_containers = pytest.mark.skipif(
 def cached(name: str, build: Callable[[Path], None]) -> Path:
     """The directory `name` in the cache. One process builds it if it is missing."""
     CACHE.mkdir(parents=True, exist_ok=True)
-    done, new = CACHE / name, CACHE / f"{name}.new"
+    done = CACHE / name
+    new = CACHE / f"{name}.new"
     with exclusive(new):
         if not done.exists():
             shutil.rmtree(new, ignore_errors=True)
@@ -94,7 +97,8 @@ def debian(release: str, packages: str = "") -> Path:
 
 def libraries(release: str) -> Path:
     """Wheels of the locked libraries."""
-    lock, python = (CHECKOUT / "requirements.lock").read_text(), PYTHON[release]
+    lock = (CHECKOUT / "requirements.lock").read_text()
+    python = PYTHON[release]
 
     def build(new: Path) -> None:
         wanted = new / "requirements"
@@ -213,7 +217,8 @@ class Container:
             with suppress(ProcessLookupError):
                 os.kill(self.leader or self._nspawn.pid, signal.SIGKILL)
             self._nspawn.wait(TIMEOUT)
-            self._nspawn, self.leader = None, 0
+            self._nspawn = None
+            self.leader = 0
         for top in CGROUPS:
             for path, _, _ in os.walk(top / self.name, topdown=False):
                 os.rmdir(path)

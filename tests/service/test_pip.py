@@ -28,7 +28,8 @@ def test_from_a_wheel_to_a_rebuilt_member_with_commands(tmp_path: Path, compiled
         neighbours(machine.leader, tmp_path / "lab") as others,
     ):
         (machine.root / "srv/password").write_text(CLUSTER_PASSWORD)
-        password, member = "--password-file /srv/password", NODES[0]
+        password = "--password-file /srv/password"
+        member = NODES[0]
         for command in (
             "settings confirm-network --yes",
             f"settings set proxmox.iso_mirror {MIRROR}",

@@ -18,7 +18,9 @@ class Clock(trio.abc.Clock):
     """Stands still unless it is advanced. Its timers are for threads and processes."""
 
     def __init__(self):
-        self._seconds, self._timers, self._order = 0.0, [], count()
+        self._seconds = 0.0
+        self._timers = []
+        self._order = count()
         self._file = os.memfd_create("clock")
         self.path = f"/proc/{os.getpid()}/fd/{self._file}"
         """A file with the time, in the format of /proc/uptime."""
@@ -57,7 +59,8 @@ class MachineClock(WallClock):
     """The clock of provd's machine, which is `ahead` seconds ahead of the true time."""
 
     def __init__(self, clock):
-        self._clock, self.ahead = clock, 0.0
+        self._clock = clock
+        self.ahead = 0.0
 
     def time(self):
         return self._clock.time() + self.ahead

@@ -33,9 +33,12 @@ class SimulatedDaemon:
     def __init__(self, simulation, configuration, *, log, environ, before=None):
         self.returncode = self.parts = None
         self.is_killed = False
-        self._scope, self._ended, self._started = trio.CancelScope(), trio.Event(), trio.Event()
+        self._scope = trio.CancelScope()
+        self._ended = trio.Event()
+        self._started = trio.Event()
         self._signals, signals = trio.open_memory_channel(inf)
-        self._directories, self._files_at_kill = [], {}
+        self._directories = []
+        self._files_at_kill = {}
         runtime = simulation.runtime(is_cut_off=lambda: self.is_killed)
         runtime = evolve(runtime, open_signal_receiver=lambda *_: nullcontext(signals))
         simulation.nursery.start_soon(
@@ -91,7 +94,8 @@ class SimulatedDaemon:
             finally:
                 for directory, copy in self._files_at_kill.items():
                     _put_back(copy, directory)
-                self.parts, self.returncode = None, -signal.SIGKILL if self.is_killed else status
+                self.parts = None
+                self.returncode = -signal.SIGKILL if self.is_killed else status
                 self._started.set()
                 self._ended.set()
 

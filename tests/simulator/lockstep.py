@@ -30,10 +30,13 @@ class Thread:
     """A thread of this process or of a descendant."""
 
     def __init__(self, pid, tid):
-        self.pid, self.tid = pid, tid
+        self.pid = pid
+        self.tid = tid
         self.progress = self.wait = None
         """Its scheduling statistics, and the kernel function in which it slept, at the last look."""
-        self.children, self.siblings, self.has_timer = [], [], False
+        self.children = []
+        self.siblings = []
+        self.has_timer = False
         self._files = {}
 
     def read(self, name):
@@ -43,7 +46,8 @@ class Thread:
 
     def works(self):
         """Raises `OSError` if it is gone."""
-        before, self.wait = self.wait, self.read("wchan")
+        before = self.wait
+        self.wait = self.read("wchan")
         if self.wait == before != b"0" and self.read("schedstat") == self.progress:
             return False
         # The state alone is not enough: a thread can be preempted on its way to sleep.
@@ -88,9 +92,11 @@ class Lockstep:
         self.commands = set()
         """The PIDs of children with a session of their own, for whose end somebody waits."""
         self.terminals = []
-        self._clock, self._on_process_work = clock, on_process_work
+        self._clock = clock
+        self._on_process_work = on_process_work
         self._loop = Thread(os.getpid(), threading.get_native_id())
-        self._threads, self._listeners = {}, []
+        self._threads = {}
+        self._listeners = []
         self._earlier = set(self._own_children())
         self._ignored = {pid for pid in self._earlier if not _runs(pid, b"multiprocessing.forkserver")}
         _adopt_orphans(True)
@@ -100,7 +106,8 @@ class Lockstep:
 
         `ended` is a descriptor that becomes readable when the work is probably over.
         """
-        has_worked, began = False, time.monotonic()
+        has_worked = False
+        began = time.monotonic()
         while True:
             self._flush_terminals()
             busy, has_moved = self._scan()
@@ -108,7 +115,8 @@ class Lockstep:
                 if has_worked:
                     self._start_timers()
                 return has_worked
-            has_worked, waited = True, time.monotonic() - began
+            has_worked = True
+            waited = time.monotonic() - began
             if waited > BUSY_SECONDS:
                 raise StillBusy(f"a thread or process has worked for {BUSY_SECONDS} s of real time")
             if busy is not None and ended is not None:
@@ -146,7 +154,8 @@ class Lockstep:
         own = self._loop
         left = [(own.pid, tid) for tid in _threads_of(own.pid) if tid != own.tid]
         left += [(pid, pid) for pid in map(int, own.read("children").split())]
-        seen, has_moved = set(), False
+        seen = set()
+        has_moved = False
         while left:
             pid, tid = left.pop()
             if pid in self._ignored or tid in seen:
@@ -157,7 +166,8 @@ class Lockstep:
                 if thread.works():
                     return thread, True
                 if (progress := thread.read("schedstat")) != thread.progress:
-                    thread.progress, has_moved = progress, True
+                    thread.progress = progress
+                    has_moved = True
                     self._inspect(thread)
             except OSError:
                 self._forget(tid)

@@ -20,8 +20,10 @@ def _fingerprint(pem):
 
 class Transport(httpx.AsyncBaseTransport):
     def __init__(self, simulation, is_cut_off, fingerprint, legacy_tls):
-        self._simulation, self._is_cut_off = simulation, is_cut_off
-        self._pinned, self._legacy_tls = fingerprint, legacy_tls
+        self._simulation = simulation
+        self._is_cut_off = is_cut_off
+        self._pinned = fingerprint
+        self._legacy_tls = legacy_tls
         self._real = None
         self._idle = {}
         """By server: when the kept connection expires, and a function that says whether it is open."""

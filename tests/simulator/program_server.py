@@ -24,8 +24,11 @@ class Killed(BaseException):
 class Call(threading.Thread):
     def __init__(self, work, caller):
         super().__init__(target=copy_context().run, args=(work, self), daemon=True)
-        self.caller, self.root, self.is_killed = caller, "", False
-        self.awake, self.streams = threading.Event(), None
+        self.caller = caller
+        self.root = ""
+        self.is_killed = False
+        self.awake = threading.Event()
+        self.streams = None
 
     def has_caller(self):
         try:
@@ -39,8 +42,10 @@ class ProgramServer:
 
     def __init__(self, clock):
         self.address = f"provd-lab-programs-{uuid.uuid4()}"
-        self._clock, self._listener = clock, listen(self.address)
-        self._turn, self._calls = threading.Lock(), set()
+        self._clock = clock
+        self._listener = listen(self.address)
+        self._turn = threading.Lock()
+        self._calls = set()
 
     def start(self):
         self._acceptor = threading.Thread(target=copy_context().run, args=(self._accept,), daemon=True)
@@ -64,7 +69,8 @@ class ProgramServer:
         if not isinstance(call, Call):  # A test has called the program as a function.
             self._clock.advance(seconds)
             return
-        own_streams, (sys.stdout, sys.stderr) = (sys.stdout, sys.stderr), call.streams
+        own_streams = (sys.stdout, sys.stderr)
+        (sys.stdout, sys.stderr) = call.streams
         call.awake.clear()
         self._clock.call_later(seconds, call.awake.set)
         self._turn.release()
@@ -91,7 +97,8 @@ class ProgramServer:
     def _serve(self, call):
         with call.caller, suppress(ConnectionError):
             if request := call.caller.recv(1 << 16):
-                call.root, status = os.fsdecode(request.partition(b"\0")[0]), KILLED
+                call.root = os.fsdecode(request.partition(b"\0")[0])
+                status = KILLED
                 with self._turn, suppress(Killed):
                     call.streams = sys.stdout, sys.stderr
                     self._clock.advance(PROGRAM_SECONDS)

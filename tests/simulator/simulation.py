@@ -45,20 +45,26 @@ class Simulation:
     """The lab's `Simulator`. Code that runs in it finds it in `SIMULATOR`."""
 
     def __init__(self, seed):
-        self.seed, self.trace = seed, []
+        self.seed = seed
+        self.trace = []
         self.limit = LIMIT
         """After these simulated seconds, the run counts as a hang."""
         self.execute = ssh.SshServer.execute
         """Runs each SSH command. A test wraps it to let commands fail or hang."""
         self.waits = []
         """What each task and process waited for at `note_waits`."""
-        self.ssh_servers, self.api_servers = {}, {}
+        self.ssh_servers = {}
+        self.api_servers = {}
         self.observers = {}
         """The judge of each cluster, by its directory."""
         self.serve_ssh = partial(ssh.serve, self)
-        self._changes, self._has_changed = ChangeSignal(), False
-        self._messages, self._quiet = 0, trio.lowlevel.ParkingLot()
-        self._draws, self._turns, self._hang = Counter(), 0, None
+        self._changes = ChangeSignal()
+        self._has_changed = False
+        self._messages = 0
+        self._quiet = trio.lowlevel.ParkingLot()
+        self._draws = Counter()
+        self._turns = 0
+        self._hang = None
 
     def run(self, main):
         """Return the result of the async function `main`. Raises `Hang`."""

@@ -14,7 +14,8 @@ from deploy.lab.machine.processes import kill_tree
 from provd.domain.errors import SshFailed
 from provd.system.ssh_session import OUTPUT_LIMIT, Completed, HostKey, Session
 
-LOGIN_SECONDS, ROUND_TRIP_SECONDS = 0.05, 0.02
+LOGIN_SECONDS = 0.05
+ROUND_TRIP_SECONDS = 0.02
 PIPE_SIZE = 1 << 20
 FOR_ANY_SHELL = re.compile(r"(?:[\w@%+=:,./~ -]|&&|\\['\\]|'[^'\\]*')*+")
 """A command line that means the same to bash, zsh and fish."""
@@ -24,10 +25,15 @@ class SshServer:
     """The sshd of one boot of a machine."""
 
     def __init__(self, simulation, root, environment, nursery):
-        self.root, self.places, self.sessions, self.is_paused = root, (), set(), False
+        self.root = root
+        self.places = ()
+        self.sessions = set()
+        self.is_paused = False
         kinds = (root / f"etc/ssh/ssh_host_{kind}_key.pub" for kind in ("ed25519", "ecdsa", "rsa"))
         self.host_keys = [HostKey.parse(file.read_text()) for file in kinds if file.exists()]
-        self._simulation, self._environment, self._nursery = simulation, environment, nursery
+        self._simulation = simulation
+        self._environment = environment
+        self._nursery = nursery
         self._listeners = []
 
     def pause(self, is_paused):
@@ -66,12 +72,14 @@ class SshServer:
 
     async def execute(self, command, stdin):
         """Return a `CompletedProcess`. After a cancellation the command goes on, but cannot print."""
-        lockstep, outputs = self._simulation.lockstep, (bytearray(), bytearray())
+        lockstep = self._simulation.lockstep
+        outputs = (bytearray(), bytearray())
         with ExitStack() as stack:
             for judge in self._simulation.observers.values():
                 stack.enter_context(judge.during(command))
             process, streams = self._start(command, stdin, stack)
-            pidfd, ended = os.pidfd_open(process.pid), trio.Event()
+            pidfd = os.pidfd_open(process.pid)
+            ended = trio.Event()
             lockstep.commands.add(process.pid)
             self._nursery.start_soon(self._supervise, process, pidfd, ended)
             self._simulation.settle(pidfd)
@@ -82,7 +90,8 @@ class SshServer:
         return subprocess.CompletedProcess(command, process.returncode, *map(bytes, outputs))
 
     def _start(self, command, stdin, stack):
-        streams, ends = [], []
+        streams = []
+        ends = []
         with open(os.memfd_create("stdin"), "w+b") as source, ExitStack() as inherited:
             source.write(stdin)
             source.seek(0)
@@ -154,8 +163,11 @@ async def open_session(simulation, is_cut_off, address, port, peer):
 
 class SimulatedSession(Session):
     def __init__(self, simulation, server, is_cut_off, address, peer):
-        self.peer, self._address = peer, address
-        self._simulation, self._server, self._is_cut_off = simulation, server, is_cut_off
+        self.peer = peer
+        self._address = address
+        self._simulation = simulation
+        self._server = server
+        self._is_cut_off = is_cut_off
         self._commands = set()
         server.sessions.add(self)
 
@@ -173,7 +185,8 @@ class SimulatedSession(Session):
             await self._simulation.wait_for_change()
         if not await self._exchange(LOGIN_SECONDS):
             raise self.failed("the connection was closed")
-        types, keys = {key.type for key in pinned or ()}, self._server.host_keys
+        types = {key.type for key in pinned or ()}
+        keys = self._server.host_keys
         return next((key for key in keys if key.type in types), keys[0])
 
     async def log_in(self, user, key):
@@ -227,11 +240,13 @@ class FinishedOutput:
     """The `OutputStream` of a command that has ended."""
 
     def __init__(self, done):
-        self._done, self._rest = done, memoryview(done.stdout)
+        self._done = done
+        self._rest = memoryview(done.stdout)
 
     async def receive(self):
         await trio.lowlevel.checkpoint()
-        piece, self._rest = self._rest[:PIPE_SIZE], self._rest[PIPE_SIZE:]
+        piece = self._rest[:PIPE_SIZE]
+        self._rest = self._rest[PIPE_SIZE:]
         return bytes(piece)
 
     async def result(self):

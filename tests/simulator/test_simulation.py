@@ -34,7 +34,8 @@ async def test_no_time_passes_while_a_script_works(simulation, tmp_path):
 
 
 async def test_no_task_runs_while_a_thread_works(simulation):
-    states, seen = ["waiting"], set()
+    states = ["waiting"]
+    seen = set()
 
     def work():
         states.append("working")

@@ -18,7 +18,9 @@ from provd.store.change_signal import ChangeSignal
 from provd.store.database import connect, migrate, migrations, now, open_store, timestamp
 from provd.store.host_changes import AppState
 
-MINUTE, HOUR, DAY = timedelta(minutes=1), timedelta(hours=1), timedelta(days=1)
+MINUTE = timedelta(minutes=1)
+HOUR = timedelta(hours=1)
+DAY = timedelta(days=1)
 DAILY = BackgroundJob(name="daily", done="worked", every=DAY, overdue_after=2 * DAY)
 
 
@@ -106,7 +108,9 @@ async def test_an_excuse_renews_only_a_chance_that_was_not_used(store, clock):
 async def test_a_subject_that_hangs_delays_only_itself_and_one_that_is_gone_is_forgotten(
     store, clock, nursery
 ):
-    subjects, tried, released = ["nas", "pve1"], [], trio.Event()
+    subjects = ["nas", "pve1"]
+    tried = []
+    released = trio.Event()
 
     async def work(subject):
         tried.append(subject)
@@ -133,7 +137,8 @@ async def test_a_subject_that_hangs_delays_only_itself_and_one_that_is_gone_is_f
 async def test_frequent_work_is_saved_hourly_and_also_counts_without_a_database(
     store, clock, nursery, monkeypatch
 ):
-    often, saved = evolve(DAILY, every=MINUTE, overdue_after=5 * MINUTE), set()
+    often = evolve(DAILY, every=MINUTE, overdue_after=5 * MINUTE)
+    saved = set()
     app_state = start(store, often)
     await app_state.background_jobs.report(often)
     nursery.start_soon(run_background_jobs, app_state)

@@ -117,7 +117,8 @@ def test_replaces_a_damaged_database(store: Store, tmp_path: Path) -> None:
 
 def test_copies_the_database_before_a_migration(tmp_path: Path) -> None:
     """Also restores a backup of an older schema."""
-    path, steps = tmp_path / "provd.db", migrations()
+    path = tmp_path / "provd.db"
+    steps = migrations()
     with closing(sqlite3.connect(path, isolation_level=None)) as db:
         migrate(db, steps[:-1])
     with open_store(path):

@@ -163,7 +163,9 @@ def traced(store: Store, statement: str) -> Iterator[list[str]]:
 @asynccontextmanager
 async def held_up(store: Store) -> AsyncIterator[tuple[Queue, trio.Nursery]]:
     """What is started in the nursery waits until the body ends; then all of it is written."""
-    queue, started, go_on = Queue(store), trio.Event(), threading.Event()
+    queue = Queue(store)
+    started = trio.Event()
+    go_on = threading.Event()
 
     def hold(db: sqlite3.Connection) -> None:
         trio.from_thread.run_sync(started.set)

@@ -41,7 +41,8 @@ def test_reads_a_departure_as_written(db: Db, stage: Stage) -> None:
 
 def test_changes_the_stage_of_one_operation_only(db: Db) -> None:
     """Other operations keep their stage."""
-    one, other = begin(db, 1), begin(db, 2)
+    one = begin(db, 1)
+    other = begin(db, 2)
     for operation in (one, other):
         departures.put(db, operation.id, DEPARTURE)
     departures.set_stage(db, one.id, Stage.LEFT)
@@ -85,7 +86,8 @@ def test_which_nodes_operations_are_changing(db: Db) -> None:
 
 def test_one_operation_holds_the_membership_lock(db: Db) -> None:
     """Acquiring it again keeps the start time. Other operations do not get it."""
-    one, other = begin(db, 1), begin(db, 2)
+    one = begin(db, 1)
+    other = begin(db, 2)
     assert departures.lock_holder(db) is None
     assert departures.acquire_lock(db, one.id, NOW)
     assert departures.acquire_lock(db, one.id, NOW + timedelta(minutes=1))
@@ -95,7 +97,8 @@ def test_one_operation_holds_the_membership_lock(db: Db) -> None:
 
 def test_only_the_holder_releases_the_lock(db: Db) -> None:
     """Otherwise releasing is a no-op. Host locks are not affected."""
-    one, other = begin(db, 1), begin(db, 2)
+    one = begin(db, 1)
+    other = begin(db, 2)
     departures.acquire_lock(db, one.id, NOW)
     departures.release_lock(db, other.id)
     assert not departures.acquire_lock(db, other.id, NOW)

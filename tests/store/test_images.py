@@ -52,7 +52,8 @@ def test_unknown_images(db: Db) -> None:
 
 def test_the_first_image_is_the_default(db: Db) -> None:
     """Until another one is set. The schema allows only one default."""
-    first, second = add(db, "a"), add(db, "b", 1)
+    first = add(db, "a")
+    second = add(db, "b", 1)
     assert (first.is_default, second.is_default) == (True, False)
     images.set_default(db, second.id)
     assert [image.name for image in images.everything(db) if image.is_default] == ["b"]
@@ -70,7 +71,8 @@ def test_rejects_a_duplicate_name(db: Db) -> None:
 
 def test_the_default_can_only_be_removed_last(db: Db) -> None:
     """The next default must be an explicit choice."""
-    first, second = add(db, "a"), add(db, "b")
+    first = add(db, "a")
+    second = add(db, "b")
     with pytest.raises(Conflict, match="Set another default first"):
         images.remove(db, first.id)
     images.remove(db, second.id)

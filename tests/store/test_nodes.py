@@ -15,7 +15,8 @@ def cluster_node(name: str) -> KnownNode:
 
 async def test_lists_the_most_recently_seen_members_first(store: Store) -> None:
     """With all fields."""
-    old, new = evolve(cluster_node("pve1"), seen_at=now() - timedelta(days=1)), cluster_node("pve2")
+    old = evolve(cluster_node("pve1"), seen_at=now() - timedelta(days=1))
+    new = cluster_node("pve2")
     await store.write(lambda db: nodes.remember(db, [old, new]))
     assert store.read(nodes.everyone) == (new, old)
 

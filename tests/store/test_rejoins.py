@@ -25,7 +25,8 @@ def retry(number: int = 17, expires_at: datetime = NOW + timedelta(days=1)) -> R
 
 def test_reads_a_retry_as_written(db: Db) -> None:
     """Only for its host. Its operation may be deleted already."""
-    host, other = register(db, 1), register(db, 2)
+    host = register(db, 1)
+    other = register(db, 2)
     rejoins.put(db, host.id, retry())
     assert rejoins.of(db, host.id, NOW) == retry()
     assert rejoins.of(db, other.id, NOW) is None
@@ -50,7 +51,8 @@ def test_it_expires(db: Db) -> None:
 
 def test_deletes_only_expired_keys(db: Db) -> None:
     """Valid keys are kept."""
-    old, young = register(db, 1), register(db, 2)
+    old = register(db, 1)
+    young = register(db, 2)
     rejoins.put(db, old.id, retry(17, NOW))
     rejoins.put(db, young.id, retry(18, NOW + TICK))
     rejoins.forget_expired(db, NOW)
@@ -59,7 +61,8 @@ def test_deletes_only_expired_keys(db: Db) -> None:
 
 def test_deletes_the_key_on_request_or_with_its_host(db: Db) -> None:
     """Deleting a missing key is a no-op."""
-    one, other = register(db, 1), register(db, 2)
+    one = register(db, 1)
+    other = register(db, 2)
     for host in (one, other):
         rejoins.put(db, host.id, retry())
     rejoins.forget(db, one.id)

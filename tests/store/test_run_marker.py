@@ -102,7 +102,8 @@ async def test_saves_each_change_and_reports_a_clock_jump(
     store: Store, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, nursery: trio.Nursery
 ) -> None:
     """A rolled-back VM notices at the next synchronization of its clock."""
-    signal, seen = ChangeSignal(), trio.Event()
+    signal = ChangeSignal()
+    seen = trio.Event()
     reasons: list[str] = []
     seconds = run_marker.boot_seconds()
     monkeypatch.setattr(run_marker, "boot_seconds", lambda: seconds)

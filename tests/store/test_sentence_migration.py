@@ -19,8 +19,10 @@ from provd.store.json_columns import from_json, to_json
 from provd.store.updates import pending, version_lags
 from provd.web.provisioning.system_disks import inspected_disk_view
 
-QEMU, SERVER = Lag("pve-qemu-kvm", "1:10.1.2-3", "11.0.0-1~rc1"), Lag("qemu-server", "9.0.1", "9.1.10")
-OF_QEMU, OF_SERVER = "pve-qemu-kvm 1:10.1.2-3 instead of 11.0.0-1~rc1", "qemu-server 9.0.1 instead of 9.1.10"
+QEMU = Lag("pve-qemu-kvm", "1:10.1.2-3", "11.0.0-1~rc1")
+SERVER = Lag("qemu-server", "9.0.1", "9.1.10")
+OF_QEMU = "pve-qemu-kvm 1:10.1.2-3 instead of 11.0.0-1~rc1"
+OF_SERVER = "qemu-server 9.0.1 instead of 9.1.10"
 
 
 def insert(db, table, **row):
@@ -31,7 +33,8 @@ def insert(db, table, **row):
 def db():
     """It has host 1 with operation 1."""
     with closing(sqlite3.connect(":memory:", isolation_level=None)) as db:
-        db.row_factory, at = sqlite3.Row, timestamp(now())
+        db.row_factory = sqlite3.Row
+        at = timestamp(now())
         migrate(db, migrations()[:56])
         host = {"hostname": "pve1", "mac": "02:00:00:00:00:01", "server_type": "nuc", "options": "{}"}
         insert(db, "hosts", **host, state="ready", state_since=at, registered_at=at)

@@ -15,7 +15,8 @@ from provd.store.database import Db
 from provd.store.operations import SealedKey
 
 NOW = datetime(2026, 11, 22, 12, 0, 0, tzinfo=UTC)
-A, B = Mac("02:00:00:00:00:0a"), Mac("02:00:00:00:00:0b")
+A = Mac("02:00:00:00:00:0a")
+B = Mac("02:00:00:00:00:0b")
 
 
 def register(db: Db, name: str = "nuc1", mac: Mac = A) -> Host:

@@ -67,7 +67,8 @@ def certificate(tmp_path_factory: pytest.TempPathFactory) -> Certificate:
         .sign(key, hashes.SHA256())
     )
     path = tmp_path_factory.mktemp("tls") / "server.pem"
-    pem, no_password = serialization.Encoding.PEM, serialization.NoEncryption()
+    pem = serialization.Encoding.PEM
+    no_password = serialization.NoEncryption()
     path.write_bytes(
         key.private_bytes(pem, serialization.PrivateFormat.PKCS8, no_password) + made.public_bytes(pem)
     )
@@ -214,8 +215,10 @@ def test_nested_errors_become_one_line(texts: list[str], explicit: bool) -> None
 
 def test_handles_errors_that_cause_each_other() -> None:
     """Each one is used once."""
-    one, other = ValueError("one"), ValueError("other")
-    one.__cause__, other.__cause__ = other, one
+    one = ValueError("one")
+    other = ValueError("other")
+    one.__cause__ = other
+    other.__cause__ = one
     assert describe_failure(one) == "other"
 
 

@@ -71,7 +71,8 @@ class Journal:
             name, equals, value = head.partition(b"=")
             if not equals:
                 size = int.from_bytes(data[:8], "little")
-                value, data = data[8 : 8 + size], data[9 + size :]
+                value = data[8 : 8 + size]
+                data = data[9 + size :]
             fields[name.decode()] = value.decode()
         return fields
 

@@ -48,7 +48,8 @@ def test_body_is_the_middle_of_the_public_line() -> None:
 
 def test_pairs_differ_and_hide_their_seed() -> None:
     """Keys are random, and `repr` does not show the secret."""
-    one, other = KeyPair.generate("x"), KeyPair.generate("x")
+    one = KeyPair.generate("x")
+    other = KeyPair.generate("x")
     assert one != other
     assert one.body != other.body
     assert "seed" not in repr(one)

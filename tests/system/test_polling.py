@@ -10,7 +10,8 @@ from provd.system.polling import Pauses
 async def test_a_short_wait_ends_soon_and_a_long_one_asks_seldom(
     autojump_clock, ready_after, latest, most_checks
 ):
-    pauses, checks = Pauses(5), 0
+    pauses = Pauses(5)
+    checks = 0
     while trio.current_time() < ready_after:
         checks += 1
         await pauses.wait()

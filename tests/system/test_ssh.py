@@ -175,7 +175,8 @@ async def test_one_session_runs_many_commands(sshd: Sshd) -> None:
 
 async def test_the_end_of_input_never_follows_the_close_of_its_channel(sshd, monkeypatch):
     """Its thread is held until sshd has forgotten the channel, or it is clear that this cannot happen."""
-    send, is_closed = paramiko.Transport._send_user_message, threading.Event()
+    send = paramiko.Transport._send_user_message
+    is_closed = threading.Event()
 
     def send_late(transport, message):
         kind = message.asbytes()[0]
@@ -330,7 +331,8 @@ async def test_cancelling_a_command_keeps_the_session(
     sshd: Sshd, monkeypatch: pytest.MonkeyPatch, workers_released
 ) -> None:
     """The next command uses the same connection, because the host has confirmed the start of this one."""
-    read, confirmed = ParamikoSession.read, trio.Event()
+    read = ParamikoSession.read
+    confirmed = trio.Event()
 
     async def observed(*arguments: Any) -> tuple[bytes, bytes]:
         confirmed.set()
@@ -480,7 +482,8 @@ async def test_reading_a_host_key_can_be_cancelled(sends: tuple[bytes, ...], wor
 
 
 async def test_a_stream_carries_more_than_all_windows_in_both_directions(sshd: Sshd) -> None:
-    sent, received = os.urandom(12 << 20), bytearray()
+    sent = os.urandom(12 << 20)
+    received = bytearray()
     async with sshd.connect() as session, session.open_stream("cat; echo why >&2; exit 3", sent) as stream:
         while piece := await stream.receive():
             received += piece

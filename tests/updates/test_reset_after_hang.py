@@ -22,11 +22,13 @@ from web.conftest import parts as parts
 async def hang(parts, monkeypatch, mock_clock, *, has_one_time_entry, is_online=False):
     """Let pve1 try a new kernel, and never answer. Return the orders to its power control, and the advice."""
     context = await context_on(parts, None)
-    admin, power = context.services.admin, context.services[NetworkStart].power
+    admin = context.services.admin
+    power = context.services[NetworkStart].power
     admin.node_to_avoid = lambda node: node
     admin.cluster.return_value = cluster(3) if is_online else cluster(3, 1)
     admin.ask.side_effect = ClusterFailed("no response")
-    power.drivers, power.state.return_value = Mock(return_value=[Mock()]), PowerState.ON
+    power.drivers = Mock(return_value=[Mock()])
+    power.state.return_value = PowerState.ON
     trial = Trial(
         state=TrialState.ARMED, new_kernel=NEW_KERNEL, old_kernel=FIRST_KERNEL, reset_helps=has_one_time_entry
     )

@@ -14,7 +14,8 @@ from provd.updates.result.observe import observe_node
 
 INDEX = "var/log/pve/tasks/index"
 GUEST = Guest(vmid=100, kind="qemu", node="pve1", name="files", status="running")
-STOPPED, ELSEWHERE = evolve(GUEST, status="stopped"), evolve(GUEST, node="pve2")
+STOPPED = evolve(GUEST, status="stopped")
+ELSEWHERE = evolve(GUEST, node="pve2")
 CAME_AND_WAS_OFF = [("qmstart", 50), ("qmshutdown", 100), ("qmstart", 135)]
 
 

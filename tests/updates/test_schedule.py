@@ -35,7 +35,9 @@ from provd.updates import rollout, schedule
 from provd.updates.schedule import UpdateScheduler
 from provd.updates.start import ClusterUpdateRequest
 
-HOUR, DAY, WEEK = 3600, 24 * 3600, 7 * 24 * 3600
+HOUR = 3600
+DAY = 24 * 3600
+WEEK = 7 * 24 * 3600
 SUNDAY = datetime(2027, 1, 10, tzinfo=UTC)
 """The clock starts here."""
 SCHEDULE = Schedule(weekday=Weekday.SUNDAY, window=Window.parse("02:00-05:00"), timezone="UTC")
@@ -46,11 +48,18 @@ class Lab:
     """The real scheduler, renewer and database. It stands in for the members and their updates."""
 
     def __init__(self, store):
-        self.store, self.app_state = store, AppState(store, ChangeSignal())
+        self.store = store
+        self.app_state = AppState(store, ChangeSignal())
         self.hosts = []
-        self.found, self.checks, self.update_preview, self.outcome = CURL, (), UpdatePreview(), Outcome.DONE
-        self.check_seconds, self.update_seconds, self.clock_error = 0, 600, 0
-        self.offline, self.doubt = (), ""
+        self.found = CURL
+        self.checks = ()
+        self.update_preview = UpdatePreview()
+        self.outcome = Outcome.DONE
+        self.check_seconds = 0
+        self.update_seconds = 600
+        self.clock_error = 0
+        self.offline = ()
+        self.doubt = ""
         self.started = []
         """Host names, with whether they may restart."""
         self.own_guest = SimpleNamespace(last=None)
@@ -206,11 +215,13 @@ async def test_a_clock_that_was_far_ahead_blocks_no_window(lab, autojump_clock):
 
 
 async def test_a_clock_that_the_cluster_contradicts_starts_nothing_and_uses_up_no_window(lab, autojump_clock):
-    lab.clock_error, lab.doubt = 2 * HOUR, "the clocks differ"
+    lab.clock_error = 2 * HOUR
+    lab.doubt = "the clocks differ"
     await lab.run_until(HOUR + 60)
     assert lab.started == []
     assert lab.notified == ["attention: the scheduled update did not start: the clocks differ"]
-    lab.clock_error, lab.doubt = 0, ""
+    lab.clock_error = 0
+    lab.doubt = ""
     await lab.run_until(DAY)
     assert lab.started == BOTH
 
@@ -245,7 +256,8 @@ async def test_a_missed_window_is_overdue_until_it_is_made_up_for(lab, autojump_
 
 
 async def test_a_spare_that_is_off_does_not_make_the_schedule_overdue(lab, autojump_clock):
-    lab.found, lab.offline = Updates(), ("pve1",)
+    lab.found = Updates()
+    lab.offline = ("pve1",)
     readings = {"pve1": Reading(contact=Contact.OFFLINE)}
     await lab.store.write(lambda db: node_readings.replace_all(db, readings))
     await lab.run_until(8 * HOUR)
@@ -323,7 +335,8 @@ async def test_is_silent_without_work(lab, autojump_clock, found, restart_hosts,
 @pytest.mark.parametrize(("update_seconds", "check_seconds"), [(4 * HOUR, 0), (3 * HOUR - 150, 60)])
 async def test_ends_when_the_window_has_closed(lab, autojump_clock, update_seconds, check_seconds):
     """Also during the checks of the next member."""
-    lab.update_seconds, lab.check_seconds = update_seconds, check_seconds
+    lab.update_seconds = update_seconds
+    lab.check_seconds = check_seconds
     await lab.run_until(2 * DAY)
     assert (lab.started, lab.result, lab.rollout_runner.latest.active) == (BOTH[:1], "unfinished", False)
     assert lab.notified == [

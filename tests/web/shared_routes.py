@@ -12,7 +12,9 @@ class SharedRoutes:
 
     def __init__(self, **options):
         self.converters = dict(QuartMap.default_converters)
-        self._options, self._rules, self._map = options, [], None
+        self._options = options
+        self._rules = []
+        self._map = None
 
     def add(self, rule):
         self._rules.append(rule)

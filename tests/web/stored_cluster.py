@@ -90,7 +90,8 @@ async def see(parts: Parts, guests: Sequence[Guest] | None = None, *, dead: Sequ
         evolve(one, name="", status="unknown") if one.node in dead else one
         for one in (guests_of(len(names)) if guests is None else guests)
     )
-    report, at = report_of(*names), now()
+    report = report_of(*names)
+    at = now()
     cluster = evolve(report.survey.cluster, name="homelab").with_off(dead)
     releases = dict.fromkeys(names, "9.1.4")
     survey = evolve(report.survey, at=at, cluster=cluster, guests=listed, releases=releases, replication=())
@@ -125,7 +126,8 @@ async def add_nodes(
     registered = [await register(parts, f"pve{number}", number) for number in range(1, len(answers) + 1)]
 
     def write(change: Change) -> None:
-        db, token = change.db, ApiToken("provd@pve!test", Secret("0" * 8))
+        db = change.db
+        token = ApiToken("provd@pve!test", Secret("0" * 8))
         parts.proxmox.access.plan(db, "homelab", None)
         parts.proxmox.access.set_created(db, "127.0.0.1", ":".join(["AA"] * 32), token)
         for host, answer in zip(registered, answers, strict=True):

@@ -32,7 +32,8 @@ class Shown(Page):
 
 
 async def buttons(parts, role, paths):
-    token, found = await auth.create_token(parts.app_state, role, by="a test", role=role), set()
+    token = await auth.create_token(parts.app_state, role, by="a test", role=role)
+    found = set()
     for path in paths:
         response = await get(parts, path, Authorization=f"Bearer {token.reveal()}")
         assert response.status_code == 200, path

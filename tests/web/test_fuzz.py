@@ -176,7 +176,8 @@ async def attack(port: int, dice: random.Random) -> None:
     """One connection with several requests, sent at once or in two parts, and closed in one of four ways."""
     data = b"".join(mutate(dice) for _ in range(REQUESTS_EACH))
     cut = dice.randrange(len(data) + 1) if dice.random() < 0.3 else len(data)
-    leave, time_limit = dice.randrange(4), dice.choice((0, 0.002, 0.02))
+    leave = dice.randrange(4)
+    time_limit = dice.choice((0, 0.002, 0.02))
     stream = await trio.open_tcp_stream("127.0.0.1", port)
     async with stream:
         try:

@@ -35,7 +35,8 @@ async def test_generated_client(parts, tmp_path, monkeypatch):
 
 
 def use_client(url):
-    models, types = import_module("provd_client.models"), import_module("provd_client.types")
+    models = import_module("provd_client.models")
+    types = import_module("provd_client.types")
     with import_module("provd_client").Client(url) as client:
 
         def call(name, *arguments, **keywords):

@@ -287,7 +287,8 @@ async def test_errors_name_the_field(lab: World, query: str, body: dict[str, Any
 async def test_a_member_that_hangs_times_out(lab: World, monkeypatch: pytest.MonkeyPatch) -> None:
     """Its facts are unknown. The other checks are complete."""
     monkeypatch.setattr("provd.provisioning.preflight.collect.ASK_SECONDS", 0.1)
-    host, parts = await lab.register("pve9"), lab.parts
+    host = await lab.register("pve9")
+    parts = lab.parts
 
     async def hangs(
         password: Secret | None = None, *, avoid: Collection[str] = (), node_details: bool = True
@@ -322,7 +323,8 @@ async def test_a_member_that_hangs_times_out(lab: World, monkeypatch: pytest.Mon
 async def test_quorum_lost_during_a_join_is_a_warning(tmp_path: Path) -> None:
     """Otherwise it blocks the rebuild without override."""
     async with world(tmp_path, nodes=1) as lab:
-        joining, host = await lab.register("pve8"), await lab.register("pve9", number=9)
+        joining = await lab.register("pve8")
+        host = await lab.register("pve9", number=9)
         status, started = await lab.rebuild(joining)
         assert status == 202
         lab.cluster.add_cluster_node("pve8", f"{NET}.8", online=False)

@@ -155,7 +155,8 @@ async def test_old_rows_do_not_slow_down_requests(parts: Parts) -> None:
 
 
 async def count_steps(parts: Parts) -> dict[str, int]:
-    client, found = create_app(parts).test_client(), {}
+    client = create_app(parts).test_client()
+    found = {}
     for path in PATHS:
         steps = 0
 

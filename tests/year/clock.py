@@ -2,12 +2,14 @@
 
 from datetime import UTC, datetime, timedelta
 
-HOUR, DAY = timedelta(hours=1), timedelta(days=1)
+HOUR = timedelta(hours=1)
+DAY = timedelta(days=1)
 
 
 class Clock:
     def __init__(self, simulation):
-        self.skip, self._simulation = simulation.skip, simulation
+        self.skip = simulation.skip
+        self._simulation = simulation
 
     @property
     def now(self):

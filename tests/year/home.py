@@ -41,9 +41,11 @@ def is_in_window(at):
 
 class Node:
     def __init__(self, lab, spec, nursery):
-        self._machine, self._nursery = lab.machine(spec, pace=0, say=None), nursery
+        self._machine = lab.machine(spec, pace=0, say=None)
+        self._nursery = nursery
         self._machine.boot_order.put_first(DISK)
-        self.name, self.root = spec.hostname, self._machine.root
+        self.name = spec.hostname
+        self.root = self._machine.root
         self.troubles = {}
         """By a part of a command: whether it `fails` or `hangs`."""
 
@@ -59,13 +61,16 @@ class Home:
     def __init__(self, directory, simulation, patch, nursery):
         specs = sorted((one for one in ALL_NODES if one.hostname), key=lambda one: one.hostname)
         self.lab = homelab.prepare(directory, port=homelab.free_port(), nodes=0, specs=tuple(specs))
-        self.state_dir, self.runtime_dir = directory / "state", directory / "run"
-        self.clock, self.nas = Clock(simulation), Nas(directory, patch)
+        self.state_dir = directory / "state"
+        self.runtime_dir = directory / "run"
+        self.clock = Clock(simulation)
+        self.nas = Nas(directory, patch)
         self.target = Target(self.clock)
         self.nodes = [Node(self.lab, spec, nursery) for spec in specs]
         self.host_ids = {}
         self.recovery_key = self._daemon = None
-        self._simulation, self._nursery = simulation, nursery
+        self._simulation = simulation
+        self._nursery = nursery
         simulation.execute = partial(self._execute, simulation.execute)
 
     @property
@@ -159,7 +164,8 @@ class Home:
     async def archive(self, node, path, content):
         """Leave an archive as a rebuild does."""
         host = self.parts.app_state.host(self.host_ids[node.name])
-        rebuild, files = SimpleNamespace(id=0, started_at=now()), [(path[1:], Entry(content), [content])]
+        rebuild = SimpleNamespace(id=0, started_at=now())
+        files = [(path[1:], Entry(content), [content])]
         with archives.open_archives(self.parts.config.paths.archives) as store:
             tree = await trio.to_thread.run_sync(trees.write, Writer(store, self.parts.seal), files)
             await store.write(lambda db: archives.add(db, host, rebuild, tree, 1, len(content), now()))

@@ -11,7 +11,8 @@ CALLS = {os: ("stat", "lstat", "open", "listdir", "scandir", "utime"), io: ("ope
 
 class Nas:
     def __init__(self, directory, patch):
-        self.disk, self.mount_point = directory / "nas-disk", directory / "nas-mount"
+        self.disk = directory / "nas-disk"
+        self.mount_point = directory / "nas-mount"
         self.hangs = False
         self.hanging = []
         """The events for which threads wait."""

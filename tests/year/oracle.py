@@ -13,8 +13,15 @@ from simulator.clock import START
 from year.clock import DAY
 from year.home import STRIDE, is_in_window
 
-NODE, SETTINGS, UPDATES, COPIES, POOLS = "node", "settings", "updates", "copies", "pools"
-OLD_STATE, CLOCK, PAUSE, WINDOW = "old state", "clock", "pause", "window"
+NODE = "node"
+SETTINGS = "settings"
+UPDATES = "updates"
+COPIES = "copies"
+POOLS = "pools"
+OLD_STATE = "old state"
+CLOCK = "clock"
+PAUSE = "pause"
+WINDOW = "window"
 ALARMS = {
     NODE: {"node.offline"},
     SETTINGS: {"snapshots"},
@@ -32,7 +39,8 @@ ENDINGS = {"concern.ended", "node.back"}
 
 LONGEST_GAP = 3 * DAY
 ARCHIVE_LIVES = 30 * DAY
-EDITED, ARCHIVED = "/etc/cron.d/owner", "/srv/notes"
+EDITED = "/etc/cron.d/owner"
+ARCHIVED = "/srv/notes"
 LIMITS = {"threads": 1, "new descriptors": 10, "copies in a place": 8, "MB": 30, "equal alarms": 4}
 
 
@@ -58,10 +66,13 @@ def _busy_threads():
 
 class Oracle:
     def __init__(self, home):
-        self.home, self.clock = home, home.clock
+        self.home = home
+        self.clock = home.clock
         self.violations = {}
         """With the time at which each was first seen."""
-        self.peaks, self.longest_delay, self.gaps_told = Counter(), timedelta(), 0
+        self.peaks = Counter()
+        self.longest_delay = timedelta()
+        self.gaps_told = 0
         self.gaps = {}
         """With their beginnings."""
         self.calm_since = START
@@ -69,14 +80,18 @@ class Oracle:
         self.can_tell_since = START
         """None: the target is dead."""
         self.newer_copies = set()
-        self.edits, self.offers = {}, set()
+        self.edits = {}
+        self.offers = set()
         self.archived_at = None
         self._window_was_troubled = False
         """A missed window stays a gap until the next one, also after the repair."""
-        self._told, self._read, self._alarms = set(), 0, Counter()
+        self._told = set()
+        self._read = 0
+        self._alarms = Counter()
         self._places = {node.name: node.root / DIRECTORY[1:] for node in home.nodes}
         self._places[str(home.nas.mount_point)] = home.nas.disk
-        self._seen_copies, self._copy_due = set(), {}
+        self._seen_copies = set()
+        self._copy_due = {}
         self._descriptors = len(os.listdir("/proc/self/fd"))
 
     def require(self, condition, violation):
@@ -93,7 +108,10 @@ class Oracle:
         """provd has a day to see the repair."""
         for gap in self.gaps.keys() - self._told:
             self.require(False, f"the owner has never learned of {gap}")
-        self.gaps, self._told, self._alarms, self.calm_since = {}, set(), Counter(), self.clock.now + DAY
+        self.gaps = {}
+        self._told = set()
+        self._alarms = Counter()
+        self.calm_since = self.clock.now + DAY
 
     def copies(self):
         return {file for place in self._places.values() for file in place.glob("*.copy")}
@@ -136,7 +154,8 @@ class Oracle:
         )
 
     def _check_notifications(self, is_calm):
-        now, received = self.clock.now, self.home.target.notifications
+        now = self.clock.now
+        received = self.home.target.notifications
         for one in received[self._read :]:
             print(f"{one['at']:%F %R}   {one['event']} {(one['concern'] or {}).get('id', '')}: {one['text']}")
             if is_alarm(one):
@@ -158,7 +177,8 @@ class Oracle:
                 self.require(is_in_time, f"the owner has not learned of {gap} of {since:%F}")
 
     def _check_copies(self):
-        now, present = self.clock.now, self.copies()
+        now = self.clock.now
+        present = self.copies()
         self.require(self.newer_copies <= present, "an outdated provd has deleted newer copies")
         for name, place in self._places.items():
             files = {file for file in present if file.parent == place}

@@ -18,7 +18,9 @@ BUSY = 40 * DAY
 
 class Story:
     def __init__(self, home, seed):
-        self.home, self.clock, self.oracle = home, home.clock, Oracle(home)
+        self.home = home
+        self.clock = home.clock
+        self.oracle = Oracle(home)
         self._random = Random(seed)
         self._of_nodes = self._deck(list(faults.OF_NODES)[:8], list(faults.OF_NODES)[8:])
         self._of_the_nas = self._deck(faults.OF_THE_NAS)
@@ -47,7 +49,8 @@ class Story:
 
     async def _faulty_episode(self, event):
         """Two nodes and perhaps the NAS have a fault. An operation starts only while the nodes have none."""
-        home, oracle = self.home, self.oracle
+        home = self.home
+        oracle = self.oracle
         nodes = self._random.sample(home.nodes, 2)
         names = {next(self._of_nodes) for _ in nodes if event != self.paused_operation}
         await self._use(nodes[0])
@@ -89,15 +92,18 @@ class Story:
 
     async def dead_target(self):
         self._say("the target is dead")
-        self.home.target.works, self.oracle.can_tell_since = False, None
+        self.home.target.works = False
+        self.oracle.can_tell_since = None
         await self._pass(self._random.randint(12, 14) * STRIDE)
         self._say("the target works")
-        self.home.target.works, self.oracle.can_tell_since = True, self.clock.now
+        self.home.target.works = True
+        self.oracle.can_tell_since = self.clock.now
         await self._pass(STRIDE)
 
     async def paused_operation(self):
         """provd's machine restarts during an update. The node's duties are skipped until the owner comes."""
-        home, node = self.home, self.oracle.offers.pop()
+        home = self.home
+        node = self.oracle.offers.pop()
         node.troubles["setsid"] = "hangs"
         update = await home.call("POST", f"/api/hosts/{home.host_ids[node.name]}/update", {})
         async with self._stopped():
@@ -133,7 +139,8 @@ class Story:
         await self._pass(5 * STRIDE)
 
     async def old_backup(self):
-        state, backup = self.home.state_dir, self.home.state_dir.with_name("backup")
+        state = self.home.state_dir
+        backup = self.home.state_dir.with_name("backup")
         async with self._stopped():
             shutil.copytree(state, backup)
             known = self.oracle.copies()
@@ -151,7 +158,8 @@ class Story:
 
     async def _use(self, node):
         """The node gets a changed file and updates, and there is always an archive to lose."""
-        now, oracle = self.clock.now, self.oracle
+        now = self.clock.now
+        oracle = self.oracle
         write_file(node.root / EDITED[1:], text := f"# {now}\n")
         oracle.edits[node] = (text.encode(), now)
         if not oracle.offers:
@@ -162,7 +170,8 @@ class Story:
             oracle.archived_at = now
 
     async def _recover(self):
-        home, former = self.home, self.home.parts
+        home = self.home
+        former = self.home.parts
         await home.call("POST", "/api/recovery/restore", {"recovery_key": home.recovery_key, "replace": True})
         await self.clock.until(lambda: home.parts is not former)
         await home.linger()

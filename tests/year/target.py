@@ -9,7 +9,8 @@ from provd.web.http import server
 class Target:
     def __init__(self, clock):
         self.works = True
-        self.notifications, self.heartbeats = [], []
+        self.notifications = []
+        self.heartbeats = []
         self._clock = clock
 
     async def start(self, nursery):

@@ -34,11 +34,13 @@ def create_ticket(request: Request) -> Any:
     """Each node has its own password for root@pam. All failures look the same."""
     optional = dict.fromkeys(("realm", "otp", "tfa-challenge", "path", "privs", "new-format"), text)
     values = request.checked({"username": text, "password": text}, optional)
-    user, password = str(values["username"]), str(values["password"])
+    user = str(values["username"])
+    password = str(values["password"])
     if "@" not in user:
         user = f"{user}@{values.get('realm', 'pam')}"
     user, account = _account(request, user)
-    authority, kinds = request.view.authority, (account.tfa or "").split()
+    authority = request.view.authority
+    kinds = (account.tfa or "").split()
     if "tfa-challenge" in values:
         genuine = authority.user_of(str(values["tfa-challenge"]), user) is not None
         if not genuine or not _is_second_factor(request, kinds, password):

@@ -82,7 +82,8 @@ def content(request: Request) -> Any:
     """An auditor gets an empty list. The storage `local` also has the files that a test has put there."""
     if request.caller.user != ROOT and not request.caller.may("VM.Backup"):
         return []
-    node, name = request.arguments["node"], request.arguments["storage"]
+    node = request.arguments["node"]
+    name = request.arguments["storage"]
     files = _files(request, "var/lib/vz/dump/vzdump-*.zst") if name == "local" else []
     rows = [{"volid": f"local:backup/{file.name}", "content": "backup"} for file in files]
     for storage in (one for one in request.state.storages if one.storage == name):

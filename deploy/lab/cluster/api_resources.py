@@ -101,7 +101,8 @@ def ceph_metadata(request: Request) -> Any:
 
 def ceph_services(request: Request) -> Any:
     """The services of one kind in the whole cluster, as one node lists them."""
-    nodes, kind = _ceph_nodes(request, request.arguments["node"]), request.arguments["kind"]
+    nodes = _ceph_nodes(request, request.arguments["node"])
+    kind = request.arguments["kind"]
     if kind != "osd":
         return [{"name": name, "host": name} for name in nodes if kind != "mds"]
     hosts = [

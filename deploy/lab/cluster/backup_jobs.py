@@ -49,7 +49,8 @@ def rows(pve: Path) -> list[dict[str, object]]:
 
 def pvesh(machine: Machine, words: list[str]) -> int:
     (verb, path), options = split(words)
-    pve, name = cluster_of(machine).pve, path.removeprefix(PATH).strip("/")
+    pve = cluster_of(machine).pve
+    name = path.removeprefix(PATH).strip("/")
     jobs = read(pve)
     if name and name not in jobs:
         raise Refused("no such vzdump job" if verb == "set" else f"id: No such job '{name}'")

@@ -38,7 +38,8 @@ def visible(storage: Storage, node: str) -> dict[str, dict[str, Any]]:
 
 def vzdump(machine: Machine, words: list[str]) -> int:
     """It skips guests of other nodes without an error. `contents.realize` fills the backup."""
-    (vmids, options), node = split(words), machine.read().hostname
+    (vmids, options) = split(words)
+    node = machine.read().hostname
     with changing(machine) as state:
         storage = find_storage(state, node, options.get("storage", "local"))
         if "backup" not in storage.content:
@@ -173,7 +174,10 @@ def _restore(
             }
         old = next((one for one in state.guests if one.vmid == vmid), saved)
         guest = evolve(old, vmid=vmid, node=node, type=saved.type, status="stopped")
-        guest.config, guest.pending, guest.snapshots, guest.comments = {}, {}, [], []
+        guest.config = {}
+        guest.pending = {}
+        guest.snapshots = []
+        guest.comments = []
         file = machine.pve / "nodes" / guest_files.path_of(guest)
         if options.pop("force", "0") == "1" and file.exists():
             _require_replaceable(old)
@@ -213,11 +217,14 @@ def _fill(state: ClusterState, guest: Guest, backup: str, details: dict[str, Any
     """Take the space for the data of a backup. Returns the line of the error if it does not fit."""
     restored = {}
     for key, volid in contents.named(guest).items():
-        volume, is_tar = contents.find(state, guest.node, volid), ".tar" in backup
+        volume = contents.find(state, guest.node, volid)
+        is_tar = ".tar" in backup
         # Programs do not get the environment, so only its size shows that TAR_OPTIONS skips a mount point.
         if volume is None or key not in details["data"] or (is_tar and volume.size == 64 << 20):
             continue
-        restored[key], volume.restored_bytes = volume, 1  # It is still empty while the others are filled.
+        # It is still empty while the others are filled.
+        restored[key] = volume
+        volume.restored_bytes = 1
     for key, volume in restored.items():
         if not space.fill(state, guest.node, volume, space.used(details, key), has_files=guest.type == "lxc"):
             path = "".join(re.findall(r",mp=([^,]+)", guest.config[key]))
@@ -238,7 +245,8 @@ def _machine(
     state: ClusterState, guest: Guest, saved: Guest, held: list[str], given: dict[str, str]
 ) -> list[str]:
     """An excluded disk becomes a comment, and each other volume with its ID unused. Returns the new ones."""
-    storage, new = given.pop("storage", ""), []
+    storage = given.pop("storage", "")
+    new = []
     guest.config = saved.config | given
     for key, value in sorted(saved.config.items()):
         source, comma, options = value.partition(",")
@@ -249,10 +257,8 @@ def _machine(
         elif "backup=0" in options:
             guest.comments.append(f"#{key}: {guest.config.pop(key)}".replace(":", "%3A"))
         elif contents.owner_of(source) and "-cloudinit" in source:
-            name, has_files = (
-                f"vm-{guest.vmid}-cloudinit",
-                contents.has_files(find_storage(state, guest.node, place)),
-            )
+            name = f"vm-{guest.vmid}-cloudinit"
+            has_files = contents.has_files(find_storage(state, guest.node, place))
             new.append(f"{place}:{guest.vmid}/{name}.raw" if has_files else f"{place}:{name}")
             if contents.find(state, guest.node, new[-1]):
                 raise Refused(f"disk image '{new[-1]}' already exists")

@@ -11,7 +11,8 @@ from deploy.lab.cluster.machine import Machine
 from deploy.lab.cluster.services import cluster_of
 from deploy.lab.cluster.state import ClusterState
 
-NOT_FOUND, BUSY = 2, 16
+NOT_FOUND = 2
+BUSY = 16
 
 
 def ceph(machine: Machine, words: list[str]) -> int:
@@ -81,7 +82,8 @@ def _services(state: ClusterState) -> dict[str, dict[str, list[str]]]:
     for number, name in enumerate(state.ceph_nodes):
         root = state.nodes[name].root if name in state.nodes else None
         on_disks = [one.removeprefix("ceph-") for one in _osds(Machine(Path(root)))] if root else []
-        found["mon"][name], found["osd"][name] = [name], on_disks or [str(number)]
+        found["mon"][name] = [name]
+        found["osd"][name] = on_disks or [str(number)]
         if name in state.nodes and state.nodes[name].online:  # Ceph forgets a manager after 30 s.
             found["mgr"][name] = [name]
     return found

@@ -16,12 +16,16 @@ class Refused(Exception):
 
 def split(words: list[str]) -> tuple[list[str], dict[str, str]]:
     """The arguments and the options. An option without a value is 1."""
-    arguments, options, pending = [], {}, ""
+    arguments = []
+    options = {}
+    pending = ""
     for word in words:
         if option := re.fullmatch(r"--?([a-zA-Z][\w-]*)(?:=(.*))?", word):
-            options[option[1]], pending = option[2] or "1", "" if option[2] else option[1]
+            options[option[1]] = option[2] or "1"
+            pending = "" if option[2] else option[1]
         elif pending:
-            options[pending], pending = word, ""
+            options[pending] = word
+            pending = ""
         else:
             arguments.append(word)
     return arguments, options

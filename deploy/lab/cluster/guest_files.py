@@ -70,7 +70,8 @@ def _parse(guest: Guest, text: str) -> None:
             found[1] in guest.config or line not in usual
         ):
             config[found[1]] = found[2]
-    guest.config, guest.snapshots = config, re.findall(r"(?m)^\[(?!pve:pending)(.+)\]$", text)
+    guest.config = config
+    guest.snapshots = re.findall(r"(?m)^\[(?!pve:pending)(.+)\]$", text)
     guest.pending = dict(re.findall(r"(?m)^([\w.-]+): *(.*)", text.partition(PENDING)[2].partition("\n[")[0]))
 
 

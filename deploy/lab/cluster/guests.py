@@ -78,7 +78,9 @@ def pvesh(machine: Machine, words: list[str]) -> int:
 
 def start_all(machine: Machine, vmids: list[str] | None = None, *, force: bool = False) -> list[str]:
     """Start the guests with `onboot`, those of HA only if `vmids` names them. Returns the failures."""
-    state, node, failures = cluster_of(machine).read(), machine.read().hostname, []
+    state = cluster_of(machine).read()
+    node = machine.read().hostname
+    failures = []
     if vmids is None and node not in state.nodes:  # It was removed while it was off, and waits for a quorum.
         return []
     if vmids is None and not state.nodes[node].online:
@@ -152,7 +154,9 @@ def _get(machine: Machine, state: ClusterState, path: str, options: dict[str, st
         rows = volumes.content(state, listed[1], find_storage(state, listed[1], listed[2]))
         return [row for row in rows if options.get("--content", row["content"]) == row["content"]]
     if path.endswith("/tasks"):  # It only has the starts of a guest.
-        node, kind, vmid = path.split("/")[2], options["--typefilter"], int(options["--vmid"])
+        node = path.split("/")[2]
+        kind = options["--typefilter"]
+        vmid = int(options["--vmid"])
         numbers = range(state.starts.count(vmid), 0, -1)[: int(options["--limit"])]
         return [
             {"upid": f"UPID:{node}:{one:08X}:00000000:00000000:{kind}:{vmid}:root@pam:"} for one in numbers
@@ -188,7 +192,8 @@ def _change_rule(machine: Machine, verb: str, name: str, options: dict[str, str]
 def stop_all(machine: Machine, options: dict[str, str]) -> None:
     """In the reverse of the start order. A guest that does not shut down is only logged."""
     assert options["--force-stop"] == "0", "provd never stops a guest hard"
-    state, node = cluster_of(machine).read(), machine.read().hostname
+    state = cluster_of(machine).read()
+    node = machine.read().hostname
     for guest in reversed(_in_start_order(state)):
         if guest.node == node and str(guest.vmid) in options["--vms"].split(","):
             with suppress(Refused):
@@ -243,7 +248,8 @@ def _change(machine: Machine, node: str, kind: str, words: list[str]) -> None:
                 if problem := next(node_offer.start_problems(state, guest, node), ""):
                     raise Refused(problem)
                 guest.status = "running"
-                guest.config, guest.pending = guest.config | guest.pending, {}
+                guest.config = guest.config | guest.pending
+                guest.pending = {}
                 state.starts.append(guest.vmid)
                 log_guest_task(state, guest, verb)
             case "shutdown":

@@ -133,7 +133,8 @@ def move_guest(state: ClusterState, vmid: int, target: str, *, migrated_at: floa
         if job.guest == vmid:
             job.has_state = job.has_state and (migrated_at is not None or job.source == target)
             job.complete = job.complete or job.target == target
-            job.source, job.target = target, job.source if job.target == target else job.target
+            job.target = job.source if job.target == target else job.target
+            job.source = target
     for guest in state.guests:
         if guest.vmid == vmid:
             guest.node = target
@@ -153,7 +154,8 @@ def status_rows(state: ClusterState, me: str) -> list[dict[str, Any]]:
     rows: list[dict[str, Any]] = [
         {"id": "quorum", "type": "quorum", "node": me, "status": ok, "quorate": int(quorate)}
     ]
-    active, shows_fencing = history.ha_master(state, true_time()), state.release_of(me).shows_fencing
+    active = history.ha_master(state, true_time())
+    shows_fencing = state.release_of(me).shows_fencing
     if shows_fencing:
         armed = "disarmed" if state.ha_disarmed else "armed" if active else "standby"
         rows.append(

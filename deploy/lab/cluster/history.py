@@ -18,7 +18,8 @@ WATCHDOG_SECONDS = 50
 MASTER_IDLE_SECONDS = 900
 """So long does the master keep its watchdog without services."""
 
-ONLINE, OFFLINE = "online", "offline"
+ONLINE = "online"
+OFFLINE = "offline"
 ENTERED = "entered"
 """The node is listed and its votes count, but it has not joined completely."""
 

@@ -191,7 +191,8 @@ class Server:
 
     async def accept(self, listener: trio.SocketListener) -> None:
         """Accept connections until cancelled, also after an outage that was too short to be noticed."""
-        simulator, place = SIMULATOR.get(), listener.socket.getsockname()
+        simulator = SIMULATOR.get()
+        place = listener.socket.getsockname()
         listening = simulator.api_servers if simulator else {}
         listening[place] = self
         try:
@@ -208,11 +209,13 @@ class Server:
 
     def watch_connection(self) -> Callable[[], bool]:
         """Return a function that says whether a connection that begins now is still open."""
-        certificate, written = _content(self._leaf()), self._written()
+        certificate = _content(self._leaf())
+        written = self._written()
 
         def is_open() -> bool:
             nonlocal written
-            before, written = written, self._written()
+            before = written
+            written = self._written()
             return written == before or (not self.is_down() and _content(self._leaf()) == certificate)
 
         return is_open
@@ -284,7 +287,8 @@ class Server:
         self, method: bytes, target: bytes, fields: Headers, body: bytes
     ) -> Reply | None:
         """Answer a request without a socket, also if the caller leaves. None: the node has stopped."""
-        reply, ended = None, trio.Event()
+        reply = None
+        ended = trio.Event()
 
         async def respond() -> None:
             nonlocal reply

@@ -102,7 +102,8 @@ def refusal(state: ClusterState, guest: Guest, target: str, *, online: bool, for
 def _machine_problems(
     state: ClusterState, guest: Guest, target: str, *, online: bool, force: bool
 ) -> Iterator[str]:
-    mapped, lacks = _mapped(guest), _lacking(state, guest, target)
+    mapped = _mapped(guest)
+    lacks = _lacking(state, guest, target)
     devices = [key for key in guest.config if DEVICE.fullmatch(key) and key not in mapped]
     if devices and (online or not force):
         yield f"can't migrate VM which uses local devices: {', '.join(devices)}"

@@ -65,7 +65,8 @@ def cfgtool(machine: Machine, words: list[str]) -> int:
 
 def _reload_key(machine: Machine) -> None:
     """Each online member reads its own file. One with another key than the caller's drops out."""
-    cluster, key = cluster_of(machine), machine.path("/etc/corosync/authkey").read_bytes()
+    cluster = cluster_of(machine)
+    key = machine.path("/etc/corosync/authkey").read_bytes()
     with cluster.edit() as state:
         replace_file(cluster.directory / "authkey", key, 0o600)
         state.expected_votes = state.configured_votes  # A reload ends `pvecm expected`.

@@ -99,7 +99,8 @@ def set_expected(machine: Machine, cluster: Cluster, call: Call) -> int:
     with cluster.edit() as state:
         # corosync silently adds the vote of a QDevice again, even if that is unreachable.
         least = partition.votes - partition.qdevice_votes + bool(state.qdevice)
-        had_quorum, state.expected_votes = state.quorate, max(wanted, least)
+        had_quorum = state.quorate
+        state.expected_votes = max(wanted, least)
         if state.quorate and not had_quorum:
             state.quorum_regained_at = true_time()
     return 0
@@ -170,7 +171,8 @@ def delnode(machine: Machine, cluster: Cluster, call: Call) -> int:
 
 def change_votes_script(machine: Machine, words: list[str]) -> int:
     """provd's edit of corosync.conf with `PVE::Corosync`."""
-    cluster, (name, old, new) = cluster_of(machine), words[-3:]
+    cluster = cluster_of(machine)
+    (name, old, new) = words[-3:]
     try:
         check_ready(cluster.read(), true_time())
         _wait_for_lock(cluster)

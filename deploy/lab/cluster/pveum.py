@@ -67,7 +67,8 @@ def _policy(machine: Machine) -> dict[str, str]:
 
 def _add_token(state: ClusterState, user: str, name: str, expire: int, policy: dict[str, str]) -> int:
     """A separated token has no privileges until it gets its own."""
-    token, most = f"{user}!{name}", int(policy.get("max-lifetime", 0))
+    token = f"{user}!{name}"
+    most = int(policy.get("max-lifetime", 0))
     if token in state.tokens:
         return _die("400 Parameter verification failed.\ntokenid: Token already exists.")
     if not expire and (most or policy.get("require-expiry") == "1"):

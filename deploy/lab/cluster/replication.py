@@ -27,7 +27,8 @@ def pvesr(machine: Machine, words: list[str]) -> int:
             if one.source == machine.read().hostname:
                 print(one.id, "No" if one.disable else "Yes", f"local/{one.target}")
         return 0
-    name, problem = options.get("id") or arguments[0], ""
+    name = options.get("id") or arguments[0]
+    problem = ""
     with changing(machine) as state:
         job = next((one for one in state.replication if one.id == name), None)
         guest = next((one for one in state.guests if name.startswith(f"{one.vmid}-")), None)
@@ -59,7 +60,8 @@ def pvesr(machine: Machine, words: list[str]) -> int:
 
 def run_jobs(state: ClusterState, now: float) -> dict[str, str]:
     """Run each enabled job of the online nodes once, like the scheduler. Returns the errors by job."""
-    errors, guests = {}, {guest.vmid: guest for guest in state.guests}
+    errors = {}
+    guests = {guest.vmid: guest for guest in state.guests}
     contents.realize(state)
     for job in list(state.replication) if state.quorate else ():
         if job.source not in state.nodes or not state.nodes[job.source].online:

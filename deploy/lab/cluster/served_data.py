@@ -48,8 +48,10 @@ def follow(state: ClusterState) -> None:
             continue
         old = present(state, storage)
         new = versions(state, storage).get(data, Content(volumes={}, backups={}, details={}))
-        storage.earlier[storage.shown], storage.shown = json.dumps(old), data
-        storage.backups, storage.backup_details = new["backups"], new["details"]
+        storage.earlier[storage.shown] = json.dumps(old)
+        storage.shown = data
+        storage.backups = new["backups"]
+        storage.backup_details = new["details"]
         state.volumes = {key: one for key, one in state.volumes.items() if key not in old["volumes"]}
         state.volumes |= {key: Volume(**one) for key, one in new["volumes"].items()}
         contents.describe(state)

@@ -132,7 +132,8 @@ def meet_nodes(machine: Machine) -> bool:
     With another config_version corosync exits (corosync, exec/cmap.c) and this returns False. With another
     key it finds no members.
     """
-    own, cluster = machine.read(), cluster_of(machine)
+    own = machine.read()
+    cluster = cluster_of(machine)
     conf, key = (machine.path(f"/etc/corosync/{name}") for name in ("corosync.conf", "authkey"))
     if not own.corosync or key.read_bytes() != (cluster.directory / "authkey").read_bytes():
         return True
@@ -150,7 +151,8 @@ def meet_nodes(machine: Machine) -> bool:
         if node is None or not same_version:
             return same_version or _fail_corosync(machine)
         if node.root is None:
-            node.root, node.root_password = str(machine.root), own.root_password
+            node.root = str(machine.root)
+            node.root_password = own.root_password
             node.firewalled = state.faults.firewall_on_after_join
             node.joined_at = math.inf  # until it has its certificate
             with machine.edit() as changed:
@@ -172,7 +174,8 @@ def _fail_corosync(machine: Machine) -> bool:
 
 def stop_corosync(machine: Machine) -> None:
     with machine.edit() as own:
-        ran, own.corosync = own.corosync, False
+        ran = own.corosync
+        own.corosync = False
     if not ran:
         return
     with cluster_of(machine).edit() as state:
@@ -187,7 +190,8 @@ def go_offline(machine: Machine, state: ClusterState) -> None:
     if node.online and state.quorate and status.exists():
         stamped = json.loads(status.read_bytes()) | {"timestamp": int(true_time())}
         replace_file(status, json.dumps(stamped, separators=(",", ":")).encode())
-    node.online, node.extra_votes = False, 0
+    node.online = False
+    node.extra_votes = 0
     if not any(other.online for other in state.nodes.values()):
         state.expected_votes = state.configured_votes  # Lowered votes are only in memory.
 
@@ -202,7 +206,8 @@ def start_pve_cluster(machine: Machine) -> None:
     if machine.read().pve_cluster:
         return
     cluster = cluster_of(machine)
-    conf, installed = machine.database / "corosync.conf", machine.path("/etc/corosync/corosync.conf")
+    conf = machine.database / "corosync.conf"
+    installed = machine.path("/etc/corosync/corosync.conf")
     if not machine.database.exists() and installed.exists():
         machine.database.mkdir(mode=0o700)
         replace_file(conf, installed.read_bytes())
@@ -239,7 +244,8 @@ def _end_local_mode(machine: Machine) -> None:
         return
     cluster = cluster_of(machine)
     with cluster.edit() as state:
-        state.name, state.read_only_until = None, 0
+        state.name = None
+        state.read_only_until = 0
         state.nodes[machine.read().hostname].online = True
         for directory in (cluster.pve, machine.database):
             (directory / "corosync.conf").unlink(missing_ok=True)
@@ -258,7 +264,8 @@ def stop_pve_cluster(machine: Machine) -> None:
 
 def create_cluster(machine: Machine, name: str, links: dict[str, str], nodeid: int, votes: int) -> None:
     """Its own /etc/pve becomes that of the cluster."""
-    cluster, own = cluster_of(machine), machine.read()
+    cluster = cluster_of(machine)
+    own = machine.read()
     if not own.joined or cluster.read().name is not None:  # A standalone node has the lab's files already.
         _take_over_lab(cluster, machine)
     shutil.copyfile(cluster.directory / "authkey", machine.path("/etc/corosync/authkey"))
@@ -269,7 +276,8 @@ def create_cluster(machine: Machine, name: str, links: dict[str, str], nodeid: i
     with machine.edit() as changed:
         changed.corosync = True
     with cluster.edit() as state:
-        state.name, state.config_version = name, 1
+        state.name = name
+        state.config_version = 1
         state.nodes[own.hostname] = ClusterNode(
             nodeid=nodeid,
             votes=votes,
@@ -285,8 +293,10 @@ def create_cluster(machine: Machine, name: str, links: dict[str, str], nodeid: i
 
 def revive_standalone_node(machine: Machine) -> None:
     """A new system that has got the saved /etc/pve of the lab's dead standalone node takes its place."""
-    cluster, own = cluster_of(machine), machine.read()
-    state, authority = cluster.read(), "pve-root-ca.pem"
+    cluster = cluster_of(machine)
+    own = machine.read()
+    state = cluster.read()
+    authority = "pve-root-ca.pem"
     if own.joined or state.name is not None or own.hostname not in state.nodes:
         return
     if (machine.pve / authority).read_bytes() == (cluster.pve / authority).read_bytes():
@@ -322,7 +332,11 @@ def _forget_dead_cluster(cluster: Cluster, machine: Machine) -> None:
         state.guests = [one for one in state.guests if (machine.pve / "nodes" / path_of(one)).exists()]
         for guest in state.guests:
             guest.status = "stopped"
-        state.name, state.nodes, state.users, state.tokens, state.ha_resources = None, {}, {}, {}, []
+        state.name = None
+        state.nodes = {}
+        state.users = {}
+        state.tokens = {}
+        state.ha_resources = []
         shutil.rmtree(cluster.pve)
         replace_file(cluster.directory / "authkey", secrets.token_bytes(256), 0o600)
 
@@ -338,7 +352,8 @@ def kill_node(cluster: Cluster, name: str) -> bool:
     """
     with cluster.edit() as state:
         node = state.nodes[name]
-        was_online, node.online = node.online, False
+        was_online = node.online
+        node.online = False
     if was_online and node.root:
         machine = Machine(Path(node.root))
         with machine.edit() as own:

@@ -63,7 +63,8 @@ def _taken_in_storage(state: ClusterState, node: str, storage: Storage) -> int:
 
 def status(state: ClusterState, node: str, storage: Storage) -> dict[str, int]:
     """Return the bytes in a row of GET /nodes/NODE/storage."""
-    size, available = total(state, node, storage), free(state, node, storage)
+    size = total(state, node, storage)
+    available = free(state, node, storage)
     return {"total": size, "used": size - available, "avail": available}
 
 

@@ -55,7 +55,8 @@ def cluster_information(state: ClusterState) -> str:
 
 
 def quorum_information(partition: Partition) -> str:
-    state, nodes = partition.state, partition.nodes
+    state = partition.state
+    nodes = partition.nodes
     lowest = min((node.nodeid for node in nodes.values()), default=0)
     flags = [*(["Quorate"] if partition.quorate else []), *(["Qdevice"] if state.qdevice else [])]
     return (
@@ -96,7 +97,8 @@ def membership(partition: Partition, *, by_address: bool) -> str:
 
 def links(partition: Partition) -> str:
     """`corosync-cfgtool -s`."""
-    state, me = partition.state, partition.me
+    state = partition.state
+    me = partition.me
     text = f"Local node ID {state.nodes[me].nodeid}, transport knet\n"
     for number, address in sorted(state.nodes[me].links.items()):
         text += f"LINK ID {number} udp\n\taddr\t= {address}\n\tstatus:\n"

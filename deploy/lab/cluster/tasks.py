@@ -49,7 +49,8 @@ def log_guest_task(state: ClusterState, guest: Guest, verb: str) -> None:
     node = state.nodes.get(guest.node)
     if node is None or node.root is None or not Path(node.root, "var/log/pve/tasks").is_dir():
         return
-    prefix, now = "vz" if guest.type == "lxc" else "q" if verb == "migrate" else "qm", int(true_time())
+    prefix = "vz" if guest.type == "lxc" else "q" if verb == "migrate" else "qm"
+    now = int(true_time())
     with Path(node.root, "var/log/pve/tasks/index").open("a") as index:
         upid = Upid(
             node=guest.node, pid=index.tell(), pstart=0, starttime=now, type=prefix + verb, id=str(guest.vmid)

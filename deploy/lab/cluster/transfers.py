@@ -41,7 +41,8 @@ def missing_bytes(state: ClusterState, guest: Guest, target: str) -> Counter[str
     """Return what the next run of a job to this node copies in full, by pool."""
     needed = Counter[str]()
     for volid in replicated(state, guest):
-        storage, source = contents.storage_of(state, volid), contents.find(state, guest.node, volid)
+        storage = contents.storage_of(state, volid)
+        source = contents.find(state, guest.node, volid)
         if source and not contents.find(state, target, volid):
             needed[space.pool_of(storage)] += space.taken(storage, source)
     return needed
@@ -60,9 +61,11 @@ def replicate(state: ClusterState, guest: Guest, job: ReplicationJob, now: float
         return problem
     for volid in wanted:
         source = contents.ensure(state, guest.node, volid)
-        source.snapshots[job.id], source.is_declared = now, False
+        source.snapshots[job.id] = now
+        source.is_declared = False
         copy = contents.put(state, job.target, volid, source.data, source.size)
-        copy.snapshots, copy.restored_bytes = dict(source.snapshots), source.restored_bytes
+        copy.snapshots = dict(source.snapshots)
+        copy.restored_bytes = source.restored_bytes
         copy.snapshot_data = source.snapshot_data = source.data
     job.has_state = True
     return ""
@@ -83,7 +86,8 @@ def failed_import(state: ClusterState, guest: Guest, target: str) -> str:
     A test causes that with a dangling link in the place of the new file. Returns the error.
     """
     for volid in _local(state, guest).values():
-        storage, root = contents.storage_of(state, volid), state.nodes[target].root
+        storage = contents.storage_of(state, volid)
+        root = state.nodes[target].root
         if storage.type != "dir" or root is None:
             continue
         is_taken = contents.find(state, target, volid)
@@ -108,7 +112,8 @@ def migrate(state: ClusterState, guest: Guest, target: str, now: float) -> None:
         if contents.find(state, target, volid):
             name = contents.free_name(state, target, contents.storage_of(state, volid), guest, source.size)
         copy = contents.put(state, target, name, source.data, source.size)
-        copy.snapshots, copy.snapshot_data = source.snapshots, source.snapshot_data
+        copy.snapshots = source.snapshots
+        copy.snapshot_data = source.snapshot_data
         contents.free(state, guest.node, volid)
         guest.config[key] = guest.config[key].replace(volid, name)
 

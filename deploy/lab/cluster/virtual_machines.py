@@ -33,7 +33,8 @@ def directory_of(cluster: Cluster, vmid: int) -> Path:
 def run(machine: Machine, kind: str, words: list[str]) -> int:
     (verb, *arguments), options = split(words)
     vmid = options["vmid"] if verb == "rescan" else arguments[0]
-    cluster, node = cluster_of(machine), machine.read().hostname
+    cluster = cluster_of(machine)
+    node = machine.read().hostname
     if verb == "config":
         shown = find_guest(cluster.read(), node, kind, vmid)
         if options.get("current") != "1":
@@ -89,7 +90,8 @@ def put_guest(state: ClusterState, guest: Guest) -> None:
 
 def configure(cluster: Cluster, state: ClusterState, guest: Guest, options: dict[str, str]) -> None:
     """A volume that loses its key becomes unused. Deleting the key of an unused one frees it."""
-    before, is_forced = contents.named(guest), options.pop("force", "0") == "1"
+    before = contents.named(guest)
+    is_forced = options.pop("force", "0") == "1"
     for key in re.findall(r"[^,; ]+", options.pop("delete", "")):
         guest.config.pop(key, None)
         if key in before and (is_forced or key.startswith("unused")):

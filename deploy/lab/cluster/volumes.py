@@ -73,7 +73,8 @@ def erase(machine: Machine, names: set[str]) -> None:
 
 def rename_script(machine: Machine, words: list[str]) -> int:
     """`PVE::Storage::rename_volume`. It does not ask whether a guest uses the volume."""
-    node, (_, old, file, *_) = machine.read().hostname, words[words.index("--") + 1 :]
+    node = machine.read().hostname
+    (_, old, file, *_) = words[words.index("--") + 1 :]
     new = re.sub(r"[^:/]+$", file, old)
     with changing(machine) as state:
         if contents.find(state, node, new):
@@ -94,7 +95,9 @@ def _configure(storage: Storage, options: dict[str, str]) -> None:
 
 def pvesm(machine: Machine, words: list[str]) -> int:
     """Other verbs than these do nothing."""
-    (arguments, options), node, cluster = split(words), machine.read().hostname, cluster_of(machine)
+    (arguments, options) = split(words)
+    node = machine.read().hostname
+    cluster = cluster_of(machine)
     match arguments:
         case ["list", name]:
             state = cluster.read()
@@ -105,7 +108,8 @@ def pvesm(machine: Machine, words: list[str]) -> int:
                     print(*(row.get(key, "") for key in ("volid", "format", "content", "size", "vmid")))
         case ["status"] if "storage" in options:
             storage = find_storage(state := cluster.read(), node, options["storage"])
-            total, free = space.total(state, node, storage) >> 10, space.free(state, node, storage) >> 10
+            total = space.total(state, node, storage) >> 10
+            free = space.free(state, node, storage) >> 10
             print("Name Type Status Total Used Available %")
             print(
                 storage.storage, storage.type, "active", total, total - free, free, f"{1 - free / total:.2%}"

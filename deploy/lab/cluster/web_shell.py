@@ -86,7 +86,8 @@ class Terminal:
             while data := await self._receive():
                 self._typed += data
                 if keys := self._take():
-                    is_cut, is_first = is_first and len(keys) > TYPED_AHEAD, False
+                    is_cut = is_first and len(keys) > TYPED_AHEAD
+                    is_first = False
                     await screen.send_all(keys[TYPED_AHEAD:] if is_cut else keys)
             nursery.cancel_scope.cancel(reason="the client left")
 
@@ -98,7 +99,8 @@ class Terminal:
             assert kind == b"0", "the size of the terminal never changes here"
             if len(rest) < int(length):
                 break
-            keys, self._typed = keys + rest[: int(length)], rest[int(length) :]
+            keys = keys + rest[: int(length)]
+            self._typed = rest[int(length) :]
         return keys
 
     async def _show(self, screen: trio.lowlevel.FdStream) -> None:

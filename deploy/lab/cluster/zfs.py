@@ -19,7 +19,8 @@ def zfs(machine: Machine, words: list[str]) -> int:
         with changing(machine) as state:
             _rename_snapshot(state, node, words[-2])
         return 0
-    state, columns = cluster_of(machine).read(), words[words.index("-o") + 1].split(",")
+    state = cluster_of(machine).read()
+    columns = words[words.index("-o") + 1].split(",")
     pools = [storage for storage in state.storages if "-d" not in words or _pool(storage) == words[-1]]
     if "-d" in words and not any(node in (storage.nodes or [node]) for storage in pools):
         raise Refused(f"cannot open '{words[-1]}': dataset does not exist")
@@ -33,7 +34,8 @@ def zfs(machine: Machine, words: list[str]) -> int:
 def _rows(state: ClusterState, node: str, storage: Storage) -> Iterator[dict[str, object]]:
     """Yield each dataset, and then its snapshots from the oldest."""
     for volume in contents.on_storage(state, node, storage.storage):
-        name, written = _dataset(storage, volume), volume.size
+        name = _dataset(storage, volume)
+        written = volume.size
         if volume.snapshots and volume.data == (volume.snapshot_data or f"data of {volume.volid}"):
             written = 0
         logical = volume.logical_bytes or volume.size // 2

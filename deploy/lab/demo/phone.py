@@ -13,10 +13,12 @@ async def listen(port: int, say: Callable[[str], None]) -> None:
     async def app(scope: Any, receive: Any, send: Any) -> None:
         while scope["type"] == "lifespan":
             await send({"type": f"{(await receive())['type']}.complete"})
-        body, has_more = b"", True
+        body = b""
+        has_more = True
         while has_more:
             part = await receive()
-            body, has_more = body + part.get("body", b""), part.get("more_body", False)
+            body = body + part.get("body", b"")
+            has_more = part.get("more_body", False)
         say(f"the owner's phone got {body.decode(errors='replace')}")
         await send({"type": "http.response.start", "status": 204, "headers": []})
         await send({"type": "http.response.body", "body": b""})

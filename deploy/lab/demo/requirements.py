@@ -26,7 +26,8 @@ def check_ports(directory: Path, port: int) -> None:
         ports = astuple(Lab.open(directory).ports)
         advice = f"The lab in {directory} needs it. Stop the program that has it, or unset PROVD_STATE_DIR."
     except FileNotFoundError:
-        ports, advice = (port,), "Choose another port: put PROVD_PORT=8090 before your command, for example."
+        ports = (port,)
+        advice = "Choose another port: put PROVD_PORT=8090 before your command, for example."
     for number in ports:
         try:
             socket.create_server(("127.0.0.1", number)).close()
@@ -63,7 +64,8 @@ async def check_ssh(directory: Path) -> None:
 
 async def _log_in(root: Path) -> str:
     """Return why the login or its command has failed, or nothing if both work."""
-    key, log = root / "key", root / "var/log/sshd.log"
+    key = root / "key"
+    log = root / "var/log/sshd.log"
     ssh_keys.make_host_keys(root / "etc/ssh", "probe")
     write_file(root / "root/.ssh/authorized_keys", ssh_keys.make_key(key, "probe"))
     write_file(root / "usr/local/bin/probe", "#!/bin/sh\necho works\n", 0o755)

@@ -56,7 +56,8 @@ class Tour:
                 await trio.sleep(POLL_SECONDS)
 
     async def _advance(self) -> Facts:
-        wish, facts = self.mailbox.wish(), await self._facts()
+        wish = self.mailbox.wish()
+        facts = await self._facts()
         if wish and self._step(facts).offers(wish):
             if wish == Wish.DIE:
                 await self._let_die()
@@ -120,7 +121,9 @@ class Tour:
         rollout = (await self._get("/api/cluster/renewal"))["renewal"]
         sightings = (await self._get("/api/sightings"))["sightings"]
         health = await self._get("/api/health")
-        nodes, state, machine = health["nodes"], self.cluster.read(), self._machine()
+        nodes = health["nodes"]
+        state = self.cluster.read()
+        machine = self._machine()
         node = next((one for one in nodes if one["node"] == MORTAL and one["host_id"]), None)
         off = [one for one in state.guests if one.node == MORTAL and one.status != "running"]
         return Facts(

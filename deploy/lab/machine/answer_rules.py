@@ -149,7 +149,8 @@ def check_document(document: object, release: str, machine: Hardware) -> Install
 def _check_passwords(general: Table, installer: Version) -> None:
     """Exactly one of them, with at least eight bytes since 8.4.0. Hashes are not checked: "" is valid
     (9.2.7)."""
-    password, hashed = general.text("root-password"), general.text("root-password-hashed")
+    password = general.text("root-password")
+    hashed = general.text("root-password-hashed")
     if (password is None) == (hashed is None):
         raise InstallerRefused("global: exactly one of root-password and root-password-hashed must be set")
     if password is not None and installer >= (8, 4, 0) and len(password.encode()) < 8:

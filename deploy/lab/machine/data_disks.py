@@ -22,7 +22,8 @@ class Kind(StrEnum):
 
 def write_data(machine: Machine, disk: str, kind: Kind, name: str) -> bytes:
     """Write data to an empty disk, and return it. The installed system, if there is one, uses the disk."""
-    directory, data = _directory(machine, disk), secrets.token_bytes(64)
+    directory = _directory(machine, disk)
+    data = secrets.token_bytes(64)
     directory.mkdir(parents=True)
     (directory / "kind").write_text(kind)
     (directory / "name").write_text(name)

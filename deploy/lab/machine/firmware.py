@@ -17,8 +17,9 @@ IPXE = "1.21.1+git20250501.dad20602+dfsg-1"
 
 _DOWNLOAD_AT_MOST = 4 << 30
 
-NETWORK, DISK = "0001", "0002"
-"""The numbers of the boot entries."""
+# The numbers of the boot entries.
+NETWORK = "0001"
+DISK = "0002"
 
 
 @frozen

@@ -17,10 +17,12 @@ async def follow_settings(root: Path, server: SshServer, place: Place) -> None:
     """
     machine = Machine(root)
     bound = {place}
-    reloads, added = _reloads(root), _added_ports(root)
+    reloads = _reloads(root)
+    added = _added_ports(root)
     while True:
         if (count := _reloads(root)) != reloads:
-            reloads, added = count, _added_ports(root)
+            reloads = count
+            added = _added_ports(root)
         wanted = {(machine.read().ip, port) for port in {place[1], *added}}
         if wanted != bound:
             await server.listen(wanted)

@@ -35,7 +35,8 @@ class Disk:
     @property
     def udev(self) -> dict[str, str]:
         """The properties for disk filters."""
-        nvme, model = self.name.startswith("nvme"), self.model.replace(" ", "_")
+        nvme = self.name.startswith("nvme")
+        model = self.model.replace(" ", "_")
         bus = "nvme" if nvme else "usb" if self.usb else "ata"
         properties = {"DEVNAME": self.device, "DEVTYPE": "disk", "ID_MODEL": model, "SUBSYSTEM": "block"}
         links = set()

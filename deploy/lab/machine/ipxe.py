@@ -125,7 +125,8 @@ async def _run_whole(script: str, url: str, machine: _Machine) -> str:
     if machine.depth == _MOST_SCRIPTS:
         raise _IpxeEnded("too many nested scripts")
     before = machine.base, machine.labels
-    machine.base, machine.labels = url, _find_labels(lines)
+    machine.base = url
+    machine.labels = _find_labels(lines)
     machine.depth += 1
     try:
         return await _run_lines(lines, machine)
@@ -148,7 +149,8 @@ async def _run_lines(lines: list[str], machine: _Machine) -> str:
         await _run_line(lines[at], machine)
         at += 1
         if machine.jump is not None:
-            at, machine.jump = machine.jump, None
+            at = machine.jump
+            machine.jump = None
     raise _IpxeEnded("the script is an endless loop")
 
 
@@ -170,7 +172,8 @@ async def _run_line(line: str, machine: _Machine) -> None:
             failure = await _run_command([_expand(word, machine.settings) for word in words], machine)
         if is_end or machine.jump is not None:
             break
-        words, runs = [], _JOINTS[token](failure)
+        words = []
+        runs = _JOINTS[token](failure)
     if failure is not None:
         raise failure
 
@@ -318,7 +321,8 @@ def _item(words: list[str], machine: _Machine) -> None:
 
 def _choose(words: list[str], machine: _Machine) -> None:
     options, rest = _options(words, flags=(), valued=("--timeout", "--default"))
-    items, machine.menu = machine.menu, None
+    items = machine.menu
+    machine.menu = None
     if not items or len(rest) != 1:
         raise _CommandFailed("choose: no such menu")
     default = options.get("--default", items[0])

@@ -75,7 +75,8 @@ def write_root_view(root: Path, filesystem: str, raid: str | None, devices: Sequ
     if filesystem != "zfs":
         return
     parts = [f"{device}{'p' if device[-1].isdigit() else ''}3" for device in devices]
-    width, kind = 2 if raid == "raid10" else len(parts), (raid or "").replace("-", "")
+    width = 2 if raid == "raid10" else len(parts)
+    kind = (raid or "").replace("-", "")
     rows = ["rpool"]
     for number, start in enumerate(range(0, len(parts), width)):
         group = [] if raid == "raid0" else [f"  {kind if 'z' in kind else 'mirror'}-{number}"]

@@ -10,7 +10,8 @@ from pathlib import Path
 
 from deploy.lab.machine.root_directory import write_file
 
-FIRST_KERNEL, NEW_KERNEL = "6.17.2-1-pve", "6.17.4-2-pve"
+FIRST_KERNEL = "6.17.2-1-pve"
+NEW_KERNEL = "6.17.4-2-pve"
 NEXT_BOOT_PIN = "etc/kernel/next-boot-pin"
 NO_NETWORK = "run/no-network"
 """While it exists, no ping gets an answer."""
@@ -18,7 +19,8 @@ PARTITION = "AAAA-0001"
 MENU = "boot/grub/grub.cfg"
 
 _FIRMWARE = "var/lib/firmware-state"
-_VARIABLES, _VENDOR = "sys/firmware/efi/efivars", "4a67b082-0a4c-41cf-b6c7-440b29bb8c4f"
+_VARIABLES = "sys/firmware/efi/efivars"
+_VENDOR = "4a67b082-0a4c-41cf-b6c7-440b29bb8c4f"
 
 
 class Defect(StrEnum):

@@ -110,7 +110,8 @@ class LiveSystem:
         return None
 
     async def _ask_disks(self, kind: str, verb: str, **more: bool) -> Sequence[str]:
-        boot, pause = str(uuid4()), _PAUSE
+        boot = str(uuid4())
+        pause = _PAUSE
         while True:
             order = await self._post(kind, json.dumps({**self._describe(kind, boot), **more}))
             if order.startswith(verb):

@@ -305,7 +305,8 @@ class Machine:
 
     async def _install(self, boots: Boots, relay: Relay) -> bool:
         """Install the system. Raises `InstallerRefused` where the real installer opens a shell."""
-        hardware, faults = self._hardware(), self.faults
+        hardware = self._hardware()
+        faults = self.faults
         if faults.memory_fails and self.has_system:
             faults.memory_fails = False
             assert self.hardware is not None
@@ -367,7 +368,8 @@ class Machine:
         self, hostname: str, password: str, *, ip: str = "", zfs: bool = False, ssh_port: int = 0
     ) -> None:
         """From a USB stick onto the first disk, while it is off. The system knows nothing of provd."""
-        hardware, address = self._hardware(), ip or self.ip
+        hardware = self._hardware()
+        address = ip or self.ip
         gateway = f"{address.rpartition('.')[0]}.254"
         place = {"country": "us", "keyboard": "en-us", "timezone": "UTC", "mailto": "root@example.test"}
         system = {"filesystem": "zfs", "zfs": {"raid": "raid0"}} if zfs else {"filesystem": "ext4"}
@@ -388,7 +390,8 @@ class Machine:
         self._old_systems.rename(order.filesystem)
         await self._write_system(order, Boots(Image(url="", arguments="", content=b""), ()), None)
         with self._pve.edit() as state:
-            state.by_hand, state.first_ssh_port = True, ssh_port
+            state.by_hand = True
+            state.first_ssh_port = ssh_port
         self.write_boot_loader(order)
         self.boot_order.put_first(DISK)
 

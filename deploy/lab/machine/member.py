@@ -57,7 +57,8 @@ class ClusterNode:
         restarts it."""
         if self._power is not None:
             raise RuntimeError(f"{self.name} is on already")
-        root, ip = self.root, self.ip
+        root = self.root
+        ip = self.ip
         _write_system_files(root, self.name, ip)
         sshd.end_leftover(root)
         self._off = trio.Event()

@@ -16,7 +16,8 @@ from deploy.lab.machine.root_directory import write_file
 OFFER = "var/lib/apt/offer"
 OTHERS = "var/lib/dpkg/others"
 """A file with the version of each package that is no kernel, and that `cluster/versions.py` does not know."""
-FIRST_KERNEL, NEW_KERNEL = kernels.FIRST_KERNEL, kernels.NEW_KERNEL
+FIRST_KERNEL = kernels.FIRST_KERNEL
+NEW_KERNEL = kernels.NEW_KERNEL
 
 Change = tuple[str, str, str]
 """A package with its old and its new version. One of them is empty if it is added or removed."""

@@ -55,7 +55,9 @@ async def request(
                     return reply
                 if reply.status in (307, 308) or location is None:
                     raise InstallerRefused(f"{url}: redirect failed")
-                method, url, body = "GET", urljoin(url, location), b""
+                method = "GET"
+                url = urljoin(url, location)
+                body = b""
     except trio.TooSlowError as error:
         raise InstallerRefused(f"{url}: timeout: global") from error
     except (httpx.HTTPError, httpx.InvalidURL, OSError) as error:

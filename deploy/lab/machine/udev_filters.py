@@ -22,7 +22,8 @@ Device = TypeVar("Device", bound=HasUdev)
 def compile_glob(glob: str) -> re.Pattern[str]:
     """Translate `?`, `*`, `**`, `[..]` and `[!..]`, case-sensitive. Raises `InstallerRefused` for an
     invalid glob."""
-    pattern, at = "", 0
+    pattern = ""
+    at = 0
     while at < len(glob):
         char = glob[at]
         if char == "*":
@@ -36,7 +37,8 @@ def compile_glob(glob: str) -> re.Pattern[str]:
                     f"filter {glob!r}: recursive wildcards must form a single path component"
                 )
             if stars == 2 and at < len(glob):
-                pattern, at = pattern + "(?:.*/)?", at + 1
+                pattern = pattern + "(?:.*/)?"
+                at = at + 1
             else:
                 pattern += ".*"
         elif char == "[":
@@ -45,17 +47,21 @@ def compile_glob(glob: str) -> re.Pattern[str]:
             end = glob.find("]", first + 1)  # the first member may be `]` itself
             if end < 0:
                 raise InstallerRefused(f"filter {glob!r}: invalid range pattern")
-            pattern, at = pattern + _char_class(glob[first:end], negated), end + 1
+            pattern = pattern + _char_class(glob[first:end], negated)
+            at = end + 1
         else:
-            pattern, at = pattern + ("." if char == "?" else re.escape(char)), at + 1
+            pattern = pattern + ("." if char == "?" else re.escape(char))
+            at = at + 1
     return re.compile(pattern, re.DOTALL)
 
 
 def _char_class(members: str, negated: bool) -> str:
-    alternatives, at = [], 0
+    alternatives = []
+    at = 0
     while at < len(members):
         if members[at + 1 : at + 2] == "-" and at + 2 < len(members):
-            low, high = members[at], members[at + 2]
+            low = members[at]
+            high = members[at + 2]
             if low <= high:  # a reversed range is empty
                 alternatives.append(f"{re.escape(low)}-{re.escape(high)}")
             at += 3

@@ -61,7 +61,8 @@ def build_iso(target: Path, cache: Path, signed_from: str = NEWER_DEBIAN) -> Non
 
 def _build_tree(tree: Path, kernel: Kernel, cache: Path, signed_from: str) -> None:
     """`boot/` has the files for network boot. `lab/` replaces the squashfs images of the original."""
-    boot, lab = tree / "boot", tree / "lab"
+    boot = tree / "boot"
+    lab = tree / "lab"
     for directory in (boot, lab):
         directory.mkdir(parents=True)
     busybox = next(unpacked("busybox-static", cache).glob("**/bin/busybox"))

@@ -11,7 +11,8 @@ from tempfile import TemporaryDirectory
 
 from deploy.lab.cluster.locked_file import exclusive, replace_file
 
-OLDER_DEBIAN, NEWER_DEBIAN = "bookworm", "trixie"
+OLDER_DEBIAN = "bookworm"
+NEWER_DEBIAN = "trixie"
 _SOURCES = "deb [signed-by={keyring}] http://deb.debian.org/debian {release} main\n"
 _KEYRING = "/usr/share/keyrings/debian-archive-keyring.gpg"
 
@@ -39,7 +40,8 @@ def newer_package(package: str, cache: Path) -> Path:
 def release_package(package: str, release: str, cache: Path) -> Path:
     """The package file from the Debian with this code name. Raises `CannotFetch`."""
     directory = cache / release
-    sources, lists = directory / "sources.list", directory / "lists"
+    sources = directory / "sources.list"
+    lists = directory / "lists"
     (lists / "partial").mkdir(parents=True, exist_ok=True)
     if not sources.exists():  # a new one makes apt read all lists again
         replace_file(sources, _SOURCES.format(keyring=_KEYRING, release=release).encode())

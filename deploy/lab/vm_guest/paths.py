@@ -15,8 +15,10 @@ WHOLE = Path("/run/provd/whole")
 POWER = Path("/run/initctl")
 """A FIFO for the commands `reboot` and `poweroff`, written by `machine.programs`."""
 
-REBOOT, POWER_OFF = 0, 3
-"""Exit statuses for the scripts. With any other, the machine stops."""
+# Exit statuses for the scripts. With any other, the machine stops.
+REBOOT = 0
+POWER_OFF = 3
+
 
 SYSTEM = "system"
 """On the disk: the overlay for this computer's root."""

@@ -22,11 +22,15 @@ from provd.domain.lifecycle import Boots
 
 TIMEOUT = 5 * 60.0
 """Seconds for one boot."""
-FILE_HEADER, RECORD_HEADER = 24, struct.Struct("<IIII")
-UDP_AT, PAYLOAD_AT = 20, 28
-"""The offset in a record, which is a plain IP packet without options."""
+FILE_HEADER = 24
+RECORD_HEADER = struct.Struct("<IIII")
+# The offset in a record, which is a plain IP packet without options.
+UDP_AT = 20
+PAYLOAD_AT = 28
+
 DHCP_PORTS = frozenset({67, 68, 4011})
-DATA, ACK = 3, 4
+DATA = 3
+ACK = 4
 
 
 @frozen

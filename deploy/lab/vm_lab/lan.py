@@ -58,7 +58,8 @@ class Lan:
 
     def add_computer(self, label: str, address: str) -> str:
         """Add a computer with a veth. Returns its namespace, in which its NIC is `INTERFACE`."""
-        name, port = f"provd-{label}-{self.tag}", f"{label}p"
+        name = f"provd-{label}-{self.tag}"
+        port = f"{label}p"
         self.add_namespace(name)
         ip(
             "-n", self.lan, "link", "add", port, "type", "veth", "peer", "name", INTERFACE, "netns", name,

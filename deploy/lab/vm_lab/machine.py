@@ -17,8 +17,9 @@ from deploy.lab.vm_lab import processes
 from deploy.lab.vm_lab.lan import Lan
 
 DISK_MIB = 1024
-CODE, VARIABLES = "firmware.fd", "firmware-variables.fd"
-"""Copies of the firmware in the directory of a machine."""
+# Copies of the firmware in the directory of a machine.
+CODE = "firmware.fd"
+VARIABLES = "firmware-variables.fd"
 
 
 class Firmware(StrEnum):
@@ -130,9 +131,11 @@ class VirtualMachine:
     def _command(self, root: Path) -> list[str]:
         first, second = (",bootindex=0", ",bootindex=1") if self.force_boot_order else ("", "")
         nic = f"virtio-net-pci,netdev=lan,mac={self.mac}{first}"
-        program, inside = "qemu-system-x86_64", self._inside(root)
+        program = "qemu-system-x86_64"
+        inside = self._inside(root)
         if self.firmware is Firmware.ARM64:
-            program, inside = "qemu-system-aarch64", ARM64_MACHINE
+            program = "qemu-system-aarch64"
+            inside = ARM64_MACHINE
         return [
             program,
             *("-name", self.name),

@@ -32,7 +32,9 @@ async def pump(source: trio.SocketStream, sink: trio.SocketStream) -> None:
 
 
 def main() -> None:
-    fd, address, port = int(sys.argv[1]), sys.argv[2], int(sys.argv[3])
+    fd = int(sys.argv[1])
+    address = sys.argv[2]
+    port = int(sys.argv[3])
     listening = trio.socket.from_stdlib_socket(socket.socket(fileno=fd))
     with suppress(KeyboardInterrupt):
         trio.run(serve, trio.SocketListener(listening), address, port)

@@ -21,8 +21,9 @@ from provd.system.http_client import HTTPError, InvalidURL, describe_failure, fi
 HEALTH = "/healthz"
 
 # Nodes refuse tickets from more than five minutes in the future (PVE::Ticket).
-TOO_FAR_OFF, NOTICEABLY_OFF = CLOCK_WRONG.total_seconds(), 30.0
-"""The clock differences, in seconds, above which the check blocks and warns."""
+# The clock differences, in seconds, above which the check blocks and warns.
+TOO_FAR_OFF = CLOCK_WRONG.total_seconds()
+NOTICEABLY_OFF = 30.0
 
 
 async def check_url(
@@ -34,7 +35,8 @@ async def check_url(
     server. `running` says that a server is known to listen; otherwise no response is an unknown result.
     """
     parts = urlsplit(url)
-    host, port = parts.hostname or "", parts.port or {"http": 80, "https": 443}[parts.scheme]
+    host = parts.hostname or ""
+    port = parts.port or {"http": 80, "https": 443}[parts.scheme]
     if is_loopback_url(url):
         return [loopback_check(key, url, host)]
     try:

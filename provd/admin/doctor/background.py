@@ -16,8 +16,10 @@ from provd.store.database import now
 
 KEY = "server.public_url"
 REQUEST_SECONDS = 20.0
-RETRY_SECONDS, REPEAT_SECONDS = 30.0, 3600.0
-"""The pause after a failed check, and after a successful one."""
+# The pause after a failed check, and after a successful one.
+RETRY_SECONDS = 30.0
+REPEAT_SECONDS = 3600.0
+
 SETTLE_SECONDS = 0.5
 """The delay after a change of the network, because such changes come in bursts."""
 
@@ -87,7 +89,8 @@ def _pause_after(check: Check) -> float:
 
 def _is_direct(config: Config) -> bool:
     """Whether hosts reach the public URL as provd does, without a router or a proxy in between."""
-    url, subnet = urlsplit(config.server.public_url), config.pxe.subnet
+    url = urlsplit(config.server.public_url)
+    subnet = config.pxe.subnet
     if not config.pxe.enabled or subnet is None:
         return False
     on_lan = is_ip_address(url.hostname or "") and ip_address(url.hostname or "") in subnet

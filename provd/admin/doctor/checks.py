@@ -33,10 +33,14 @@ LISTENING = 4.5
 
 Before its first one, dnsmasq checks for three seconds whether the address is in use.
 """
-BRIEF, REMOTE = 10.0, 20.0
-"""Time limits in seconds for local checks, and for those that contact other machines."""
+# Time limits in seconds for local checks, and for those that contact other machines.
+BRIEF = 10.0
+REMOTE = 20.0
 
-DHCP, BOOT_SERVER, TFTP = 67, 4011, 69
+
+DHCP = 67
+BOOT_SERVER = 4011
+TFTP = 69
 
 NOT_USED = "Not used: pxe.enabled is false."
 
@@ -73,7 +77,8 @@ async def examine(
     """
     environment = await in_thread(read_environment, config, images, in_daemon)
     credentials_dir = environ.get("CREDENTIALS_DIRECTORY")
-    brief, dhcp_seconds = partial(DoctorProbe, seconds=BRIEF), BRIEF + (listening or 0)
+    brief = partial(DoctorProbe, seconds=BRIEF)
+    dhcp_seconds = BRIEF + (listening or 0)
     probes = [
         brief(name="interface", run=local(check_interface, config)),
         brief(name="ports", run=local(check_ports, environment)),
@@ -121,7 +126,8 @@ def own_address(config: Config) -> IPv4Address | None:
 
     `check_interface` reports that.
     """
-    name, subnet = config.pxe.interface, config.pxe.subnet
+    name = config.pxe.interface
+    subnet = config.pxe.subnet
     if name is None or subnet is None:
         return None
     try:
@@ -155,7 +161,8 @@ def check_own_clock() -> Iterable[Check]:
 
 def check_interface(config: Config) -> Iterable[Check]:
     """Check that the network is confirmed and, if PXE boot is on, that its interface is up in the subnet."""
-    name, subnet = config.pxe.interface, config.pxe.subnet
+    name = config.pxe.interface
+    subnet = config.pxe.subnet
     if not config.network_confirmed:
         return [unconfirmed_network("interface")]
     if not config.pxe.enabled or name is None or subnet is None:
@@ -310,9 +317,11 @@ async def check_public_url(environment: Environment) -> Iterable[Check]:
 async def check_image_url(environment: Environment) -> Iterable[Check]:
     """Check that a web server responds at `proxmox.installer_url` if set, else at `server.image_url`."""
     if environment.config.proxmox.installer_url:
-        url, key = environment.config.proxmox.installer_url, "proxmox.installer_url"
+        url = environment.config.proxmox.installer_url
+        key = "proxmox.installer_url"
         return await addresses.check_url(key, url, environment.local, running=True, health=False)
-    url, running = environment.config.server.image_url, bool(environment.daemon)
+    url = environment.config.server.image_url
+    running = bool(environment.daemon)
     return await addresses.check_url(
         "server.image_url", url, environment.local, running=running, health=False
     )

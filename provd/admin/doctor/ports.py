@@ -18,8 +18,10 @@ from provd.domain.checks import Check, Result, blocked, ok, warning
 from provd.domain.errors import ConfigError
 from provd.system.installation import how_to_grant, in_docker
 
-CAP_NET_BIND_SERVICE, CAP_NET_RAW = 10, 13
-"""The bit numbers of these capabilities, from capabilities(7)."""
+# The bit numbers of these capabilities, from capabilities(7).
+CAP_NET_BIND_SERVICE = 10
+CAP_NET_RAW = 13
+
 PRIVILEGED_PORTS = 1024
 
 

@@ -14,7 +14,8 @@ from provd.domain.errors import ConfigError
 from provd.domain.text import wording
 from provd.proxmox.credentials.files import read_key, read_token
 
-MIB, GIB = 1 << 20, 1 << 30
+MIB = 1 << 20
+GIB = 1 << 30
 USUAL_IMAGE = 2 * GIB
 """The size that is assumed for an image if none is known. A Proxmox VE 9 ISO is a little smaller."""
 LEAST_FREE = 200 * MIB
@@ -59,7 +60,8 @@ def check_images(images: Iterable[KnownImage], installer_url: str) -> Iterator[C
     """Check that an installer image exists, that one is the default, and that their files have the right
     size. With an `installer_url`, no image is needed.
     """
-    check, known = "images", list(images)
+    check = "images"
+    known = list(images)
     if installer_url:
         yield ok(check, f"Machines download the installer from {installer_url} (proxmox.installer_url).")
         return

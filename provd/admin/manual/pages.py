@@ -93,7 +93,8 @@ def root() -> Path:
 def pages() -> Mapping[str, ManualPage]:
     """Return all pages by name: the README, the table of contents, and then the others in its order."""
     folder = root()
-    start, contents = _read(folder, folder / f"{START}.md"), _read(folder, folder / DOCS / f"{CONTENTS}.md")
+    start = _read(folder, folder / f"{START}.md")
+    contents = _read(folder, folder / DOCS / f"{CONTENTS}.md")
     files = (folder / DOCS / f"{name}.md" for name in _linked(contents.text))
     return {START: start, CONTENTS: contents} | {file.stem: _read(folder, file) for file in files}
 

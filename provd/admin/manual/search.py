@@ -74,7 +74,8 @@ def search(query: str) -> list[SearchHit]:
     def score(section: ManualSection) -> float:
         """Return the BM25 relevance of the section for the query. Pages about the project count half."""
         # This is BM25: repetitions count less and less, and a long section needs more of them.
-        weights, needed = section.weights, 0.6 + section.weights.total() / 300
+        weights = section.weights
+        needed = 0.6 + section.weights.total() / 300
         hits = {
             stem: (weights[stem] + sum(weights[synonym] for synonym in alike[stem])) / 2 for stem in rarity
         }

@@ -32,8 +32,10 @@ def backup_alerts(recovery: SelfBackup) -> Iterator[Finding]:
 
     Without a cluster or a directory, provd has no place for backups and no configuration backups to lose.
     """
-    copies, check = recovery.copies, recovery.check()
-    state, has_cluster = copies.state, copies.contents.access.exists
+    copies = recovery.copies
+    check = recovery.check()
+    state = copies.state
+    has_cluster = copies.contents.access.exists
     yield from (
         Unseen(name=NAME, subject="failing", fact=place.name) for place in copies.places if place.is_offline
     )
@@ -53,7 +55,9 @@ def backup_alerts(recovery: SelfBackup) -> Iterator[Finding]:
 
 def _gaps(recovery: SelfBackup) -> Iterator[Finding]:
     """Yield an alert if the backups of provd are overdue, or else if saving them fails in some places."""
-    state, places, at = recovery.copies.state, recovery.copies.places, now()
+    state = recovery.copies.state
+    places = recovery.copies.places
+    at = now()
     if (check := check_copies(state, places, at)) is None:
         return
     failing = frozenset(place.name for place in places if place.has_failed)

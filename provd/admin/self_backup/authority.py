@@ -64,7 +64,8 @@ class CheckedAuthority(Authority):
                 # The first request can come before `BackupWriter` has searched by itself.
                 if is_first and self.copies.key is not None:
                     await self._search_copies()
-            self._observed_at, self._observed_with = trio.current_time(), credentials
+            self._observed_at = trio.current_time()
+            self._observed_with = credentials
 
     async def check_after_pause(self) -> None:
         """Update `refusal`, and search for newer backups even while backups are off.

@@ -27,7 +27,9 @@ from provd.store.database import Store, connect
 from provd.system.keys import CREDENTIAL_NAME, STATE_FILE_NAME, Seal
 from provd.system.small_files import error_reason, read_file
 
-DATABASE, MANIFEST, FILES = "provd.db", "manifest.json", "files"
+DATABASE = "provd.db"
+MANIFEST = "manifest.json"
+FILES = "files"
 LARGEST_FILE = 16 << 20
 SPARE = 64 << 20
 """Bytes that stay free on provd's own disk."""
@@ -94,7 +96,8 @@ class Contents:
         """Return the JSON manifest of a backup: the address and token for the cluster, and the settings that
         the YAML files set.
         """
-        known, section = self.access.credentials, self.access.section
+        known = self.access.credentials
+        section = self.access.section
         values, only_in_files = file_settings(
             self.settings.layers, self.config, self.server_types, self.notifier, credentials_dir(self.environ)
         )

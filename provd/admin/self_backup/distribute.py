@@ -83,7 +83,9 @@ async def spread(
             problems.pop(node, None)
         return list(done)
 
-    waiting, holders, problems = survey.ranked(history, present), list[str](), dict(survey.problems)
+    waiting = survey.ranked(history, present)
+    holders = list[str]()
+    problems = dict(survey.problems)
     while waiting and (count := HOLDERS - len(holders)):
         holders += await send(copy.name, waiting[:count], nodes.TRANSFER_SECONDS)
         del waiting[:count]

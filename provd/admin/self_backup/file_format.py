@@ -121,7 +121,8 @@ def write_copy(target: IO[bytes], key: CopyKey, summary: Summary, files: Mapping
         for name, content in files.items():
             with content.open("rb") if isinstance(content, Path) else io.BytesIO(content) as source:
                 entry = tarfile.TarInfo(name)
-                entry.size, entry.mode = source.seek(0, io.SEEK_END), 0o600
+                entry.size = source.seek(0, io.SEEK_END)
+                entry.mode = 0o600
                 source.seek(0)
                 archive.addfile(entry, source)
     writer.push(b"", _FINAL)

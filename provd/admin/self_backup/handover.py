@@ -88,7 +88,8 @@ class Handover:
                 with trio.fail_after(SECONDS):
                     await self._hand_over()
             except (OutsideFailed, trio.TooSlowError) as exc:
-                self.problem, failures = str(exc) or "the cluster did not respond", failures + 1
+                self.problem = str(exc) or "the cluster did not respond"
+                failures = failures + 1
                 await trio.sleep(min(retry_delay(failures), LONGEST_PAUSE))
 
     async def _hand_over(self) -> None:
@@ -97,7 +98,8 @@ class Handover:
         """
         former = Former.open(self.app_state.store.read(self_backup.state).sealed_former, self.seal)
         reached = await self.connection.reach()
-        api, status = reached.api, reached.status
+        api = reached.api
+        status = reached.status
         if not status.is_of_cluster or not status.quorate:
             raise ClusterFailed("the cluster has no quorum, so it is read-only")
         online = {node.name for node in status.nodes if node.online}
@@ -132,7 +134,8 @@ class Handover:
             raise ClusterFailed(
                 f"{running[0].noun} {running[0].id} of {running[0].hostname} has to end first"
             )
-        user, row = self.access.own_user, self.access.created
+        user = self.access.own_user
+        row = self.access.created
         key = KeyPair.generate(user)
         async with self.admin.open_node(node.name) as session:
             await session.run(commands.add_key_command(key))

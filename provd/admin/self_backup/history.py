@@ -34,7 +34,8 @@ class BackupHistory:
 
     def is_newer(self, name: str, place: str) -> bool:
         """Whether this provd wrote the backup file in a later state, which it has lost."""
-        until, copy = self.state.known_until, copy_of(name)
+        until = self.state.known_until
+        copy = copy_of(name)
         return (
             owner_of(name) == self.owner
             and (until is None or time_of(name) > until)

@@ -14,7 +14,8 @@ from provd.domain.text.secrets import Secret
 
 FIELD = "recovery_key"
 FILE_NAME = "provd-recovery-key.txt"
-RANDOM_BYTES, CHECK_BYTES = 16, 4
+RANDOM_BYTES = 16
+CHECK_BYTES = 4
 LENGTH = 32
 """The length of a recovery key in Base32 characters."""
 ID_BYTES = 8

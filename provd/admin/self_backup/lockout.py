@@ -103,7 +103,8 @@ class Lockout:
 
         A node that provd is installing is not asked: it does not have the credentials yet.
         """
-        gone, verdicts = self.app_state.store.read(departures.gone), set[LoginVerdict]()
+        gone = self.app_state.store.read(departures.gone)
+        verdicts = set[LoginVerdict]()
         nodes = [node for node in self.connection.remembered() if node.name.lower() not in gone]
         undecided = trio.Event()
 

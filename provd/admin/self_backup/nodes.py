@@ -103,7 +103,8 @@ async def put_copy(session: Session, copy: Path) -> None:
     blocks = re.fullmatch(r"([0-9]+) ([0-9]+)\n", await _run(session, "begin"))
     if blocks is None:
         raise SshFailed("it did not report its free space")
-    free, needed = int(blocks[1]) * int(blocks[2]), (await trio.Path(copy).stat()).st_size + SPARE
+    free = int(blocks[1]) * int(blocks[2])
+    needed = (await trio.Path(copy).stat()).st_size + SPARE
     if free < needed:
         raise SshFailed(f"its system disk has {size(free)} free, but needs {size(needed)}")
     digest = sha256()

@@ -40,7 +40,9 @@ class SelfBackup:
         """Create and connect the parts for backups, the search for other provds, the restore and the
         handover.
         """
-        access, connection, app_state = contents.access, connector.connection, connector.app_state
+        access = contents.access
+        connection = connector.connection
+        app_state = connector.app_state
         copies = BackupWriter(
             contents=contents,
             connection=connection,

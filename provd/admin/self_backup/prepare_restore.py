@@ -60,7 +60,8 @@ class UnpackedBackup:
         Return the notes for the operator. Raises `NeedsAnswer` if this provd has a state of its own and
         `replace` is false, and `StoreError`.
         """
-        present, seal = self.present, Seal((self.unpacked / STATE_FILE_NAME).read_bytes())
+        present = self.present
+        seal = Seal((self.unpacked / STATE_FILE_NAME).read_bytes())
         manifest = json.loads((self.unpacked / MANIFEST).read_bytes())
         (self.unpacked / MANIFEST).unlink()
         with open_store(self.unpacked / DATABASE) as store:
@@ -138,7 +139,8 @@ class UnpackedBackup:
             access.plan(db, connected.name, None, own.key)
             access.set_created(db, connected.address, connected.fingerprint, own.token)
         elif seed and token is not None:
-            row, contact = created_cluster.get(db), self.contact
+            row = created_cluster.get(db)
+            contact = self.contact
             access.plan(db, self.summary.cluster, row.first_host if row else None, KeyPair(seed, ""))
             address = contact.address if contact else manifest["address"]
             access.set_created(
@@ -166,7 +168,8 @@ class UnpackedBackup:
     def _notes(self, db: Db, manifest: dict[str, Any], *, has_cluster: bool) -> Iterator[str]:
         """Yield what the operator has to know or do after the restore, such as which images are missing."""
         config = self.present.config
-        kept, files = swap.kept_dir(config.paths.state_dir, self.at), ImageFiles(config.paths.images_dir)
+        kept = swap.kept_dir(config.paths.state_dir, self.at)
+        files = ImageFiles(config.paths.images_dir)
         if missing := [image.name for image in images.everything(db) if files.problem(image)]:
             yield f"Images are not in a backup. Download or import these again: {', '.join(missing)}"
         if (scheduled := schedule.get(db)) is not None and scheduled.timezone is None:

@@ -135,7 +135,8 @@ class Restorer:
         With a login, it first connects the cluster, or without quorum uses the SSH key in a backup's header.
         Raises `Conflict` if there is no file or no access.
         """
-        access, upload = self.contents.access, self._work / "upload"
+        access = self.contents.access
+        upload = self._work / "upload"
         if request.uploaded and not upload.exists():
             raise Conflict("no file was uploaded")
         if request.login is not None and access.credentials.key is None:
@@ -143,7 +144,8 @@ class Restorer:
                 if login.status.quorate:
                     await self.connector.connect(login, by)
                 else:
-                    name, contact = login.status.name or "", login.cluster_node(now())
+                    name = login.status.name or ""
+                    contact = login.cluster_node(now())
                     if request.uploaded:
                         return _Found(cluster=name, contact=contact)
                     sources = await sources_without_quorum(login, key, self.contents.config.ssh)
@@ -234,7 +236,8 @@ class Restorer:
             known = {node.fingerprint for node in store.read(nodes.everyone)}
         if not known or not reached or any(node.fingerprint in known for node in reached):
             return
-        node, key = reached[0], KeyPair(summary.ssh_key, "of the former provd") if summary.ssh_key else None
+        node = reached[0]
+        key = KeyPair(summary.ssh_key, "of the former provd") if summary.ssh_key else None
         try:
             with trio.fail_after(LOGIN_SECONDS):  # Only its certificate may be new.
                 if key is not None and await self.connector.verifier.accepts_key(node, key):

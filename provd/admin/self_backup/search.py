@@ -84,7 +84,8 @@ class Search:
 
         Return the nodes that were not cleaned, with the reason.
         """
-        own, lock = self.access.credentials, trio.Lock()
+        own = self.access.credentials
+        lock = trio.Lock()
 
         async def remove(session: Session) -> None:
             async with lock:  # All nodes share users and keys.
@@ -132,7 +133,8 @@ async def sources_without_quorum(login: RootLogin, key: CopyKey, ssh: SshSection
 
     A cluster without quorum cannot add an SSH key. Raises `Refused` and `ClusterFailed`.
     """
-    seed, errors = b"", list[BadCopy]()
+    seed = b""
+    errors = list[BadCopy]()
     for head in await nodes.read_heads(login.root):
         try:
             seed = seed or read_summary(head, key).ssh_key

@@ -58,7 +58,8 @@ class BackupSources:
             if newer_than is None or newer_than.is_newer(name, place)
         ]
         copies = sorted((file for file in files if not file[0].endswith(HEAD)), reverse=True)
-        passed, with_other_key = list(newer_than.known if newer_than else ()), []
+        passed = list(newer_than.known if newer_than else ())
+        with_other_key = []
         for name, place, length in copies:
             require_free_space(target.parent, 2 * length)
             problem = await self._fetch(name, place, length, target)

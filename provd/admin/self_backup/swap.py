@@ -49,7 +49,8 @@ def finish(paths: PathsSection) -> bool:
 
     Return whether the state was replaced. It always deletes the work directory.
     """
-    state_dir, database = paths.state_dir, paths.database
+    state_dir = paths.state_dir
+    database = paths.database
     shutil.rmtree(work_dir(state_dir), ignore_errors=True)
     new = next(state_dir.glob("recovery-*.new"), None)
     if new is None:

@@ -46,10 +46,11 @@ from provd.system.ssh import Session
 
 NEARLY_DAILY = COPIES.every - timedelta(hours=1)
 """The age at which an attempt makes a new backup. Before, it only serves places that missed the last one."""
-QUIET_SECONDS, LONGEST_WAIT_SECONDS = 10.0, 300.0
-"""A backup follows a change when no other one comes for the first time span, and at the latest after the
-second.
-"""
+# A backup follows a change when no other one comes for the first time span, and at the latest after the
+# second.
+QUIET_SECONDS = 10.0
+LONGEST_WAIT_SECONDS = 300.0
+
 PAUSE_SECONDS = 2.0
 FIRST_CHECK_SECONDS = 300.0
 SURVEY_SECONDS = 120.0
@@ -159,7 +160,8 @@ class BackupWriter:
         the last backup.
         """
         places = self.app_state.store.read_cached(self_backup.places)
-        nodes, guest = self.nodes, self.connection.own_guest.last
+        nodes = self.nodes
+        guest = self.connection.own_guest.last
         readings = self.app_state.store.read_cached(node_readings.everyone)
         away = {
             name for name, reading in readings.items() if reading.contact in (Contact.OFFLINE, Contact.SILENT)
@@ -316,7 +318,8 @@ class BackupWriter:
                 message = outdated_message(state)
                 change.note(NewActivity(event=Event.RECOVERY_FOUND, message=message, level=Level.WARNING))
 
-        owner, files = self.owner, {place: names}
+        owner = self.owner
+        files = {place: names}
         if self.history.newer(files).get(place) not in (None, self.state.newer.get(place)):
             await self.app_state.change(write)
 
@@ -429,7 +432,8 @@ class BackupWriter:
 
         It always grows, because the name says which backup is the newest.
         """
-        at, last = now().replace(microsecond=0), self.state.named_at
+        at = now().replace(microsecond=0)
+        last = self.state.named_at
         return max(at, self.state.keyed_at or at, last + timedelta(seconds=1) if last else at)
 
     @property
@@ -443,7 +447,8 @@ class BackupWriter:
 
         Its name is recorded first, so that the state in the backup knows it.
         """
-        key, name = self._require_key(), file_name(self._next_time(), self.owner)
+        key = self._require_key()
+        name = file_name(self._next_time(), self.owner)
         await self.app_state.store.write(lambda db: remember(db, [(name, ANYWHERE)]))
         with TemporaryDirectory(dir=self._work) as work:
             await self.contents.write(Path(work, name), key, now())
@@ -494,13 +499,15 @@ class BackupWriter:
 
         Return the errors by place.
         """
-        copy, nodes = self._latest, self.nodes
+        copy = self._latest
+        nodes = self.nodes
         try:
             if copy is None:
                 self._drop_latest()
                 copy = LocalBackup(await self._write(self._work / "latest"), now(), mark)
         except (StoreError, OSError) as exc:
-            holders, problems = list[str](), dict.fromkeys([*survey.files, *survey.problems], str(exc))
+            holders = list[str]()
+            problems = dict.fromkeys([*survey.files, *survey.problems], str(exc))
             if not problems:
                 problems = {"this machine": str(exc)}
         else:
@@ -517,11 +524,13 @@ class BackupWriter:
 
         `seconds` is the time limit for its first response.
         """
-        self._offered, new = self._latest, None
+        self._offered = self._latest
+        new = None
         try:
             names = await directory.list_copies(Path(path), seconds)
             await self._record_newer(path, names)
-            new, problem = await self._put_in_directory(path, names), ""
+            new = await self._put_in_directory(path, names)
+            problem = ""
         except Conflict as exc:
             return str(exc)
         except (StoreError, OSError) as exc:
@@ -568,7 +577,8 @@ class BackupWriter:
             return set(), set()
         with suppress(ClusterFailed), trio.move_on_after(seconds):
             reached = await self.connection.reach()
-            api, listed = reached.api, reached.status.nodes
+            api = reached.api
+            listed = reached.status.nodes
             await self.connection.own_guest.update(api, await read_guests(api))
             guest = self.connection.own_guest.last
             others = {node.name for node in listed if node.ip is not None and not is_own(node.ip)}

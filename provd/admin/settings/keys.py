@@ -15,7 +15,8 @@ ROOT_HASH = "credentials.root_password_hash"
 HEARTBEAT_URL = "heartbeat.url"
 SECRETS = (ROOT_HASH, HEARTBEAT_URL)
 NETWORK_BOOT = ("pxe.enabled", "pxe.interface", "pxe.subnet")
-SERVER_TYPES, NOTIFY = "server_types", "notify"
+SERVER_TYPES = "server_types"
+NOTIFY = "notify"
 
 SSH_PORT = "ssh.port"
 AT_ONCE = (

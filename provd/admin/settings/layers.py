@@ -105,7 +105,8 @@ class Layers:
 
         An older provd may have accepted them, and they must not keep this one from starting.
         """
-        values, invalid = dict(stored), dict[str, str]()
+        values = dict(stored)
+        invalid = dict[str, str]()
         while errors := self._invalid(values):
             invalid |= errors
             values = {key: value for key, value in values.items() if key not in errors}

@@ -55,7 +55,8 @@ def proposed_address(config: Config) -> OwnAddress | None:
     """Return the first LAN address that fits the configured PXE interface, subnet and listen address, or
     None.
     """
-    pxe, listen = config.pxe, ip_address(config.server.listen_host)
+    pxe = config.pxe
+    listen = ip_address(config.server.listen_host)
     fitting = (
         own
         for own in own_addresses()
@@ -71,7 +72,8 @@ def has_moved(config: Config) -> bool:
 
     A name, another port or an address outside the subnet may be that of a proxy or a router.
     """
-    server, subnet = config.server, config.pxe.subnet
+    server = config.server
+    subnet = config.pxe.subnet
     url = urlsplit(server.public_url)
     try:
         address = IPv4Address(url.hostname or "")

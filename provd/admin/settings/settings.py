@@ -263,7 +263,8 @@ class Settings:
 
         Raises `InputErrors` if they break a rule; some rules apply only to `changed` keys.
         """
-        config, types = self.layers.config(stored), stored_types(stored)
+        config = self.layers.config(stored)
+        types = stored_types(stored)
         problems = list(rules.server_type_errors(types))
         for name, server_type in types.items():
             if f"{keys.SERVER_TYPES}.{name}" in changed:
@@ -289,12 +290,14 @@ class Settings:
             if TRAITS[operation.kind].states
         }
         for host in hosts.everyone(db):
-            old, new = self._server_types.of(host), types.get(host.server_type)
+            old = self._server_types.of(host)
+            new = types.get(host.server_type)
             if old is not None and new is None:
                 raise Conflict(
                     f"the server type {host.server_type} is in use. Give {host.hostname} another one first"
                 )
-            before, after = plan_or_reason(self._config, old, host), plan_or_reason(config, new, host)
+            before = plan_or_reason(self._config, old, host)
+            after = plan_or_reason(config, new, host)
             if isinstance(after, NoPlan) and not isinstance(before, NoPlan):
                 raise Conflict(f"with these settings, {host.hostname} could not be installed: {after}")
             if (
@@ -315,10 +318,14 @@ class Settings:
         """Take over the new settings, apply those that need no rebuild of the daemon's parts, and signal the
         change.
         """
-        self.stored, self.wanted = stored, wanted
+        self.stored = stored
+        self.wanted = wanted
         config = self._config
-        config.install, config.credentials = wanted.install, wanted.credentials
-        config.identity, config.notify, config.heartbeat = wanted.identity, wanted.notify, wanted.heartbeat
+        config.install = wanted.install
+        config.credentials = wanted.credentials
+        config.identity = wanted.identity
+        config.notify = wanted.notify
+        config.heartbeat = wanted.heartbeat
         config.proxmox = evolve(config.proxmox, sign_in=wanted.proxmox.sign_in)
         self._server_types.use_stored(types)
         # Those of the file stay as they were read at the start.

@@ -52,7 +52,8 @@ class CompositeFile:
         sliced: list[Part] = []
         before = 0
         for part in self.parts:
-            first, last = max(start - before, 0), min(end - before, len(part))
+            first = max(start - before, 0)
+            last = min(end - before, len(part))
             if first < last:
                 sliced.append(part.cut(first, last) if isinstance(part, Extent) else part[first:last])
             before += len(part)

@@ -200,7 +200,8 @@ async def _download(url: str, file: Path, progress: ImportProgress) -> str:
     Raises `DownloadFailed` if nothing ever arrives, or if repeated attempts make no progress.
     """
     present = await _in_thread(lambda: file.stat().st_size)
-    pauses, furthest = iter(PAUSES), present
+    pauses = iter(PAUSES)
+    furthest = present
     while True:
         try:
             async with open_client() as client:
@@ -209,7 +210,8 @@ async def _download(url: str, file: Path, progress: ImportProgress) -> str:
         except (HTTPError, _Interrupted) as exc:
             problem = describe_failure(exc)
         if progress.done > furthest:
-            pauses, furthest = iter(PAUSES), progress.done
+            pauses = iter(PAUSES)
+            furthest = progress.done
         # If nothing has ever arrived, the URL is more likely wrong than the network down.
         if not (progress.total or present) or (pause := next(pauses, None)) is None:
             advice = ["Start the download again to continue it"] if furthest else []

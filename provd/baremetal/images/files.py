@@ -50,7 +50,8 @@ LOCK_WAIT_SECONDS = 0.2
 
 IMPORT_AGAIN = "Download or import the same ISO again: on the page Images, or with `provd image`."
 
-IMPORT, TRASH = ".import-", ".trash-"
+IMPORT = ".import-"
+TRASH = ".trash-"
 TOOLS = "tools"
 RESERVED = frozenset({"jobs", "uploads", TOOLS})
 """Names that no image may have, because they are path segments of the API."""
@@ -246,7 +247,9 @@ class ImageFiles:
         again = "Import the image again and check the disk"
         try:
             with open_source(directory / ISO) as file:
-                total, done, digest = os.fstat(file.fileno()).st_size, 0, sha256()
+                total = os.fstat(file.fileno()).st_size
+                digest = sha256()
+                done = 0
                 while piece := file.read(PIECE):
                     digest.update(piece)
                     done += len(piece)
@@ -307,8 +310,10 @@ def _copy(source: BinaryIO, target: BinaryIO, found: ProxmoxIso, tick: Tick) -> 
     Existing data in the target is compared and only rewritten if it differs. So an interrupted import resumes
     correctly, even if a file has changed.
     """
-    original, prepared = sha256(), sha256()
-    present, unsynced = os.fstat(target.fileno()).st_size, 0
+    original = sha256()
+    prepared = sha256()
+    present = os.fstat(target.fileno()).st_size
+    unsynced = 0
     for at, piece in _pieces(source, found):
         original.update(piece[: max(0, found.size - at)])
         changed = patched(at, piece, found.patches)
@@ -329,7 +334,8 @@ def _copy(source: BinaryIO, target: BinaryIO, found: ProxmoxIso, tick: Tick) -> 
 
 def _checksums(source: BinaryIO, found: ProxmoxIso, tick: Tick) -> tuple[str, str]:
     """Return the SHA-256 of an ISO as it is, and as it would be with its patches. Writes nothing."""
-    original, prepared = sha256(), sha256()
+    original = sha256()
+    prepared = sha256()
     for at, piece in _pieces(source, found):
         original.update(piece[: max(0, found.size - at)])
         prepared.update(patched(at, piece, found.patches))

@@ -24,7 +24,8 @@ class ImportProgress:
     def at(self, done: int, total: int, seconds: float | None = None) -> None:
         """Record that `done` of `total` bytes are copied. `seconds` is a monotonic time."""
         now = time.monotonic() if seconds is None else seconds
-        self.done, self.total = done, total
+        self.done = done
+        self.total = total
         if self._sampled is None or done < self._sampled[1]:
             self._sampled = (now, done)
             return

@@ -21,7 +21,9 @@ from provd.baremetal.images.installer_mode import MODE_FILE_SIZE
 from provd.baremetal.live_system import cpio
 from provd.domain.errors import BadImage
 
-KERNEL, INITRD, ISO = "vmlinuz", "initrd.img", "proxmox.iso"
+KERNEL = "vmlinuz"
+INITRD = "initrd.img"
+ISO = "proxmox.iso"
 MERGED = "installer.img"
 
 LARGEST_ISO = 0xFFFF_FFFF

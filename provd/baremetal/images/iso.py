@@ -18,13 +18,15 @@ from provd.domain.errors import BadImage
 from provd.domain.provisioning.products import LABELS, UNSUPPORTED, Product, installer_release
 from provd.domain.text.untrusted_json import one_line
 
-KERNEL, INITRD = "/boot/linux26", "/boot/initrd.img"
+KERNEL = "/boot/linux26"
+INITRD = "/boot/initrd.img"
 INFO = "/.cd-info"
 UNATTENDED_MARK = "/auto-installer-capable"
 """Marks ISOs that support unattended installation, since PVE 8.2."""
 MARKS = ("/proxmox", KERNEL, INITRD)
 
-MODE_FILE, MODE_FILE_IDENTIFIER = "auto-installer-mode.toml", b"AUTO_INSTALLER_MODE.TOML;1"
+MODE_FILE = "auto-installer-mode.toml"
+MODE_FILE_IDENTIFIER = b"AUTO_INSTALLER_MODE.TOML;1"
 PLACEHOLDER = b"# provd lays its own content over this when it serves the image.\n".ljust(
     MODE_FILE_SIZE, b"\n"
 )
@@ -67,7 +69,8 @@ def inspect(file: BinaryIO) -> ProxmoxIso:
     """Read the properties of an ISO. Raises `BadImage` if provd cannot install from it."""
     volume = IsoVolume(file)
     info = _read_info(volume)
-    product, release = info.get("PRODUCT", ""), f"{info.get('RELEASE', '')}-{info.get('ISORELEASE', '')}"
+    product = info.get("PRODUCT", "")
+    release = f"{info.get('RELEASE', '')}-{info.get('ISORELEASE', '')}"
     if product not in LABELS:
         called = one_line(info.get("PRODUCTLONG") or product or "an unknown product", 60)
         raise BadImage(f"the image contains {called}. provd installs {', '.join(LABELS.values())}")

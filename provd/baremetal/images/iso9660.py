@@ -28,8 +28,10 @@ MOST_CONTINUATIONS = 4096
 """Limit for continuation areas of names. Also ends loops."""
 PIECE = 1 << 20
 
-DIRECTORY, MULTI_EXTENT = 0x02, 0x80
-ITSELF, PARENT = b"\x00", b"\x01"
+DIRECTORY = 0x02
+MULTI_EXTENT = 0x80
+ITSELF = b"\x00"
+PARENT = b"\x01"
 
 FILE_MODE = 0o100444
 """Mode of the added file."""
@@ -259,7 +261,9 @@ class IsoVolume:
         while True:
             more: tuple[int, int, int] | None = None
             while len(area) >= 4 and 4 <= area[2] <= len(area):
-                kind, data, area = area[:2], area[4 : area[2]], area[area[2] :]
+                kind = area[:2]
+                data = area[4 : area[2]]
+                area = area[area[2] :]
                 if kind == b"ST":
                     break
                 if kind == b"CE" and len(data) >= 24:

@@ -275,7 +275,8 @@ class ImageJobs:
         afterwards: Afterwards,
     ) -> None:
         """Run a job's work, log a failure or cancellation, call `afterwards`, and record the outcome."""
-        state, detail = JobState.CANCELLED, "provd stopped"
+        state = JobState.CANCELLED
+        detail = "provd stopped"
         error: Exception | None = None
         try:
             try:
@@ -285,14 +286,19 @@ class ImageJobs:
                             job.tool = name
                         case image:
                             job.image = image.name
-                    state, detail = JobState.DONE, ""
+                    state = JobState.DONE
+                    detail = ""
                 if job.scope.cancelled_caught:
                     detail = f"cancelled by {job.cancelled_by}"
             except ProvdError as exc:
-                state, detail, error = JobState.FAILED, str(exc), exc
+                detail = str(exc)
+                state = JobState.FAILED
+                error = exc
             except Exception as exc:
                 log.exception("job %d failed because of a bug", job.id)
-                state, detail, error = JobState.FAILED, f"internal error ({type(exc).__name__})", exc
+                detail = f"internal error ({type(exc).__name__})"
+                state = JobState.FAILED
+                error = exc
             with (
                 reporting_errors(self.library.app_state, "the clean-up after an image job"),
                 trio.move_on_after(FINISH_SECONDS, shield=True),
@@ -300,7 +306,9 @@ class ImageJobs:
                 await self._report(job, state, detail)
                 await afterwards(error)
         finally:
-            job.state, job.detail, job.finished_at = state, detail, now()
+            job.state = state
+            job.detail = detail
+            job.finished_at = now()
             job.over.set()
 
     async def _report(self, job: ImageJob, state: JobState, detail: str) -> None:

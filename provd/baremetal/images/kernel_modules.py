@@ -38,7 +38,8 @@ def with_dependencies(wanted: Iterable[Module], available: Iterable[Module]) -> 
     Dependencies that are not available are skipped: they are built into the kernel, or optional.
     """
     remaining = {_name(module.path): module for module in available}
-    names, needed = [module.path for module in wanted], []
+    names = [module.path for module in wanted]
+    needed = []
     while names:
         if (module := remaining.pop(_name(names.pop()), None)) is not None:
             needed.append(module)

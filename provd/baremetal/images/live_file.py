@@ -35,7 +35,8 @@ def live_file(directory: Path, system: LiveSystem, settings: bytes) -> Composite
 
     `settings` is from `settings_archive`. Raises `BadImage`.
     """
-    initrd, drivers = find(directory / INITRD), find(find_drivers(directory) or directory / DRIVERS)
+    initrd = find(directory / INITRD)
+    drivers = find(find_drivers(directory) or directory / DRIVERS)
     parts = (initrd.whole, cpio.padding(initrd.size), drivers.whole)
     programs = {**system.binaries, **system.tools}
     return _extend(CompositeFile(parts, etag(LIVE, initrd, drivers)), system, programs, settings)

@@ -83,7 +83,9 @@ def parse_sums(text: str, mirror: str) -> list[Published]:
         if (match := LINE.fullmatch(line.strip())) is None or match[2] not in PRODUCTS:
             continue
         processor = Processor.ARM64 if match[4] else Processor.AMD64
-        product, release, name = PRODUCTS[match[2]], match[3], f"{match[2]}_{match[3]}{processor.suffix}"
+        product = PRODUCTS[match[2]]
+        release = match[3]
+        name = f"{match[2]}_{match[3]}{processor.suffix}"
         installer = installer_release(product, version_of(release))
         if installer != UNSUPPORTED and installer >= OLDEST_INSTALLER:
             url = f"{mirror}/{name}.iso"
@@ -105,7 +107,8 @@ async def read_mirror(mirror: str) -> list[Published]:
 
     Raises `DownloadFailed`, also if there are none.
     """
-    url, content = f"{mirror}/SHA256SUMS", bytearray()
+    url = f"{mirror}/SHA256SUMS"
+    content = bytearray()
     try:
         with trio.fail_after(LIST_SECONDS):
             async with open_client() as client, request(client, url) as response, body_of(response) as pieces:

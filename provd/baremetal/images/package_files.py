@@ -47,7 +47,9 @@ class FileSlice(RawIOBase):
     """A readable stream of the bytes from `at` to `end` of a file."""
 
     def __init__(self, file: BinaryIO, at: int, end: int) -> None:
-        self._file, self._at, self._end = file, at, end
+        self._file = file
+        self._at = at
+        self._end = end
 
     def readable(self) -> bool:
         return True

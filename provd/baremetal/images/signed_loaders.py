@@ -56,7 +56,8 @@ def find_data_archive(file: BinaryIO, start: int, size: int) -> tuple[int, int]:
 
     That archive has the package's files (deb(5)). Raises `tarfile.ReadError` if there is none.
     """
-    at, end = start + len(b"!<arch>\n"), start + size
+    at = start + len(b"!<arch>\n")
+    end = start + size
     while at < end:
         file.seek(at)
         header = file.read(AR_MEMBER_HEADER)

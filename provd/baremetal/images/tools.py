@@ -86,13 +86,15 @@ class Tools:
 
         Raises `BadImage` if it has another SHA-256 than `expected`, and `Conflict` if the name is in use.
         """
-        target, partial = self.path(name), self.directory / f".{secrets.token_hex(8)}"
+        target = self.path(name)
+        partial = self.directory / f".{secrets.token_hex(8)}"
         if target.exists():
             raise Conflict(f"the tool {name} already exists. Remove it first or use another name")
         self.directory.mkdir(mode=0o700, parents=True, exist_ok=True)
         try:
             with open_source(source) as file, partial.open("wb") as copy:
-                total, digest = os.fstat(file.fileno()).st_size, sha256()
+                total = os.fstat(file.fileno()).st_size
+                digest = sha256()
                 if total > LARGEST_ISO:
                     raise BadImage(f"{source} is too large: {total} bytes, the limit is 4 GiB")
                 require_free_space(self.directory, total)
@@ -154,7 +156,8 @@ def _read(path: Path) -> Tool | None:
     """Return the description of the tool at `path`, or None if it is not a tool, or not readable."""
     try:
         with path.open("rb") as file:
-            status, kind = os.fstat(file.fileno()), identify(file.read(HEAD_BYTES))
+            status = os.fstat(file.fileno())
+            kind = identify(file.read(HEAD_BYTES))
     except OSError:
         return None
     if kind is None or NAME.fullmatch(path.name) is None:

@@ -35,7 +35,8 @@ MOST = 8
 """The most uploads that may exist at the same time."""
 KEPT_SECONDS = 24 * 3600.0
 
-SIGNATURE_AT, SIGNATURE = 16 * 2048 + 1, b"CD001"
+SIGNATURE_AT = 16 * 2048 + 1
+SIGNATURE = b"CD001"
 
 
 class WrongOffset(Conflict):

@@ -37,7 +37,8 @@ def preview_answer(
     fingerprint: str = "",
 ) -> AnswerPreview:
     """Build and validate a host's answer file for `release`, and return it with secrets masked."""
-    api, machine = f"{public_url}/api/hosts/{host.id}", machine_of(host, plan, hardware, release)
+    api = f"{public_url}/api/hosts/{host.id}"
+    machine = machine_of(host, plan, hardware, release)
 
     def built(plan: InstallPlan) -> str:
         return build_answer(

@@ -10,11 +10,15 @@ from attrs import frozen
 
 from provd.domain.text.untrusted_json import one_line
 
-FETCH, MAIN, COMMANDS = "fetch_answer.log", "auto_installer.log", "install-low-level-start-session.log"
+FETCH = "fetch_answer.log"
+MAIN = "auto_installer.log"
+COMMANDS = "install-low-level-start-session.log"
 EXITED = "==> exited <=="
 """The first line, once the installer's process has ended."""
 
-LONGEST_LOG, LONGEST_LINE, LONGEST_ERROR = 64 * 1024, 1000, 400
+LONGEST_LOG = 64 * 1024
+LONGEST_LINE = 1000
+LONGEST_ERROR = 400
 
 _HEADER = re.compile(rf"^==> ({'|'.join(map(re.escape, (FETCH, MAIN, COMMANDS)))}) <==$", re.MULTILINE)
 _SECRET = re.compile(
@@ -81,7 +85,8 @@ def parse_log(text: str) -> InstallerLog:
     percent, step = steps[-1] if steps else (None, "")
     error = _first(_FATAL, main)
     if "INFO: Installation done" in main:
-        percent, step = 100, "done"
+        percent = 100
+        step = "done"
     elif main and not error and start.strip() == EXITED:
         error = "it ended without a message. The machine may have too little memory"
     # Somebody at the console can start the installation after all.
@@ -102,7 +107,8 @@ def _answer_error(fetch: str) -> str:
 
     Empty while the installer still tries, and if provd has refused the machine.
     """
-    final_error, cause = _first(_GAVE_UP, fetch), _first(_NO_ANSWER, fetch)
+    final_error = _first(_GAVE_UP, fetch)
+    cause = _first(_NO_ANSWER, fetch)
     if not final_error or _REFUSED.search(cause):
         return ""
     return cause or final_error

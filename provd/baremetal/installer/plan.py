@@ -76,7 +76,8 @@ def _reusable_layout(old: Layout, server_type: ServerType, host: Host) -> Layout
     If the layout cannot be reused, only its domain and time zone remain.
     """
     chosen = (host.options, server_type)
-    filesystem, raid = _first_or_none("filesystem", *chosen), _first_or_none("raid", *chosen)
+    filesystem = _first_or_none("filesystem", *chosen)
+    raid = _first_or_none("raid", *chosen)
     count = len(_first_or_none("disks", *chosen) or old.disks)
     same_product = (host.options.product or server_type.product) is Product.PVE
     if same_product and not old.obstacle and filesystem in (None, old.filesystem):

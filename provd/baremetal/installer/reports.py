@@ -67,7 +67,8 @@ def _link(entry: Mapping[str, object]) -> Link | None:
 
     The system information has the name as `link`, the installation report as `name`.
     """
-    name, mac = entry.get("link", entry.get("name")), entry.get("mac")
+    name = entry.get("link", entry.get("name"))
+    mac = entry.get("mac")
     with suppress(Invalid):
         if isinstance(name, str) and isinstance(mac, str):
             return Link(name, Mac.parse(mac), _is_true(entry.get("volatile")))

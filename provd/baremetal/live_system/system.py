@@ -23,8 +23,10 @@ DIRECTORIES = ("bin", "dev", "etc", "lib", "proc", "sys", "tasks", "tmp")
 TOOLS = ("blkid", "hdparm", "memtester", "nvme", "smartctl")
 """Programs that only some tasks need."""
 
-ELF, EM_X86_64 = b"\x7fELF", 62
-"""See elf(5)."""
+# See elf(5).
+ELF = b"\x7fELF"
+EM_X86_64 = 62
+
 
 INSTALLER_INIT = 1
 """The inode number in the archive that links to the installer's /init."""

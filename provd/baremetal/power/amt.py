@@ -37,7 +37,9 @@ SELECTORS = {
 AMT has one instance of each class that matters here, or one with this name.
 """
 
-ON, OFF, RESET = "2", "8", "10"
+ON = "2"
+OFF = "8"
+RESET = "10"
 STATES = {ON: PowerState.ON, "6": PowerState.OFF, "7": PowerState.OFF, OFF: PowerState.OFF}
 """The power states by CIM number. 7 is hibernation. A sleeping machine is neither on nor off."""
 IS_NEXT = "1"
@@ -98,7 +100,8 @@ class AmtDriver:
 
         Raises `PowerFailed` for a refused login, an error status, or a response that is not XML.
         """
-        amt, url = self.settings, f"{self.settings.url}/wsman"
+        amt = self.settings
+        url = f"{self.settings.url}/wsman"
         async with open_pinned(self.store, url) as client:
             response = await request_with_digest(
                 client,

@@ -180,7 +180,8 @@ class PowerControl:
                     f"{settings.name} is set for {other.hostname} too, so provd cannot know which machine it"
                     " controls. Use {hostname} in the settings of a server type, or set `power` for each host"
                 )
-        store, password = self.app_state.store, self.passwords.find(self.app_state.store, host, settings)
+        store = self.app_state.store
+        password = self.passwords.find(self.app_state.store, host, settings)
         from provd.baremetal.power.open_driver import open_driver  # few hosts have one
 
         return open_driver(settings, password, store)

@@ -39,7 +39,8 @@ class HttpDriver(StepDriver):
 
         The response body is not part of messages: anything can be behind this URL.
         """
-        headers, auth = {}, None
+        headers = {}
+        auth = None
         if self.settings.username is not None:
             auth = (self.settings.username, self.password.reveal())
         elif self.password:

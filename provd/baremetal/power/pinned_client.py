@@ -32,7 +32,8 @@ async def open_pinned(store: Store, url: str) -> AsyncIterator[AsyncClient]:
 
     Its errors become `PowerFailed`.
     """
-    origin, fingerprint = origin_of(url), None
+    origin = origin_of(url)
+    fingerprint = None
     try:
         if origin.startswith("https:"):
             fingerprint = store.read(lambda db: power.fingerprint(db, origin)) or await _pin(store, origin)

@@ -197,7 +197,8 @@ class Bmc:
 
         Follows redirects on the same server with the same method and body: iLO 4 adds a slash to each path.
         """
-        url, auth = URL(self.settings.url), (self.settings.username, self.password.reveal())
+        url = URL(self.settings.url)
+        auth = (self.settings.username, self.password.reveal())
         for _ in range(MAX_REDIRECTS + 1):
             url = self._resolve(url, path)
             response = await self.client.request(method, url, auth=auth, **more)

@@ -67,7 +67,8 @@ class HostDeadlines:
         if running.scope.cancelled_caught:
             milestone = MILESTONES[state]
             host = self._app_state.host(host_id)
-            end, advice = host.armed_until, [self.advice(host, state)]
+            end = host.armed_until
+            advice = [self.advice(host, state)]
             if end is not None and end <= now():
                 raise DeadlinePassed(
                     f"The installer was offered until {end:%Y-%m-%d %H:%M} UTC, and provd still waited for "

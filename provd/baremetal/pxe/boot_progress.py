@@ -45,8 +45,10 @@ MACHINES = 512
 """The most machines to track."""
 CONTACTS = 64
 """Logged steps to keep for each machine."""
-HOST_LINES, HOST_LINE_SECONDS = 40, 20.0
-"""Activity rows of one host at once, and the time until the next one. A boot has about ten."""
+# Activity rows of one host at once, and the time until the next one. A boot has about ten.
+HOST_LINES = 40
+HOST_LINE_SECONDS = 20.0
+
 
 FIRST_HOPS = frozenset({Hop.DISCOVER, Hop.BOOT_SERVER, Hop.SHIM, Hop.LOADER, Hop.IPXE, Hop.SCRIPT})
 """The steps that can start a boot. Later ones may repeat within one boot, because iPXE tries again."""
@@ -147,14 +149,17 @@ class BootingMachine:
         if hop in FIRST_HOPS and (
             at - self.last_contact_at > NEW_BOOT_SECONDS or self._is_before_latest(hop)
         ):
-            self.boot, self.watch = Boot(), None
+            self.boot = Boot()
+            self.watch = None
         same = self.boot.latest is hop and self.last is not None and self.last.contact == seen.contact
         repeated = same and at - self.logged_at < REPEATED_SECONDS
         before = self.boot.stations.get(hop, BootStep(message="", first=seen.at, last=seen.at, times=0))
         self.boot.stations[hop] = evolve(
             before, message=seen.contact.message, last=seen.at, times=before.times + 1
         )
-        self.boot.latest, self.last, self.last_contact_at = hop, seen, at
+        self.boot.latest = hop
+        self.last = seen
+        self.last_contact_at = at
         self.address = seen.contact.address or self.address
         if seen.contact.firmware and (hop is not Hop.IPXE or not self.boot.firmware):
             self.boot.firmware = seen.contact.firmware
@@ -225,7 +230,8 @@ class BootTracker:
         are only counted.
         """
         contact = evolve(contact, message=one_line(contact.message, MESSAGE_LIMIT))
-        at, seen = trio.current_time(), TimedContact(contact=contact, at=now())
+        at = trio.current_time()
+        seen = TimedContact(contact=contact, at=now())
         host = self._host_of(contact.mac)
         machine = self._machine(contact.mac, registered=host is not None)
         is_new = machine.note(seen, at)
@@ -334,7 +340,8 @@ class BootTracker:
 
     def _expect(self, machine: BootingMachine, host: Host | None, seen: TimedContact, at: float) -> None:
         """Set the deadline for the next boot step if the host is offered the installer, else clear it."""
-        before, machine.watch = machine.watch, None
+        before = machine.watch
+        machine.watch = None
         hop = seen.contact.hop
         if host is None or not self._is_offered_installer(host) or hop in machine.boot.missing:
             return
@@ -392,7 +399,8 @@ class BootTracker:
         for an operator to select a disk.
         """
         machine = self._machines[mac]
-        watch, machine.watch = machine.watch, None
+        watch = machine.watch
+        machine.watch = None
         host = self._host_of(mac)
         if watch is None or host is None or not self._is_offered_installer(host):
             return
@@ -413,7 +421,8 @@ class BootTracker:
     async def _report_omitted(self) -> None:
         """Log how many boot steps the rate limit has dropped since the last such warning."""
         count = self.lost - self._lost_logged
-        self._lost_logged, self._lost_due = self.lost, math.inf
+        self._lost_logged = self.lost
+        self._lost_due = math.inf
         await self._app_state.note(
             NewActivity(
                 event=Event.BOOT_FLOOD,

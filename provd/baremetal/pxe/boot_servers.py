@@ -84,7 +84,8 @@ class NetworkBoot:
 
     def use_signed_loaders(self, directory: Path) -> None:
         """Serve shim and GRUB from the directory of an image if usable, else those in `loader_dir`."""
-        signed, self._image_problem = {}, NO_SHIM
+        signed = {}
+        self._image_problem = NO_SHIM
         for name in (SHIM, GRUB):
             with suppress(OSError):
                 path = directory / name
@@ -224,7 +225,8 @@ async def open_servers(
     task_status: trio.TaskStatus[None] = trio.TASK_STATUS_IGNORED,
 ) -> None:
     """Serve DHCP and TFTP until cancelled. Raises `ConfigError` if a port cannot be opened."""
-    server, (interface, subnet) = config.server, config.pxe.lan
+    server = config.server
+    (interface, subnet) = config.pxe.lan
     base_url = url_at(server, address)
     directions = BootLocations(
         loader_for=lambda firmware, wanted: (
@@ -291,7 +293,8 @@ def report_read(
     if mac is None or file is None or read.outcome is TransferOutcome.PROBE:
         return
     if read.sent >= read.size:
-        message, hop = f"downloaded {read.name} by TFTP: {amount(read.sent, read.seconds)}", file.hop
+        message = f"downloaded {read.name} by TFTP: {amount(read.sent, read.seconds)}"
+        hop = file.hop
     else:
         message = f"failed to download {read.name} by TFTP ({read.sent} of {read.size} bytes): {read.reason}"
         hop = Hop.DISCOVER
@@ -316,14 +319,18 @@ def report_download(
         return
     if not progress.complete:
         percent = 100 * progress.sent // max(progress.total, 1)
-        message, hop = f"lost the connection at {percent}% of {progress.name}", Hop.KERNEL
+        message = f"lost the connection at {percent}% of {progress.name}"
+        hop = Hop.KERNEL
     elif progress.name == KERNEL:
-        message, hop = f"downloaded the installer kernel: {amount(progress.total)}", Hop.KERNEL
+        message = f"downloaded the installer kernel: {amount(progress.total)}"
+        hop = Hop.KERNEL
     elif progress.name == LIVE:
-        message, hop = f"downloaded the live system: {amount(progress.total)}", Hop.LIVE_SYSTEM
+        message = f"downloaded the live system: {amount(progress.total)}"
+        hop = Hop.LIVE_SYSTEM
     elif progress.name in WHOLE:
         seconds = (now() - progress.since).total_seconds()
-        message, hop = f"downloaded {progress.name}: {amount(progress.total, seconds)}", Hop.INITRD
+        message = f"downloaded {progress.name}: {amount(progress.total, seconds)}"
+        hop = Hop.INITRD
     else:
         return
     on_contact(BootContact(mac=mac, hop=hop, message=message, address=progress.address))

@@ -70,7 +70,8 @@ class HostBootPolicy:
 
     def _loader(self, host: Host, *, by_http: bool) -> str | None:
         """Return the file name of the host's boot loader, or None for the default of its architecture."""
-        loaders, wanted = self._loaders(), host.options.loader
+        loaders = self._loaders()
+        wanted = host.options.loader
         if wanted and (wanted != SHIM or loaders.has_shim):
             return wanted
         inspection = self._app_state.store.read(lambda db: inspections.current(db, host.id))

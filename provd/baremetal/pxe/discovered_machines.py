@@ -40,7 +40,8 @@ class DiscoveredMachines:
         self, mac: Mac, address: str, via: str, firmware: str = "", label: str = "", model: str = ""
     ) -> None:
         """Add a contact from an unregistered machine to the batch."""
-        at, before = now(), self._seen_machines.pop(mac, None)
+        at = now()
+        before = self._seen_machines.pop(mac, None)
         self._seen_machines[mac] = Sighting(
             mac=mac,
             address=address,
@@ -61,7 +62,8 @@ class DiscoveredMachines:
 
         Returns False if the database is unavailable. The batch is then kept.
         """
-        seen_machines, self._seen_machines = self._seen_machines, OrderedDict()
+        seen_machines = self._seen_machines
+        self._seen_machines = OrderedDict()
 
         silent = self._lines.exhausted()
 

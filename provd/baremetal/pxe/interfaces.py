@@ -16,9 +16,12 @@ from provd.domain.errors import ConfigError
 SIOCGIFFLAGS = 0x8913
 REQUEST = struct.Struct("=16sH14x")
 """struct ifreq with flags (netdevice(7))."""
-UP, LOOPBACK, RUNNING = 0x1, 0x8, 0x40
-RTMGRP_LINK, RTMGRP_IPV4_IFADDR = 0x1, 0x10
-"""Groups of notifications (rtnetlink(7))."""
+UP = 0x1
+LOOPBACK = 0x8
+RUNNING = 0x40
+# Groups of notifications (rtnetlink(7)).
+RTMGRP_LINK = 0x1
+RTMGRP_IPV4_IFADDR = 0x10
 
 
 @frozen(kw_only=True)
@@ -40,7 +43,8 @@ def interfaces() -> Sequence[LocalInterface]:
     addresses = psutil.net_if_addrs()
     found = []
     for index, name in socket.if_nameindex():
-        known, flags = addresses.get(name, []), flags_of(name)
+        known = addresses.get(name, [])
+        flags = flags_of(name)
         links = [entry.address for entry in known if entry.family == socket.AF_PACKET]
         found.append(
             LocalInterface(

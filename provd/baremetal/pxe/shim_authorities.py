@@ -2,7 +2,8 @@
 
 from collections.abc import Collection
 
-CA_2011, CA_2023 = "Microsoft Corporation UEFI CA 2011", "Microsoft UEFI CA 2023"
+CA_2011 = "Microsoft Corporation UEFI CA 2011"
+CA_2023 = "Microsoft UEFI CA 2023"
 
 
 def find_authorities(signatures: bytes) -> tuple[str, ...]:

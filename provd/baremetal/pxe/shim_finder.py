@@ -37,12 +37,14 @@ class ShimFinder:
 
         If provd has none, it tries to copy them from a cluster node, at most once an hour for an image.
         """
-        used, retry_at = "", 0.0
+        used = ""
+        retry_at = 0.0
         while True:
             changed = self.app_state.change_signal.next()
             image = self.app_state.store.read(images.default)
             if image is not None and image.name != used:
-                used, retry_at = image.name, 0.0
+                used = image.name
+                retry_at = 0.0
                 self.boot.use_signed_loaders(self.images_dir / used)
             if used and self.boot.shim_problem and trio.current_time() >= retry_at:
                 retry_at = trio.current_time() + await self._copy_from_node(self.images_dir / used)

@@ -64,7 +64,8 @@ class NetworkStart:
         If the operation has already rebooted or switched the host, it first waits for that boot. If no driver
         leads to a contact, it resets the machine once.
         """
-        began, host = trio.current_time(), self.app_state.host(host_id)
+        began = trio.current_time()
+        host = self.app_state.host(host_id)
         if self._was_logged(host, Event.HOST_RESTARTED, Event.HOST_POWER):  # also before a restart of provd
             with trio.move_on_after(CONTACT_SECONDS):
                 await self.boot_tracker.wait_for_contact(host.mac, began)

@@ -58,7 +58,8 @@ def _missing_sealing_key(config: Config, store: Store) -> Iterator[str]:
 
     Raises `ConfigError` if the credentials for the cluster are unreadable, or encrypted with another key.
     """
-    credentials, path = credentials_dir(os.environ), config.paths.state_dir / STATE_FILE_NAME
+    credentials = credentials_dir(os.environ)
+    path = config.paths.state_dir / STATE_FILE_NAME
     if not path.exists() and not (credentials is not None and (credentials / CREDENTIAL_NAME).exists()):
         yield (
             f"the database key {path}. Copy it there before you start provd, unless it is a systemd "

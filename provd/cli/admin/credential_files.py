@@ -11,7 +11,8 @@ from provd.proxmox.credentials.files import credentials_dir, read_key, read_toke
 
 def check_credential_files(config: Config, environ: Mapping[str, str]) -> None:
     """Read each configured credential file, and raise `ConfigError` with a line for each unusable one."""
-    section, directory = config.credentials, credentials_dir(environ)
+    section = config.credentials
+    directory = credentials_dir(environ)
     readers: list[Callable[[], object]] = [
         partial(read_credential, section.cluster_password_file, "cluster-password", directory),
         partial(read_token, section, directory),

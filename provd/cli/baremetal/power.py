@@ -64,7 +64,8 @@ def boot_once(
     tell it to: provd does not know what it does.
     """
     found = client.host(host)
-    name, path = found["hostname"], f"/api/hosts/{found['id']}/boot-once"
+    name = found["hostname"]
+    path = f"/api/hosts/{found['id']}/boot-once"
     if cancels:
         client.request("DELETE", path)
         click.echo(f"{name} boots its local disk again", err=True)

@@ -35,7 +35,8 @@ def ask_login(
     """
     if fingerprint is None:
         found = client.post(f"{PATH}/fingerprint", {"address": address}, returns=views.FingerprintView)
-        address, fingerprint = found["address"], found["fingerprint"]
+        address = found["address"]
+        fingerprint = found["fingerprint"]
         if not found.get("known"):
             advice = "Compare it with the output of `pvenode cert info` on that node."
             confirm_fingerprint(address, found["fingerprint"], advice)

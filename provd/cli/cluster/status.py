@@ -72,10 +72,8 @@ def read_status(client: Client) -> ClusterSummary:
 
     Unknown values are None.
     """
-    cluster, status = (
-        client.get("/api/cluster", returns=views.ClusterView),
-        client.get("/api/status", returns=views.StatusView),
-    )
+    cluster = client.get("/api/cluster", returns=views.ClusterView)
+    status = client.get("/api/status", returns=views.StatusView)
     health = status.get(
         "health", {"nodes": [], "attention": [], "accepted": []}
     )  # An older daemon sends none.

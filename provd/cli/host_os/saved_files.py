@@ -68,7 +68,8 @@ def files(
     them; the exit code is 0 only for a whole path. To get a file back: provd host files pve1 /etc/hosts
     --download
     """
-    download, diff = download or to is not None, diff or against is not None
+    download = download or to is not None
+    diff = diff or against is not None
     if download and diff:
         raise WrongUse("Choose either a download or a diff")
     if (download or diff) and path is None:
@@ -144,7 +145,8 @@ def _origin(source: views.FileSourceView) -> str:
 
 def _source_row(source: views.FileSourceView) -> tuple[object, ...]:
     """Return the table row of an archive or configuration backup. Only one that expires shows its size."""
-    name, saved = _name(source), minute(source["taken_at"])
+    name = _name(source)
+    saved = minute(source["taken_at"])
     operation = f"operation {source['operation_id']}" if source["operation_id"] else ""
     if not source["expires_at"]:
         return name, saved, operation, "", "", ""
@@ -224,7 +226,8 @@ def _print_saved(found: views.SavedFileListing, file: Path) -> None:
 def _print_others(found: views.SavedFileListing) -> None:
     """Print the other archives and configuration backups that have a version of the path."""
     for other in found["others"]:
-        entry, name = other["entry"], _name(other["source"])
+        entry = other["entry"]
+        name = _name(other["source"])
         what = f"{entry['files']} files there" if entry["type"] == "folder" else "another version"
         click.echo(f"{_origin(other['source'])} has {what} ({size(entry['size'])}): --from {name}", err=True)
 
@@ -246,7 +249,8 @@ def _download(
 
     It asks before it overwrites a file. The file gets its name only when it is complete.
     """
-    entry, source = found["entry"], found["source"]["name"]
+    entry = found["entry"]
+    source = found["source"]["name"]
 
     def receive(target: IO[bytes]) -> None:
         """Stream the download into `target`. Raises `Unreachable` if it is incomplete."""

@@ -49,7 +49,8 @@ def edit(
     if disks:
         body["disks"] = [] if disks == ("default",) else list(disks)
     if cidr is not None and cidr.lower() == "dhcp":
-        body["dhcp"], cidr = True, None
+        body["dhcp"] = True
+        cidr = None
     address = _given(cidr=cidr, gateway=gateway, dns=dns)
     if not body and not address:
         raise WrongUse("Name what to change, for example with --name or --address")

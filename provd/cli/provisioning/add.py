@@ -82,7 +82,8 @@ def inspect(
 
 def _needs_ssd(inspection: views.InspectionView) -> str:
     """Return what to do if the machine has only disks that the installer cannot use, or an empty text."""
-    name, disks = inspection["hostname"], inspection["disks"]
+    name = inspection["hostname"]
+    disks = inspection["disks"]
     if not disks or not all(disk.get("unusable") for disk in disks):
         return ""
     return (
@@ -118,7 +119,8 @@ def _print_inspection(found: views.InspectionView) -> None:
 def _proposed_command(inspection: views.InspectionView) -> str:
     """Return a hint with the `provd host install` command for the disks that an inspection proposes."""
     proposal = inspection["proposal"]
-    system, words = proposal["system"], ["provd", "host", "install", inspection["hostname"]]
+    system = proposal["system"]
+    words = ["provd", "host", "install", inspection["hostname"]]
     if proposal["reason"]:
         words += ["--filesystem", system["filesystem"]]
         if system["raid"] and system["count"] > 1:
@@ -295,7 +297,8 @@ def _ask_network(report: views.InstallCheckView, request: Json) -> Json:
 
 def _show_checks(report: views.InstallCheckView, request: Json, *, daemon_decides: bool) -> None:
     """Print the checks of an installation, or raise `Blocked` with the options that are missing."""
-    options, proposal = missing_options(report, request), ""
+    options = missing_options(report, request)
+    proposal = ""
     if network := _proposed_network(report, request):
         options.append(f"--network-like {network['like']}")
         proposal = f" Proposal: {network['message']}"

@@ -99,7 +99,8 @@ def ask_manual_login(
         except WrongUse as exc:
             command = f"provd host sheet {host}".strip()
             raise WrongUse(f"{exc.message}. To see how to install it, run `{command}`") from exc
-        address, fingerprint = found["address"], found["fingerprint"]
+        address = found["address"]
+        fingerprint = found["fingerprint"]
         confirm_fingerprint(address, found["fingerprint"], found["advice"])
     if password is None and sys.stdin.isatty():
         click.echo("Enter the password that you have chosen in the installer.", err=True)

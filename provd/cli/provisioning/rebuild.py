@@ -136,7 +136,9 @@ def rebuild(
         return
     if options.pop("shut_down_guests"):
         raise WrongUse("--shut-down-guests is for --rehearse. A rebuild has --back-up-guests")
-    name, path, body = found["hostname"], f"/api/hosts/{found['id']}/rebuild", _request(**options)
+    name = found["hostname"]
+    path = f"/api/hosts/{found['id']}/rebuild"
+    body = _request(**options)
     report = client.post(path, body, dry_run="true", returns=views.PreflightView)
     if lacks_password(report) and sys.stdin.isatty():
         body["cluster_password"] = click.prompt("Root password of the cluster", hide_input=True, err=True)

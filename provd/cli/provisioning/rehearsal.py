@@ -30,7 +30,8 @@ def rehearse(
         )
     # Both options allow provd to shut down the guests that do not migrate.
     options = options | {"shut_down_guests": options["shut_down_guests"] or options["back_up_guests"]}
-    path, body = f"/api/hosts/{host['id']}/rehearse", chosen_fields({key: options[key] for key in _FIELDS})
+    path = f"/api/hosts/{host['id']}/rehearse"
+    body = chosen_fields({key: options[key] for key in _FIELDS})
     report = client.post(path, body, dry_run="true", returns=views.RehearsalCheckView)
     if dry_run and output == "json":
         print_json(report)

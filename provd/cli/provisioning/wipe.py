@@ -55,7 +55,8 @@ def wipe(
     not know, nothing is erased until you run this command again and confirm them.
     """
     found = client.host(host)
-    name, body = found["hostname"], {"hostname": found["hostname"]}
+    name = found["hostname"]
+    body = {"hostname": found["hostname"]}
     if found["attention"] == "disks":
         path = f"/api/operations/{found['operation_id']}"
         if not (

@@ -118,7 +118,8 @@ def volumes(
     if delete and not give_up:
         raise WrongUse("Name the volumes to delete with --give-up")
     found = client.host(host)
-    path, name = f"/api/hosts/{found['id']}/return", found["hostname"]
+    path = f"/api/hosts/{found['id']}/return"
+    name = found["hostname"]
     if delete:
         _delete(client, path, give_up, yes)
         return

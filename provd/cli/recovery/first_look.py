@@ -61,7 +61,8 @@ async def _until_signal(destination: str, host: str | None, *, verbose: bool) ->
             await anext(signals)
             nursery.cancel_scope.cancel()
 
-    look, progress = None, partial(click.echo, err=True)
+    look = None
+    progress = partial(click.echo, err=True)
     async with trio.open_nursery() as nursery:
         await nursery.start(stop_on_signal)
         look = await take_first_look(destination, host, progress=progress, show=show)

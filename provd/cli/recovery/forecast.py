@@ -72,7 +72,8 @@ def check(
     if destination is not None:
         from provd.cli.recovery.first_look import INSTALLING_ADDS, look_over_ssh
 
-        found, last_line = look_over_ssh(destination, host, html, verbose=verbose), INSTALLING_ADDS
+        found = look_over_ssh(destination, host, html, verbose=verbose)
+        last_line = INSTALLING_ADDS
     else:
         found = _ask_daemon(client, host, last=last, is_quiet=output == "json")
         has_loss = any(gap["guests"] and gap["severity"] == "loss" for gap in found["gaps"])

@@ -173,7 +173,8 @@ class Recovery:
 
     def _was_back(self) -> bool:
         """Whether the node has answered since the last look, which ends the owner's confirmations."""
-        before, self._down_since = self._down_since, self._outage_start()
+        before = self._down_since
+        self._down_since = self._outage_start()
         return any(old not in (None, new) for old, new in zip(before, self._down_since, strict=True))
 
     def _require_consents(self, answer: views.NextStepView) -> None:
@@ -242,7 +243,8 @@ class Recovery:
 
     def _rescue(self, _answer: views.NextStepView) -> None:
         """Run the guests on the other nodes, as far as possible."""
-        path, accepts = f"{self.path}/rescue", self._accepts_missing
+        path = f"{self.path}/rescue"
+        accepts = self._accepts_missing
         body: Json = {
             key: True for key in ("old_system_is_off", "lower_expected_votes") if key in self.consents
         }

@@ -250,7 +250,8 @@ def start_replacement(
 
 def _what_happens(report: views.ReplacementView, body: Json) -> str:
     """Return one sentence on how the node is replaced, and which configuration backup it gets."""
-    name, onto = report["hostname"], body.get("onto")
+    name = report["hostname"]
+    onto = body.get("onto")
     what = f"The system at {onto['address']} becomes {name}" if onto else f"{name} is installed again"
     if report["snapshot"] is None:
         return f"{what}, without a configuration backup."

@@ -91,7 +91,8 @@ def _follow(client: Client, found: views.RenewalStatus) -> views.RenewalStatus:
     """Show the operation of each node of a rollout, and return its state when it has ended or paused."""
     from provd.cli.wait import wait
 
-    start, reason = _rollout_of(found)["started_at"], None
+    start = _rollout_of(found)["started_at"]
+    reason = None
     while (rollout := _rollout_of(found))["started_at"] == start:
         running = [host["operation_id"] for host in rollout["hosts"] if host["state"] == "running"]
         if running:

@@ -79,7 +79,9 @@ def print_schedule(found: views.ScheduleStatus, output: str) -> None:
     if output == "json":
         print_json(found)
         return
-    upcoming, last, suspended = found["next_run"], found["last_run"], found["suspended"]
+    upcoming = found["next_run"]
+    last = found["last_run"]
+    suspended = found["suspended"]
     print_fields(
         {
             "schedule": found["summary"],

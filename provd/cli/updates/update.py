@@ -222,7 +222,8 @@ def _start_cluster(
 
     `verb` is `update` or `restart`. Returns the rollout, or None for a dry run. Raises `Blocked`.
     """
-    path, request = f"/api/cluster/{verb}", {"hosts": [client.host(host)["id"] for host in hosts] or None}
+    path = f"/api/cluster/{verb}"
+    request = {"hosts": [client.host(host)["id"] for host in hosts] or None}
     reports = client.post(path, request | choices, dry_run="true", returns=views.MemberCheckList)["hosts"]
     while can_ask(yes) and not dry_run and (answer := _ask_about_guests(reports, choices)):
         choices = choices | answer

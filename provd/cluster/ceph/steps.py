@@ -37,7 +37,8 @@ async def _stop(context: Context) -> str:
 
     The OSDs stay on their disks. Both changes are recorded as unfinished steps first.
     """
-    node, services = context.node, await _services(context)
+    node = context.node
+    services = await _services(context)
     osds = await wait_until_ceph_ok_to_stop(context)
     async with context.services.admin.open_node(node) as session:
         if osds and not services.release:

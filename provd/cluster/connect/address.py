@@ -28,7 +28,8 @@ def parse_address(text: str, port: int) -> str:
         pass
     try:
         url = urlsplit(text if "//" in text else f"//{text}")
-        name, given = url.hostname or "", url.port
+        name = url.hostname or ""
+        given = url.port
         is_valid = bool(name.encode("idna")) and name.isprintable() and " " not in name
         if name.replace(".", "").isdecimal():  # The resolver would take 192.168.1 for 192.168.0.1.
             ip_address(name)

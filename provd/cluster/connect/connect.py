@@ -80,7 +80,8 @@ class RootLogin:
 
     def cluster_node(self, at: datetime) -> KnownNode:
         """Return the node of this login as a `KnownNode` that was seen at `at`."""
-        name, fingerprint = self.root.node_name, self.request.fingerprint
+        name = self.root.node_name
+        fingerprint = self.request.fingerprint
         return KnownNode(name=name, address=str(self.address), fingerprint=fingerprint, seen_at=at)
 
 
@@ -179,7 +180,8 @@ class ClusterConnector:
         a failure, key and token are removed again. Raises `Conflict` before anything has changed, and
         `ClusterFailed`.
         """
-        root, address = login.root, login.address
+        root = login.root
+        address = login.address
         name, new = await _cluster_of(root, login.status, login.request.create_cluster)
         user = self.access.own_user
         grant = Grant(
@@ -252,7 +254,8 @@ class ClusterConnector:
             if not reached.status.is_standalone:
                 raise Conflict(f"{reached.api.node_name} is not a standalone node")
             self.app_state.store.read(require_no_operations)
-            new, node = ClusterOfOne.plan(reached.status, name), reached.api.node_name
+            new = ClusterOfOne.plan(reached.status, name)
+            node = reached.api.node_name
             async with self.admin.open_node(node) as session:
                 await self._note(Event.CLUSTER_PLANNED, f"{by} runs `pvecm create {name}` on {node}")
                 await new.create(reached.api, session)
@@ -264,7 +267,8 @@ class ClusterConnector:
         Raises `Conflict`, and without `force` `ClusterFailed` if provd cannot remove both.
         """
         async with self._lock:
-            row, known = self.access.created, self.access.credentials
+            row = self.access.created
+            known = self.access.credentials
             if row is None and self.config.proxmox.existing_node is not None:
                 raise Conflict(f"{self.config.source} names this cluster: remove proxmox.existing_node there")
             if row is None or known.token is None or known.key is None:

@@ -74,7 +74,8 @@ class Grant:
         The configured port comes first. If provd cannot log in there, it asks the node for others. Raises
         `ClusterFailed` if none works.
         """
-        ports, errors = [self.ssh.port], list[str]()
+        ports = [self.ssh.port]
+        errors = list[str]()
         while len(errors) < len(ports) and not self._has_logged_in:
             port = ports[len(errors)]
             try:

@@ -14,8 +14,10 @@ from provd.system.ssh import Session
 
 CREATE_SECONDS = 300.0
 VERIFY_SECONDS = 60.0
-NOT_BEGUN, UNDONE = 3, 4
-"""Exit statuses of the script."""
+# Exit statuses of the script.
+NOT_BEGUN = 3
+UNDONE = 4
+
 
 _SCRIPT = files(__package__).joinpath("single_node.sh").read_text()
 
@@ -68,7 +70,8 @@ class ClusterOfOne:
                 f"`pvecm create` failed on {root.node_name}, and could not be undone: {done.last_lines}",
                 advice=["No guest can start there while corosync is down: see `journalctl -u corosync`"],
             )
-        problem, pauses = "it has no quorum", Pauses(1.0)
+        problem = "it has no quorum"
+        pauses = Pauses(1.0)
         with trio.move_on_after(VERIFY_SECONDS):
             while True:
                 try:

@@ -45,7 +45,8 @@ async def wait_until_ready(
 
     A `ClusterFailed` counts as a problem. The caller sets the deadline.
     """
-    reported, pauses = "", Pauses(POLL_SECONDS)
+    reported = ""
+    pauses = Pauses(POLL_SECONDS)
     while True:
         try:
             problem = await find_problem()

@@ -115,7 +115,8 @@ async def _search(
         for storage, node in places
         if node in ("", guest.node) or not guest_query.has_listed_none(storage.storage, node, guest)
     ]
-    listed, unsearched = [], []
+    listed = []
+    unsearched = []
     for (storage, node), answer in zip(places, await each(read, places), strict=True):
         if isinstance(answer, NoAnswer):
             unsearched.append(_place_name(guest, storage, node))

@@ -89,7 +89,8 @@ class _Search:
 
         Otherwise record why not, and return None.
         """
-        guest_query, nodes = self.guest_query, nodes_with_backup(self.guest_query, self.guest, listed)
+        guest_query = self.guest_query
+        nodes = nodes_with_backup(self.guest_query, self.guest, listed)
         if listed not in guest_query.opened and self._misses[(*listed.place, UNFIT_READ)] and not self.unread:
             batch = (
                 listed,
@@ -173,7 +174,8 @@ async def with_backup(
 def _how_to_choose(guest_query: GuestQuery, guest: StoredGuest, listed: backups.ListedBackup) -> str:
     """Return advice with the command that restores this backup although it has another uid than the guest."""
     arguments = f"{guest_query.node.lower()} --backup {shlex.quote(f'{guest.vmid}={listed.volume}')}"
-    rescue, at_home = f"`provd host rescue {arguments}`", f"`provd host guests {arguments}`"
+    rescue = f"`provd host rescue {arguments}`"
+    at_home = f"`provd host guests {arguments}`"
     if guest_query.is_rescue or listed.node not in ("", guest.node):
         command = rescue
     elif guest.node in guest_query.view.online:
@@ -189,7 +191,8 @@ async def _best(
     """Return the backup to restore, and the older ones that were opened on the way."""
     if (best := await search.next_fit()) is None:
         return None, []
-    (listed, backup), behind = best, []
+    (listed, backup) = best
+    behind = []
     # provd's own backup must not hide a more complete one of the owner.
     while listed.is_final and not needed <= backup.holds and (other := await search.next_fit()):
         if other[1].holds & needed > backup.holds & needed:

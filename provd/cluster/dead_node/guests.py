@@ -113,7 +113,8 @@ class RecoveryReader(GuestQuery):
         If `backup` is given, no other backup counts.
         """
         listed = next((other for other in self.view.guests if other.vmid == guest.vmid), None)
-        service, is_online = self.view.service(guest.vmid), guest.node in self.view.online
+        service = self.view.service(guest.vmid)
+        is_online = guest.node in self.view.online
         volumes = await self.disks(guest)
         condition = GuestCondition(
             vmid=guest.vmid,
@@ -202,7 +203,8 @@ class RecoveryReader(GuestQuery):
             behind, _ = await self._find_volume(self.node, volume)
             if behind in (Place.PRESENT, Place.DATA_DISK):
                 unread = f"; {home} may have it too: {note}" if note and volume.storage else ""
-                place, note = Place.DATA_DISK, f"of {self.node}{unread}"
+                place = Place.DATA_DISK
+                note = f"of {self.node}{unread}"
             elif place is Place.ABSENT:
                 place = behind
         return VolumeCondition(volume.key, volume.name, place, note, is_runtime_path(volume.name))
@@ -330,7 +332,8 @@ class RecoveryReader(GuestQuery):
         targets = self.view.replica_nodes(guest.vmid)
         nodes = [node for node in self.view.online if targets and node != guest.node]
         answers = await each(lambda node: self.probe.ask([node], guest_reader.read_replicas), nodes)
-        replicas, unsearched = [], targets - {*nodes, guest.node, self.node}
+        replicas = []
+        unsearched = targets - {*nodes, guest.node, self.node}
         for node, datasets in zip(nodes, answers, strict=True):
             if isinstance(datasets, NoAnswer):
                 unsearched |= targets & {node}

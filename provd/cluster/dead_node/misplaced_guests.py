@@ -19,7 +19,8 @@ def with_advice_to_return(
     if view.jobs is None:
         unread = "provd could not read the replication jobs. Check again when `pvesr list` works."
         return evolve(recovery, message=f"{recovery.message} {unread}")
-    vmid, jobs = stored.vmid, view.jobs_of(stored.vmid)
+    vmid = stored.vmid
+    jobs = view.jobs_of(stored.vmid)
     # A job turns around when its guest moves, and would overwrite what the other node has.
     commands = [["pvesr", "disable", job.id] for job in jobs]
     if (service := view.service(vmid)) is not None:

@@ -89,7 +89,8 @@ class GuestMigration:
         # A move can take hours, so the rest is planned again after each one.
         while placements := await next_moves(refusals):
             _require_places(placements, may_restart=may_restart)
-            guest, target = placements[0].guest, placements[0].target
+            guest = placements[0].guest
+            target = placements[0].target
             await remember(guest, "")
             failure: str | ClusterFailed
             try:
@@ -192,7 +193,9 @@ class GuestMigration:
 
         Return those that stay away.
         """
-        away, pauses, limit = frozenset(vmids), Pauses(POLL_SECONDS), trio.current_time() + MIGRATION_SECONDS
+        away = frozenset(vmids)
+        pauses = Pauses(POLL_SECONDS)
+        limit = trio.current_time() + MIGRATION_SECONDS
         if away:
             names = ", ".join(map(str, sorted(away)))
             await context.report(
@@ -246,7 +249,8 @@ class GuestMigration:
 
         It waits until none of them is migrating, for up to `MIGRATION_SECONDS`.
         """
-        deadline, reported = trio.current_time() + MIGRATION_SECONDS, None
+        deadline = trio.current_time() + MIGRATION_SECONDS
+        reported = None
         pauses = Pauses(POLL_SECONDS)
         while guests := list(filter(wanted, await self._admin.guests(context.password, avoid=context.node))):
             node = guests[0].node
@@ -278,7 +282,9 @@ class GuestMigration:
         Raises `ClusterFailed` if SSH fails, or the guest does not shut down or is left stopped. Raises
         `DeadlinePassed` after `MIGRATION_SECONDS`.
         """
-        guest, target, restarts = placement.guest, placement.target, placement.way is MigrationMode.RESTARTS
+        guest = placement.guest
+        target = placement.target
+        restarts = placement.way is MigrationMode.RESTARTS
         how = f", with a restart: {placement.reason}" if restarts else ""
         await context.report(Event.GUEST_MOVES, f"migrating {guest.label} from {guest.node} to {target}{how}")
         command = leave.migrate_command(

@@ -103,7 +103,8 @@ class _Planner:
         self._memory = Counter({name: capacity.memory for name, capacity in self._known.items()})
         self._room = Counter(found.room)
         # These are left if the placed guests use as little as the factors allow.
-        self._most_memory, self._most_room = self._memory.copy(), self._room.copy()
+        self._most_memory = self._memory.copy()
+        self._most_room = self._room.copy()
         self._service_nodes = {vmid: service.node for vmid, service in found.services.items()}
 
     def run(self) -> list[Placement]:
@@ -131,7 +132,8 @@ class _Planner:
 
     def _place(self, migration: Migration) -> Placement:
         """Choose the best target for one guest and reserve memory and space there, or say why it stays."""
-        guest, allowed = migration.guest, self._allowed(migration)
+        guest = migration.guest
+        allowed = self._allowed(migration)
         if migration.obstacle or not self._nodes:
             return Placement(guest, MigrationMode.STAYS, migration.obstacle or "no other node is online")
         if not allowed:
@@ -187,11 +189,13 @@ class _Planner:
 
     def _option(self, migration: Migration, name: str) -> Placement:
         """Return how the guest would move to the node `name`, or why it cannot, ignoring memory and space."""
-        guest, needs = migration.guest, migration.needs
+        guest = migration.guest
+        needs = migration.needs
         if reason := self._why_unavailable(migration, name):
             return Placement(guest, MigrationMode.STAYS, reason)
         source = self._known[guest.node].processor if guest.node in self._known else CpuModel()
-        target, shutdown = self._known[name], migration.shutdown
+        target = self._known[name]
+        shutdown = migration.shutdown
         if migration.runs and needs.changes_processor(source, target.processor):
             shutdown = shutdown or f"its CPU type is {needs.cpu_type} and {name} has another processor"
         if migration.runs and (missing := " and ".join(needs.missing(source, target, live=not shutdown))):
@@ -249,7 +253,10 @@ class _Planner:
         Thin storage would take more than it has, but a full pool harms all its guests. So that needs
         `overcommits`.
         """
-        name, taken, least, chosen = option.target, Counter[str](), Counter[str](), []
+        name = option.target
+        taken = Counter[str]()
+        least = Counter[str]()
+        chosen = []
         for volume in migration.restored.get(name, ()):
             free = {key: self._room[name, key] - taken[key] for key in volume.sizes}
             if (storage := next((key for key in free if free[key] >= volume.sizes[key]), None)) is None:
@@ -290,7 +297,8 @@ class _Planner:
 
     def _excess(self, migration: Migration, option: Placement) -> tuple[int, int]:
         """Return the bytes of space and of memory that the guest would overcommit on the option's target."""
-        name, sizes = option.target, Counter[str]()
+        name = option.target
+        sizes = Counter[str]()
         for volume, (_, storage) in zip(migration.restored.get(name, ()), option.storages, strict=True):
             sizes[storage] += volume.sizes[storage]
         space = sum(max(size - self._room[name, key], 0) for key, size in sizes.items())

@@ -85,7 +85,9 @@ def _plan(places: Places, here: Sequence[Guest], refusals: Refusals, *, after_ha
 
     The placement is repeated without the guests that turn out to stay, until no more of them do.
     """
-    stop_request, facts, found = places.stop_request, places.facts, places.facts.migrations
+    stop_request = places.stop_request
+    facts = places.facts
+    found = places.facts.migrations
     if not facts.moves_guests(stop_request) or isinstance(found, NoAnswer) or not facts.targets:
         staying = [guest for guest in here if _may_stay(places, guest)]
         is_unread = isinstance(found, NoAnswer) and facts.moves_guests(stop_request)
@@ -114,7 +116,8 @@ def _plan(places: Places, here: Sequence[Guest], refusals: Refusals, *, after_ha
     survey = facts.node_survey
     services = () if after_ha or survey is None else survey.ha_services or ()
     by_ha = {service.vmid for service in services if not service.stays}
-    last, down = _last_choice(stop_request, facts), []
+    last = _last_choice(stop_request, facts)
+    down = []
     while True:
         moving = [migration for migration in migrations if migration.guest not in (*staying, *busy, *down)]
         moves = plan(
@@ -189,7 +192,8 @@ def loses_nothing(places: Places, guest: Guest) -> bool:
 
 def _may_stay(places: Places, guest: Guest) -> bool:
     """Whether the guest is stopped, and can safely remain on the node while that is away."""
-    stop_request, survey = places.stop_request, places.facts.node_survey
+    stop_request = places.stop_request
+    survey = places.facts.node_survey
     if guest.status != "stopped" or guest.vmid in places.facts.in_transit:
         return False
     if stop_request.purpose is not Purpose.REBUILD:
@@ -222,7 +226,8 @@ def _is_busy(facts: StopFacts, migration: Migration) -> bool:
 
 def is_endangered(places: Places, vmid: int, old: OldVolume) -> bool:
     """Whether a failed migration of the guest to the node with this old volume can delete that."""
-    name, config = old.name.partition(":")[0], places.configs.get(vmid)
+    name = old.name.partition(":")[0]
+    config = places.configs.get(vmid)
     kind = storage.kind if (storage := places.storages.get(name)) else ""
     arriving = (
         [volume.name for volume in config.all_volumes() if volume.storage == name] if config else [old.name]

@@ -164,7 +164,9 @@ async def _start(context: Context, wanted: frozenset[int]) -> list[str]:
 
     Returns a message for each guest that does not start.
     """
-    restart, pauses, has_waited = restart_of(context), Pauses(POLL_SECONDS), False
+    restart = restart_of(context)
+    pauses = Pauses(POLL_SECONDS)
+    has_waited = False
     while (progress := await restart.progress()).starts_guests or progress.is_busy:
         if not has_waited:
             await context.report(

@@ -52,7 +52,9 @@ async def _involves_ha(context: Context) -> bool:
 
     True if that cannot be read. With HA services, the request can still be in its queue.
     """
-    admin, node, password = context.services.admin, context.node, context.password
+    admin = context.services.admin
+    node = context.node
+    password = context.password
     try:
         return await admin.uses_ha(password, avoid=node) or await admin.is_in_maintenance(node, password)
     except ClusterFailed:

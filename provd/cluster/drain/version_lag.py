@@ -48,7 +48,8 @@ def _is_accepted(context: Context, behind: Sequence[Lag]) -> bool:
     """Whether provd has reported these versions, and the owner has since dismissed the unfinished step."""
     if context.has_unfinished(MATCH_VERSIONS.name):
         return False
-    store, host_id = context.store, context.host_id
+    store = context.store
+    host_id = context.host_id
     installed = store.read(lambda db: steps.last_planned(db, host_id, *NEW_SYSTEM_STEPS))
     return store.read(lambda db: stored_lags.accepted(db, host_id, installed)).issuperset(behind)
 

@@ -15,7 +15,8 @@ from provd.domain.text.wording import listed, size
 from provd.proxmox.read.backups import why_id_is_refused
 from provd.proxmox.read.guest_config import is_true
 
-NAME, LEFT_OUT = "final backup", "not in a backup"
+NAME = "final backup"
+LEFT_OUT = "not in a backup"
 _OF_THE_INSTALLER = ("", "pve", "rpool", "rpool/data")
 """The volume groups and datasets that a new system has. A directory needs none."""
 
@@ -106,7 +107,8 @@ def _obstacles(plan: BackupPlan) -> Iterator[tuple[str, str]]:
 
 def _backup_obstacles(plan: BackupPlan) -> Iterator[tuple[str, str]]:
     """Yield each reason why the backups could not be made or restored, as a message and its advice."""
-    facts, rules = plan.places.facts, plan.places.facts.backup_rules
+    facts = plan.places.facts
+    rules = plan.places.facts.backup_rules
     if plan.storage not in plan.choices:
         yield _no_storage(plan)
     if isinstance(rules, NoAnswer):
@@ -159,7 +161,8 @@ def left_out(stop_request: StopRequest, facts: StopFacts) -> Check | None:
         and all(volume.name != use.name for volume in plan.saved(guest))
     ]
     notes = " ".join(_lesser_losses(plan))
-    messages, advice = [], []
+    messages = []
+    advice = []
     if data:
         messages.append(f"No backup can hold these, and they may be erased: {listed(data, 20)}.")
         advice.append(

@@ -54,7 +54,8 @@ async def read_last_start(run: Run, guest: StoredGuest) -> str:
 
     A backup starts a virtual machine without such a task.
     """
-    path, kind = f"/nodes/{guest.node}/tasks", "vzstart" if guest.kind == "lxc" else "qmstart"
+    path = f"/nodes/{guest.node}/tasks"
+    kind = "vzstart" if guest.kind == "lxc" else "qmstart"
     options = ["--vmid", str(guest.vmid), "--typefilter", kind, "--source", "all", "--limit", "1"]
     options += ["--statusfilter", "ok,warning,unknown"]  # A start without disks has changed nothing.
     return "".join(parse(_Task, row, path).upid for row in rows(await _get(run, path, *options), path))

@@ -84,7 +84,8 @@ class BackupPlan:
 
         Another node proves that the storage does not need this one.
         """
-        facts, storage = self.places.facts, self.places.storages[name]
+        facts = self.places.facts
+        storage = self.places.storages[name]
         assert facts.cluster_node is not None, "only a node has guests"
         is_shared = storage.shared and not self.places.of_backups(storage).on_node
         others = (
@@ -125,7 +126,9 @@ class BackupPlan:
 
     def _objections(self, storage: Storage) -> Iterator[str]:
         """Yield why a storage cannot hold the backups: it depends on this node or on its guests."""
-        place, name, plan = self.places.of_backups(storage), self.places.facts.name, self.guests
+        place = self.places.of_backups(storage)
+        name = self.places.facts.name
+        plan = self.guests
         if self.places.of_server(storage, name).on_node:
             yield f"{name} serves it"
         if self.places.is_lost(place):

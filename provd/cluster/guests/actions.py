@@ -73,14 +73,16 @@ class GuestActions:
 
         HA must not be starting the guest. The end of the rescue tries it again, and reports a failure.
         """
-        guard, vmid = self.context.services[ReplicationGuard], self.order.vmid
+        guard = self.context.services[ReplicationGuard]
+        vmid = self.order.vmid
         if self.order.target and self.observer.first.view.jobs_of(vmid) and not guard.has_paused_jobs(vmid):
             with suppress(ClusterFailed, SshFailed):
                 await guard.keep_old_data(self.context.host, [vmid])
 
     async def _bring(self) -> GuestObservation:
         """Give the guest all its disks by a rescue, a restore or its replica, unless it has them already."""
-        order, observed = self.order, await self._observe()
+        order = self.order
+        observed = await self._observe()
         if order.action is GuestAction.RESTORE and observed.found.guest.is_node_online:
             notes = await settle(partial(run_on_node, self.context, observed.stored.node), order.vmid)
             await unfinished.report_notes(self.context, self.label, notes)
@@ -97,7 +99,9 @@ class GuestActions:
 
     async def start(self, observed: GuestObservation) -> str:
         """Start the guest, through HA if that manages it, take it off the task list, and return its node."""
-        context, guest, node = self.context, observed.found.guest, observed.stored.node
+        context = self.context
+        guest = observed.found.guest
+        node = observed.stored.node
         if not guest.is_node_online:
             raise ClusterFailed(f"{node} is offline")
         await self.show(GuestStage.STARTING, node)
@@ -135,7 +139,8 @@ class GuestActions:
 
     async def remove_from_task_list(self) -> None:
         """Remove the guest from the host's list of guests that need action."""
-        host_id, vmid = self.context.host_id, self.order.vmid
+        host_id = self.context.host_id
+        vmid = self.order.vmid
         await self.context.app_state.change(lambda change: guest_orders.remove(change.db, host_id, vmid))
 
     async def show(self, stage: GuestStage, node: str = "", detail: str = "") -> None:
@@ -150,7 +155,8 @@ class GuestActions:
 
         None if it has none, or if provd has taken it from HA for the time being.
         """
-        context, service = self.context, observed.view.service(self.order.vmid)
+        context = self.context
+        service = observed.view.service(self.order.vmid)
         taken = context.store.read(
             lambda db: unfinished_steps.unfinished_guests(db, context.host_id, unfinished_steps.RETURN_TO_HA)
         )
@@ -177,7 +183,8 @@ class GuestActions:
         """Refuse to start a moved guest whose node has run again: it may have newer data, or run it."""
         await self._notice_return(observed)
         if self._leaves_dead_node and (reason := await confirmation.why_ended(self.context)):
-            home, node = self.context.host.hostname, observed.stored.node
+            home = self.context.host.hostname
+            node = observed.stored.node
             old_disks = (
                 f"To use its newer disks on {home}, run `provd host return {home}`, and then see "
                 f"`provd host volumes {home}`. "
@@ -194,7 +201,8 @@ class GuestActions:
 
         HA, the old node or an earlier attempt may have done some of it since the plan.
         """
-        order, guest = self.order, observed.found.guest
+        order = self.order
+        guest = observed.found.guest
         if await self.observer.is_running(observed) or self._has_arrived(observed):
             return observed
         if guest.is_node_online and not guest.has_moved:
@@ -214,7 +222,8 @@ class GuestActions:
 
     def _has_arrived(self, observed: GuestObservation) -> bool:
         """Whether the guest has already moved with all its disks to an acceptable online node, as ordered."""
-        guest, config = observed.found.guest, observed.stored.config
+        guest = observed.found.guest
+        config = observed.stored.config
         if not (guest.is_whole and guest.has_moved and guest.is_node_online):
             return False
         is_chosen = (
@@ -238,7 +247,9 @@ class GuestActions:
 
     async def _use_replica(self, observed: GuestObservation) -> GuestObservation:
         """Move the guest's configuration to the node with its replica, and warn of disks that it lacks."""
-        order, guest, replica = self.order, observed.found.guest, observed.found.replica
+        order = self.order
+        guest = observed.found.guest
+        replica = observed.found.replica
         if replica is None or order.target not in ("", replica.node):
             raise ClusterFailed(f"provd does not start it from a replica. {observed.found.message}")
         lacks = self._accepted(observed, guest.replica_lacks)
@@ -249,7 +260,8 @@ class GuestActions:
 
     async def _restore_here(self, observed: GuestObservation) -> GuestObservation:
         """Restore the guest's lost volumes from its backup on its present node, and return its new state."""
-        guest, backup = observed.found.guest, observed.found.backup
+        guest = observed.found.guest
+        backup = observed.found.backup
         if backup is None or not guest.is_node_online:
             scope = f" provd has only looked for the backup {one_line(self.order.backup)}."
             raise ClusterFailed(
@@ -276,7 +288,9 @@ class GuestActions:
 
         If the restore fails, the configuration goes back to the dead node.
         """
-        context, order, guest = self.context, self.order, observed.found.guest
+        context = self.context
+        order = self.order
+        guest = observed.found.guest
         parts = split_volumes(guest, elsewhere=True)
         # The plan may not have been able to read the backup, which can turn out to be missing, or older.
         if guest.replica is not None and rank_sources(guest, without=order.without).replica_supersedes_backup:
@@ -363,7 +377,9 @@ class GuestActions:
         It first disables the guest in HA and, where needed, pauses its replication. `copy` is the backup or
         replica that provides its data. Without one, it keeps its own disks.
         """
-        context, stored, guest = self.context, observed.stored, observed.found.guest
+        context = self.context
+        stored = observed.stored
+        guest = observed.found.guest
         await self.show(GuestStage.MOVING, target)
         await self._require_movable(observed)
         if closed := context.store.read(lambda db: why_takes_no_guest(db, target, context.operation)):
@@ -447,7 +463,9 @@ class GuestActions:
 
         The cluster needs quorum, and neither the guest's old system nor HA may run it at the same time.
         """
-        guest, context, machines = observed.found.guest, self.context, self.context.services[OldMachines]
+        guest = observed.found.guest
+        context = self.context
+        machines = self.context.services[OldMachines]
         life = None
         if not guest.is_node_online:
             life = await (machines.recent_check if self.order.target else machines.observe)(context.host)
@@ -481,7 +499,8 @@ class GuestActions:
 
         The keys in `without` do not count. A container would start even on a share that is not mounted.
         """
-        run, guest = self.observer.on(node), evolve(guest, config=guest.config.without(without))
+        run = self.observer.on(node)
+        guest = evolve(guest, config=guest.config.without(without))
         paths = dict(guests.needed_paths(guest))
         lacking = (
             [paths[path] for path in await guests.read_absent(run, paths) if path in paths] if paths else []
@@ -528,7 +547,8 @@ class GuestActions:
 
         It happens before the guest moves, because nothing may depend on a step after that.
         """
-        guard, vmid = self.context.services[ReplicationGuard], self.order.vmid
+        guard = self.context.services[ReplicationGuard]
+        vmid = self.order.vmid
         await self._record_ha_state("stopped")  # It gets other data, on which only provd may start it.
         if jobs := [job.id for job in observed.view.jobs_of(vmid)]:
             await guard.pause(self.context.host, observed.stored, jobs)
@@ -539,7 +559,8 @@ class GuestActions:
 
         Call it before the change, because afterwards the configuration no longer tells.
         """
-        host_id, vmid = self.context.host_id, self.order.vmid
+        host_id = self.context.host_id
+        vmid = self.order.vmid
         await self.context.app_state.change(
             lambda change: guest_orders.set_came_without(change.db, host_id, vmid, keys)
         )

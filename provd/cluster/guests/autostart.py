@@ -139,7 +139,8 @@ async def _start_ready(context: Context) -> tuple[str, list[str]]:
 
 async def _start_all(context: Context, guests: Sequence[StoredGuest]) -> Mapping[int, str]:
     """Start these guests with `startall`, and return a sentence for each one that did not start."""
-    vmids, problems = [str(guest.vmid) for guest in guests], {}
+    vmids = [str(guest.vmid) for guest in guests]
+    problems = {}
     await context.report(Event.OPERATION_WAITS, f"waiting for these guests to start: {', '.join(vmids)}")
     done = await context.run(shell(_START, context.node, ",".join(vmids)))
     for guest in await _stopped(context, guests):
@@ -191,8 +192,10 @@ async def _wait_for_needs(context: Context, guests: Sequence[StoredGuest]) -> Ma
 
     provd does not wait for discarded guests.
     """
-    deadline, pauses = trio.current_time() + SETTLE_SECONDS, Pauses(POLL_SECONDS)
-    discarded, reported = restore_steps.discarded(context), ""
+    deadline = trio.current_time() + SETTLE_SECONDS
+    pauses = Pauses(POLL_SECONDS)
+    discarded = restore_steps.discarded(context)
+    reported = ""
     while True:
         _, volumes = await restore_steps.read_guests_and_volumes(context)
         needs = {guest.vmid: dict(needed_paths(guest)) for guest in guests}

@@ -39,7 +39,8 @@ async def wait_for_recovery(context: Context, vmid: int, deadline: float) -> Non
 
     It returns at the `deadline` at the latest.
     """
-    admin, pauses = context.services.admin, Pauses(POLL_SECONDS)
+    admin = context.services.admin
+    pauses = Pauses(POLL_SECONDS)
     while trio.current_time() < deadline:
         if not any(
             will_recover(service, context.node)
@@ -83,7 +84,8 @@ async def start(observer: GuestObserver, service: HaService, node: str) -> str:
 
 async def _set_state(context: Context, sid: str, state: str) -> None:
     """Request a state for an HA service with `ha-manager set`, and wait until HA reports it."""
-    admin, pauses = context.services.admin, Pauses(POLL_SECONDS)
+    admin = context.services.admin
+    pauses = Pauses(POLL_SECONDS)
     with trio.move_on_after(HA_SECONDS):
         await admin.run(shell('ha-manager set "$1" --state "$2"', sid, state))
         while True:

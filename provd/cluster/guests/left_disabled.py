@@ -16,7 +16,8 @@ async def read(observer: GuestObserver, order: GuestOrder) -> list[str]:
 
     The sentences have no full stops.
     """
-    before, context = observer.first.view, observer.context
+    before = observer.first.view
+    context = observer.context
     if before.service(order.vmid) is None and not before.replica_nodes(order.vmid):
         return []
     try:

@@ -53,9 +53,11 @@ def take_over_command(
     """
     is_stale = is_dead and guest.config.settings.get("lock") in STALE_LOCKS
     if home:
-        lock, suffix = "create", f"rescued-from-{home}"
+        lock = "create"
+        suffix = f"rescued-from-{home}"
     else:
-        lock, suffix = "remove" if is_stale else "keep", "before-replica"
+        lock = "remove" if is_stale else "keep"
+        suffix = "before-replica"
     return shell(
         _TAKE_OVER,
         guest.directory,

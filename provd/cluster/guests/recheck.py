@@ -70,12 +70,14 @@ class GuestObserver:
 
         An order with a target comes from a plan, which has just read the storages, so those are reused.
         """
-        view, dead = await ClusterObservation.read(context.services.admin), None
+        view = await ClusterObservation.read(context.services.admin)
+        dead = None
         if context.node not in view.online:
             node = view.cluster.node(context.node) if view.cluster is not None else None
             dead = await dead_node(context.services[SystemReader], context.host, node)
         run = partial(run_on_node, context)
-        vmids, is_planned = [order.vmid for order in orders], any(order.target for order in orders)
+        vmids = [order.vmid for order in orders]
+        is_planned = any(order.target for order in orders)
         defined = context.services[RescueCache].of(context.host).storages if is_planned else None
         guests, reader = await RecoveryReader.open(run, view, context.node, vmids, dead=dead, defined=defined)
         return cls(context, reader, {guest.vmid: guest for guest in guests})
@@ -89,8 +91,10 @@ class GuestObserver:
 
         If it `has_arrived`, the infrastructure guests that it needs count as running.
         """
-        context, vmids = self.context, (order.vmid,)
-        view, probe = await ClusterObservation.read(context.services.admin), Probe(self._ask)
+        context = self.context
+        vmids = (order.vmid,)
+        view = await ClusterObservation.read(context.services.admin)
+        probe = Probe(self._ask)
         nodes = sorted(view.online, key=lambda node: node != order.target)
         guests = await probe.ask(nodes, guest_reader.read_guests, "", vmids)
         if isinstance(guests, NoAnswer):

@@ -93,7 +93,8 @@ async def _list(
 
     Raises `ClusterFailed` if a `needed` one fails.
     """
-    listings, notes = {}, []
+    listings = {}
+    notes = []
     for storage in filter(None, storages):
         try:
             listings[storage] = await guests.read_volumes(run, storage)

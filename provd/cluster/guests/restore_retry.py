@@ -75,7 +75,8 @@ async def _restore_machine(candidate: RestoreCandidate, attempt: Attempt) -> str
     The recipes restore all disks or only the lost ones. Another restore can take the space, and a thin disk
     can fit although its full size does not.
     """
-    first, single_disks = candidate.best(), candidate.single_disks()
+    first = candidate.best()
+    single_disks = candidate.single_disks()
     try:
         return await attempt(first)
     except RestoreFailed as exc:

@@ -196,10 +196,8 @@ def _record(
     Unless the node has died, a guest that has all its disks and was not discarded is off on purpose.
     """
     past = replace.current(change.db, context.host_id)
-    has_died, stopped = (
-        past is not None,
-        {restore.vmid for restore in (past.restores if past else ()) if restore.was_off},
-    )
+    has_died = past is not None
+    stopped = {restore.vmid for restore in (past.restores if past else ()) if restore.was_off}
     for recovery in recoveries:
         is_hit = (
             has_died
@@ -217,7 +215,8 @@ def _record(
 async def read_guests_and_volumes(context: Context) -> tuple[Sequence[StoredGuest], Volumes]:
     """Return the node's guests, and the volumes on the storages of their disks. Raises `ClusterFailed`."""
     with trio.move_on_after(READ_SECONDS):
-        guests, volumes = await guest_reader.read_guests(context.run, context.node), {}
+        guests = await guest_reader.read_guests(context.run, context.node)
+        volumes = {}
         for storage in {disk.storage for guest in guests for disk in guest.disks} - {""}:
             with suppress(ClusterFailed):
                 volumes[storage] = await guest_reader.read_volumes(context.run, storage)

@@ -114,7 +114,8 @@ class OrderQueue:
 
         A guest that was done before a restart of provd is left alone: its owner may have stopped it.
         """
-        app_state, operation = self.context.app_state, self.context.operation.id
+        app_state = self.context.app_state
+        operation = self.context.operation.id
         before = app_state.store.read(lambda db: guest_progress.of(db, operation))
         done = {progress.vmid for progress in before if progress.stage is GuestStage.DONE} & self.jobs.keys()
         for vmid in done:
@@ -150,7 +151,8 @@ class OrderQueue:
 
     async def _carry_out(self, job: QueuedOrder) -> None:
         """Wait for what the guest depends on, move or restore it, and start it if the order says so."""
-        order, actions = job.order, job.actions
+        order = job.order
+        actions = job.actions
         node = order.target or self.context.node
         if (move := self.interrupted.get(order.vmid)) is not None:
             async with self._restore_slot(job, move.target):
@@ -180,7 +182,8 @@ class OrderQueue:
     @asynccontextmanager
     async def _restore_slot(self, job: QueuedOrder, node: str) -> AsyncIterator[None]:
         """Let the node restore only this guest, until the block ends or the restore stalls."""
-        vmid, run = job.order.vmid, partial(run_on_node, self.context, node)
+        vmid = job.order.vmid
+        run = partial(run_on_node, self.context, node)
         title = f"the restore of {job.actions.label} on {node}"
         async with AsyncExitStack() as slot:
             await slot.enter_async_context(self._restores[node].take(job.rank))
@@ -202,7 +205,8 @@ class OrderQueue:
 
     async def _wait_for_ha(self, job: QueuedOrder) -> None:
         """In a rescue, wait until HA has recovered the guest from the dead node, if it is going to."""
-        vmid, node = job.order.vmid, self.context.node
+        vmid = job.order.vmid
+        node = self.context.node
         if job.order.target and ha.will_recover(self.observer.first.view.service(vmid), node):
             await job.actions.show(GuestStage.WAITING, detail=f"waiting until HA has fenced {node}")
             async with self._watching_ha:  # HA recovers all at once, so one of them polls.
@@ -214,12 +218,14 @@ class OrderQueue:
         Only a failure of a guest in the order's `after` raises `ClusterFailed`. If another one fails, the
         later check of the guest's own volumes decides.
         """
-        after, used = job.order.after, list(self._used_servers(job.order, node))
+        after = job.order.after
+        used = list(self._used_servers(job.order, node))
         for vmid in after:
             if (other := self.jobs.get(vmid)) is not None and other.rank < job.rank:
                 await self._wait(job, other.tried, other.actions.label)
                 if other.problem:
-                    problem, order = f"it needs {other.actions.label}, which has not come up", job.order
+                    problem = f"it needs {other.actions.label}, which has not come up"
+                    order = job.order
                     if order.target and order.action is GuestAction.RESTORE and not order.backup:
                         problem += (
                             ". If it has another backup or replica, "
@@ -238,7 +244,8 @@ class OrderQueue:
 
     def _used_servers(self, order: GuestOrder, node: str) -> Iterator[GuestRole]:
         """Yield the guests that serve this guest's disks, bind mounts or backup."""
-        guest, defined = self.observer.guests.get(order.vmid), self.observer.first.storages
+        guest = self.observer.guests.get(order.vmid)
+        defined = self.observer.first.storages
         names = [order.backup]
         if guest is not None:
             config = guest.config.without(order.without)

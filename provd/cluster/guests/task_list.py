@@ -79,7 +79,8 @@ class TaskList:
 
         Raises `ClusterFailed`, and `Conflict` during an operation.
         """
-        host, read = self.app_state.host(host_id), self.app_state.store.read
+        host = self.app_state.host(host_id)
+        read = self.app_state.store.read
         last = read(partial(_last_operation, host=host))
         if not adds and not read(lambda db: guest_orders.of(db, host_id)):
             return

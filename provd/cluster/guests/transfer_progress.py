@@ -50,4 +50,5 @@ async def wait_until_stalled(run: Run, probe: str) -> None:
             await trio.sleep(POLL_SECONDS)
             with suppress(ClusterFailed, SshFailed):
                 if (progress := await read_progress(run, probe)) and progress.differs_from(last):
-                    last, timeout.deadline = progress, trio.current_time() + STALLED_SECONDS
+                    timeout.deadline = trio.current_time() + STALLED_SECONDS
+                    last = progress

@@ -46,7 +46,8 @@ async def settle(context: Context, move: UnfinishedMove) -> None:
 
     It waits for a restore that still runs. Raises `ClusterFailed` and `SshFailed`.
     """
-    admin, vmid = context.services.admin, move.guest.vmid
+    admin = context.services.admin
+    vmid = move.guest.vmid
     cluster = await admin.cluster(None)
     if not cluster.quorate:
         raise ClusterFailed(

@@ -17,8 +17,10 @@ from provd.store.recovery import replace
 from provd.system.polling import Pauses
 from provd.system.ssh import Completed
 
-START_NETWORK, START_SERVERS = "start_network_servers", "start_servers"
-CATCH_UP, AWAIT_INTERNET = "plan_downloads", "await_internet"
+START_NETWORK = "start_network_servers"
+START_SERVERS = "start_servers"
+CATCH_UP = "plan_downloads"
+AWAIT_INTERNET = "await_internet"
 
 UPLINK_SECONDS = 120.0
 REPOSITORY_SECONDS = 60.0
@@ -37,7 +39,8 @@ def servers_of(db: Db, host_id: HostId) -> Sequence[GuestRole]:
 
     They had died with it at its last replacement, or were shut down for a final backup.
     """
-    past, backed_up = replace.current(db, host_id), final_backup.of(db, host_id)
+    past = replace.current(db, host_id)
+    backed_up = final_backup.of(db, host_id)
     died = [server for server in (past.infrastructure_guests if past else ()) if server.vmid not in backed_up]
     return [*died, *(server for guest in backed_up.values() if guest.ran for server in guest.serves)]
 

@@ -24,7 +24,8 @@ async def wait_until_answers(run: Run, server: GuestRole, seconds: float = WAIT_
 
     Return "" then, or the reason after `seconds`. It does not wait for a server that cannot be probed.
     """
-    pauses, reason = Pauses(POLL_SECONDS), "no response"
+    pauses = Pauses(POLL_SECONDS)
+    reason = "no response"
     with trio.move_on_after(seconds):
         while reason := await why_unreachable(run, server):
             await pauses.wait()

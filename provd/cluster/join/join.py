@@ -157,7 +157,8 @@ class ClusterJoin:
 
         An entry that it has already is used again.
         """
-        hostname, options = await _own_name(context, session), context.host.options
+        hostname = await _own_name(context, session)
+        options = context.host.options
         cluster = await self._admin.cluster(context.password, avoid=hostname)
         if cluster.node(hostname) is not None and not cluster.quorate:
             # provd was killed after it had added the host to a cluster of one.
@@ -193,7 +194,8 @@ class ClusterJoin:
 
         Return the cluster.
         """
-        hostname, reported = context.operation.hostname, ""
+        hostname = context.operation.hostname
+        reported = ""
         pauses = Pauses(POLL_SECONDS)
         while True:
             try:
@@ -300,7 +302,8 @@ async def wait_for_certificate(
                 return
             except CertificateChanged as exc:
                 scope.deadline = began + CERTIFICATE_SECONDS
-                is_first, failure = not isinstance(failure, CertificateChanged), exc
+                is_first = not isinstance(failure, CertificateChanged)
+                failure = exc
                 if is_first:
                     await report(f"waiting for pveproxy on {hostname} to load its new certificate")
             except ClusterFailed as exc:

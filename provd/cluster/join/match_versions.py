@@ -97,7 +97,8 @@ async def _catch_up(context: Context) -> str:
     It resumes an upgrade that has begun, and warns if the host is newer. Raises `Incomplete` if packages stay
     behind.
     """
-    has_begun, obstacles = False, []
+    has_begun = False
+    obstacles = []
     if context.has_unfinished(MATCH_VERSIONS.name):
         if has_begun := await apt.has_started(context):
             obstacles = await _follow(context)
@@ -169,7 +170,8 @@ async def _read_wanted(context: Context) -> tuple[Versions, list[str]]:
         return newest([{name: package.version for name, package in saved.items() if package.version}]), []
     if not context.has_temporary_key and not context.avoided_node:
         return context.store.read(partial(_missed, context)), []
-    versions, unread = [], {}
+    versions = []
+    unread = {}
     for node in (await _read_cluster(context)).without_node(context.node).nodes:
         if not node.online:
             unread[node.name] = "it is offline"

@@ -64,7 +64,8 @@ async def _restore(context: Context) -> str:
 
     A repair takes the lock only for this step. A join has it already, and keeps it.
     """
-    context, lock = await context.with_password(), context.services[MembershipLock]
+    lock = context.services[MembershipLock]
+    context = await context.with_password()
     step = profile_steps.SetupStep(
         title="votes",
         take=partial(_raise_votes, context),

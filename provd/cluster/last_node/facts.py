@@ -59,7 +59,8 @@ async def read_last_node(
     It is that of the configuration backup `wanted`, else the newest of any node that lists the host. Returns
     None if none can be read.
     """
-    read, passed_over = old_system.store.read, ""
+    read = old_system.store.read
+    passed_over = ""
     for saved_at, backup in read(lambda db: _candidates(db, wanted)):
         files = await open_cluster_files(old_system, backup)
         if files is None or host.hostname not in map(str.lower, files.nodes):
@@ -177,7 +178,8 @@ def check_others_off(last: LastNode, name: str, *, is_confirmed: bool) -> Check:
     if last.running:
         return still_running(last.running)
     nodes = {node: node for node in last.revival.others} | {node.lower(): node for node in last.files.nodes}
-    others, cluster = [nodes[node] for node in sorted(nodes.keys() - {name})], last.revival.cluster
+    others = [nodes[node] for node in sorted(nodes.keys() - {name})]
+    cluster = last.revival.cluster
     if not is_confirmed:
         danger = (
             f" If {listed(others)} still ran, two clusters would write to the same disks." if others else ""

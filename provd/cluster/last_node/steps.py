@@ -75,7 +75,9 @@ def while_old_system_is_off(step: Step) -> Step:
         """Run the step. For a last node, abort it with `CannotInstall` if the old system answers."""
         if revival_of(context) is None:
             return await step.do(context)
-        is_over, detail, failure = False, None, None
+        is_over = False
+        detail = None
+        failure = None
         async with trio.open_nursery() as nursery:
             nursery.start_soon(_until_old_system_runs, context, nursery.cancel_scope)
             try:
@@ -186,7 +188,8 @@ class LastNodeRestore:
 
         Return the files that it did not take.
         """
-        key, entry = context.services.access.credentials.key, context.membership
+        key = context.services.access.credentials.key
+        entry = context.membership
         if key is None:
             raise JoinFailed("provd has no SSH key for the cluster.")
         prepared = {
@@ -210,7 +213,8 @@ class LastNodeRestore:
 
         The saved configuration can be older than provd's token.
         """
-        services, has_issued = context.services, False
+        services = context.services
+        has_issued = False
 
         async def find_problem() -> str | None:
             """Return why the restored cluster is not ready, or None.

@@ -48,7 +48,8 @@ async def _take(context: Context) -> Archive | None:
     The size limit is what the checks have promised, even if provd's disk has filled up since. Raises
     `ProfileFailed` if more is left out than they have announced.
     """
-    old_system, room = context.services[SystemReader], context.safeguards.archive_room
+    old_system = context.services[SystemReader]
+    room = context.safeguards.archive_room
     own = context.store.read(lambda db: config_backup.taken_by(db, context.operation.id))
     if own is None or not own.has_archive:
         raise ProfileFailed("provd could not list them")

@@ -59,7 +59,9 @@ class ClusterLeave:
 
         In a cluster without HA services, it only logs the maintenance. Raises `DeadlinePassed` after an hour.
         """
-        node, reported, discarded = context.node, "", context.safeguards.discarded
+        node = context.node
+        reported = ""
+        discarded = context.safeguards.discarded
         # Any command would wake the HA master, which then keeps its watchdog for 15 minutes.
         if not await self._admin.uses_ha(context.password, avoid=node):
             await context.report(Event.MAINTENANCE_STARTED, f"{node} is in maintenance: it gets no guests")
@@ -191,7 +193,8 @@ class ClusterLeave:
 
         In maintenance, HA tries to migrate a service for ever, and does not stop on its node meanwhile.
         """
-        departure, discarded = context.departure, context.safeguards.discarded
+        departure = context.departure
+        discarded = context.safeguards.discarded
         if not discarded or departure is None or not departure.drain:
             return
         with suppress(ClusterFailed):  # The operator may have overridden that HA cannot be read.
@@ -244,7 +247,8 @@ class ClusterLeave:
 
     async def is_listed(self, context: OperationContext) -> bool:
         """Whether the cluster still lists the host, and its old system is enabled. Raises `ClusterFailed`."""
-        departure, node = context.departure, context.node
+        departure = context.departure
+        node = context.node
         if context.awaits_old_system or (context.is_answered and departure is not None):
             return False
         if departure is None or departure.stage is not Stage.RELEASED:
@@ -256,7 +260,8 @@ class ClusterLeave:
 
         If that fails, log what the operator has to do.
         """
-        departure, node = context.departure, context.node
+        departure = context.departure
+        node = context.node
         if departure is None or departure.stage is not Stage.RELEASED or self._admin.key is None:
             return
         if context.awaits_old_system:  # An earlier rebuild has disabled them.

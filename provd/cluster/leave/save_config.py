@@ -30,7 +30,8 @@ def begin_config_backup(change: Change, host: Host, operation: Operation, option
 
     It becomes the pinned backup. If there is one already, that gets the new entry instead.
     """
-    node, db = options.cluster_node, change.db
+    node = options.cluster_node
+    db = change.db
     assert node is not None
     entry = ClusterEntry(
         nodeid=node.nodeid,

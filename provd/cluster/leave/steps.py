@@ -38,7 +38,8 @@ async def release(
     `begin` runs in the transaction that takes the lock. `also` is an additional check for the gate. Does
     nothing if the host is no node, or is released already.
     """
-    context, departure = await context.with_password(), context.departure
+    departure = context.departure
+    context = await context.with_password()
     if departure is None or departure.stage is not Stage.ASKED:
         return
 
@@ -54,7 +55,8 @@ async def release(
 
 def _on_cancel(context: Context) -> Iterator[str]:
     """Yield sentences that tell the owner whether the node is still in the cluster after a cancellation."""
-    departure, node = context.departure, context.node
+    departure = context.departure
+    node = context.node
     if departure is None or departure.stage is Stage.ASKED or context.host.state is State.JOINING:
         return
     if departure.stage is Stage.LEFT:
@@ -99,7 +101,8 @@ async def _leave_offline(context: Context) -> None:
 
 async def remove_after_failure(context: Context) -> None:
     """Remove a node whose rebuild has ended after its answer file, or else list that as unfinished."""
-    departure, node = context.departure, context.node
+    departure = context.departure
+    node = context.node
     if departure is None or context.has_left or departure.keep_entry:
         return
     await context.mark_unfinished(
@@ -135,7 +138,8 @@ async def _cleanup_advice(context: Context) -> list[str]:
 
     Proxmox VE cannot remove a QDevice or a replica while a node is offline.
     """
-    admin, node = context.services.admin, context.node
+    admin = context.services.admin
+    node = context.node
     try:
         cluster = await admin.cluster(context.password, avoid=node)
         jobs = await admin.replication_jobs(context.password, avoid=node)

@@ -20,7 +20,8 @@ REMOVE_FIRST = (
 
 def runs_ceph(facts: StopFacts) -> bool:
     """Whether the node runs Ceph, according to the node itself or to the cluster."""
-    survey, node = facts.node_survey, facts.cluster_node
+    survey = facts.node_survey
+    node = facts.cluster_node
     is_listed = survey is not None and node is not None and survey.runs_ceph(node)
     return is_listed or (isinstance(facts.view, NodeView) and facts.view.runs_ceph)
 
@@ -60,7 +61,9 @@ def ceph(stop_request: StopRequest, facts: StopFacts) -> Check | None:
 
     None if the node does not run Ceph, or it does not matter.
     """
-    survey, node, name = facts.node_survey, facts.cluster_node, facts.name
+    survey = facts.node_survey
+    node = facts.cluster_node
+    name = facts.name
     if survey is None or node is None or facts.only_removes_entry(stop_request):
         return None
     # A rebuild has its own check `ceph`, for the OSDs on its disks.

@@ -132,7 +132,8 @@ class Places:
         """Yield each disk, directory and device of the guest, with how it depends on the node that stops."""
         if (config := self.configs.get(guest.vmid)) is None:
             return
-        runs, current = guest.status != "stopped", set(config.volumes())
+        runs = guest.status != "stopped"
+        current = set(config.volumes())
         is_here = self.facts.is_this_host(guest.node)
         view = self._view(guest.node)
 
@@ -202,7 +203,9 @@ class Places:
 
     def _of_volume(self, volume: Volume, storage: Storage | None, node: str) -> Dependency:
         """Return how a volume of a guest on `node` depends on the node that stops."""
-        path, own, ours = self._path(volume), self._view(node), self._view(self.facts.name)
+        path = self._path(volume)
+        own = self._view(node)
+        ours = self._view(self.facts.name)
         # A migration that trusted the claim `shared` has left the file behind.
         is_only_here = ours and path in ours.existing and not (own and path in own.existing)
         is_left = is_only_here and storage is not None and not volume.is_cdrom
@@ -230,7 +233,8 @@ class Places:
     @cached_property
     def _layout(self) -> ClusterLayout:
         """The cluster's storages, with the addresses and mounts of each node and the disks of this one."""
-        cluster, nodes = self.facts.cluster, {}
+        cluster = self.facts.cluster
+        nodes = {}
         unread = ClusterLayout(storages=self.storages, infrastructure_guests=self.infrastructure_guests)
         listed = cluster.nodes if cluster is not None else ()
         for node in sorted(listed, key=lambda node: not self.facts.is_this_host(node.name)):
@@ -245,7 +249,9 @@ class Places:
     @cached_property
     def _loss(self) -> NodeLoss:
         """The disks that the node loses, with each one that is in doubt. A move loses the system disks."""
-        name, contents, chosen = self.facts.name, self.facts.contents, self.stop_request.erased_disks
+        name = self.facts.name
+        contents = self.facts.contents
+        chosen = self.stop_request.erased_disks
         if self.stop_request.is_move:
             knows_system = any(RUNNING_SYSTEM in held for held in contents.values())
             return NodeLoss(node=name, is_whole_machine=not knows_system)

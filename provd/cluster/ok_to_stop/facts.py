@@ -210,7 +210,8 @@ class StopFacts:
     @property
     def others_off(self) -> frozenset[str]:
         """The other nodes that are in maintenance, and so may be switched off."""
-        off, cluster = without(self.away.may_be_off(self._ha_maintenance), [self.name]), self.cluster
+        off = without(self.away.may_be_off(self._ha_maintenance), [self.name])
+        cluster = self.cluster
         # HA keeps the request of a node that was removed.
         return frozenset(name for name in off if cluster is None or cluster.node(name) is not None)
 

@@ -61,7 +61,9 @@ PURPOSES = {
 
 def stop_request_of(context: OperationContext) -> StopRequest:
     """Return how the operation's node goes away, as it was decided when the operation started."""
-    departure, wanted, read = context.departure, context.safeguards, context.store.read
+    departure = context.departure
+    wanted = context.safeguards
+    read = context.store.read
     assert departure is not None, "only a node goes away"
     purpose = PURPOSES[context.operation.kind]
     selection = read(lambda db: disk_selections.find(db, context.operation.id))
@@ -200,7 +202,8 @@ class Gate:
         A backup locks its guests, so that neither HA nor provd can move them.
         """
         stop_request = evolve(stop_request_of(context), guests=Guests.STAY)
-        pauses, reported = Pauses(POLL_SECONDS), ""
+        pauses = Pauses(POLL_SECONDS)
+        reported = ""
         while True:
             try:
                 facts = await self._survey(context)
@@ -233,7 +236,9 @@ class Gate:
 
         HA moves services back after a maintenance, and to the node that their rule prefers.
         """
-        admin, node, password = self.reader.admin, context.node, context.password
+        admin = self.reader.admin
+        node = context.node
+        password = context.password
         copies = await self._copies(context, avoid=node)
         if not (here := [copy for copy in copies if copy.node.lower() == node.lower()]):
             return
@@ -286,7 +291,9 @@ class Gate:
 
         Call it before provd changes Ceph.
         """
-        stop_request, pauses, reason = evolve(stop_request_of(context), is_due=True), Pauses(POLL_SECONDS), ""
+        stop_request = evolve(stop_request_of(context), is_due=True)
+        pauses = Pauses(POLL_SECONDS)
+        reason = ""
         with trio.move_on_after(CEPH_SECONDS):
             while True:
                 try:
@@ -312,7 +319,9 @@ class Gate:
 
         Raises `ClusterFailed`.
         """
-        stop_request, pauses, reported = stop_request_of(context), Pauses(POLL_SECONDS), ""
+        stop_request = stop_request_of(context)
+        pauses = Pauses(POLL_SECONDS)
+        reported = ""
         deadline = trio.current_time() + MIGRATION_SECONDS
         while True:
             facts = await self._survey(context)
@@ -331,12 +340,14 @@ class Gate:
                 raise ClusterFailed(f"provd could not read where the guests have their disks: {unread[0]}")
             busy = listed([guest.label for guest in plan.busy])
             if running is not None and running.waits and (busy or plan.moves):
-                event, reason = Event.OPERATION_WAITS, running.message
+                event = Event.OPERATION_WAITS
+                reason = running.message
                 deadline = trio.current_time() + MIGRATION_SECONDS
             elif not busy:
                 return plan.moves
             elif trio.current_time() < deadline:
-                event, reason = Event.GUEST_MOVES, f"waiting for the migration of {busy} to end"
+                event = Event.GUEST_MOVES
+                reason = f"waiting for the migration of {busy} to end"
             else:
                 raise ClusterFailed(f"These guests are still locked: {busy}")
             if reason != reported:
@@ -349,7 +360,8 @@ class Gate:
 
         Raises `ClusterFailed`, also if the check of the guests blocks.
         """
-        stop_request, departure = stop_request_of(context), context.departure
+        stop_request = stop_request_of(context)
+        departure = context.departure
         if departure is not None and not departure.drain:
             stop_request = evolve(stop_request, guests=Guests.STAY)
         facts = await self._patient_reader.add_to(await self._survey(context), stop_request)
@@ -379,7 +391,8 @@ class Gate:
 
     async def _survey(self, context: OperationContext) -> StopFacts:
         """Read the node's facts from the API and the database, without SSH. Raises `ClusterFailed`."""
-        read, away = context.store.read, partial(Away.read, except_for=context.operation.id)
+        read = context.store.read
+        away = partial(Away.read, except_for=context.operation.id)
         before = read(away)
         may_be_alone = PURPOSES.get(context.operation.kind) is Purpose.RESTART or _restores_cluster(context)
         avoid = self.reader.admin.node_to_avoid(context.node) if may_be_alone else context.node

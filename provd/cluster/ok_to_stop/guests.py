@@ -142,7 +142,8 @@ def with_last_guests(check: Check, last: Sequence[Guest]) -> Check:
 
 def _not_moved(stop_request: StopRequest, facts: StopFacts, left: Sequence[Guest]) -> Check:
     """Return the blocking check for guests that would be left on the node, with the reason and advice."""
-    name, names = facts.name, listed([guest.described for guest in left])
+    name = facts.name
+    names = listed([guest.described for guest in left])
     evidence = listed([guest.described for guest in left], 20)
     if facts.is_only_node:
         message = f"{name} is the only node, so its guests cannot migrate: {names}."
@@ -158,7 +159,8 @@ def _not_moved(stop_request: StopRequest, facts: StopFacts, left: Sequence[Guest
         message = f"{name} is offline, and a rebuild would erase the local disks of its guests: {names}."
         check = blocked("guests", message, evidence, advice)
     elif stop_request.purpose is Purpose.REBUILD and not stop_request.is_due:
-        count, running = counted(left, "guest"), sum(guest.status == "running" for guest in left)
+        count = counted(left, "guest")
+        running = sum(guest.status == "running" for guest in left)
         advice = MOVE_FIRST if facts.credentials.ssh_key else MOVE_BY_HAND
         check = blocked(
             "guests",
@@ -191,7 +193,8 @@ def _moved(stop_request: StopRequest, facts: StopFacts, plan: GuestPlan) -> Chec
     restarting = [move for move in plan.moves if move.way is MigrationMode.RESTARTS]
     unallowed = [] if stop_request.guests is Guests.RESTART else restarting
     if stuck or unallowed:
-        messages, advice = [], []
+        messages = []
+        advice = []
         if stuck:
             messages.append(f"These guests cannot migrate to another node: {_reasons(stuck)}.")
             advice.append(
@@ -259,7 +262,8 @@ def ha(stop_request: StopRequest, facts: StopFacts) -> Check | None:
         down = {guest.vmid for guest in (*plan.shut_down, *plan.via_backup)}
         here = [service for service in here if service.vmid not in down]
     moving = [service for service in here if not service.stays]
-    evidence, count = listed([str(service) for service in here], 20), counted(moving, "HA service")
+    evidence = listed([str(service) for service in here], 20)
+    count = counted(moving, "HA service")
     staying = listed([str(service) for service in here if service.stays])
     stay = staying and f"HA maintenance only migrates started services. These stay: {staying}."
     if not moving:

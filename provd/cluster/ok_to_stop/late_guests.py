@@ -20,10 +20,12 @@ async def require_no_new_guests(admin: ClusterAdmin, context: OperationContext) 
     Raises `ClusterFailed` if that is unknown and the node is still listed. provd does not strand one that it
     has removed: the removal has logged the guests that it found.
     """
-    wanted, departure = context.safeguards, context.departure
+    wanted = context.safeguards
+    departure = context.departure
     if departure is None or wanted.stayed is None or not wanted.no_guests:
         return
-    guests, problem = None, f"no response within {ASK_SECONDS:.0f} s"
+    guests = None
+    problem = f"no response within {ASK_SECONDS:.0f} s"
     with trio.move_on_after(ASK_SECONDS):
         try:
             guests = await admin.guests(context.password, avoid=context.node)

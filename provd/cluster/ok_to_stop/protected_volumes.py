@@ -85,7 +85,8 @@ def check_protected_volumes(stop_request: StopRequest, facts: StopFacts) -> Chec
         return None
     if (moved := moved_by_ha(stop_request, facts)) is not None:
         return moved
-    places, here = Places(stop_request, facts), copies_on(facts.name, facts.survey, facts.away)
+    places = Places(stop_request, facts)
+    here = copies_on(facts.name, facts.survey, facts.away)
     if lost := [copy for copy in here if _is_lost(places, copy)]:
         return refusal(lost, _AT_RISK if stop_request.erases else "would leave the cluster")
     return ok(NAME, f"provd leaves this data as it is: {_named(here)}.") if here else None
@@ -169,7 +170,8 @@ def _is_lost(places: Places, copy: ProtectedCopy) -> bool:
 
     A replica is on the same storages as its guest.
     """
-    stop_request, config = places.stop_request, places.configs.get(copy.vmid)
+    stop_request = places.stop_request
+    config = places.configs.get(copy.vmid)
     if stop_request.purpose is Purpose.REMOVAL or not stop_request.erases:
         return stop_request.leaves
     if copy.volume is not None:

@@ -48,10 +48,13 @@ def quorum(stop_request: StopRequest, facts: StopFacts) -> Check | None:
 
     The expected votes are only lowered for a node that leaves. None if the host is no node of the cluster.
     """
-    survey, cluster, rest = facts.node_survey, facts.cluster, facts.rest
+    survey = facts.node_survey
+    cluster = facts.cluster
+    rest = facts.rest
     if survey is None or survey.cluster is None or cluster is None or rest is None:
         return None
-    name, absent = facts.name, {facts.name, *facts.others_away, *facts.others_off}
+    name = facts.name
+    absent = {facts.name, *facts.others_away, *facts.others_off}
     lost = dependent_votes(stop_request, facts)
     cluster = lost.taken_from(cluster)
     votes = (
@@ -290,7 +293,8 @@ def qdevice(stop_request: StopRequest, facts: StopFacts) -> Check | None:
     It also applies to a host that joins. It blocks the removal of an online node until the QDevice is
     removed.
     """
-    survey, votes = facts.survey, facts.votes
+    survey = facts.survey
+    votes = facts.votes
     if (
         not isinstance(survey, Survey)
         or (cluster := survey.cluster) is None

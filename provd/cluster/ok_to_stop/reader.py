@@ -42,7 +42,9 @@ class StopFactsReader:
 
         Without an SSH key they stay as they are, so the conditions have only the survey.
         """
-        survey, node, rest = facts.node_survey, facts.cluster_node, facts.rest
+        survey = facts.node_survey
+        node = facts.cluster_node
+        rest = facts.rest
         if survey is None or node is None or rest is None or not facts.credentials.ssh_key:
             return facts
         answers: dict[str, Any] = {"configs": {}}
@@ -135,7 +137,8 @@ class StopFactsReader:
 
         The node that stops is also asked for the paths of other nodes' guests, which may have left files.
         """
-        facts, survey = places.facts, places.facts.node_survey
+        facts = places.facts
+        survey = places.facts.node_survey
         assert survey is not None, "it is in the cluster"
         assert survey.cluster is not None, "it is in the cluster"
         views: dict[str, NodeView | NoAnswer] = {}

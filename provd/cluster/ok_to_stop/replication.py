@@ -29,7 +29,9 @@ def replication(stop_request: StopRequest, facts: StopFacts) -> Check | None:
 
     It blocks if a node that leaves may have the only copy of a guest, or has jobs that must be removed first.
     """
-    survey, cluster, name = facts.node_survey, facts.cluster, facts.name
+    survey = facts.node_survey
+    cluster = facts.cluster
+    name = facts.name
     if survey is None or cluster is None or facts.only_removes_entry(stop_request):
         return None
     if survey.replication is None:
@@ -39,7 +41,8 @@ def replication(stop_request: StopRequest, facts: StopFacts) -> Check | None:
         jobs = [job for job in jobs if not job.disabled or job.id in facts.away.suspended_jobs]
         if not jobs:
             return None
-    names, evidence = listed([job.id for job in jobs]), listed([str(job) for job in jobs], 20)
+    names = listed([job.id for job in jobs])
+    evidence = listed([str(job) for job in jobs], 20)
     if not stop_request.leaves:
         message = f"The replicas of these jobs age while {name} is off: {names}."
         return (ok if stop_request.purpose is Purpose.RESTART else warning)(

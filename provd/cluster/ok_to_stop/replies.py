@@ -49,7 +49,8 @@ def votes_command() -> str:
 
 def parse_votes(done: Completed) -> Votes:
     facts = named_facts(done)
-    present, needed = "".join(facts["present"]), "".join(facts["needed"])
+    present = "".join(facts["present"])
+    needed = "".join(facts["needed"])
     if not (present.isdecimal() and needed.isdecimal()):
         raise ClusterFailed("corosync did not report its votes")
     return Votes(

@@ -31,7 +31,8 @@ def provided(places: Places) -> Sequence[ProvidedStorage]:
 
     It includes those whose server provd cannot tell from the node and its guests.
     """
-    facts, found = places.facts, dict[tuple[str, Dependency], ProvidedStorage]()
+    facts = places.facts
+    found = dict[tuple[str, Dependency], ProvidedStorage]()
     for storage in places.storages.values():
         place = places.of_server(storage, facts.name)
         if place != Dependency() and not storage.disabled:
@@ -54,7 +55,8 @@ def storage(stop_request: StopRequest, facts: StopFacts) -> Check | None:
         return None
     if survey.storages is None:
         return facts.unreadable(NAME, "provd could not read the storage configuration.", "storages")
-    places, plan = Places(stop_request, facts), plan_guests(stop_request, facts)
+    places = Places(stop_request, facts)
+    plan = plan_guests(stop_request, facts)
     every = provided(places)
     stopping = {guest.vmid for guest in plan.stopping} | {
         guest.vmid for guest in facts.guests if stop_request.discards(guest.vmid)
@@ -94,7 +96,8 @@ def shares(stop_request: StopRequest, facts: StopFacts) -> Check | None:
     """
     if facts.node_survey is None or not stop_request.erases or stop_request.discarded is None:
         return None
-    places, plan = Places(stop_request, facts), plan_guests(stop_request, facts)
+    places = Places(stop_request, facts)
+    plan = plan_guests(stop_request, facts)
     lost = [share for share in provided(places) if share.has_backups and _is_lost(places, plan, share.place)]
     message = " ".join(f"{_outcome(places, plan, share)} It is a storage for backups." for share in lost)
     return blocked("shares", message, advice="Copy them, and disable the storage.") if lost else None
@@ -105,7 +108,8 @@ def _problem(places: Places, plan: GuestPlan, share: ProvidedStorage) -> Check |
 
     Otherwise None.
     """
-    facts, is_lost = places.facts, _is_lost(places, plan, share.place)
+    facts = places.facts
+    is_lost = _is_lost(places, plan, share.place)
     outcome = _outcome(places, plan, share)
     at_risk = [use.guest for use in share.uses if use.is_open or (is_lost and use.is_data)]
     safe = [*plan.shut_down, *(plan.via_backup if share.place.on_node or not is_lost else ())]
@@ -143,7 +147,8 @@ def _is_lost(places: Places, plan: GuestPlan, place: Dependency) -> bool:
 
 def _outcome(places: Places, plan: GuestPlan, share: ProvidedStorage) -> str:
     """Return a sentence that says where a storage is, and what becomes of it when the node stops."""
-    name, server = places.facts.name, share.place.guest
+    name = places.facts.name
+    server = share.place.guest
     where = f"is served by {server.label}, which stops with {name}" if server else f"is on {name}"
     if not _is_lost(places, plan, share.place):
         effect = "so it is not available meanwhile" if server else f"so it is not shared while {name} is away"

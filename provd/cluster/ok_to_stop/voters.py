@@ -36,7 +36,8 @@ def dependent_votes(stop_request: StopRequest, facts: StopFacts) -> DependentVot
     """
     if facts.rest is None or not facts.is_online:
         return DependentVotes()
-    places, plan = Places(stop_request, facts), plan_guests(stop_request, facts)
+    places = Places(stop_request, facts)
+    plan = plan_guests(stop_request, facts)
     moving = {move.guest.vmid for move in plan.moves if move.way is not MigrationMode.STAYS}
     moving |= {guest.vmid for guest in plan.busy}
 

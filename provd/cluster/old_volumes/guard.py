@@ -53,7 +53,8 @@ class ReplicationGuard:
 
         Their jobs to other nodes go on. Old data that the owner has discarded is not kept.
         """
-        view, errors = await ClusterObservation.read(self.admin), []
+        view = await ClusterObservation.read(self.admin)
+        errors = []
         discarded = self.app_state.store.read(discarded_old_data.everyone)
         jobs = [
             job
@@ -119,7 +120,8 @@ class ReplicationGuard:
 
     async def _ignore(self, view: ClusterObservation, vmid: int) -> None:
         """Let HA ignore the guest, if its record asks for that. HA refuses it in the state `error`."""
-        paused, service = self._paused(vmid), view.service(vmid)
+        paused = self._paused(vmid)
+        service = view.service(vmid)
         if paused and paused.ignored_service and service and service.state != "error":
             await self._set_ignored(view, service.sid)
 
@@ -149,7 +151,8 @@ class ReplicationGuard:
             if self._paused(vmid) is None:
                 return
             view = await ClusterObservation.read(self.admin)
-            guest, run = await self._guest(view, vmid), partial(self._any_node.run, view.online)
+            guest = await self._guest(view, vmid)
+            run = partial(self._any_node.run, view.online)
             # A guest whose restore fails goes back to its dead node, so its record must not follow it yet.
             # Its lock prevents a migration, but not the run of a job that is marked for removal.
             is_urgent = is_leaving or any(job.removing for job in self._to_remove(view, vmid))
@@ -263,7 +266,8 @@ class ReplicationGuard:
         """
         async with self._locks[vmid]:
             view = await ClusterObservation.read(self.admin)
-            guest, paused = await self._guest(view, vmid), self._paused(vmid)
+            guest = await self._guest(view, vmid)
+            paused = self._paused(vmid)
             if guest and _is_moved_by_ha(view, guest):
                 raise ClusterFailed(f"HA is moving {guest.label} (state: {ha_state(view, vmid)})")
             if guest and (guest.node not in view.online or guest.config.settings.get("lock") == "create"):

@@ -64,7 +64,8 @@ class Resumption:
         return stored or PausedReplication(vmid=self.volumes.vmid, settings={})
 
     async def _resume_on(self, node: str) -> None:
-        volumes, guest = self.volumes, self.volumes.guest
+        volumes = self.volumes
+        guest = self.volumes.guest
         job = next((job for job in self._paused.jobs if job.target == node), None)
         if guest is None or guest.node in self.errors:
             job = None
@@ -93,7 +94,8 @@ class Resumption:
 
     async def _put_back_if_it_fits(self, guest: StoredGuest, job: PausedJob) -> None:
         """Protect the old volumes on the job's online target, and put the job back or note why it waits."""
-        volumes, node = self.volumes, job.target
+        volumes = self.volumes
+        node = job.target
         shortage = await volumes.shortage(node)
         # Under its own name, an old volume can become the replica again without room, if the owner wants.
         # But HA would start the guest from it.
@@ -130,7 +132,8 @@ class Resumption:
 
     async def _drop_jobs_to_removed_nodes(self) -> None:
         """Forget each paused job whose target the owner has removed from the cluster and from provd."""
-        read, paused = self.volumes.app_state.store.read, self._paused
+        read = self.volumes.app_state.store.read
+        paused = self._paused
         if paused.unlisted_hosts or paused.listed_by:  # Its target may never have been a host.
             return
         for job in paused.jobs:

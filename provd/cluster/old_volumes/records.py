@@ -48,9 +48,11 @@ def listed_on(db: Db, vmid: int) -> list[Host]:
 
 def record_pause(host: Host, guest: StoredGuest, jobs: Sequence[ReplicationJob], change: Change) -> None:
     """Add these jobs to the record of their guest, and list that as an unfinished step of the host."""
-    db, vmid = change.db, guest.vmid
+    db = change.db
+    vmid = guest.vmid
     before = paused_replication.by_guest(db).get(vmid)
-    current, rescue = guest.config.without(["cipassword"]), failback.of(db, host.id).get(vmid)
+    current = guest.config.without(["cipassword"])
+    rescue = failback.of(db, host.id).get(vmid)
     if before is not None and GuestConfig(before.settings, False).is_of(current) is not False:
         paused = before
     else:
@@ -82,7 +84,8 @@ def adopt(found: PausedReplication, hostnames: Collection[str], change: Change) 
 
     Returns False, and changes nothing, if this state has recorded another guest with the same ID.
     """
-    db, vmid = change.db, found.vmid
+    db = change.db
+    vmid = found.vmid
     paused = before = paused_replication.by_guest(db).get(vmid) or found.without_jobs()
     if GuestConfig(paused.settings, False).is_of(GuestConfig(found.settings, False)) is False:
         return False
@@ -119,7 +122,8 @@ def list_adopted(db: Db) -> None:
             db, evolve(paused, unlisted_hosts=tuple(sorted(unlisted)), listed_by=listed_by)
         )
         for host in (*own, *stand_in):
-            job_ids, message = [job.id for job in paused.jobs], _message(paused, host, ())
+            job_ids = [job.id for job in paused.jobs]
+            message = _message(paused, host, ())
             unfinished_steps.list_paused_replication(db, host.id, paused.vmid, job_ids, message)
 
 
@@ -159,7 +163,8 @@ def describe(vmid: int, reasons: Sequence[str], protected: Collection[str], chan
     A host's step is resolved once all is undone and the host is `protected`, or has only listed the jobs.
     The record goes with the last step, unless it waits for a host that is not registered yet.
     """
-    db, step = change.db, unfinished_steps.paused_replication_step(vmid)
+    db = change.db
+    step = unfinished_steps.paused_replication_step(vmid)
     if (paused := paused_replication.by_guest(db).get(vmid)) is None:
         return
     for host in listed_on(db, vmid):

@@ -114,7 +114,8 @@ class UndoFiles:
 
     async def update(self, vmid: int, run: Callable[[str, bytes], Awaitable[Completed]]) -> None:
         """Make the files of a guest agree with the database. Raises `ClusterFailed` and `SshFailed`."""
-        wanted, known = self._wanted(vmid), self._known.setdefault(vmid, {})
+        wanted = self._wanted(vmid)
+        known = self._known.setdefault(vmid, {})
         if wanted == known:
             return
         # A command that fails may have written them, so they have to be removed in the end.

@@ -222,7 +222,8 @@ class GuestVolumes:
             failback.forget_volume(change.db, host.id, unused.volume.name)
         known = {without_base(unused.volume.name) for unused in failback.old_volumes(change.db, host.id)}
         current = self.guest.config.without(["cipassword"]).settings if self.guest else {}
-        settings, volumes = dict(self.former_settings or current), []
+        settings = dict(self.former_settings or current)
+        volumes = []
         slots = {without_base(volume.name): volume for volume in GuestConfig(settings, False).volumes()}
         for name in (name for name in found if name not in known):
             if name in slots:
@@ -252,10 +253,12 @@ class GuestVolumes:
         Raises `ClusterFailed` if the node does not list one of them afterwards.
         """
         guests = [unused.guest for unused in unused_volumes]
-        observed, names = await observe_home(self.admin, host, guests), {}
+        observed = await observe_home(self.admin, host, guests)
+        names = {}
         node = observed.home.node
         for unused in unused_volumes:
-            old, new = unused.volume.name, dated(unused.volume.name, unused.guest.at)
+            old = unused.volume.name
+            new = dated(unused.volume.name, unused.guest.at)
             dataset = datasets.get(without_base(old))
             if without_base(old) in used or observed.home.has(new) or not (dataset or observed.home.has(old)):
                 continue
@@ -291,7 +294,8 @@ class GuestVolumes:
         It is not for a template, a volume that has that name already, or one that the guest may still refer
         to. Outside ZFS, the volume must also not be newer than the rescue.
         """
-        name, is_on_zfs = unused.volume.name, unused.volume.name.partition(":")[0] in self._pools
+        name = unused.volume.name
+        is_on_zfs = unused.volume.name.partition(":")[0] in self._pools
         if is_template(name) or is_dated(name, unused.guest.at):  # Linked clones name their template.
             return False
         waiting = self.app_state.store.read(lambda db: failback.of(db, host.id)).get(self.vmid)

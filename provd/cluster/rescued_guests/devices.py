@@ -91,7 +91,8 @@ def config_of(line: Line) -> GuestConfig:
 
 def paths_of(line: Line) -> Iterator[str]:
     """Yield the paths of the bridges, devices and directories that a node needs for this line."""
-    (key, value), config = line, config_of(line)
+    (key, value) = line
+    config = config_of(line)
     needs = config.needs(0)
     yield from (f"/sys/class/net/{name}" for name in needs.bridges)
     yield from needs.paths - needs.optional_paths
@@ -113,7 +114,8 @@ def volumes_of(line: Line) -> list[str]:
 
 def mapping_of(line: Line) -> str:
     """Return the resource mapping that this configuration line uses, like `usb:zigbee`, or ""."""
-    key, config = line[0], config_of(line)
+    key = line[0]
+    config = config_of(line)
     if name := config.options(key).get("mapping"):
         return f"{'usb' if key.startswith('usb') else 'pci'}:{name}"
     return next((device.path for device in config.paths() if device.is_mapped), "")
@@ -124,13 +126,15 @@ def returned_devices(guest: RescuedGuest, stored: StoredGuest, home: HomeNode) -
 
     `guest` must have only verified volumes.
     """
-    devices, now = ReturnedDevices(), dict(stored.config.settings)
+    devices = ReturnedDevices()
+    now = dict(stored.config.settings)
     unused = [(volume.key, volume.name) for volume in guest.volumes if volume.key.startswith("unused")]
     for line in dict.fromkeys([*guest.left, *unused]):
         key, value = line
         if _has_already(stored, line, home):
             continue
-        title, slot = f"{key} ({value.partition(',')[0]})", _slot(line, now)
+        title = f"{key} ({value.partition(',')[0]})"
+        slot = _slot(line, now)
         if why := _why_never(guest, line, home):
             devices.lacks.append(f"{title} is not attached, because {why}.")
         elif why := _why_not_now(line, home, now) or ("" if slot else "its place is taken"):
@@ -193,7 +197,8 @@ def _has_already(stored: StoredGuest, line: Line, home: HomeNode) -> bool:
         is_there = any((volume.key, volume.name) == (key, disk) for volume in stored.config.volumes())
         is_there = is_there or (key in stored.config.settings and value in stored.config.settings.values())
         return is_there and (stored.node == home.node or not _is_local(disk, home))
-    own, bus = config_of(line).addresses, key.rstrip("0123456789")
+    own = config_of(line).addresses
+    bus = key.rstrip("0123456789")
     return bool(own & stored.config.addresses) or any(
         (other.rstrip("0123456789"), set(text.split(","))) == (bus, set(value.split(",")))
         for other, text in (*stored.config.settings.items(), *stored.config.raw)
@@ -244,7 +249,8 @@ def _slot(line: Line, now: Mapping[str, str]) -> str:
 
     Empty without one.
     """
-    key, bus = line[0], line[0].rstrip("0123456789")
+    key = line[0]
+    bus = line[0].rstrip("0123456789")
     if key.startswith("lxc.") or now.get(key, "none").partition(",")[0] == "none":
         return key
     return next((f"{bus}{n}" for n in range(_SLOTS.get(bus, 0)) if f"{bus}{n}" not in now), "")

@@ -64,7 +64,8 @@ async def observe_home(admin: ClusterAdmin, host: Host, guests: Sequence[Rescued
 
     Raises `ClusterFailed`, and `Conflict` if the host is not online or the cluster has no quorum.
     """
-    view, probe = await ClusterObservation.read(admin), Probe(partial(run_on, admin))
+    view = await ClusterObservation.read(admin)
+    probe = Probe(partial(run_on, admin))
     listed = view.cluster.node(host.hostname) if view.cluster is not None else None
     if view.cluster is None or listed is None or not listed.online:
         advice = f"{'Start it, or use' if listed else 'Use'} `provd host replace {host.hostname}`"
@@ -72,7 +73,8 @@ async def observe_home(admin: ClusterAdmin, host: Host, guests: Sequence[Rescued
         raise Conflict(f"{host.hostname} is not online in the cluster. {advice}")
     if not view.cluster.quorate:
         raise Conflict(f"the cluster has no quorum. Start its other nodes. {MAY_STAY_OFF}")
-    node, lines = listed.name, [line for guest in guests for line in guest.left]
+    node = listed.name
+    lines = [line for guest in guests for line in guest.left]
     vmids = (*(guest.vmid for guest in guests), *(guest.vmid for guest in view.guests))
     configs = {
         stored.vmid: stored

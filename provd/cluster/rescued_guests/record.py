@@ -31,9 +31,12 @@ def record_rescue(
     `dropped` are the keys that it leaves. `data_at` is the time of its backup or replica. It can be repeated:
     what an earlier attempt has taken out of the configuration stays in the record.
     """
-    db, config, host = change.db, stored.config, hosts.get(change.db, host_id)
+    db = change.db
+    config = stored.config
+    host = hosts.get(change.db, host_id)
     records = failback.by_host(db, stored.vmid)
-    before, places = records.pop(host_id, None), {volume.key: volume.place for volume in condition.volumes}
+    before = records.pop(host_id, None)
+    places = {volume.key: volume.place for volume in condition.volumes}
     comes_along = {key for key, place in places.items() if place in (Place.SHARED, Place.UNREACHABLE)} - {
         *dropped
     }

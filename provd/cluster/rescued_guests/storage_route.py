@@ -74,8 +74,11 @@ def route_migration(
         return migration, Route(shares=shares)
     if migration.runs and len(jobs) > len(to_home):
         migration = evolve(migration, shutdown=migration.shutdown or "it is replicated to another node")
-    is_live, wanted = migration.runs and not migration.shutdown, origins(guest, stored, home)
-    route, changed, copied = Route(), {}, Counter[str]()
+    is_live = migration.runs and not migration.shutdown
+    wanted = origins(guest, stored, home)
+    route = Route()
+    changed = {}
+    copied = Counter[str]()
     for storage, volumes in _local(stored, home):
         names = [
             *(wanted[volume.key] for volume in volumes if volume.key in wanted),

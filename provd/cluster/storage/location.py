@@ -60,7 +60,8 @@ class Location:
 
 def locate(volume: str, node: str, layout: ClusterLayout) -> Location:
     """Return where `STORAGE:NAME`, a whole storage or a path is, as this node sees it."""
-    node, storage = node.lower(), layout.storages.get(volume.partition(":")[0])
+    node = node.lower()
+    storage = layout.storages.get(volume.partition(":")[0])
     if storage is None:
         return locate_path(volume, node, layout)
     if storage.server or storage.base:
@@ -101,7 +102,8 @@ def locate_service(
 
 def locate_path(path: str, node: str, layout: ClusterLayout, hops: int = 0) -> Location:
     """Return where a file, a device, or a name in `NodeLayout.paths` is on this node."""
-    node, own = node.lower(), layout.of(node)
+    own = layout.of(node)
+    node = node.lower()
     real = own.paths.get(path, path)
     if real.startswith("/dev/"):
         return _of_device(path, node, own)

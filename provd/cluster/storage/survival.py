@@ -40,7 +40,8 @@ def survives(location: Location, loss: NodeLoss) -> Survival:
         return Survival.YES
     if loss.is_whole_machine:
         return Survival.NO
-    disks, lost = location.data_disks, location.data_disks & loss.data_disks
+    disks = location.data_disks
+    lost = location.data_disks & loss.data_disks
     if (location.on_system_disk or disks) and lost == disks:
         return Survival.NO
     may_be_on_lost_disk = lost if disks else loss.data_disks

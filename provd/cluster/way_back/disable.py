@@ -24,7 +24,8 @@ from provd.store.database import now
 
 def console_advice_in(cluster: Cluster, node: str) -> str:
     """Return the commands that bring the old system of this node back without provd."""
-    rest, entry = cluster.without_node(node), cluster.node(node)
+    rest = cluster.without_node(node)
+    entry = cluster.node(node)
     dependent = dependent_node(cluster, node, entry.votes) if entry is not None else None
     return console_advice(
         node,
@@ -76,7 +77,8 @@ async def _disable_and_reboot(context: Context) -> str:
 
     Raises `CannotInstall` if a guest has run since its final backup, or could still be started.
     """
-    departure, lock = context.departure, context.services[MembershipLock]
+    departure = context.departure
+    lock = context.services[MembershipLock]
     if departure is None or context.has_left or context.is_answered:
         return ""
     if context.services.admin.key is not None and not departure.keep_entry and await must_reboot(context):
@@ -98,7 +100,8 @@ async def _disable_and_reboot(context: Context) -> str:
 
 async def _disable(context: Context) -> bool:
     """Take the running node offline in a way that outlasts its reboot, and return whether it can reboot."""
-    leave, node = context.services[ClusterLeave], context.node
+    leave = context.services[ClusterLeave]
+    node = context.node
     cluster = await context.services.admin.cluster(context.password, avoid=node)
     if (entry := cluster.node(node)) is None:  # Up to 0.8.0, this step removed the node before the reboot.
         await leave.leave_when_offline(context)

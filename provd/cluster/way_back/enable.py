@@ -74,7 +74,8 @@ async def _until_online(context: Context) -> Cluster:
 
 def record_return(context: Context, record: WayBack, change: Change) -> None:
     """Record that the node has not left after all, and list the guests that its reboot has stopped."""
-    db, host_id = change.db, context.host_id
+    db = change.db
+    host_id = context.host_id
     way_back.update(db, host_id, is_back=True)
     departures.set_stage(db, record.operation_id, Stage.ASKED)
     if (pinned := config_backup.pinned(db, host_id)) is not None and record.is_only_node:

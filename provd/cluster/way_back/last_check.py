@@ -43,7 +43,8 @@ async def require_safe_to_erase(admin: ClusterAdmin, context: OperationContext) 
         require_watched(context, record)
     if not context.must_leave:
         return
-    problem, pauses = f"no response within {SECONDS:.0f} s", Pauses(POLL_SECONDS)
+    problem = f"no response within {SECONDS:.0f} s"
+    pauses = Pauses(POLL_SECONDS)
     with trio.move_on_after(SECONDS):
         while True:
             try:
@@ -77,7 +78,8 @@ async def _require_cluster(admin: ClusterAdmin, context: OperationContext, recor
 
 async def _require_backups(admin: ClusterAdmin, context: OperationContext) -> None:
     """Raise `CannotInstall` if a final backup is gone. Only the node itself could list its own storage."""
-    plan, vmids = context.safeguards.final_backup_plan, erased_guests(context)
+    plan = context.safeguards.final_backup_plan
+    vmids = erased_guests(context)
     if plan is None or not vmids or plan.reader == context.node:
         return
     guests = context.store.read(lambda db: final_backup.of(db, context.host_id))

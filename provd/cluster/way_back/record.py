@@ -34,7 +34,8 @@ async def observe(context: Context, *, is_only_node: bool = False) -> WayBack | 
 
     None if provd could bring nothing back: it has no SSH key, or the node is offline already.
     """
-    admin, node = context.services.admin, context.node
+    admin = context.services.admin
+    node = context.node
     if admin.key is None:
         return None
     cluster = await admin.cluster(context.password, avoid=context.avoided_node)

@@ -54,13 +54,15 @@ def watching_old_system(step: Step) -> Step:
 
 async def _watch_disabled(context: Context) -> None:
     """Report each boot of a disabled old system. Raises `CannotInstall` if it is or may have been in use."""
-    reported, seen_at = "", trio.current_time()
+    reported = ""
+    seen_at = trio.current_time()
     while True:
         system = await _probe(context)
         if (record := own_record(context)) is None:  # The answer file is sent.
             return
         if system is not None and await _is_unused(context, record, system):
-            seen_at, is_watched = trio.current_time(), True
+            seen_at = trio.current_time()
+            is_watched = True
         else:
             require_watched(context, record)
             is_silent = record.is_only_node and _is_silent(context, seen_at)
@@ -79,7 +81,8 @@ def _is_silent(context: Context, seen_at: float) -> bool:
 
     The only node may then run its old system out of sight. Any other would show up in its cluster.
     """
-    deadlines, host = context.services[HostDeadlines], context.host
+    deadlines = context.services[HostDeadlines]
+    host = context.host
     allowed = max(deadlines.seconds_allowed(host, state) or 0 for state in (State.PXE_READY, host.state))
     last_contact_at = max(seen_at, context.app_state.last_contact_at.get(context.host_id, seen_at))
     return trio.current_time() - last_contact_at > allowed / 3

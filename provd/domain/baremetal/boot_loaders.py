@@ -7,8 +7,9 @@ from attrs import evolve, frozen
 
 from provd.domain.baremetal.machine_contacts import BootContact, Hop
 
-SHIM, GRUB = "shimx64.efi", "grubx64.efi"
-"""shim loads GRUB by this name, from its own directory."""
+# shim loads GRUB by this name, from its own directory.
+SHIM = "shimx64.efi"
+GRUB = "grubx64.efi"
 
 
 @frozen(kw_only=True)

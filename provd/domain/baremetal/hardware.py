@@ -205,7 +205,8 @@ def with_listed(known: tuple[Disk, ...] | None, listed: Iterable[Disk]) -> tuple
 
     A known disk keeps its details. One that is not listed stays only if Proxmox VE never lists its kind.
     """
-    unmatched, merged = list(known or ()), []
+    unmatched = list(known or ())
+    merged = []
     for disk in listed:
         same = next((candidate for candidate in unmatched if candidate.key == disk.key), None)
         if same is not None:

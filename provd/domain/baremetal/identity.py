@@ -164,7 +164,8 @@ def compare(known: Identity | None, seen: Identity) -> Match:
         return Match.UNCLEAR
     if known.uuid and seen.uuid and _in_one_order(known.uuid) != _in_one_order(seen.uuid):
         return Match.OTHER
-    known_serials, seen_serials = set(map(_plain, known.serials)), set(map(_plain, seen.serials))
+    known_serials = set(map(_plain, known.serials))
+    seen_serials = set(map(_plain, seen.serials))
     # Machines of one model can share the serial number of a part, so a common one outweighs no other.
     if known_serials - seen_serials and seen_serials - known_serials:
         return Match.OTHER

@@ -152,7 +152,8 @@ class Wipe:
 
         A new disk is undecided, or kept if it is a USB drive. A selected disk that is absent is missing.
         """
-        disks, missing = [], list(self.disks)
+        disks = []
+        missing = list(self.disks)
         for disk in found:
             known = next((old for old in missing if set(old.names) & set(disk.names)), None)
             if known is not None:

@@ -124,7 +124,8 @@ def _apply_rule(
 
     Returns `IN_MAINTENANCE` if the rule only passes with their votes.
     """
-    passing, gone = (Quorum.KEPT, Quorum.BRIEFLY_LOST, Quorum.BUSY), {name.lower() for name in off}
+    passing = (Quorum.KEPT, Quorum.BRIEFLY_LOST, Quorum.BUSY)
+    gone = {name.lower() for name in off}
     quorum = rule(cluster, changing)
     if quorum not in passing or not any(node.name.lower() in gone for node in cluster.nodes):
         return quorum

@@ -4,7 +4,9 @@ from collections.abc import Iterable
 
 from attrs import frozen
 
-ZFS, LVM, LUKS = "zfs_member", "LVM2_member", "crypto_LUKS"
+ZFS = "zfs_member"
+LVM = "LVM2_member"
+LUKS = "crypto_LUKS"
 
 
 @frozen

@@ -186,7 +186,8 @@ class DiskSelection:
                 (f"{disk.described} {why}" for disk in chosen if (why := self._why_kept(disk))), ""
             )
         except UnclearDisk as exc:
-            chosen, problem = (), str(exc)
+            problem = str(exc)
+            chosen = ()
         if not problem:
             return chosen
         if not self.takes_blank:
@@ -221,7 +222,8 @@ class DiskSelection:
         """The serial numbers of the disks that an operator or a replacement has put in place of `names`."""
         if not self.by_operator and not self.only_blank:
             return ()
-        erased, among = self.erased, self.latest.disks
+        erased = self.erased
+        among = self.latest.disks
         with suppress(UnclearDisk):
             if not self.by_operator and set(resolve(self.names, among)) == set(erased):
                 return ()

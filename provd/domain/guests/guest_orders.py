@@ -133,7 +133,8 @@ class GuestTask:
 
 def finding_of(recovery: GuestRecovery) -> Finding:
     """Summarize a guest's recovery option as the stored finding, with the actions that are possible now."""
-    guest, replica = recovery.guest, recovery.replica
+    guest = recovery.guest
+    replica = recovery.replica
     backup = recovery.backup if guest.is_node_online else None
     is_in_place = guest.is_whole and guest.is_node_online and not guest.is_template
     possible = {

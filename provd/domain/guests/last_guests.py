@@ -41,7 +41,8 @@ def track_guests(
 
     `guests` are those of the whole cluster. An online node forgets those that have left it.
     """
-    known, found = {last.vmid: last for last in before}, []
+    known = {last.vmid: last for last in before}
+    found = []
     for guest in guests:
         is_here = guest.node.lower() == node
         if guest.template or not (is_here or (guest.vmid in known and not is_online)):

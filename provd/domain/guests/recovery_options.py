@@ -163,7 +163,8 @@ def _what_a_restore_does(split: VolumeSplit) -> Iterator[str]:
     if keys := ", ".join(split.doubtful):
         yield f"On its own node, a restore has to wait until {keys} is found or known to be gone."
     elif split.restored and split.kept:
-        restored, kept = ", ".join(split.restored), ", ".join(split.kept)
+        restored = ", ".join(split.restored)
+        kept = ", ".join(split.kept)
         yield f"On its own node, provd restores {restored} and keeps {kept}."
 
 

@@ -84,7 +84,9 @@ class BtrfsOptions:
 
 
 DiskOptions = LvmOptions | ZfsOptions | BtrfsOptions
-DEFAULT_LVM, DEFAULT_ZFS, DEFAULT_BTRFS = LvmOptions(), ZfsOptions(), BtrfsOptions()
+DEFAULT_LVM = LvmOptions()
+DEFAULT_ZFS = ZfsOptions()
+DEFAULT_BTRFS = BtrfsOptions()
 
 
 def options_key(filesystem: str) -> str:

@@ -263,7 +263,8 @@ def _check_address(address: StaticAddress, *, was_node: bool) -> None:
 
     The installer does not check this, and the host would be unreachable.
     """
-    cidr, network = address.cidr, address.cidr.network
+    cidr = address.cidr
+    network = address.cidr.network
     if network.num_addresses == 1:
         raise Invalid(f"{cidr} has no prefix length: write it like {cidr.ip}/24", "address")
     if network.num_addresses > 2 and cidr.ip in (network.network_address, network.broadcast_address):

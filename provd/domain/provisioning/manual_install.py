@@ -40,7 +40,8 @@ class ManualInstall:
 
         A node keeps its own domain and time zone.
         """
-        new, old = self.layout, host.layout or Layout()
+        new = self.layout
+        old = host.layout or Layout()
         is_named = self.overrides_type and not new.obstacle
         options = evolve(
             host.options,

@@ -219,7 +219,8 @@ def interfaces_file(interfaces: Sequence[Interface], management: Management) -> 
             address = management.address
         elif address is not None:
             address = address_in(address, management)
-        bridge, bond = interface.bridge_ports is not None, interface.bond_slaves is not None
+        bridge = interface.bridge_ports is not None
+        bond = interface.bond_slaves is not None
         settings = {
             "address": address,
             "gateway": management.gateway if interface.address is Special.MANAGEMENT else None,

@@ -10,8 +10,9 @@ from provd.domain.baremetal.inspection import Inspection
 from provd.domain.provisioning.install_plan import RAIDS
 from provd.domain.provisioning.layout import Layout
 
-SINGLE, MIRROR = "raid0", "raid1"
-"""The installer's RAID levels for one disk and for a mirror."""
+# The installer's RAID levels for one disk and for a mirror.
+SINGLE = "raid0"
+MIRROR = "raid1"
 
 
 @frozen

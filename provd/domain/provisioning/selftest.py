@@ -18,9 +18,10 @@ LONGEST_KEEP_MINUTES = 24 * 60
 
 NAME = "provd-test-"
 """The beginning of the name of each machine."""
-FIRST_VMID, VMIDS = 900_000_000, 100_000_000
-"""Destroying a guest also deletes the permissions and jobs of its ID, which a low one may have from a former
-guest."""
+# Destroying a guest also deletes the permissions and jobs of its ID, which a low one may have from a former
+# guest.
+FIRST_VMID = 900_000_000
+VMIDS = 100_000_000
 
 
 @frozen(kw_only=True)

@@ -199,7 +199,8 @@ class PausedReplication:
         deleted, or replaced with a new one, is left out. One that is only marked for removal stays.
         """
         live = {job.id: job for job in existing}
-        jobs, missing = [], []
+        jobs = []
+        missing = []
         for job in self.jobs:
             if (now := live.get(job.id)) and job.is_same_as(now, guest_node):
                 jobs.append(evolve(job, target=now.target, stays_removed=now.removing))

@@ -124,7 +124,8 @@ def check_nic_mapping(cards: Mapping[str, Mac], old: Sequence[Link], new: Sequen
 
     `new` is None if the NICs of the new machine are unknown.
     """
-    names, macs = [nic.name for nic in old], list(cards.values())
+    names = [nic.name for nic in old]
+    macs = list(cards.values())
     for name, mac in cards.items():
         if name not in names:
             known = ", ".join(sorted(names)) or "none"

@@ -228,7 +228,8 @@ def accepted_by(annotated: Any) -> Any:
 
 def annotated_hook(kind: Any, parser: cattrs.Converter, *, check: Callable[[Any], Any]) -> Any:
     """Return the cattrs hook for an `Annotated` type, which applies its parser function and `check`."""
-    function, accepted = function_of(kind), accepted_by(kind)
+    function = function_of(kind)
+    accepted = accepted_by(kind)
     structure = parser.get_structure_hook(accepted)
     if function is None:
         return lambda value, _: structure(value, accepted)

@@ -109,10 +109,12 @@ def interrupted(
     """
     if observed.guests is None or now is None:
         return None
-    places, results = {guest.vmid: guest.node for guest in observed.guests}, []
+    places = {guest.vmid: guest.node for guest in observed.guests}
+    results = []
     is_calm = kept_running and not (observed.last and observed.last.stops_guests)
     for guest in now:
-        tasks, ran_here = _new_tasks(observed, guest.vmid), places.get(guest.vmid) == observed.node
+        tasks = _new_tasks(observed, guest.vmid)
+        ran_here = places.get(guest.vmid) == observed.node
         if not ran_here:  # It counts from the task that has started it here.
             tasks = list(dropwhile(lambda task: not (task.verb == "start" and task.succeeded), tasks or ()))[
                 1:

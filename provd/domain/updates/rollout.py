@@ -32,7 +32,8 @@ class Window:
         if found is None:
             raise Invalid("enter a time window like 22:00-06:00", "window")
         hours = [int(part) for part in found.groups()]
-        start, end = time(hours[0], hours[1]), time(hours[2], hours[3])
+        start = time(hours[0], hours[1])
+        end = time(hours[2], hours[3])
         if start == end:
             raise Invalid("the time window is empty", "window")
         return cls(start, end)
@@ -218,7 +219,8 @@ def next_step(rollout: Rollout, at: datetime) -> Rebuild | Wait | Pause | Finish
     if (current := rollout.current) is not None and current.operation is not None:
         if current.running:
             return Wait()
-        ended, cause = "failed", current.operation.reason.cause.rstrip(".")
+        ended = "failed"
+        cause = current.operation.reason.cause.rstrip(".")
         if current.operation.outcome is Outcome.CANCELLED:
             ended = "was cancelled"
         elif cause and rollout.kind is not Kind.REBUILD:  # It may threaten the next node too.

@@ -160,10 +160,13 @@ def _openings(schedule: Schedule, at: datetime, zone: tzinfo | None) -> Iterator
         # `timestamp` takes the first of two equal local times, and moves one that is skipped forward.
         return datetime.fromtimestamp(datetime.combine(day, clock, zone).timestamp(), UTC)
 
-    start, end, today = schedule.window.start, schedule.window.end, at.astimezone(zone).date()
+    start = schedule.window.start
+    end = schedule.window.end
+    today = at.astimezone(zone).date()
     for day in filter(schedule.opens_on, (today + days * DAY for days in count(-1))):
         last_day = day if start < end else day + DAY
-        opens_at, closes_at = moment(day, start), moment(last_day, end)
+        opens_at = moment(day, start)
+        closes_at = moment(last_day, end)
         if closes_at <= opens_at:  # Daylight saving time has skipped the window.
             closes_at = opens_at + (datetime.combine(last_day, end) - datetime.combine(day, start))
         yield Opening(name=f"{day} {start:%H:%M}", opens_at=opens_at, closes_at=closes_at)

@@ -33,7 +33,9 @@ RESERVE = 512 << 20
 KERNEL_BYTES = 160 << 20
 """The bytes that a kernel with its initramfs needs in /boot."""
 
-PACKAGES, CACHE, BOOT = "/usr", "/var/cache/apt/archives", "/boot"
+PACKAGES = "/usr"
+CACHE = "/var/cache/apt/archives"
+BOOT = "/boot"
 REPOSITORIES = "In Proxmox VE, select the node, then Updates → Repositories."
 _NO_NETWORK = re.compile(r"resolv(e|ing) '|(not|unable to) connect|initiate the connection|timed out", re.I)
 """How apt says that it has not reached a server."""

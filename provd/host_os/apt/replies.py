@@ -35,8 +35,10 @@ class Log:
 def parse_updates(done: Completed) -> Updates:
     """Parse the output of `read_command`: a node's pending packages, repositories, free space and kernels."""
     facts = named_facts(done)
-    plan, sizes = "\n".join(facts["plan"]), "\n".join(facts["size"])
-    packages, errors = tuple(_packages(facts["plan"])), _errors(facts["apt_error"])
+    plan = "\n".join(facts["plan"])
+    sizes = "\n".join(facts["size"])
+    packages = tuple(_packages(facts["plan"]))
+    errors = _errors(facts["apt_error"])
     held = re.search(r"(\d+) not upgraded", plan)
     if not errors and (held is None or (packages and "After this operation" not in sizes)):
         errors = ("apt-get has printed no complete plan",)

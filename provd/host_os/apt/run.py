@@ -38,7 +38,8 @@ async def wait_for_apt(context: Context) -> None:
 
     Raises `DeadlinePassed` if that takes too long.
     """
-    pauses, reported = Pauses(POLL_SECONDS), ""
+    pauses = Pauses(POLL_SECONDS)
+    reported = ""
     with trio.move_on_after(commands.LOCK_SECONDS) as waiting:
         while reason := await apt_obstacle(context):
             if not reported:

@@ -138,7 +138,8 @@ async def until_healthy(run: Run, report: Callable[[str], Awaitable[None]]) -> s
 
     It reports the first problem once. Raises `ProfileFailed` after `STALL_SECONDS` without progress.
     """
-    problem, least = "", None
+    problem = ""
+    least = None
     with trio.move_on_after(STALL_SECONDS) as timeout:
         pauses = Pauses(POLL_SECONDS)
         while True:
@@ -152,7 +153,8 @@ async def until_healthy(run: Run, report: Callable[[str], Awaitable[None]]) -> s
                     return status.summary
                 problem = one_line("; ".join(status.problems), 500)
                 if least is None or status.backlog < least:
-                    least, timeout.deadline = status.backlog, trio.current_time() + STALL_SECONDS
+                    timeout.deadline = trio.current_time() + STALL_SECONDS
+                    least = status.backlog
             if is_first:  # Later ones only have other numbers.
                 await report(f"waiting until Ceph is healthy: {problem}")
             await pauses.wait()

@@ -168,7 +168,8 @@ class Archives:
                 digest.update(piece)
             if digest.hexdigest() != entry.digest:
                 raise ContentDamaged("a stored file differs from what was received")
-            files, size = files + (not entry.is_directory), size + entry.size
+            files = files + (not entry.is_directory)
+            size = size + entry.size
         if (files, size) != (chosen.files, chosen.size):
             raise ContentDamaged("not all files were stored")
 
@@ -247,7 +248,8 @@ class _Chosen:
 
         Raises `ProfileFailed` if a promised file does not fit, or a path leads through a symbolic link.
         """
-        skipped, links = 0, set[int]()
+        skipped = 0
+        links = set[int]()
         for count, (path, entry, size, pieces) in enumerate(members(stream.read)):
             if any(hash(parent) in links for parent in parents(path)):  # A download could write anywhere.
                 raise unreadable(f"{path} is not in a directory")
@@ -263,5 +265,6 @@ class _Chosen:
                 continue
             if entry.link:
                 links.add(hash(path))
-            self.files, self.size = self.files + (not entry.is_directory), self.size + size
+            self.files = self.files + (not entry.is_directory)
+            self.size = self.size + size
             yield path, entry, pieces

@@ -149,7 +149,9 @@ async def search(files: SavedFiles, among: Sequence[Saved], path: str, limit: in
 
     The folder is ignored, because the owner may not know it. The name can be a shell pattern.
     """
-    found, unread, seen = dict[str, Saved](), list[str](), set[bytes]()
+    found = dict[str, Saved]()
+    unread = list[str]()
+    seen = set[bytes]()
     for saved in sorted(among, key=lambda source: source.taken_at, reverse=True):
         try:
             async for hit in files.named(saved, path.rpartition("/")[2], seen):
@@ -193,7 +195,8 @@ async def _list(
     It keeps only the names of one page in memory. `lacking` has the list chunks of versions without the path,
     which are skipped.
     """
-    item, prefix = ListedFile(path), f"{path}/" if path else ""
+    item = ListedFile(path)
+    prefix = f"{path}/" if path else ""
     children: dict[str, ListedFile] = {}
     async for batch in files.entries(saved, path, lacking):
         for below, entry in batch:

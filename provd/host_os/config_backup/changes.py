@@ -109,9 +109,11 @@ def compare(path: str, old: Version, new: Version) -> Changes:
 
     Blocks: call in a worker thread.
     """
-    before, after = old.entry or Entry(), new.entry or Entry()
+    before = old.entry or Entry()
+    after = new.entry or Entry()
     if old.entry and new.entry:
-        was, now = _attributes(before), _attributes(after)
+        was = _attributes(before)
+        now = _attributes(after)
         differences = [f"{name}: {was[name]} → {now[name]}" for name in was if was[name] != now[name]]
     elif "archive" in (kind_of(old.saved), kind_of(new.saved)):
         lacking = [f"{label_of(side.saved)} does not have this file" for side in (old, new) if not side.entry]

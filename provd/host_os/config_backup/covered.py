@@ -4,8 +4,9 @@ from collections.abc import Iterable, Mapping, Sequence
 
 from provd.host_os.config_backup.saved_system import SystemFiles
 
-_TOP, _MARK = "run/provd-hidden/", ".hidden/"
-"""The parts of a hidden file's path in an archive. uncover.sh mounts the hidden directories there."""
+# The parts of a hidden file's path in an archive. uncover.sh mounts the hidden directories there.
+_TOP = "run/provd-hidden/"
+_MARK = ".hidden/"
 
 
 def sizes(system: SystemFiles) -> Mapping[str, int]:

@@ -82,7 +82,8 @@ class DailyConfigBackups:
         A failure is recorded as the job's last attempt. Raises `Conflict` if the host is busy or in no
         cluster.
         """
-        host, began = self.app_state.host(host_id), now()
+        host = self.app_state.host(host_id)
+        began = now()
         await self.app_state.background_jobs.report(
             CONFIG_BACKUP_JOB, host.hostname, error=await self._save(host), began=began
         )
@@ -105,7 +106,9 @@ class DailyConfigBackups:
         Returns why the node could not be read, or an empty text. Raises `Conflict` if it is not idle
         throughout.
         """
-        host_id, began, read = host.id, now(), self.app_state.store.read
+        host_id = host.id
+        began = now()
+        read = self.app_state.store.read
         last_operation = read(partial(self._require_idle, host_id))
         pinned = read(lambda db: config_backup.pinned(db, host_id))
 

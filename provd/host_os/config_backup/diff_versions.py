@@ -38,10 +38,12 @@ def machine_of(system: SystemFiles) -> Machine | None:
 
 def changes(old: SystemFiles, old_facts: NodeFacts, new: SystemFiles, new_facts: NodeFacts) -> list[str]:
     """Describe how two configuration backups differ, one line per kind, like `changed files: /etc/hosts`."""
-    before, after = _inventory(old, old_facts), _inventory(new, new_facts)
+    before = _inventory(old, old_facts)
+    after = _inventory(new, new_facts)
     by_kind: dict[str, Collection[str]] = {}
     for title, names in after.items():
-        by_kind[f"new {title}"], by_kind[f"removed {title}"] = names - before[title], before[title] - names
+        by_kind[f"new {title}"] = names - before[title]
+        by_kind[f"removed {title}"] = before[title] - names
     by_kind["changed files"] = [
         f"/{path}"
         for path in _tracked_files(old) & _tracked_files(new)
@@ -116,7 +118,8 @@ def _other_changes(
     had, has = (installed(system).get("pve-manager") for system in (old, new))
     if had and has and had.version and has.version != had.version:
         yield f"pve-manager {one_line(has.version)} instead of {one_line(had.version)}"
-    before, after = machine_of(old), machine_of(new)
+    before = machine_of(old)
+    after = machine_of(new)
     if before is not None and after is not None:
         if before.layout != after.layout:
             yield "another disk layout, domain or time zone"

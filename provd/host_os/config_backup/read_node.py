@@ -89,8 +89,10 @@ class SystemReader:
         """
         if archive_room is None:
             archive_room = self.archives.room() if self.admin.key is not None else 0
-        address, server_type = host.options.address, self.profiles.server_types.of(host)
-        configured, root_size = set(), None
+        address = host.options.address
+        server_type = self.profiles.server_types.of(host)
+        configured = set()
+        root_size = None
         own = network.static_address(old)
         servers = {*network.dns_servers(old), *([str(own.dns)] if own and network.dns_servers(old) else ())}
         if address is not None and str(address.dns) not in servers:
@@ -112,6 +114,7 @@ class SystemReader:
         It should if provd created the cluster without a subscription, and the profile sets no repository or
         key.
         """
-        cluster, profile = self.store.read_cached(created_cluster.get), self.profiles.of(host)
+        cluster = self.store.read_cached(created_cluster.get)
+        profile = self.profiles.of(host)
         is_named = profile.repositories or profile.subscription_key
         return cluster is not None and cluster.no_subscription and not is_named

@@ -55,7 +55,8 @@ class Spool:
         if size <= min(CHUNK, self._room):
             self._room -= size
             return b"".join(pieces)
-        digest, places = sha256(), []
+        digest = sha256()
+        places = []
         for piece in pieces:
             digest.update(piece)
             places.append(self._append(self._seal.seal(piece, "spool")))
@@ -67,7 +68,8 @@ class Spool:
             if self._file is None:
                 self._file = TemporaryFile(dir=DIRECTORY.get(), buffering=0)  # noqa: SIM115
                 weakref.finalize(self, self._file.close)
-            offset, written = self._file.tell(), 0
+            offset = self._file.tell()
+            written = 0
             while written < len(sealed):
                 written += self._file.write(sealed[written:])
         except OSError as exc:

@@ -81,11 +81,14 @@ class ConfigBackupFiles:
         Raises `ContentDamaged` if a fact or an essential file is damaged. Other damaged files are left out,
         and listed in `provd/damaged`.
         """
-        files, room, damaged = dict(self.entries(backup)), IN_MEMORY, {}
+        files = dict(self.entries(backup))
+        room = IN_MEMORY
+        damaged = {}
         for path, entry in sorted(files.items(), key=lambda item: item[1].size):
             try:
                 if entry.size <= min(CHUNK, room):
-                    files[path], room = evolve(entry, content=entry.content), room - entry.size
+                    files[path] = evolve(entry, content=entry.content)
+                    room = room - entry.size
                     continue
                 for _ in entry.pieces():
                     trio.from_thread.check_cancelled()

@@ -27,7 +27,8 @@ MOST_ENTRIES = 4 * MOST_FILES
 LARGEST_HEADER = 1 << 16
 LONGEST_PATH = 4096
 
-_ACL, _DEFAULT_ACL = "SCHILY.acl.access", "SCHILY.acl.default"
+_ACL = "SCHILY.acl.access"
+_DEFAULT_ACL = "SCHILY.acl.default"
 _CAPABILITIES = "SCHILY.xattr.security.capability"
 _OWNING_GROUP = re.compile(r"(?m)^group::([r-])([w-])([x-])$")
 _END = bytes(tarfile.BLOCKSIZE)
@@ -135,7 +136,8 @@ class _Input:
     """Presents a stream as a file to `tarfile`, and limits headers, which that would load in any size."""
 
     def __init__(self, read: Callable[[int], bytes]) -> None:
-        self._read, self._position = read, 0
+        self._read = read
+        self._position = 0
         self.header_room = LARGEST_HEADER
         self.has_ended = False
 
@@ -254,7 +256,9 @@ def unpack(archive: bytes | io.BufferedIOBase) -> dict[str, Entry]:
 
     Blocks: call in a worker thread. Raises `ProfileFailed`.
     """
-    files, room, spool = {}, LARGEST_ARCHIVE, Spool()
+    files = {}
+    room = LARGEST_ARCHIVE
+    spool = Spool()
     with gzip.open(io.BytesIO(archive) if isinstance(archive, bytes) else archive) as plain:
 
         def read(size: int) -> bytes:
@@ -295,8 +299,13 @@ def _header(path: str, entry: Entry) -> tarfile.TarInfo:
     member = tarfile.TarInfo(path)
     if entry.link or entry.is_directory:
         member.type = tarfile.SYMTYPE if entry.link else tarfile.DIRTYPE
-    member.size, member.mode, member.linkname = entry.size, entry.mode, entry.link
-    member.uname, member.gname, member.uid, member.gid = entry.user, entry.group, entry.uid, entry.gid
+    member.size = entry.size
+    member.mode = entry.mode
+    member.linkname = entry.link
+    member.uname = entry.user
+    member.gname = entry.group
+    member.uid = entry.uid
+    member.gid = entry.gid
     member.mtime = entry.modified
     if entry.acl:
         # Setting the ACL brings the mask back. Where that fails, the group must keep only its own rights.

@@ -85,7 +85,8 @@ class Incoming(io.BufferedIOBase):
     """
 
     def __init__(self, receive: Callable[[], Awaitable[bytes]]) -> None:
-        self._receive, self._pending = receive, bytearray()
+        self._receive = receive
+        self._pending = bytearray()
 
     def read(self, size: int | None = -1, /) -> bytes:
         """Block until `size` bytes have arrived, and return them. Returns fewer only at the end."""
@@ -110,12 +111,14 @@ async def upload(run: Run, files: Files, links: Sequence[str] = ()) -> None:
 
     Those of `links` that lead nowhere are removed again. Raises `ProfileFailed`.
     """
-    name, sent = secrets.token_hex(8), 0
+    name = secrets.token_hex(8)
+    sent = 0
     pieces = tar.buffered(tar.gzipped(tar.as_tar(tar.in_order(files))), UPLOAD_PIECE)
     piece = await trio.to_thread.run_sync(next, pieces, b"")
     while following := await trio.to_thread.run_sync(next, pieces, b""):
         await run_script(run, _BEGIN + _RECEIVE, name, f"{sent:06}", stdin=piece)
-        piece, sent = following, sent + 1
+        piece = following
+        sent = sent + 1
     await run_script(run, _BEGIN + _WRITE, name, *links, stdin=piece)
     if sent:
         await run_script(run, _BEGIN + _REMOVE, name)
@@ -164,10 +167,13 @@ class _Download:
             raise ProfileFailed(cause(done))
         try:
             total, text = done.stdout.split()
-            self._size, piece = int(total), b64decode(text, validate=True)
+            self._size = int(total)
+            piece = b64decode(text, validate=True)
         except ValueError as exc:
             raise ProfileFailed("the host stopped sending its settings") from exc
         if self._size > tar.LARGEST_ARCHIVE:
             raise ProfileFailed(f"the settings are larger than {wording.size(tar.LARGEST_ARCHIVE)}")
-        self.script, self.stdin, self._received = "", b"", self._received + len(piece)
+        self._received = self._received + len(piece)
+        self.script = ""
+        self.stdin = b""
         return piece

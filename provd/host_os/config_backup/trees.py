@@ -78,7 +78,9 @@ def _cut(lines: Iterable[bytes]) -> Iterator[bytes]:
 
 def _store_entry(writer: Writer, path: str, entry: Entry, content: Iterable[bytes]) -> bytes:
     """Store the content of an entry as chunks, and return its line of JSON for the tree's list."""
-    size, digest, ids = 0, sha256(), []
+    size = 0
+    digest = sha256()
+    ids = []
     for piece in content:
         size += len(piece)
         digest.update(piece)

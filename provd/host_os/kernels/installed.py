@@ -28,7 +28,8 @@ def parse_kernels(found: Mapping[str, Sequence[str]]) -> Iterator[Kernel]:
     A kernel is marked as wanted if a pin, a hold or another package needs it, or if that could not be read.
     """
     wanted = set(_RELEASE.findall(" ".join([*found["pin"], *found["wanted"]])))
-    packages, with_image = defaultdict[str, list[str]](list), set[str]()
+    packages = defaultdict[str, list[str]](list)
+    with_image = set[str]()
     for line in found["kernel_package"]:
         state, name, needs = [*line.split(maxsplit=2), "", "", ""][:3]
         if (own := _PACKAGE.fullmatch(name)) is None:

@@ -24,7 +24,8 @@ class _Interfaces:
 
     def below(self, *names: str) -> set[str]:
         """Return these interfaces, and all ports, bond slaves and VLAN parents that they are built on."""
-        reached, pending = set(), list(names)
+        reached = set()
+        pending = list(names)
         while pending:
             if (name := pending.pop()) not in reached:
                 reached.add(name)
@@ -108,7 +109,8 @@ def _other_gateway(
 
 def _parse(lines: Sequence[str]) -> _Interfaces:
     """Parse the lines of /etc/network/interfaces into the options of each interface, and those that start."""
-    file, name = _Interfaces(), ""
+    file = _Interfaces()
+    name = ""
     for key, *words in filter(None, (line.partition("#")[0].split() for line in lines)):
         if key == "auto" or key.startswith("allow-"):
             file.started.update(words)

@@ -71,7 +71,8 @@ async def run_profile_steps(
     """
     if not steps:
         return "its profile has none"
-    titles, state = [step.title for step in steps], context.host.state
+    titles = [step.title for step in steps]
+    state = context.host.state
 
     def plan(change: Change) -> None:
         """Record the steps as planned, and log that the setup begins."""
@@ -96,10 +97,12 @@ async def _run_step(context: OperationContext, run: Run, step: SetupStep) -> Non
 
     A failure is only logged as a warning, because the host works without the step.
     """
-    outcome, detail = Outcome.FAILED, f"it took longer than {duration(step.seconds)}"
+    outcome = Outcome.FAILED
+    detail = f"it took longer than {duration(step.seconds)}"
     with trio.move_on_after(step.seconds):
         try:
-            outcome, detail = Outcome.DONE, await step.take(run) or "no change needed"
+            detail = await step.take(run) or "no change needed"
+            outcome = Outcome.DONE
         except ProfileFailed as exc:
             detail = str(exc)
     activity = (

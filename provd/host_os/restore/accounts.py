@@ -45,8 +45,10 @@ def merged(old: SystemFiles, new: SystemFiles) -> Mapping[str, str]:
     it.
     """
     tables = {path: _table(new, path) for path in _COLUMNS}
-    users, groups = tables["etc/passwd"], tables["etc/group"]
-    old_users, old_groups = _table(old, "etc/passwd"), _table(old, "etc/group")
+    users = tables["etc/passwd"]
+    groups = tables["etc/group"]
+    old_users = _table(old, "etc/passwd")
+    old_groups = _table(old, "etc/group")
     _add(groups, old_groups)
     numbers = {row[2]: groups[name][2] for name, row in old_groups.items()}
     for row in old_users.values():

@@ -250,7 +250,8 @@ async def _restore_boot(
 
     Arguments that blacklist a module in favor of an `unbuilt` driver are left out.
     """
-    changes, arguments = [], drivers.without_blacklists(plan.kernel_arguments, unbuilt)
+    changes = []
+    arguments = drivers.without_blacklists(plan.kernel_arguments, unbuilt)
     if not set(arguments) <= set(new.read("provd/cmdline").split()):
         await run_script(run, scripts.KERNEL, *arguments)
         changes.append("kernel arguments")

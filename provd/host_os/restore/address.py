@@ -42,7 +42,8 @@ def choose_address(
     has a newer address for an offline node. `system` is from the configuration backup, or runs now if there
     is none. `node` is its present entry in the cluster.
     """
-    option, used_at = host.options.address, host.address_used_at
+    option = host.options.address
+    used_at = host.address_used_at
     own = address_of(system, option) if system is not None else None
     known = [
         ("the option `address`", option),

@@ -30,7 +30,9 @@ _ENABLED = re.compile(r"etc/systemd/system/[^/]+\.(?:wants|requires)/(\w[\w.@:\\
 
 def differences(plan: RestorePlan, new: SystemFiles) -> Differences:
     """Return what the plan restores but the new system lacks or does not run, as sorted names by kind."""
-    old, chosen, present = plan.old, plan.packages(new.release), installed(new)
+    old = plan.old
+    chosen = plan.packages(new.release)
+    present = installed(new)
     kernel = new.read("provd/next-kernel").strip()
     pinned = plan.pinned_kernel(new.release)
     built = {driver.name for driver in drivers(new) if kernel in driver.kernels}
@@ -70,7 +72,8 @@ def _different_files(plan: RestorePlan, new: SystemFiles) -> Iterable[str]:
 
     Files that a running system rewrites count only if they are missing. Links to files of packages never do.
     """
-    missing, there = plan.missing_files(new), {*new.files, *new.sizes("skipped"), *new.defaults}
+    missing = plan.missing_files(new)
+    there = {*new.files, *new.sizes("skipped"), *new.defaults}
     there |= set(new.lines("provd/packaged")) & set(plan.old.lines("provd/packaged"))
     for path, item in coverage.files(plan, new.release).items():
         # The plan leaves out a file that it does not have, or that a package of the new system owns.
@@ -117,7 +120,8 @@ def _missing_mounts(plan: RestorePlan, new: SystemFiles) -> set[str]:
     automatic = {
         mounts.unescape(mount.target).rstrip("/") for mount in plan.mounts if "noauto" not in mount.options
     }
-    before, pools = mounts.mounted(plan.old), _data_pools(plan.old)
+    before = mounts.mounted(plan.old)
+    pools = _data_pools(plan.old)
     # The volumes of containers have moved away with them.
     automatic |= {
         target

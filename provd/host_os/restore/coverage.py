@@ -117,10 +117,8 @@ def files(plan: RestorePlan, release: str) -> Mapping[str, DiskItem]:
     present |= {
         path: DiskFile(FileKind.FILE, size) for path, size in plan.skipped.items() if path not in present
     }
-    packaged, saved = (
-        set(plan.old.lines("provd/packaged")),
-        plan.old.sizes("files").keys() | plan.old.files.keys(),
-    )
+    packaged = set(plan.old.lines("provd/packaged"))
+    saved = plan.old.sizes("files").keys() | plan.old.files.keys()
     known = saved | paths.untouched(plan.old)
     items = {
         path: evolve(_classify_file(plan, release, path, file, is_known=path in known), size=file.size)
@@ -151,7 +149,8 @@ def to_archive(plan: RestorePlan) -> Selection:
 
     If they fit, it also selects the files that are restored only if the Debian release stays the same.
     """
-    same, other = files(plan, plan.old.release), files(plan, "")
+    same = files(plan, plan.old.release)
+    other = files(plan, "")
     chosen = _by_importance(same)
     promised = [path for path in chosen if not same[path].is_usual]
     more = [path for path in _by_importance(other) if same[path].coverage is Coverage.BACK]
@@ -217,7 +216,8 @@ def _classify_file(
 
 def _classify_setting(plan: RestorePlan, release: str, path: str, found: DiskFile) -> DiskItem:
     """Classify a file that the plan covers: it is restored, or archived with the reason in its title."""
-    topic, obstacle = plan.topics[path], plan.obstacle(path, release)
+    topic = plan.topics[path]
+    obstacle = plan.obstacle(path, release)
     if not obstacle:
         is_named = topic in (
             FileTopic.NODE,
@@ -294,7 +294,8 @@ def volumes(plan: RestorePlan) -> Iterator[tuple[str, DiskItem]]:
 
     The ZFS snapshots of a dataset follow it as `NAME@*`.
     """
-    old, devices = plan.old, mounts.Devices.of(plan.old)
+    old = plan.old
+    devices = mounts.Devices.of(plan.old)
     own = DiskItem("datasets and volumes that the installer creates", Coverage.BACK, is_usual=True)
     rows = (line.split("\t") for line in old.read("provd/datasets").splitlines())
     for name, kind, used, in_snapshots, is_mounted in (row for row in rows if len(row) == 5):

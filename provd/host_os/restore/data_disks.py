@@ -54,7 +54,8 @@ async def import_data_disks(
     Returns the pools, directories and units. If any fails, it tries the rest, and then raises
     `ProfileFailed`.
     """
-    results, failures = [], []
+    results = []
+    failures = []
     for script, text in _scripts(mounts, pools):
         try:
             results.append(await run_script(run, *script, stdin=encode(text), limit=LONGEST_RESULT))

@@ -229,7 +229,8 @@ def with_new_address(old: SystemFiles, new: SystemFiles) -> SystemFiles:
     This changes the network files and /etc/hosts. Nothing changes if the old system had the new IP address
     too.
     """
-    before, after = management(old), management(new)
+    before = management(old)
+    after = management(new)
     if before is None or after is None or before == after:
         return old
     if after[0].ip != before[0].ip and after[0].ip in {address.ip for address in addresses(old)}:

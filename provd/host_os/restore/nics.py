@@ -53,13 +53,15 @@ async def read_nics(run: Run) -> Sequence[PhysicalNic]:
 
     Raises `ProfileFailed`.
     """
-    done, nics = await run(shell(_READ)), []
+    done = await run(shell(_READ))
+    nics = []
     if done.exit_status != 0:
         raise ProfileFailed(f"its network cards could not be read: {cause(done)}")
     for paragraph in done.stdout.split("\n\n"):
         udev = dict(line.partition("=")[::2] for line in paragraph.splitlines())
         with suppress(Invalid, KeyError):  # It is no Ethernet NIC.
-            name, mac = hardware_name(udev["INTERFACE"]), Mac.parse(udev["MAC"])
+            name = hardware_name(udev["INTERFACE"])
+            mac = Mac.parse(udev["MAC"])
             nics.append(PhysicalNic(name=name, mac=mac, new_name=hardware_name(_new_name(udev))))
     return nics
 

@@ -13,7 +13,8 @@ async def restore_plan(context: Context) -> RestorePlan | None:
     The result is None if no files were saved, or if the host joins no cluster, which leaves its identity
     unverified.
     """
-    reader, backup = context.services[SystemReader], context.config_backup
+    reader = context.services[SystemReader]
+    backup = context.config_backup
     if backup is None or not context.services.access.joins(context.host):
         return None
     old = await reader.settings(context, backup)

@@ -297,7 +297,8 @@ class RestorePlan:
 
         That can be a driver, a DNS service, a package source, its key, or the program of a unit.
         """
-        old, topic = self.old, self.topics[path]
+        old = self.old
+        topic = self.topics[path]
         if path.startswith("etc/modprobe.d/") and self.needs_driver(path, self.lost_drivers(release)):
             return NO_DRIVER
         if (
@@ -392,7 +393,8 @@ class RestorePlan:
 
         Without checksums from the packages, this is assumed for most additions if the Debian release differs.
         """
-        old, topic = self.old, self.topics[path]
+        old = self.old
+        topic = self.topics[path]
         # The network has to work, and FRR reads the files of its earlier releases.
         if topic in (FileTopic.SOURCES, FileTopic.INTERFACES) or path.startswith("etc/frr/"):
             return False

@@ -162,7 +162,8 @@ def _add_network(plan: RestorePlan, preview: RestorePreview) -> None:
 
 def _lost_lines(plan: RestorePlan, stanzas: Iterable[interfaces.Stanza]) -> Iterator[str]:
     """Yield the options of these old interfaces that neither the profile nor the installer writes."""
-    static, written = network.static_address(plan.old), ""
+    static = network.static_address(plan.old)
+    written = ""
     if static is not None and plan.profile.network is not None:
         with suppress(Invalid):  # The check `links` reports it.
             written = interfaces_file(plan.profile.network, Management(static.cidr, static.gateway))
@@ -226,7 +227,8 @@ def _add_disk_items(preview: RestorePreview, items: Iterable[tuple[str, DiskItem
 
 def _by_directory(files: Mapping[str, DiskItem]) -> Mapping[str, DiskItem]:
     """Replace many files of the same kind by their directory and total size, if it has no other files."""
-    kinds, counts = defaultdict(set), Counter[str]()
+    kinds = defaultdict(set)
+    counts = Counter[str]()
     for path, item in files.items():
         for directory in parents(path):
             kinds[directory].add(evolve(item, size=0))
@@ -245,7 +247,8 @@ def _by_directory(files: Mapping[str, DiskItem]) -> Mapping[str, DiskItem]:
 
 def _add_files(plan: RestorePlan, release: str, preview: RestorePreview) -> None:
     """Add to the preview what becomes of the old files and volumes, and which changes to files are undone."""
-    old, files = plan.old, coverage.files(plan, release)
+    old = plan.old
+    files = coverage.files(plan, release)
     hidden = covered.sizes(old)
     visible = _by_directory({path: item for path, item in files.items() if path not in hidden})
     by_path = [(f"/{path}", item) for path, item in sorted(visible.items())]

@@ -48,7 +48,8 @@ def uplinks(stanzas: Sequence[Stanza], name: str) -> frozenset[Uplink]:
 
     The result is empty if the files name no NIC beneath it.
     """
-    known, name = _merged(stanzas), name.partition(":")[0]
+    known = _merged(stanzas)
+    name = name.partition(":")[0]
     own = known.get(name) or Stanza(name, "", [])
     tag = _ovs_tag(own) if own.values("ovs-ports") else _first(own, _OWN_VLAN)
     return frozenset(_beneath(known, Uplink(name, tag), frozenset()))
@@ -139,7 +140,8 @@ def _lower(own: Stanza) -> tuple[Sequence[str], str]:
         return own.ports, ""
     if own.values("ovs-bridge") and kind != "OVSPort" and (kind == "OVSIntPort" or own.addresses):
         return own.values("ovs-bridge"), _ovs_tag(own)
-    named, device = _VLAN.fullmatch(own.name), _first(own, "vlan-raw-device")
+    named = _VLAN.fullmatch(own.name)
+    device = _first(own, "vlan-raw-device")
     if named is None and not device:
         return (), UNKNOWN_TAG if "type vlan" in " ".join(own.values("pre-up", "up")) else ""
     device = device or (named["lower"] if named else "")

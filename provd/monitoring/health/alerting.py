@@ -84,13 +84,15 @@ class Alerting:
         An alert that begins, gets worse or ends is logged, so that it is notified.
         """
         async with self._lock:
-            findings, at = find(), trio.current_time()
+            findings = find()
+            at = trio.current_time()
             alerts = {finding.id: finding for finding in findings if isinstance(finding, Alert)}
             transitions = self._transitions(
                 alerts, [finding for finding in findings if isinstance(finding, Unseen)]
             )
             self._since = {pending: self._since.get(pending, at) for pending in transitions}
-            alarms, notes = dict(self._alarms), []
+            alarms = dict(self._alarms)
+            notes = []
             for (key, transition), since in tuple(self._since.items()):
                 grace = _grace_seconds(alerts[key], transition) if transition in _BAD else SETTLE_SECONDS
                 if at - since < (min(grace, START_SECONDS) if key in self._delayed else grace):

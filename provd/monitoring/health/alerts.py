@@ -270,7 +270,9 @@ def _of_node(report: NodeReport) -> Alert:
     """Return the alert for one node that is not online, is degraded or cannot be checked, with the fitting
     action.
     """
-    host, reading, status = report.host, report.reading, report.health.status
+    host = report.host
+    reading = report.reading
+    status = report.health.status
     if reading.contact is not Contact.ONLINE:
         action = offline_action(host, reading, was_rescued=report.was_rescued, warning=report.warning)
     elif status is Status.DEGRADED and host is not None:

@@ -20,11 +20,10 @@ from provd.system.ssh import Completed
 ESP = "c12a7328-f81f-11d2-ba4b-00a0c93ec93b"
 SMALLEST = 256 << 20
 """The type and the size that proxmox-boot-tool requires of a partition."""
-AGAIN, GRACE = timedelta(minutes=40), timedelta(hours=1)
-"""When a lack of bootable disks is read again, and when it is notified.
+# When a lack of bootable disks is read again, and when it is notified. A kernel may have been half installed.
+AGAIN = timedelta(minutes=40)
+GRACE = timedelta(hours=1)
 
-A kernel may have been half installed.
-"""
 
 _MANUAL = "Follow `provd manual boot-disks`."
 _SCRIPT = files(__package__).joinpath("boot_disks.sh").read_text()
@@ -52,7 +51,8 @@ def parse_boot_gap(done: Completed) -> BootGap | None:
     facts = named_facts(done)
     if not facts["needed"]:
         return None
-    layers, devices = _pairs(facts["layer"]), [_device(line) for line in dict.fromkeys(facts["device"])]
+    layers = _pairs(facts["layer"])
+    devices = [_device(line) for line in dict.fromkeys(facts["device"])]
     disks = sorted(path for path, kind in layers.items() if kind == "disk")
     if not disks or not all(map(str.isdecimal, facts["needed"])):
         raise ClusterFailed("it does not name the disks of its root file system")
@@ -122,7 +122,9 @@ def of_boot_disks(reports: Collection[NodeReport]) -> Iterator[Finding]:
     It is undecided while the node's pools are degraded or unreadable.
     """
     for report in reports:
-        name, reading, gap = report.name, report.reading, report.reading.boot_gap
+        name = report.name
+        reading = report.reading
+        gap = report.reading.boot_gap
         if reading.degraded or reading.pools_error:
             yield Unseen(name="boot_disks", subject=name)
         elif gap is not None:

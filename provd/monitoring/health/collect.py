@@ -34,7 +34,8 @@ def search(app_state: AppState, *rules: Rule) -> list[Finding]:
         try:
             findings.extend(rule(tuple(findings)))
         except* Exception as group:
-            has_failed, last = True, app_state.failed_tasks.get(TASK)
+            has_failed = True
+            last = app_state.failed_tasks.get(TASK)
             if last is None or abs(now() - last[0]) >= LOG_EVERY:
                 report_failure(app_state, TASK, group)
     return [*findings, INCOMPLETE, Unseen(name=None)] if has_failed else findings

@@ -51,7 +51,8 @@ class NodeHistory:
         """
         at = at.replace(microsecond=at.microsecond // 1000 * 1000)  # The database keeps milliseconds.
         before = self._open if self.is_watching(at) else {}
-        self._open, self._observed_at = {}, at
+        self._open = {}
+        self._observed_at = at
         for name, reading in readings.items():
             if (presence := _presence(reading)) is None:
                 continue
@@ -69,7 +70,8 @@ class NodeHistory:
         """
         if not self._unsaved or (self._saved_at is not None and abs(at - self._saved_at) < SAVE_EVERY):
             return
-        spans, self._saved_at = list(self._unsaved.values()), at
+        spans = list(self._unsaved.values())
+        self._saved_at = at
         with suppress(StoreError):
             await self._store.write(partial(node_history.put, spans=spans))
             self._unsaved = {key: span for key, span in self._unsaved.items() if span not in spans}

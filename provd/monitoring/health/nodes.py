@@ -65,7 +65,8 @@ def states(db: Db, readings: Mapping[str, Reading]) -> dict[str, tuple[NodeState
     if not readings:
         return {}
     by_name = {host.hostname: host for host in hosts.everyone(db) if host.hostname in readings}
-    active, away = {operation.host_id: operation for operation in operations.active(db)}, Away.read(db)
+    active = {operation.host_id: operation for operation in operations.active(db)}
+    away = Away.read(db)
     changing = {name.lower() for name in away.changing}
     emptied = away.drained_by_operator([name for name, reading in readings.items() if reading.ha_maintenance])
     by_node = {}
@@ -121,7 +122,8 @@ def _report(db: Db, state: NodeState, host: Host | None) -> NodeReport:
     """Build the report of one node: its health and, for a registered host, its updates, configuration backup,
     move and rescue.
     """
-    name, health = state.name, health_of(state)
+    name = state.name
+    health = health_of(state)
     ended = ended_support(state.reading.release, now())
     if host is None:
         return NodeReport(name=name, host=None, reading=state.reading, health=health, ended_support=ended)

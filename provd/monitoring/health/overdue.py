@@ -38,7 +38,8 @@ def of_background_jobs(
     errors: set[tuple[str, str]] = set()
     behind = [status for status in statuses if status.verdict is not JobVerdict.ON_TIME]
     for status in sorted(behind, key=lambda status: status.record.late_since or status.record.gap_since):
-        job, error = status.job, (status.subject, status.record.error)
+        job = status.job
+        error = (status.subject, status.record.error)
         causes = job.covered_by if job.is_vital else (*job.covered_by, *COMMON_CAUSES)
         is_covered = any(
             (name.format(subject=status.subject), subject) in known
@@ -126,7 +127,8 @@ def _alert(status: JobStatus, hosts: Mapping[str, Host]) -> Alert:
 
     If it has long been late, the grace period lasts until after its next attempt.
     """
-    job, subject = status.job, status.subject
+    job = status.job
+    subject = status.subject
     host = hosts.get(subject) if job.of_nodes else None
     page = f"/hosts/{host.id}" if host is not None else "/cluster"
     action = Action(
@@ -146,7 +148,8 @@ def _alert(status: JobStatus, hosts: Mapping[str, Host]) -> Alert:
         can_accept=job.can_accept,
         event=job.event,
     )
-    late_since, tried_at = status.record.late_since, status.record.tried_at
+    late_since = status.record.late_since
+    tried_at = status.record.tried_at
     if late_since is not None and tried_at is not None and tried_at - late_since >= LONG_COVERED:
         # The alert that covered it has ended, or a short outage hides it. The next attempt decides.
         return evolve(alert, grace=alert.grace + job.retry + job.deadline)

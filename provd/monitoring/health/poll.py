@@ -13,8 +13,9 @@ from provd.proxmox.connection import ClusterConnection
 from provd.proxmox.read.survey import read_ha_maintenance
 from provd.store.cluster.nodes import KnownNode
 
-FIRST_SECONDS, ALL_SECONDS = 5.0, 15.0
-"""Time limits for the node that provd asks first, and for asking all of them at once."""
+# Time limits for the node that provd asks first, and for asking all of them at once.
+FIRST_SECONDS = 5.0
+ALL_SECONDS = 15.0
 
 
 @frozen(kw_only=True)
@@ -103,14 +104,17 @@ async def poll(connection: ClusterConnection, before: ClusterStatus | None = Non
 
     If it also says the same as `before`, it is asked neither for certificates nor for HA maintenance.
     """
-    result, nodes = Poll(), connection.remembered()
+    result = Poll()
+    nodes = connection.remembered()
 
     async def ask(avoid: Collection[str], before: ClusterStatus | None = None) -> None:
         """Record the cluster status from any node not in `avoid`, and the HA maintenance unless the status is
         like `before`.
         """
         reached = await connection.reach(avoid=avoid, before=before)
-        api, status, name = reached.api, reached.status, reached.api.node_name.lower()
+        api = reached.api
+        status = reached.status
+        name = reached.api.node_name.lower()
         if not status.is_of_cluster:
             raise ClusterFailed(f"{api.node_name} is not in a cluster, or its corosync has not started")
         result.running.add(name)

@@ -14,11 +14,10 @@ from provd.monitoring.health.alerts import CHECK_CLUSTER, Alert, Finding, Unseen
 from provd.monitoring.health.nodes import NodeReport
 from provd.system.ssh import Completed
 
-GRACE, GRACE_AT_WORK = timedelta(minutes=12), timedelta(hours=1)
-"""The grace periods of the alert, normally and during work on a node.
-
-It takes two readings, because the QDevice's server may restart. As a guest, it can be off with its node.
-"""
+# The grace periods of the alert, normally and during work on a node. It takes two readings, because the
+# QDevice's server may restart. As a guest, it can be off with its node.
+GRACE = timedelta(minutes=12)
+GRACE_AT_WORK = timedelta(hours=1)
 
 
 def parse_qdevice(done: Completed) -> QDevice | None:
@@ -50,7 +49,8 @@ def of_qdevice(reports: Collection[NodeReport], survey: Survey | None) -> Iterat
     idle = {node.name: node.reading for node in reports if node.health.status not in AT_WORK}
     online = {name: reading for name, reading in idle.items() if reading.contact is Contact.ONLINE}
     seen = {name: reading for name, reading in online.items() if reading.pools_at and not reading.pools_error}
-    lost, cluster = lost_votes(seen), survey.cluster if survey is not None else None
+    lost = lost_votes(seen)
+    cluster = survey.cluster if survey is not None else None
     if not seen and cluster is not None and not cluster.qdevice_online:
         lost = dict.fromkeys(online, QDevice(vote=Vote.WITHHELD))
     votes = {node.reading.qdevice.vote for node in reports if node.reading.qdevice is not None}

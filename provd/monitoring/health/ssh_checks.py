@@ -63,7 +63,8 @@ class SshChecks:
     """The nodes to read again: the vote of another node has changed, so theirs has probably changed too."""
 
     def __attrs_post_init__(self) -> None:
-        add, deferral = self.app_state.background_jobs.add, partial(node_deferral, self.app_state.store)
+        add = self.app_state.background_jobs.add
+        deferral = partial(node_deferral, self.app_state.store)
         add(
             ScheduledJob(
                 POOLS, self._read_pools, self._nodes, deferral, self._wants_pools, pause=PAUSE_SECONDS
@@ -75,7 +76,8 @@ class SshChecks:
 
     async def read_all(self) -> None:
         """Read the pools and boot disks now, on all online nodes on which no operation runs."""
-        limit, background_jobs = trio.CapacityLimiter(AT_ONCE), self.app_state.background_jobs
+        limit = trio.CapacityLimiter(AT_ONCE)
+        background_jobs = self.app_state.background_jobs
 
         async def read(name: str) -> None:
             """Read the pools and then the boot disks of one node, unless deferred, and report to their
@@ -134,13 +136,16 @@ class SshChecks:
         self._outdated.discard(name)
         try:
             done = await self.admin.ask(name, pools.COMMAND, seconds=READ_SECONDS)
-            degraded, vote = pools.parse_degraded(done), qdevice.parse_qdevice(done)
+            degraded = pools.parse_degraded(done)
+            vote = qdevice.parse_qdevice(done)
         except (ClusterFailed, SshFailed) as exc:
-            reason, record = str(exc), self.app_state.background_jobs.record(POOLS, name)
+            reason = str(exc)
+            record = self.app_state.background_jobs.record(POOLS, name)
             if record is not None and record.failures and not node_deferral(self.app_state.store, name):
                 await self.keep(name, lambda old: evolve(old, pools_error=reason))
             return reason
-        before, has_pools = self._last(name), pools.has_any(done)
+        before = self._last(name)
+        has_pools = pools.has_any(done)
         await self.keep(
             name,
             lambda old: evolve(

@@ -42,8 +42,10 @@ from provd.store.host_changes import AppState, Change
 from provd.store.monitoring import node_readings
 from provd.system.ssh import AuthRefused
 
-SOON, EVERY = 3.0, 20.0
-"""Seconds until the first poll, and between two. A poll takes up to 20 s, and a notification needs two."""
+# Seconds until the first poll, and between two. A poll takes up to 20 s, and a notification needs two.
+SOON = 3.0
+EVERY = 20.0
+
 
 GRACE = timedelta(seconds=15)
 """How long a node must be missing before that is notified. A restart of corosync or pveproxy takes less."""
@@ -159,7 +161,8 @@ class NodeWatch:
                 await self.app_state.write_pending()  # Older rows come first.
                 notes = await self.app_state.change(lambda change: _write(change, *decide(change.db, old)))
             except StoreError as exc:
-                self.unsaved, self._in_memory = str(exc), new
+                self.unsaved = str(exc)
+                self._in_memory = new
                 for note in notes:
                     self.app_state.note_soon(note)
             else:
@@ -371,9 +374,11 @@ def _after_poll(
     best = found.best
     listed = [node.name.lower() for node in best.status.nodes] if best is not None else known
     seen = {name: _seen(name, old.get(name, Reading()), found, at) for name in sorted({*old, *listed})}
-    readings, notes = {}, []
+    readings = {}
+    notes = []
     for name, (state, host) in nodes.states(db, seen).items():
-        before, reading = old.get(name), state.reading
+        before = old.get(name)
+        reading = state.reading
         is_online = reading.contact is Contact.ONLINE
         reading = evolve(reading, expected=not is_online and (state.is_expected_away or name in deferred))
         health = health_of(evolve(state, reading=reading))
@@ -400,7 +405,8 @@ def _seen(name: str, old: Reading, found: Poll, at: datetime) -> Reading:
     """Return the node's reading updated from a poll: its contact, since when it is away, the quorum and HA
     maintenance.
     """
-    contact, best = found.contact(name), found.best
+    contact = found.contact(name)
+    best = found.best
     if best is None and old.contact is Contact.UNLISTED:
         return old
     closed = best.ha_maintenance if best is not None else None
@@ -431,7 +437,8 @@ def _after_update(
     """
     if (known := nodes.states(db, before).get(name)) is None:
         return dict(before), []
-    old, new = before[name], update(before[name])
+    old = before[name]
+    new = update(before[name])
     notes = list(_pool_notes(name, old.degraded, new.degraded))
     if shown := _shown_change(name, old, new):
         notes.append((Event.NODE_SEEN, Level.INFO, shown))

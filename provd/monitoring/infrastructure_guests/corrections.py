@@ -87,7 +87,9 @@ def _parse(vmid: int, request: CorrectionRequest, survey: Survey | None) -> Corr
 
     The type of a named storage decides the role. Raises `Invalid`.
     """
-    role, storage, address = request.role, request.storage.strip(), canonical_ip(request.address.strip())
+    role = request.role
+    storage = request.storage.strip()
+    address = canonical_ip(request.address.strip())
     if request.address and not address:
         raise Invalid("must be an IP address, like 192.168.1.53", "address")
     if request.denied and (storage or address):

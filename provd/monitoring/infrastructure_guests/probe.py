@@ -69,7 +69,8 @@ async def read_addresses(api: ApiClient, guest: Guest) -> frozenset[str]:
     """Return the MAC and IP addresses of a running container, or of a virtual machine with a guest agent."""
     question = "interfaces" if guest.kind == "lxc" else "agent/network-get-interfaces"
     path = f"/nodes/{quote(guest.node, safe='')}/{guest.kind}/{guest.vmid}/{question}"
-    data, found = await api.get(path), list[object]()
+    data = await api.get(path)
+    found = list[object]()
     for nic in rows(data.get("result") if isinstance(data, dict) else data, path):
         if not _INTERNAL_NIC.match(str(nic.get("name"))):
             found += [nic.get(key) for key in ("hardware-address", "hwaddr", "inet", "inet6")]

@@ -131,16 +131,15 @@ class InfrastructureRecorder:
         """
         if survey.cluster is None or survey.guests is None or survey.storages is None:
             raise ClusterFailed("the cluster does not list its guests and storages")
-        online, probe = ClusterObservation.of(survey).online, Probe(partial(run_on, self.admin))
+        online = ClusterObservation.of(survey).online
+        probe = Probe(partial(run_on, self.admin))
         stored = await probe.ask(
             online, guest_reader.read_guests, "", tuple(guest.vmid for guest in survey.guests)
         )
         if isinstance(stored, NoAnswer):
             raise ClusterFailed(stored.reason)
-        configs, record = (
-            {guest.vmid: guest.config for guest in stored},
-            self.connection.infrastructure_guests,
-        )
+        configs = {guest.vmid: guest.config for guest in stored}
+        record = self.connection.infrastructure_guests
         present = {guest.vmid: guest for guest in services.candidates(survey.guests, configs, record)}
         record = record.seeing(present.values())
         if not self.app_state.store.read_cached(operations.active):  # A restore moves a configuration aside.
@@ -158,7 +157,9 @@ class InfrastructureRecorder:
 
         A node that refuses SSH has an alert of its own, so only a failure of all raises `ClusterFailed`.
         """
-        seen, errors, limit = dict[str, list[Service]](), list[str](), trio.CapacityLimiter(AT_ONCE)
+        seen = dict[str, list[Service]]()
+        errors = list[str]()
+        limit = trio.CapacityLimiter(AT_ONCE)
 
         async def visit(node: str) -> None:
             """Read the services of one node over SSH, or record its error."""
@@ -196,7 +197,8 @@ class InfrastructureRecorder:
             for service in local
             if service.node and configured.isdisjoint(service.addresses | service.macs)
         ]
-        candidates, limit = dict(record.candidates), trio.CapacityLimiter(AT_ONCE)
+        candidates = dict(record.candidates)
+        limit = trio.CapacityLimiter(AT_ONCE)
 
         def may_tell(guest: Guest) -> bool:
             """Whether to ask the guest for its addresses: a container if an unknown service is behind a
@@ -276,10 +278,8 @@ async def _with_backups(
         storage for storage in survey.storages or () if "backup" in storage.content and not storage.disabled
     ]
     vmids = tuple(sorted({vmid for storage in storages for vmid in record.needed_for(storage.id)}))
-    homes, online = (
-        {guest.vmid: guest.node for guest in survey.guests or ()},
-        ClusterObservation.of(survey).online,
-    )
+    homes = {guest.vmid: guest.node for guest in survey.guests or ()}
+    online = ClusterObservation.of(survey).online
     running = {
         guest.vmid for guest in survey.guests or () if guest.status == "running" and guest.node in online
     }

@@ -131,9 +131,11 @@ def news_of(line: Activity, operation: Operation | None, dashboard_url: str) -> 
             took = duration((operation.finished_at - operation.started_at).total_seconds())
             text = f"The {operation.noun} took {took}."
             if operation.detail:
-                title, text = f"{title}, with problems", f"{text} {capitalized(operation.detail)}"
+                title = f"{title}, with problems"
+                text = f"{text} {capitalized(operation.detail)}"
         case Topic.FAILED if operation is not None:
-            title, text = capitalized(f"{operation.noun} of {name} failed"), operation.detail
+            title = capitalized(f"{operation.noun} of {name} failed")
+            text = operation.detail
         case Topic.IDENTITY:
             title = f"{name}: another machine uses its MAC address"
         case Topic.HARDWARE:

@@ -84,7 +84,8 @@ def read_target(name: str, section: NotifyTarget, credentials: Path | None) -> R
     """Build a notification target, reading its URL or webhook secret from the section, a file or a systemd
     credential. Raises `ConfigError`.
     """
-    key, credential = None, f"notify-{name}"
+    key = None
+    credential = f"notify-{name}"
     if section.webhook is None:
         url = section.url or read_credential(section.url_file, credential, credentials)
         if url is None:
@@ -148,7 +149,9 @@ class Notifier:
         """Deliver notifications until cancelled."""
         targets = self.targets
         while True:
-            replaced, before, targets = self._replaced.next(), targets, self.targets
+            replaced = self._replaced.next()
+            before = targets
+            targets = self.targets
             self._outboxes = {
                 name: self._outbox(target, before.get(name)) for name, target in targets.items()
             }
@@ -203,9 +206,11 @@ class Notifier:
 
     async def _serve_target(self, target: Recipient) -> None:
         """Deliver the outbox of one target until cancelled, retrying failures with growing pauses."""
-        outbox, attempts = self._outboxes[target.name], 0
+        outbox = self._outboxes[target.name]
+        attempts = 0
         while True:
-            changed, works = self._app_state.news_signal.next(), self._works.next()
+            changed = self._app_state.news_signal.next()
+            works = self._works.next()
             batch = outbox.next(self.standing)
             if not batch.lines and (outbox.one_by_one or not batch.expired):
                 self._is_unsaved |= outbox.progress.is_behind != batch.is_behind or bool(batch.expired)
@@ -223,7 +228,8 @@ class Notifier:
                 pause = retry_delay(attempts)
                 await self._note_failure(outbox, str(exc), pause)
             else:
-                attempts, pause = 0, PAUSE_SECONDS if target.key is None else 0.0
+                attempts = 0
+                pause = PAUSE_SECONDS if target.key is None else 0.0
                 outbox.remove(batch)
                 await self._note_success(outbox)
             with trio.move_on_after(pause):

@@ -57,13 +57,17 @@ class Outbox:
         if the target is behind.
         """
         events = [event for event, topic in TOPICS.items() if topic in self.progress.topics]
-        read, start, at = self.app_state.store.read, self.progress.last_id, now()
+        read = self.app_state.store.read
+        start = self.progress.last_id
+        at = now()
         _, newest = read(activity.bounds)
         rows = read(lambda db: activity.with_events(db, start, events, ROWS_AT_ONCE))
         self.check_for_gap()
         is_behind = self.progress.is_behind
         lines: list[Activity] = []
-        expired, last_id, from_memory = 0, start, set(self._from_memory)
+        expired = 0
+        last_id = start
+        from_memory = set(self._from_memory)
 
         def batch(*, is_last: bool = False) -> Batch:
             """Return a batch of the rows collected so far. `is_last` says that nothing more is waiting."""
@@ -86,7 +90,8 @@ class Outbox:
             last_id = row.id
             if identity(row) not in from_memory:
                 if at - row.at >= OLDEST and can_become_obsolete(Event(row.event)):
-                    expired, is_behind = expired + 1, True
+                    expired = expired + 1
+                    is_behind = True
                 else:
                     lines.append(row)
             # For a moment after its commit, a row is in both places.
@@ -125,7 +130,8 @@ class Outbox:
         self._from_memory = batch.from_memory
         self._named = _named_after(self._named if not batch.expired else set(), batch.lines)
         if not batch.is_behind:
-            self._named, self._behind_since = set(), None
+            self._named = set()
+            self._behind_since = None
 
     def _is_full(self, lines: Sequence[Activity]) -> bool:
         """Whether a batch can take no more rows: one for a webhook, `MOST_LISTED` problems for a message.

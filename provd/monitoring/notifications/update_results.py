@@ -23,7 +23,8 @@ def with_result(db: Db, news: News) -> News:
     """Return the item with the results appended to its text if it is about the end of an update, a reboot or
     a rollout.
     """
-    number, lines = news.line.operation_id, []
+    number = news.line.operation_id
+    lines = []
     if news.event in (Event.OPERATION_DONE, Event.OPERATION_FAILED) and number is not None:
         if operations.get(db, number).kind in RECORDED_KINDS:
             lines = [f"{capitalized(results.of(db, number).summary)}."]

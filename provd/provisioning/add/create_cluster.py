@@ -77,7 +77,8 @@ class ClusterCreator:
         """
         for report, _ in await self.check(request):
             report.raise_if_blocked()
-        first, rebuild = request.hosts[0], RebuildRequest(test_minutes=request.test_minutes)
+        first = request.hosts[0]
+        rebuild = RebuildRequest(test_minutes=request.test_minutes)
 
         def plan(change: Change) -> None:
             """Store the planned cluster with its repository choice, and log it."""
@@ -98,7 +99,8 @@ class ClusterCreator:
             try:
                 started.append(await self.rebuilds.start(host_id, rebuild, by))
             except ProvdError as exc:  # it can be rebuilt later, and joins then
-                event, message = Event.REBUILD_NOT_STARTED, str(exc)
+                event = Event.REBUILD_NOT_STARTED
+                message = str(exc)
                 await self.app_state.note(
                     NewActivity(event=event, message=message, level=Level.WARNING, host_id=host_id)
                 )
@@ -109,7 +111,8 @@ class ClusterCreator:
 
         For a cluster that exists, `name` must be its name. Raises `Conflict` if an operation runs.
         """
-        credentials, remains = self.access.credentials, []
+        credentials = self.access.credentials
+        remains = []
         if self.access.created is not None and credentials.token is not None and credentials.key is not None:
             remains = [user_remains(credentials.token.name.partition("!")[0]), key_remains(credentials.key)]
 

@@ -40,7 +40,8 @@ async def propose_network(
 
     None if the host has no static address, a profile cannot express that network, or an address is taken.
     """
-    static, nodes = facts.host.options.address, facts.rest.nodes if facts.rest is not None else ()
+    static = facts.host.options.address
+    nodes = facts.rest.nodes if facts.rest is not None else ()
     peer = next((peer for peer in nodes if peer.online and node.lower() in ("", peer.name.lower())), None)
     if static is None or peer is None:
         return None

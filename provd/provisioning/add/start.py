@@ -251,7 +251,8 @@ class MachineAdder:
         Returns the host and its identity as they were before, so that the change can be undone.
         """
         db = change.db
-        before, identity = hosts.get(db, host_id), identities.get(db, host_id)
+        before = hosts.get(db, host_id)
+        identity = identities.get(db, host_id)
         inspection = _current_inspection(db, before, request.inspection)
         assert inspection.machine is not None
         _check_disks(inspection, request.disks)

@@ -41,7 +41,9 @@ QUESTION_SECONDS = 25.0
 """How long provd holds the answer file for the installer's list, and then for an operator. The installer
 waits 60 s in all."""
 
-ERASE, INSTALL, WAIT = "erase", "install", "wait"
+ERASE = "erase"
+INSTALL = "install"
+WAIT = "wait"
 
 
 @frozen(eq=False)
@@ -62,7 +64,8 @@ class DiskReports:
         if (stored := disk_selections.find(db, active.operation.id)) is not None:
             return stored
         plan = self.plan_of(active.host)
-        machine, reported = identities.get(db, active.host.id).known, hardware.get(db, active.host.id)
+        machine = identities.get(db, active.host.id).known
+        reported = hardware.get(db, active.host.id)
         known = (machine.disks if machine else None) or (reported.hardware.disks if reported else None)
         return DiskSelection.shown(() if isinstance(plan, NoPlan) else plan.disks, known)
 
@@ -87,7 +90,8 @@ class DiskReports:
         info = parse_live_info(body)
         disk_list = disk_list_of(info)
         known = self.app_state.store.read(lambda db: identities.get(db, active.host.id)).known
-        stored, plan = self._read(active), self.plan_of(active.host)
+        stored = self._read(active)
+        plan = self.plan_of(active.host)
         # The request for the answer file decides about another machine, and about disks without a driver.
         if (
             compare(known, info.identity) is Match.OTHER

@@ -31,7 +31,8 @@ from provd.store.database import now
 from provd.store.host_changes import AppState, Change
 
 HARDWARE = "hardware"
-WAIT, BOOT = "wait\n", "boot\n"
+WAIT = "wait\n"
+BOOT = "boot\n"
 WAITS_FOR = timedelta(hours=4)
 """How long an inspected machine waits for an operator."""
 
@@ -55,7 +56,8 @@ class InspectionReports:
             self.installer_access.live_token(operation_id).digest(), token.digest()
         ):
             raise MachineRefused(f"not the token of the last inspection of host {host_id}")
-        host, operation = self.app_state.host(host_id), read(lambda db: operations.get(db, operation_id))
+        host = self.app_state.host(host_id)
+        operation = read(lambda db: operations.get(db, operation_id))
         inspection = read(lambda db: inspections.get(db, operation_id))
         if (operation.outcome or operation.ending) not in (None, Outcome.DONE):
             raise MachineRefused(f"inspection {operation_id} has ended")

@@ -36,7 +36,8 @@ class InstallerLogReports:
 
         Raises `MachineRefused` if the sender does not run the installer of this operation.
         """
-        host, operation = active.host, active.operation
+        host = active.host
+        operation = active.operation
         if not self._is_installer(active, address):
             raise MachineRefused(f"{address} does not run the installer of {host.hostname}")
         text = clean_log(body)

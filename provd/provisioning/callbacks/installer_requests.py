@@ -191,7 +191,8 @@ class InstallerRequests:
 
         Raises `MachineRefused` if no valid file can be built, or if the host has stopped waiting for it.
         """
-        host, operation = active.host, active.operation
+        host = active.host
+        operation = active.operation
         server = answer_server(self._config)
         api = f"{server.url}/api/hosts/{host.id}"
         selection = await self.disks.selection_for_answer(active)

@@ -117,7 +117,8 @@ class LiveReports:
 
     async def _may_erase(self, active: ActiveHost, order: str) -> bool:
         """Run the last checks before an order to erase, and record the order if they pass."""
-        host, operation = active.host, active.operation
+        host = active.host
+        operation = active.operation
         await self.check_state()
         if reason := await self.guests.objection(operation):
             self.on_contact(

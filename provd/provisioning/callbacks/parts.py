@@ -28,8 +28,11 @@ class Callbacks:
     def build(
         cls, core: CoreParts, proxmox: ProxmoxParts, operations: Operations, baremetal: BaremetalParts
     ) -> "Callbacks":
-        config, server_types, app_state = core.config, core.server_types, core.app_state
-        installer_access, on_contact = baremetal.installer_access, baremetal.boot_policy.on_contact
+        config = core.config
+        server_types = core.server_types
+        app_state = core.app_state
+        installer_access = baremetal.installer_access
+        on_contact = baremetal.boot_policy.on_contact
         disks = DiskReports(
             app_state, baremetal.deadlines, lambda host: plan_or_reason(config, server_types.of(host), host)
         )

@@ -35,7 +35,8 @@ class RehearsalReports:
 
     async def inspected(self, active: ActiveHost, body: bytes) -> None:
         """Record the disks that the live system has found."""
-        info, plan = parse_live_info(body), self.plan_of(active.host)
+        info = parse_live_info(body)
+        plan = self.plan_of(active.host)
         if disk_list_of(info).disks and self._lists.allows(active.host.id):
             await self._advance(
                 active, lambda before: evolve(before, disks=after_inspection(before.disks, info, plan))
@@ -81,10 +82,8 @@ class RehearsalReports:
         return disks.expects_list and disks.installer_disks is None
 
     def _refusal(self, host: Host, machine: SystemInfo) -> str:
-        known, plan = (
-            self.app_state.store.read(lambda db: identities.get(db, host.id)).known,
-            self.plan_of(host),
-        )
+        known = self.app_state.store.read(lambda db: identities.get(db, host.id)).known
+        plan = self.plan_of(host)
         if compare(known, machine.identity) is Match.OTHER:
             return _sentence(f"another machine than the known one has answered: {machine.identity.described}")
         if isinstance(plan, NoPlan):

@@ -73,7 +73,8 @@ class WipeReports:
         before it is returned. Raises `MachineRefused` for another machine, or if the order must not be
         repeated.
         """
-        host, operation = active.host, active.operation
+        host = active.host
+        operation = active.operation
         if operation.paused or self.app_state.authority.refusal:
             return WAIT
         self.check_machine(host, info, address)

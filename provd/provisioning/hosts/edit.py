@@ -60,7 +60,8 @@ class HostEditor:
         def write(change: Change) -> Host:
             db = change.db
             old = hosts.get(db, host_id)
-            new, identity = _edited(old, wanted), identities.get(db, host_id)
+            new = _edited(old, wanted)
+            identity = identities.get(db, host_id)
             changes = list(_differences(old, new))
             if wanted.serial is not None and not identity.is_confirmed_as(wanted.serial):
                 changes.append(f"machine {wanted.serial.described}")
@@ -156,7 +157,8 @@ def _edited(host: Host, wanted: HostEdit) -> Host:
 
 def _differences(old: Host, new: Host) -> Iterator[str]:
     """Yield a phrase for the log, such as "name a becomes b", for each field that differs."""
-    before, after = _described(old), _described(new)
+    before = _described(old)
+    after = _described(new)
     return (f"{name} {before[name]} becomes {after[name]}" for name in before if before[name] != after[name])
 
 
@@ -209,7 +211,8 @@ def _check_is_own_node(old: Host, new: Host, nodes: list[NodeMachine]) -> None:
     """
     field = "hostname" if new.hostname != old.hostname else "mac"
     for node in nodes:
-        named, has_nic = node.is_called(new.hostname), node.machine.has(new.mac)
+        named = node.is_called(new.hostname)
+        has_nic = node.machine.has(new.mac)
         if has_nic and not named:
             raise Invalid(f"{new.mac} is a network card of {node}, and needs its name", field)
         if named and node.machine.links and not has_nic:

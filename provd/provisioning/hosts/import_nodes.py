@@ -201,7 +201,8 @@ class NodeImporter:
             raise ClusterFailed("it is offline")
         if known is None or not known.machine.links:
             raise ClusterFailed(f"its network cards are unknown: {unread.get(node.name, 'it is changing')}")
-        client, running = await self.connection.api_client(), await self.admin.machine_of(node.name)
+        client = await self.connection.api_client()
+        running = await self.admin.machine_of(node.name)
         if running is None and self.admin.key is not None:
             raise ClusterFailed("provd could not log in with its SSH key")
         if running is not None and not running.identity.links:
@@ -254,7 +255,8 @@ class NodeImporter:
         It does nothing if the node no longer needs importing. Raises `Refused`, for example if a host of that
         name is another machine.
         """
-        db, name = change.db, parse_hostname(found.node.name)
+        db = change.db
+        name = parse_hostname(found.node.name)
         if not _is_missing(db, name) or not any(node.is_called(name) for node in node_machines.current(db)):
             return
         if name in hosts.hostnames(db):

@@ -106,11 +106,9 @@ async def _deliver(
             return  # the host was removed, or queued again, in the meantime
         if not error:
             inventory_outbox.delivered(change.db, pending.host_id)
-            message, event, level = (
-                f"{pending.hostname} is in the inventory",
-                Event.INVENTORY_TOLD,
-                Level.INFO,
-            )
+            message = f"{pending.hostname} is in the inventory"
+            event = Event.INVENTORY_TOLD
+            level = Level.INFO
         else:
             delay = timedelta(seconds=retry_delay(pending.attempts + 1))
             inventory_outbox.failed(change.db, pending.host_id, error, change.at + delay)
@@ -118,7 +116,8 @@ async def _deliver(
                 "not registered in the inventory yet, next attempt in "
                 f"{round(delay.total_seconds())} s: {error}"
             )
-            event, level = Event.INVENTORY_PENDING, Level.WARNING
+            event = Event.INVENTORY_PENDING
+            level = Level.WARNING
         # Log each error once. The outbox has the number of attempts.
         if error != pending.last_error or not error:
             change.note(

@@ -76,7 +76,8 @@ class HostRegistry:
             identities.put(change.db, host.id, HostIdentity(known=wanted.serial, confirmed=True))
         elif label:  # reported by the machine itself, so somebody has to confirm it
             identities.put(change.db, host.id, HostIdentity(known=parse_label(label)))
-        recognized, doubt = node_machines.of_host(change.db, host), ""
+        recognized = node_machines.of_host(change.db, host)
+        doubt = ""
         if recognized is not None and not recognized.cluster_node.is_called(name):
             doubt = f". It may be {recognized.cluster_node}: both have {recognized.evidence}"
         change.note(

@@ -55,7 +55,9 @@ async def _wait_for_report(context: Context) -> str:
 
     Raises `DeadlinePassed` if no report comes in time.
     """
-    app_state, host, operation = context.app_state, context.host, context.operation
+    app_state = context.app_state
+    host = context.host
+    operation = context.operation
     inspection = app_state.store.read(lambda db: inspections.get(db, operation.id))
     machine = inspection.machine
     if machine is None:

@@ -39,7 +39,8 @@ def _install_plan(context: Context) -> InstallPlan:
 
     Raises `CannotInstall` if invalid.
     """
-    services, host = context.services, evolve(context.host, hostname=context.node)
+    services = context.services
+    host = evolve(context.host, hostname=context.node)
     plan = plan_or_reason(services.config, services[HostProfiles].server_types.of(host), host)
     if isinstance(plan, NoPlan):
         raise CannotInstall(plan.reason)
@@ -59,7 +60,8 @@ async def _set_up_ssh(context: Context) -> str:
 
     Returns the step's result text. Raises `ProfileFailed`.
     """
-    ssh, server_type = context.ssh, context.services[HostProfiles].server_types.of(context.host)
+    ssh = context.ssh
+    server_type = context.services[HostProfiles].server_types.of(context.host)
     install = context.store.read(lambda db: manual_installs.last(db, context.host_id))
     assert install is not None
     command = manual_install_command(gpu=server_type is not None and server_type.gpu, ssh_port=ssh.port)
@@ -106,7 +108,8 @@ async def _set_address(context: Context) -> str:
 
     Returns the step's result text.
     """
-    ssh, wanted = context.ssh, _install_plan(context).address
+    ssh = context.ssh
+    wanted = _install_plan(context).address
     if wanted is None:
         return f"it keeps {ssh.address}"
     ip = wanted.cidr.ip

@@ -44,7 +44,8 @@ def release(facts: RebuildFacts, target: ManualSystem) -> Check:
 
     The join itself compares no releases.
     """
-    installed, known = target.fresh.release, Releases.of(facts.restoration.newest, facts.survey)
+    installed = target.fresh.release
+    known = Releases.of(facts.restoration.newest, facts.survey)
     summary = f"The new system has Proxmox VE {target.release}"
     if (best := known.best) is None:
         return warning("release", f"{summary}. provd does not know the release of the cluster.")

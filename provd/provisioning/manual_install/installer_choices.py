@@ -60,7 +60,9 @@ def switch_port(facts: RebuildFacts, target: ManualSystem) -> Check | None:
 
     The system gets the node's static address on the NIC and with the tag that it has now.
     """
-    wanted, ip, name = facts.host.options.address, target.system.ip, "switch port"
+    wanted = facts.host.options.address
+    ip = target.system.ip
+    name = "switch port"
     if wanted is None:
         return None
     again = f"Install it again with the address {wanted.cidr}, as the installer sheet says."

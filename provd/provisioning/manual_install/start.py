@@ -142,7 +142,8 @@ class SystemAdder:
 
         Raises `Invalid` if another host has the name.
         """
-        db, host_id = change.db, host.id
+        db = change.db
+        host_id = host.id
         if any(other.hostname == host.hostname and other.id != host_id for other in hosts.everyone(db)):
             raise _name_is_taken(host.hostname)
         if host_id == UNREGISTERED:

@@ -59,7 +59,8 @@ async def _recheck_unused(context: Context, system: ManualInstall) -> str:
 
 def _record(context: Context, system: ManualInstall, change: Change) -> None:
     """Store the system's layout, address, host keys, identity and hardware, and record the takeover."""
-    db, host_id = change.db, context.host_id
+    db = change.db
+    host_id = context.host_id
     host = system.given_to(hosts.get(db, host_id))
     hosts.set_options(db, host_id, host.options)
     hosts.set_layout(db, host_id, host.layout)

@@ -89,7 +89,8 @@ async def read_system(run: Run) -> InstalledSystem:
     parts = done.stdout.split(f"{_NEXT}\n")
     if done.exit_status != 0 or len(parts) != 3:
         raise ClusterFailed(f"its description is not complete: {done.last_lines}")
-    values, machine = _by_key(parts[0]), parse_description(parts[2])
+    values = _by_key(parts[0])
+    machine = parse_description(parts[2])
     versions = dict(package.partition(" ")[::2] for package in values["package"])
     release = parse_releases([versions.get("pve-manager", "")])
     if not (

@@ -118,7 +118,8 @@ class ManualInstallReader:
 
     def _target(self, installed: InstalledSystem, address: str, fingerprint: str) -> ManualSystem:
         """Build the `ManualSystem` from the system's report, and choose its SSH port and management NIC."""
-        identity, usual = installed.machine.identity, self.config.ssh.port
+        identity = installed.machine.identity
+        usual = self.config.ssh.port
         system = ManualInstall(
             address=address,
             ssh_port=usual if usual in installed.ssh_ports else next(iter(installed.ssh_ports), 22),

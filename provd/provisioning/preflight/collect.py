@@ -207,7 +207,8 @@ class Preflight:
 
         Raises `NotFound`.
         """
-        host, before = self._store.read(lambda db: hosts.get(db, host_id)), self._store.read(Away.read)
+        host = self._store.read(lambda db: hosts.get(db, host_id))
+        before = self._store.read(Away.read)
         survey = await self._survey_cluster(host, password, node_details=False)
         facts = self._store.read(lambda db: self._basic_facts(db, host_id, survey, password, True, ()))
         return evolve(facts, away=before | facts.away)

@@ -123,7 +123,8 @@ class Restoration:
 
     def restores(self, file: str) -> bool:
         """Whether a file of the running node comes back after the rebuild with its present content."""
-        path, plan = file.lstrip("/"), self.plan
+        path = file.lstrip("/")
+        plan = self.plan
         if plan is None or self.present is None or path not in plan.topics.keys() & plan.old.files.keys():
             return False
         if plan.obstacle(path, plan.old.release):

@@ -168,7 +168,8 @@ class RebuildFacts(StopFacts):
 
         Empty if its settings or the state of the cluster are unknown.
         """
-        settings, survey = self.restoration.newest, self.node_survey
+        settings = self.restoration.newest
+        survey = self.node_survey
         if settings is None or survey is None:
             return ()
         return of_settings(self.name, settings, survey.storages or ())
@@ -188,7 +189,8 @@ class RebuildFacts(StopFacts):
     @property
     def new_addresses(self) -> list[IPAddress]:
         """Return the static addresses in the host's options that no system of the host has had."""
-        old, node = self.restoration.newest, self.cluster_node
+        old = self.restoration.newest
+        node = self.cluster_node
         had = {
             str(self.host.ip),
             *(str(interface.ip) for interface in (network.addresses(old) if old else ())),
@@ -202,7 +204,8 @@ class RebuildFacts(StopFacts):
 
         None if there are neither.
         """
-        old, wanted = self.restoration.newest, self.host.options.address
+        old = self.restoration.newest
+        wanted = self.host.options.address
         if old is None and wanted is not None and self.profile.network:
             with suppress(Invalid):  # The check `links` reports it.
                 text = interfaces_file(self.profile.network, Management(wanted.cidr, wanted.gateway))
@@ -296,7 +299,9 @@ class RebuildFacts(StopFacts):
 
         Empty if unknown.
         """
-        old, wanted, former = self.own_network, self.host.options.address, self.former_uplinks
+        old = self.own_network
+        wanted = self.host.options.address
+        former = self.former_uplinks
         if old is None or wanted is None:
             return former
         # The first boot also tries to do without the tag.
@@ -307,13 +312,15 @@ class RebuildFacts(StopFacts):
     @property
     def former_uplinks(self) -> frozenset[Uplink]:
         """Return the uplinks that carry the management address in `own_network`, before the rebuild."""
-        old, known = self.own_network, self.cluster_node.address if self.cluster_node else self.host.ip
+        old = self.own_network
+        known = self.cluster_node.address if self.cluster_node else self.host.ip
         return network.management_uplinks(old, known) if old is not None else frozenset()
 
     @property
     def is_in_new_network(self) -> bool:
         """Whether the host's new static address is outside all subnets that `own_network` has."""
-        old, wanted = self.own_network, self.host.options.address
+        old = self.own_network
+        wanted = self.host.options.address
         if old is None or wanted is None:
             return False
         return not any(wanted.cidr.ip in interface.network for interface in network.addresses(old))

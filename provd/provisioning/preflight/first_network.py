@@ -51,7 +51,8 @@ def first_network(system: SystemFiles, way: list[Uplink], cards: Mapping[str, st
     """
     if not way:
         return None
-    tag, mode = tag_number(way[0].tag), way[0].bond_mode
+    tag = tag_number(way[0].tag)
+    mode = way[0].bond_mode
     if tag is None and mode is None:
         return None
     bond = way[0].bond if re.fullmatch("bond[0-9]{1,4}", way[0].bond) else SPARE_BOND
@@ -69,7 +70,8 @@ def keeps_guest_network(system: SystemFiles, way: Iterable[Uplink], first: First
 
     `way` are the uplinks of the old management address. It is also true if `system` has no vmbr0.
     """
-    stanzas, tag = network.stanzas(system), "" if first.bridge_vids else str(first.tag)
+    stanzas = network.stanzas(system)
+    tag = "" if first.bridge_vids else str(first.tag)
     before = {(uplink.card, uplink.tag) for uplink in guest_uplinks(stanzas, BRIDGE)}
     return all(stanza.name != BRIDGE for stanza in stanzas) or any(
         (uplink.card, tag) in before for uplink in way

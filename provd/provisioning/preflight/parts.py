@@ -22,7 +22,9 @@ def build_preflight(
     host_os: HostOsParts,
     cluster: ClusterParts,
 ) -> Preflight:
-    config, admin, connection = core.config, proxmox.admin, proxmox.connection
+    config = core.config
+    admin = proxmox.admin
+    connection = proxmox.connection
     neighbours = baremetal.boot.neighbours
     return Preflight(
         config=config,

@@ -91,7 +91,8 @@ class RestorationReader:
         """
         pinned = self.old_system.store.read(lambda db: config_backup.pinned(db, facts.host.id))
         restore = restore or (pinned.facts.restore if pinned is not None else Restore.ESSENTIALS)
-        found, saved = Restoration(restore=restore, script_problem=await self._script_problem(facts)), None
+        found = Restoration(restore=restore, script_problem=await self._script_problem(facts))
+        saved = None
         found = evolve(
             found, released_disks=self.old_system.store.read(lambda db: _released_disks(db, pinned))
         )

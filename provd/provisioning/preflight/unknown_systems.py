@@ -34,7 +34,8 @@ class UnknownSystems:
 
         `known` addresses belong to others and are skipped. provd only probes in its own network.
         """
-        pxe, wanted = self.config.pxe, host.options.address
+        pxe = self.config.pxe
+        wanted = host.options.address
         candidates = {*self.addresses_of(host.mac), *([wanted.cidr.ip] if wanted is not None else [])}
         near = {str(ip) for ip in candidates if ip.is_loopback or (pxe.enabled and ip in pxe.lan[1])}
         if pxe.enabled:

@@ -130,7 +130,8 @@ class PreflightView(TypedDict):
 def report_view(report: PreflightReport, facts: RebuildFacts, steps: Sequence[str] = ()) -> PreflightView:
     """Build the API's view of a preflight: its verdict and checks, and the affected disks and guests."""
     erases = [] if isinstance(facts.plan, NoPlan) else list(facts.plan.disks)
-    selection, guests = facts.disk_selection, plan_guests(facts.stop_request, facts)
+    selection = facts.disk_selection
+    guests = plan_guests(facts.stop_request, facts)
     backups = BackupPlan.of(facts.stop_request, facts)
     serials = [stable_name(disk, selection.latest.disks) for disk in selection.chosen]
     restarting = [move.guest for move in guests.moves if move.way is MigrationMode.RESTARTS]

@@ -133,7 +133,8 @@ def _reasons(evidence: Evidence) -> Iterator[LikelyCause]:
 
 def _not_booted(evidence: Evidence) -> Iterator[LikelyCause]:
     """Yield the likely reasons why the machine has not fetched its boot script."""
-    boot, last = evidence.boot_since, evidence.last
+    boot = evidence.boot_since
+    last = evidence.last
     if boot is not None:
         yield LikelyCause(f"The machine {boot.contact.message}, but did not fetch its boot script.", boot.at)
         return

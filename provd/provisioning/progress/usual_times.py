@@ -104,7 +104,8 @@ class UsualTimes:
         if done == self._read_at:
             return
         changes = self._store.read(lambda db: activity.state_changes(db, REBUILDS))
-        self._read_at, self._of_all = done, stays(changes)
+        self._read_at = done
+        self._of_all = stays(changes)
         types = {change.server_type for change in changes}
         self._by_type = {
             name: stays(change for change in changes if change.server_type == name) for name in types

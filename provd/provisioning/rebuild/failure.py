@@ -19,8 +19,10 @@ NOTHING_ERASED = "Nothing was erased"
 
 def explain_failure(context: Context, reason: Reason) -> Reason:
     """Add how far the boot has got, whether anything was erased, where the node is, and what to try next."""
-    read, operation = context.store.read, context.operation
-    evidence, advice = list(reason.evidence), list(reason.advice)
+    read = context.store.read
+    operation = context.operation
+    evidence = list(reason.evidence)
+    advice = list(reason.advice)
     is_noteworthy = context.ending is Outcome.FAILED or context.departure is not None
     if BOOTS[context.host.state] is Boots.INSTALLER and is_noteworthy and not context.was_paused:
         facts = [read(lambda db: describe_boot(db, operation.id))]

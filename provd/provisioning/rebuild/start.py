@@ -194,7 +194,9 @@ def _require_archive(facts: RebuildFacts, entry: RolloutNode) -> None:
 
     The archives of the nodes before it may have filled provd's disk.
     """
-    announced, now, is_gone = entry.unarchived, facts.restoration.unarchived, not facts.is_online
+    announced = entry.unarchived
+    now = facts.restoration.unarchived
+    is_gone = not facts.is_online
     if announced is None or (entry.is_archived and is_gone):
         return
     if facts.restoration.present is None:
@@ -258,7 +260,8 @@ def check_selection(host_ids: Sequence[HostId]) -> None:
 
 def _safeguards(facts: RebuildFacts, report: PreflightReport) -> Safeguards:
     """Return what the rebuild must ensure before the node leaves, and what the operator has overridden."""
-    ceph, backups = runs_ceph(facts), BackupPlan.of(facts.stop_request, facts)
+    ceph = runs_ceph(facts)
+    backups = BackupPlan.of(facts.stop_request, facts)
     return Safeguards(
         ceph=ceph,
         overridden=tuple(check.name for check in report.blockers),

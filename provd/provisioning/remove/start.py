@@ -71,7 +71,8 @@ class DecommissionStarter:
         """
         self._connection.ssh_logins.forget()
         facts = await self._preflight.collect_node(host.id, password)
-        survey, node = facts.survey, facts.cluster_node
+        survey = facts.survey
+        node = facts.cluster_node
         if isinstance(survey, NoAnswer):
             raise ClusterFailed(f"provd cannot ask the cluster: {survey}")
         _check_machine(host, await self._preflight.recognize(host, survey, password), wipe=wipe)

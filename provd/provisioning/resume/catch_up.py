@@ -26,7 +26,8 @@ async def record_moved_guests(context: Context) -> None:
     Then they are returned, or the host lists them as unfinished steps. Guests that HA manages are left out,
     because HA returns them.
     """
-    departure, admin = context.departure, context.services.admin
+    departure = context.departure
+    admin = context.services.admin
     had = context.store.read(lambda db: baselines.of(db, context.operation.id)).guests
     if not had or departure is None or departure.guests is Guests.STAY or context.has_done(MOVE_GUESTS.name):
         return
@@ -70,9 +71,11 @@ def _mark_restore_unfinished(context: Context, runs_ceph: bool, change: Change) 
 
     If the pinned configuration backup has no files, a copy of the latest one is pinned instead.
     """
-    db, host_id = change.db, context.host_id
+    db = change.db
+    host_id = context.host_id
     departures.set_stage(db, context.operation.id, Stage.LEFT)
-    pinned, latest = config_backup.pinned(db, host_id), config_backup.latest(db, host_id)
+    pinned = config_backup.pinned(db, host_id)
+    latest = config_backup.latest(db, host_id)
     if pinned is None or latest is None:
         return
     if not pinned.has_archive:

@@ -56,7 +56,8 @@ async def require_current(context: Context) -> None:
 
     Raises `Conflict` if it would harm what its host is today, or if that is unknown.
     """
-    operation, read = context.operation, context.store.read
+    operation = context.operation
+    read = context.store.read
     if operation.kind not in _TAKE_THE_MACHINE or not context.services.access.exists:
         return
     if context.host.state in ANSWERED and not context.must_leave:
@@ -82,8 +83,11 @@ async def _compare(context: Context, cluster: Cluster) -> None:
     It may have joined or left the cluster, be online unexpectedly, have an outdated configuration backup or
     new guests, or its machine may have become another node.
     """
-    operation, node, read = context.operation, context.node, context.store.read
-    admin, entry = context.services.admin, cluster.node(node)
+    operation = context.operation
+    node = context.node
+    read = context.store.read
+    admin = context.services.admin
+    entry = cluster.node(node)
     baseline = read(lambda db: baselines.of(db, operation.id))
     is_reinstalled = entry is not None and await admin.is_reinstalled(entry, baseline)
     departure = context.departure

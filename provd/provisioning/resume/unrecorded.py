@@ -33,7 +33,9 @@ def derive_rows(
 
     A running operation repeats its current phase. One that has ended gets a row for each phase.
     """
-    kind, options, starts = kinds[operation.kind], _options(db, operation), _starts(db, operation)
+    kind = kinds[operation.kind]
+    options = _options(db, operation)
+    starts = _starts(db, operation)
     if operation.active and operation.host_id is not None:
         host = hosts.get(db, operation.host_id)
         rows = kind.plan(situation_of(host, options))
@@ -78,7 +80,8 @@ def _with_profile_steps(db: Db, operation: Operation, rows: list[StepRow]) -> li
 
 def _options(db: Db, operation: Operation) -> OperationOptions:
     """Reconstruct the options of an old operation from its stored wipe and departure."""
-    wipe, departure = wipes.find(db, operation.id), departures.of(db, operation.id)
+    wipe = wipes.find(db, operation.id)
+    departure = departures.of(db, operation.id)
     options = WipeOptions(disks=wipe.disks) if wipe is not None else OperationOptions()
     if departure is None:
         return options

@@ -88,7 +88,8 @@ class CheckedSelftest:
         if self.order is None:
             return ""
         test = self.order.test
-        model, place = test.model, test.place
+        model = test.model
+        place = test.place
         return (
             f"provd creates a virtual machine on {place.node}: {size(test.memory_mib << 20)} of memory, "
             f"disks on {place.storage}, network on {place.network}. It installs {test.image} there as on "
@@ -238,7 +239,8 @@ class SelftestChecks:
         A running node is read as a rebuild would read it. For other hosts, what provd knows counts. Plan and
         model are None if the host cannot be installed as configured.
         """
-        name, firmware = host.hostname, None
+        name = host.hostname
+        firmware = None
         if node is not None and isinstance(node.offer, NodeOffer):
             machine = await self.machines.admin.machine_of(node.name)
             firmware = node.offer.firmware
@@ -269,7 +271,8 @@ class SelftestChecks:
 
     def _check_installer(self, image: Image | None, plan: InstallPlan, model: Model) -> list[Check]:
         """Return the checks that object to the test's image or to provd's PXE boot. Empty if all is well."""
-        config, checks = self.config, []
+        config = self.config
+        checks = []
         if image is None and not config.proxmox.installer_url:
             advice = "Get one: `provd image download`."
             checks.append(impossible("image", f"There is no image of {plan.product.label}.", advice=advice))
@@ -364,7 +367,8 @@ def _order(test: Selftest, plan: InstallPlan) -> SelftestOrder:
 
     Address, NIC and sizes belong to the real machine, so they are left out.
     """
-    disks, given = test.vm.system_disks(test.model.disks), plan.disk_options
+    disks = test.vm.system_disks(test.model.disks)
+    given = plan.disk_options
     return SelftestOrder(
         test=test,
         options=HostOptions(

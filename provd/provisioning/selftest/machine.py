@@ -54,7 +54,8 @@ def _data_line(vm: Vm) -> str:
 
 def _options(test: Selftest) -> list[str]:
     """Return the `qm` arguments for the test machine's name, firmware, CPU, memory, NIC and identity."""
-    vm, place = test.vm, test.place
+    vm = test.vm
+    place = test.place
     tag = "" if place.vlan is None else f",tag={place.vlan}"
     return _as_arguments(
         {
@@ -81,7 +82,8 @@ def _disks(test: Selftest) -> list[str]:
 
     They are SATA disks, because udev and the live system read different serial numbers from SCSI disks.
     """
-    model, storage = test.model, test.place.storage
+    model = test.model
+    storage = test.place.storage
     system = {
         f"sata{number}": f"{storage}:{DISK_GIB},serial={serial},backup=0"
         for number, serial in enumerate(test.vm.system_disks(model.disks), start=1)

@@ -94,9 +94,11 @@ class SelftestMachines:
             if record.is_gone:
                 return record
             try:
-                is_gone, note = True, await self._destroy(record)
+                note = await self._destroy(record)
+                is_gone = True
             except ClusterFailed as exc:
-                is_gone, note = False, str(exc).rstrip(".")
+                note = str(exc).rstrip(".")
+                is_gone = False
             return await self.app_state.change(partial(_save_cleanup_result, record, is_gone, note))
 
     async def destroy_now(self, operation_id: OperationId) -> SelftestRecord:

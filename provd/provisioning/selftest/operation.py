@@ -51,7 +51,8 @@ def _start(
 
     Raises `Conflict` if another test has just started.
     """
-    db, test = change.db, options.order.test
+    db = change.db
+    test = options.order.test
     if any(other.kind is operation.kind and other != operation for other in operations.active(db)):
         raise Conflict("another test installation has just started")
     image = images.get(db, test.image_id) if test.image_id is not None else None
@@ -74,7 +75,8 @@ def _explain(context: Context, reason: Reason) -> Reason:
 
     The advice of the shared steps is about real hosts, so it is replaced.
     """
-    record, operation = selftest.record_of(context), context.operation
+    record = selftest.record_of(context)
+    operation = context.operation
     rows = context.store.read(lambda db: steps.of(db, operation.id))
     failed = next((row for row in rows if row.outcome is Outcome.FAILED), None)
     if failed is None or context.ending is not Outcome.FAILED:

@@ -73,7 +73,8 @@ def best_placement(candidates: Sequence[CandidateNode], needs: VmNeeds) -> VmPla
 
 def place_on(node: CandidateNode, needs: VmNeeds) -> VmPlacement:
     """Check whether the node can run the test machine, and choose its storage and bridge there."""
-    offer, usable = node.offer, _check_node(node)
+    offer = node.offer
+    usable = _check_node(node)
     if usable.blocks or isinstance(offer, NoAnswer):
         return VmPlacement(node.name, [usable])
     storage, room = _choose_storage(node.name, offer, needs)
@@ -88,7 +89,8 @@ def place_on(node: CandidateNode, needs: VmNeeds) -> VmPlacement:
 
 def _check_node(node: CandidateNode) -> Check:
     """Check that the node is available, was read, and can run x86-64 virtual machines with KVM."""
-    name, offer = node.name, node.offer
+    name = node.name
+    offer = node.offer
     if node.busy:
         return impossible("node", f"{name} {node.busy}.", advice=OTHER_NODE)
     if isinstance(offer, NoAnswer):

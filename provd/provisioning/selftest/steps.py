@@ -52,7 +52,8 @@ async def _keep_or_destroy(context: Context) -> None:
 
     A cancelled test keeps nothing, and neither does one whose machine has nothing to show.
     """
-    record, machines = record_of(context), context.services[SelftestMachines]
+    record = record_of(context)
+    machines = context.services[SelftestMachines]
     has_screen = context.has_done(START_MACHINE.name) and record.proof is None
     keeps = record.test.keep_minutes and has_screen and context.ending is Outcome.FAILED
     if not keeps or await machines.state(record) == DESTROYED:

@@ -56,7 +56,8 @@ def unread(installed: Installed) -> Iterator[str]:
 
 def faults(test: Selftest, installed: Installed, data_digest: str) -> Iterator[str]:
     """Yield a sentence for each fault of the new system: a changed data disk, or wrong firmware or layout."""
-    model, layout = test.model, installed.layout
+    model = test.model
+    layout = installed.layout
     if installed.data_digest not in (None, data_digest):
         yield "The installation has changed the data disk."
     if installed.firmware is not None:

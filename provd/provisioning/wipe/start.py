@@ -98,7 +98,8 @@ class WipeStarter:
 
         def decide(change: Change) -> None:
             """Store and log the operator's selection of disks."""
-            operation, wipe = operations.get(change.db, operation_id), wipes.find(change.db, operation_id)
+            operation = operations.get(change.db, operation_id)
+            wipe = wipes.find(change.db, operation_id)
             if not operation.active or wipe is None or wipe.machine is None:
                 raise Conflict(f"operation {operation_id} does not wait for a selection of disks")
             _check_name(operation.hostname, hostname)
@@ -137,7 +138,8 @@ class WipeStarter:
 
 def _check_cluster(host: Host, lookup: Lookup) -> Check:
     """Return a check that blocks the wipe if the host is or may be a node of the cluster."""
-    survey, other = lookup.survey, other_node(host.hostname, lookup)
+    survey = lookup.survey
+    other = other_node(host.hostname, lookup)
     if lookup.is_only_node(host.hostname):
         return impossible(
             "cluster",

@@ -273,7 +273,8 @@ class ApiClient:
         `quorate` in `/cluster/status` can be minutes old: each API worker caches it until the nodes change
         (pve-cluster 9.1, cfs_update).
         """
-        reply, asked = await self.get(HA_STATUS), f"{self.name}{HA_STATUS}"
+        reply = await self.get(HA_STATUS)
+        asked = f"{self.name}{HA_STATUS}"
         for row in rows(reply, asked):
             if row.get("type") == "quorum":
                 return parse(QuorumRow, row, asked).quorate, reply

@@ -45,7 +45,8 @@ class Retries:
 
         Raises like `ask`.
         """
-        deadline, pauses = trio.current_time() + REPEAT_SECONDS, Pauses(longest=1.0)
+        deadline = trio.current_time() + REPEAT_SECONDS
+        pauses = Pauses(longest=1.0)
         while True:
             try:
                 response = await ask()

@@ -17,8 +17,10 @@ from provd.proxmox.api.client import CorosyncFiles
 from provd.proxmox.ssh.shell import shell
 from provd.store.deprecated.running_operations import PVECM_ADD_LOG
 
-NOT_STARTED, RUNNING = 3, 0
-"""Exit statuses of `progress_command`. Any other: the join has ended."""
+# Exit statuses of `progress_command`. Any other: the join has ended.
+NOT_STARTED = 3
+RUNNING = 0
+
 WAITING_FOR_QUORUM = "waiting for quorum"
 JOINED = "joined"
 

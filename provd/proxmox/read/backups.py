@@ -145,7 +145,8 @@ def is_foreign(content: BackupContent, guest: StoredGuest) -> bool:
     (pve-guest-common, GuestIdentity.pm). A VM's UUID then still proves its backups from before that time.
     Names and MAC addresses do not, because owners give them to a new guest again.
     """
-    saved, current = content.config, guest.config
+    saved = content.config
+    current = guest.config
     if saved.has_other_uid(current):
         registered_ms = current.options("meta").get("rtime", "")
         is_earlier = (

@@ -73,7 +73,8 @@ async def _listed_by(api: ApiClient, node: str) -> frozenset[str]:
     hosts: set[str] = set()
     for kind in ("mon", "mgr", "mds", "osd"):
         path = f"/nodes/{quote(node, safe='')}/ceph/{kind}"
-        data, asked = await api.get(path), f"{api.name}{path}"
+        data = await api.get(path)
+        asked = f"{api.name}{path}"
         if kind == "osd":
             data = [data.get("root") if isinstance(data, dict) else None]
         hosts.update(_hosts(data, asked))

@@ -174,7 +174,8 @@ def _with_lvm(layout: Layout, values: Mapping[str, str], hdsize: float | None) -
 
 def _with_zfs(layout: Layout, values: Mapping[str, str], hdsize: float | None) -> Layout:
     """Add the root pool's RAID level and ZFS options to the layout, or an obstacle such as encryption."""
-    status, count = values.get("POOL", ""), len(layout.disks)
+    status = values.get("POOL", "")
+    count = len(layout.disks)
     # zpool-status(8) indents each top-level vdev by two spaces.
     vdevs = [re.sub(r"-\d+$|^/.*", "", name) for name in re.findall(r";\t  (\S+)", status)]
     levels = {"": "raid0", "mirror": "raid1" if len(vdevs) == 1 else "raid10"}

@@ -127,7 +127,8 @@ def parse_description(output: str) -> Machine:
         disks=tuple(disk for disk in disks if disk.device),
     )
     names = _volume_groups(firmware.get("VOLUME_GROUPS", ""))
-    root, place = firmware.get("ROOT", ""), firmware.get("BACKUPS_ON", "")
+    root = firmware.get("ROOT", "")
+    place = firmware.get("BACKUPS_ON", "")
     root_pool = root.partition("/")[0]
     same_group = root.startswith("/dev/mapper/") and place.partition("-")[0] == root.partition("-")[0]
     same_pool = root_pool and place.partition("/")[0] == root_pool

@@ -63,7 +63,8 @@ for file in qemu-server/*.conf lxc/*.conf; do
 done
 """
 
-_RESOURCES, _STORAGES = "/cluster/resources", "/storage"
+_RESOURCES = "/cluster/resources"
+_STORAGES = "/storage"
 _REPLICATION = "/cluster/replication"
 _HA_RULES = ("/cluster/ha/rules", "/cluster/ha/groups")
 """A release may have only one of them."""
@@ -249,7 +250,8 @@ def _migration(
     `used` is the memory that it uses, in bytes.
     """
     config = GuestConfig.parse(answers.text(f"{guest.vmid}.conf"))
-    answer, nowhere = answers.text(_preconditions_path(guest)), Migration(guest=guest, nodes=frozenset())
+    answer = answers.text(_preconditions_path(guest))
+    nowhere = Migration(guest=guest, nodes=frozenset())
     if not config.settings:
         return evolve(nowhere, obstacle="it is gone", under_way=True)
     if lock := config.settings.get("lock"):
@@ -327,7 +329,8 @@ def _container(
     guest: Guest, config: GuestConfig, storages: Sequence[ResourceRow], replicated: Collection[str]
 ) -> Migration:
     """Work out how a container can migrate, from its configuration."""
-    volumes, mounts = {}, {}
+    volumes = {}
+    mounts = {}
     nodes = {row.node for row in storages}
     for volume in config.volumes():
         if volume.storage:

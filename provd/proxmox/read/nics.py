@@ -30,7 +30,8 @@ async def read_nics(api: ApiClient, node: str) -> tuple[Link, ...]:
     Returns none unless every NIC has such a name. Raises `ClusterFailed`.
     """
     path = f"/nodes/{quote(node, safe='')}/network"
-    data, asked = await api.get(path), f"{api.name}{path}"
+    data = await api.get(path)
+    asked = f"{api.name}{path}"
     nics = []
     for row in rows(data, asked):
         if row.get("type") != "eth" or not row.get("exists"):
@@ -50,7 +51,8 @@ async def read_nics_in_report(api: ApiClient, node: str) -> tuple[Link, ...]:
     Raises `ClusterFailed`, also if it lists none.
     """
     path = f"/nodes/{quote(node, safe='')}/report"
-    data, asked = await api.get(path), f"{api.name}{path}"
+    data = await api.get(path)
+    asked = f"{api.name}{path}"
     nics = parse_ip_address(data) if isinstance(data, str) else ()
     if not nics:
         raise unexpected(asked, "no network card")

@@ -43,7 +43,8 @@ class OwnGuest:
 
         This is for when `update` is refused or runs out of time.
         """
-        own, running = set(self._macs()), (guest for guest in guests if guest.status == "running")
+        own = set(self._macs())
+        running = (guest for guest in guests if guest.status == "running")
         self.last = self.last or next(
             (guest for guest in running if own.intersection(macs.get(guest.vmid, ()))), None
         )

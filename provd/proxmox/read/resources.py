@@ -60,7 +60,8 @@ class Space:
 async def read_offers(run: Run, snippets: Collection[str]) -> Offers:
     """Read what the nodes offer to guests. Any node can tell, also without quorum. Raises `ClusterFailed`."""
     answers = await query_cluster(run, _MAPPINGS.values())
-    mappings, unread = set[tuple[str, str]](), {}
+    mappings = set[tuple[str, str]]()
+    unread = {}
     for kind, path in _MAPPINGS.items():
         try:
             for row in answers.table(_MappingRow, path):

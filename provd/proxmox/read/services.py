@@ -107,7 +107,8 @@ def candidates(
     configuration and from `known`.
     """
     for guest in guests:
-        config, old = configs.get(guest.vmid), known.candidates.get(guest.vmid)
+        config = configs.get(guest.vmid)
+        old = known.candidates.get(guest.vmid)
         settings = config.settings if config is not None else {}
         if not guest.template and not is_true(settings.get("template")):
             yield KnownGuest(

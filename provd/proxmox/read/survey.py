@@ -56,7 +56,8 @@ async def survey(
 
     Raises `ClusterFailed` if the nodes, their votes or the release are inaccessible.
     """
-    status, permissions = status or await api.status(), SharedAnswers()
+    status = status or await api.status()
+    permissions = SharedAnswers()
     configured = await api.config_nodes()
     release = parse(survey_parse.VersionRow, await api.get("/version"), f"{api.name}/version").version
     read = SurveyReader(api)
@@ -103,7 +104,8 @@ async def survey(
     ceph = found.pop("ceph_nodes", None)
     if kept is not None:
         certificates = {cert.node: cert for cert in kept.certificates}
-        releases, processors = dict(kept.releases), dict(kept.processors)
+        releases = dict(kept.releases)
+        processors = dict(kept.processors)
         ceph = CephNodes(kept.ceph_nodes) if kept.ceph_nodes is not None else None
     return Survey(
         at=clock.now(),

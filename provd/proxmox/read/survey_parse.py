@@ -39,7 +39,8 @@ CONSOLES = frozenset({"vncproxy", "vncshell", "spiceproxy", "spiceshell", "termp
 TOP_LEVEL = frozenset({"/access", "/nodes", "/storage"})
 """Paths that Proxmox VE always lists for users with any privilege there."""
 
-OWN_CERTIFICATE, CLUSTER_CERTIFICATE = "pveproxy-ssl.pem", "pve-ssl.pem"
+OWN_CERTIFICATE = "pveproxy-ssl.pem"
+CLUSTER_CERTIFICATE = "pve-ssl.pem"
 
 
 @frozen(kw_only=True)
@@ -177,7 +178,8 @@ class StorageSettings:
         A storage with a second server gets no `server`, because it does not depend on one alone.
         """
         portal = re.sub(r"^(\[.*\]|[^:]*):\d+$", r"\1", self.portal)
-        share, datastore = self.share and f"smb:{self.share}", self.datastore and f"pbs:{self.datastore}"
+        share = self.share and f"smb:{self.share}"
+        datastore = self.datastore and f"pbs:{self.datastore}"
         return Storage(
             id=self.storage,
             kind=self.type,
@@ -287,7 +289,8 @@ def parse_qdevice(data: object, nodes: int, asked: str) -> tuple[int, bool]:
     device = _mapping(data, asked)
     if not device:
         return 0, True
-    algorithm, state = device.get("Algorithm"), device.get("State")
+    algorithm = device.get("Algorithm")
+    state = device.get("State")
     if not algorithm or not isinstance(algorithm, str) or not isinstance(state, str):
         raise unexpected(asked, "a QDevice without algorithm or state")
     last_man = "last man" in algorithm.lower() or "lms" in algorithm.lower()

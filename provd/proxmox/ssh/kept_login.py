@@ -100,12 +100,14 @@ class KeptLogins:
         Returns None if there is none or the test fails. A failed test also discards the node's other logins.
         """
         for login in self._logins:
-            session, is_same = login.idle_session, (login.node, login.parameters) == (node, parameters)
+            session = login.idle_session
+            is_same = (login.node, login.parameters) == (node, parameters)
             if session is not None and is_same and not login.lifetime.cancel_called:
                 break
         else:
             return None
-        login.idle_session, login.lifetime.deadline = None, inf
+        login.idle_session = None
+        login.lifetime.deadline = inf
         is_usable = False
         try:
             with trio.move_on_after(RESPONSE_SECONDS), suppress(SshFailed):

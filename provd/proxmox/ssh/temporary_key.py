@@ -90,10 +90,13 @@ class TemporaryKeys:
         """Return SSH access to this address with the operation's key, or with that of the rebuild that it
         continues. Raises `SshFailed` if the address, the key or the host keys are missing.
         """
-        host, read = context.host, context.store.read
-        owner, sealed = context.operation.id, read(lambda db: operations.key(db, context.operation.id))
+        host = context.host
+        read = context.store.read
+        owner = context.operation.id
+        sealed = read(lambda db: operations.key(db, context.operation.id))
         if sealed is None and (retry := read(lambda db: rejoins.of(db, host.id, now()))) is not None:
-            owner, sealed = retry.operation_id, retry.key
+            owner = retry.operation_id
+            sealed = retry.key
         if address is None or sealed is None or not host_keys:
             raise SshFailed(f"{host.hostname} called home without an address or its host keys")
         return HostSsh(

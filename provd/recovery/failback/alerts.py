@@ -22,7 +22,8 @@ def of_rescued(db: Db, host_ids: Collection[HostId], online: Collection[str]) ->
     For a host that is offline or busy, both alerts are reported as `Unseen`.
     """
     for host in hosts.some(db, host_ids):
-        name, guests = host.hostname, failback.of(db, host.id)
+        name = host.hostname
+        guests = failback.of(db, host.id)
         if name not in online or operations.active_on(db, host.id) is not None:
             yield from (Unseen(name=alert, subject=name) for alert in ("return", "old_volumes"))
             continue

@@ -24,7 +24,8 @@ def planner_for(
     db: Db, host_id: HostId, observation: HomeObservation, admin: ClusterAdmin, protection: Protection
 ) -> Planner:
     """Build the failback planner for a host, which knows the nodes that are busy or in maintenance."""
-    name, own = hosts.get(db, host_id).hostname, protection.own_guest.last
+    name = hosts.get(db, host_id).hostname
+    own = protection.own_guest.last
     others = (operation for operation in operations.active(db) if operation.host_id != host_id)
     closed = {
         other.hostname: f"{other.hostname} is busy with {other.noun} {other.id}: wait for that"
@@ -72,7 +73,8 @@ def discard(change: Change, host_id: HostId, words: Collection[str], by: str) ->
     The ID of a paused guest without recorded volumes means those that provd has not seen yet. Raises
     `Conflict` during a rescue or failback of the host, and `NotFound` for an unknown volume.
     """
-    db, name = change.db, idle_host(change.db, host_id)
+    db = change.db
+    name = idle_host(change.db, host_id)
     paused = {vmid for host, vmid in unfinished_steps.guests_with_paused_replication(db) if host == name}
     recorded = failback.old_volumes(db, host_id)
     unseen = {vmid for vmid in paused if str(vmid) in words} - {unused.guest.vmid for unused in recorded}
@@ -101,7 +103,8 @@ def idle_host(db: Db, host_id: HostId) -> str:
 
     Other operations are allowed, because they can be waiting for the owner's choice.
     """
-    host, active = hosts.get(db, host_id), operations.active_on(db, host_id)
+    host = hosts.get(db, host_id)
+    active = operations.active_on(db, host_id)
     if active is not None and active.kind in (Kind.RESCUE, Kind.FAILBACK):
         raise Conflict(f"{host.hostname} is busy with {active.noun} {active.id}")
     return host.hostname

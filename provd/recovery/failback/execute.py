@@ -68,10 +68,12 @@ class GuestFailback:
 
         The guest must be on its original node and must not be locked.
         """
-        context, guest = self.context, next(iter(unused_volumes)).guest
+        context = self.context
+        guest = next(iter(unused_volumes)).guest
         is_recorded = self.vmid in context.store.read(lambda db: failback.of(db, context.host_id))
         planner = await self._observe(guest)
-        home, stored = planner.observation.home, planner.observation.stored(guest)
+        home = planner.observation.home
+        stored = planner.observation.stored(guest)
         if stored is None or stored.node != home.node:
             raise ClusterFailed(f"migrate it to {home.node} first" if stored else "it no longer exists")
         if lock := stored.config.settings.get("lock"):
@@ -106,7 +108,8 @@ class GuestFailback:
 
     async def _observe(self, guest: RescuedGuest) -> Planner:
         """Observe the guest and its original node anew, and return a planner for that state."""
-        context, services = self.context, self.context.services
+        context = self.context
+        services = self.context.services
         observation = await observe_and_save(context, guest)
         if (stored := observation.stored(guest)) and stored.node in observation.view.online:
             runs = await guests.is_running(
@@ -155,7 +158,8 @@ class GuestFailback:
 
         Return the plan with the guest's new configuration.
         """
-        stored, node = plan.stored, planner.observation.home.node
+        stored = plan.stored
+        node = planner.observation.home.node
         assert stored is not None
         if plan.placement is None:
             return await self._reconfigure(plan)
@@ -175,7 +179,8 @@ class GuestFailback:
 
         Return the plan with the configuration that was read back. Without such changes, nothing happens.
         """
-        stored, lines = plan.stored, plan.devices.lines
+        stored = plan.stored
+        lines = plan.devices.lines
         if stored is None or not (lines or plan.moves):
             return plan
         keys = ", ".join([*plan.moves, *dict(lines)])
@@ -197,7 +202,9 @@ class GuestFailback:
 
         If some devices could not come back yet, a record with those remains for a later failback.
         """
-        db, host_id, waiting = change.db, self.context.host_id, plan.devices.waiting
+        db = change.db
+        host_id = self.context.host_id
+        waiting = plan.devices.waiting
         used = {volume.name for volume in plan.stored.config.volumes()} if plan.stored else set()
         rest = [volume for volume in plan.guest.volumes if volume.name not in used]
         later = tuple(volume for volume in rest if volume.key in dict(waiting))

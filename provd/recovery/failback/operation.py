@@ -34,7 +34,8 @@ def resolve_orders(db: Db, host: Host, orders: ReturnOrders) -> ReturnOrders:
 
     Empty orders mean all rescued guests of the host. Raises `Invalid`, `NotFound` and `Conflict`.
     """
-    name, away = host.hostname, failback.of(db, host.id)
+    name = host.hostname
+    away = failback.of(db, host.id)
     if unknown := set(orders.guests) - away.keys():
         raise Invalid(f"guest {min(unknown)} does not wait for a return to {name}", "guests")
     old = chosen(failback.old_volumes(db, host.id), orders.use_old, name)
@@ -147,7 +148,8 @@ async def _return(context: Context) -> str:
         is_own = own is not None and vmid == own.vmid
         return is_own, bool(servers.of_guest(vmid)), vmid
 
-    problems, warnings = [], []
+    problems = []
+    warnings = []
     for vmid in sorted(vmids, key=return_order):
         label = labels.get(vmid, f"Guest {vmid}")
         await show(vmid, GuestStage.MOVING)

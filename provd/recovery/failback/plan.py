@@ -121,7 +121,8 @@ class Planner:
         Obstacles are an offline or closed node, a full pool and a lock. A guest whose restore never happened
         is marked as unrestored.
         """
-        home, stored = self.observation.home, self.observation.stored(guest)
+        home = self.observation.home
+        stored = self.observation.stored(guest)
         if stored is None or not guest.returns:
             return PlannedFailback(guest=guest)
         plan = PlannedFailback(guest=guest, stored=stored, devices=returned_devices(guest, stored, home))
@@ -175,7 +176,8 @@ class Planner:
 
         A node that has just started has not reported its storages yet.
         """
-        node, room = self.observation.home.node, {}
+        node = self.observation.home.node
+        room = {}
         for storage in (
             storage for storage in self.observation.home.listed if (node, storage) in migrations.inactive
         ):
@@ -189,7 +191,10 @@ class Planner:
         self, migrations: Migrations, plans: Mapping[int, PlannedFailback]
     ) -> dict[int, PlannedFailback]:
         """Return the plans of the migrating guests with placement, storage route, renames and obstacle."""
-        observation, each, ways, placed = self.observation, [], {}, {}
+        observation = self.observation
+        each = []
+        ways = {}
+        placed = {}
         for direct in migrations.each:
             vmid = direct.guest.vmid
             migration, ways[vmid] = storage_route.route_migration(
@@ -208,10 +213,8 @@ class Planner:
             if not migration.obstacle and size > migrations.room.get((observation.home.node, storage), size)
         }
         for placement in plan_return(evolve(migrations, each=each), observation.home.node):
-            vmid, obstacle = (
-                placement.guest.vmid,
-                placement.reason if placement.way is MigrationMode.STAYS else "",
-            )
+            vmid = placement.guest.vmid
+            obstacle = placement.reason if placement.way is MigrationMode.STAYS else ""
             if obstacle and vmid in short:
                 name = observation.home.node.lower()
                 obstacle += (
@@ -276,7 +279,8 @@ class Planner:
 
         Servers come before their clients.
         """
-        found, observation = [vmid], self.observation
+        found = [vmid]
+        observation = self.observation
         for server in (server for server in found if self.infrastructure_guests.of_guest(server)):
             served = (guest for guest in observation.configs.values() if server in self._servers_of(guest))
             running = (

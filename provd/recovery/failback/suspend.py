@@ -53,7 +53,8 @@ class GuestSuspension:
         """
         if not (plan.placement or plan.moves or plan.devices.lines):
             return
-        admin, node = self.context.services.admin, observation.configs[self.vmid].node
+        admin = self.context.services.admin
+        node = observation.configs[self.vmid].node
         services = [
             service
             for service in map(observation.view.service, (self.vmid, *plan.clients))
@@ -91,7 +92,9 @@ class GuestSuspension:
         It first waits for a migration or restart that has outlived its connection. What fails stays in the
         record.
         """
-        context, admin, record = self.context, self.context.services.admin, self.record
+        context = self.context
+        admin = self.context.services.admin
+        record = self.record
         for node in (await admin.cluster(None)).nodes:
             if node.online and node.name.lower() in (record.comes_from.lower(), context.host.hostname):
                 await self.output(node.name, commands.wait_command(self.vmid))
@@ -147,7 +150,8 @@ class GuestSuspension:
 
         Raises `ClusterFailed` if one stays off.
         """
-        server, problems = self.vmid, []
+        server = self.vmid
+        problems = []
         for vmid in vmids:
             if (guest := await self.stored(vmid)) is None:
                 continue
@@ -168,7 +172,8 @@ class GuestSuspension:
         A migration runs even a disabled job, and fails while the first run of a job copies the disks. The
         replication guard puts the removed jobs back.
         """
-        context, services = self.context, self.context.services
+        context = self.context
+        services = self.context.services
         for job in (
             job for job in observation.view.jobs_of(self.vmid) if job.target == observation.home.node
         ):

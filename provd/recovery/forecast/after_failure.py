@@ -134,7 +134,8 @@ class SimulatedRecoveryReader(RecoveryReader):
 
     async def remaining_data(self, place: str, node: str) -> RemainingData:
         """Return what the failure would leave of the data in a storage, a volume, or a path of `node`."""
-        storage, location = self.storages.get(place.partition(":")[0]), self.locate(place, node)
+        storage = self.storages.get(place.partition(":")[0])
+        location = self.locate(place, node)
         survival = survives(location, self.loss)
         if survival is Survival.WITH_GUEST:
             server = self.death.affected_guests[location.guests[0]]
@@ -195,7 +196,8 @@ class SimulatedRecoveryReader(RecoveryReader):
         Unless the export path identifies them, all count but its boot disk, which counts if it has no other.
         """
         volumes = self.known[server.vmid].volumes if server.vmid in self.known else ()
-        storage, system = self.storages.get(place.partition(":")[0]), boot_disk(server)
+        storage = self.storages.get(place.partition(":")[0])
+        system = boot_disk(server)
         data = [volume for volume in volumes if not volume.key.startswith(("efidisk", "tpmstate", "unused"))]
         data = [volume for volume in data if volume.key not in (system, EXCLUDE_PATH)]
         if server.kind == "lxc" and storage is not None and storage.export:

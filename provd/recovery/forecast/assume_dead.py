@@ -102,7 +102,8 @@ class AssumedDeath:
             evolve(guest, status="unknown") if guest.vmid in self.affected_guests else guest
             for guest in self.survey.guests or ()
         )
-        cluster, asked = cluster.with_off([self.node]), self.survey.asked
+        cluster = cluster.with_off([self.node])
+        asked = self.survey.asked
         if asked.partition(" ")[0] == self.node:
             asked = next((node.name for node in cluster.nodes if node.online), asked)
         return evolve(self.survey, asked=asked, cluster=cluster, guests=guests, tasks=())

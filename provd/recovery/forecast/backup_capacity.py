@@ -43,7 +43,8 @@ async def too_small_to_include(death: AssumedDeath, guest: StoredGuest, disk: Vo
 
 async def has_oversized_disk(death: AssumedDeath, guest: StoredGuest, storage: str) -> bool:
     """Whether one disk of the guest's backup is known to be larger than the free space of the storage."""
-    free, included = await _free(death, guest.node, storage), backed_up(guest)
+    free = await _free(death, guest.node, storage)
+    included = backed_up(guest)
     return free is not None and any(disk.size > free for disk in guest.disks if disk.key in included)
 
 

@@ -56,9 +56,12 @@ class Causes:
 
     async def backup_places(self) -> tuple[BackupPlace, ...]:
         """Describe each backup storage of the node: its location, servers, and the failures it survives."""
-        node, servers, places = self.death.node, self.death.today.infrastructure_guests, []
+        node = self.death.node
+        servers = self.death.today.infrastructure_guests
+        places = []
         for storage in self._storages(node):
-            name, parsed = storage.storage, storage.parsed()
+            name = storage.storage
+            parsed = storage.parsed()
             inside = f", namespace {storage.namespace}" if storage.namespace else ""
             if parsed.server:
                 location = f"{parsed.server}:{storage.export or storage.share or storage.datastore}{inside}"
@@ -79,7 +82,8 @@ class Causes:
 
     async def _cause(self, guest: GuestForecast, volume: VolumeForecast) -> Cause | None:
         """Return why this volume has no recent, usable copy. None if it has one or its server is at fault."""
-        today, stored = self.death.today, self.death.affected_guests[guest.vmid]
+        today = self.death.today
+        stored = self.death.affected_guests[guest.vmid]
         if volume.data_at is not None and volume.data_at - today.view.at > AHEAD:
             return Cause(GapReason.CLOCK)
         can_change = not is_true(stored.config.settings.get("template"))

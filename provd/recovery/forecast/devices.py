@@ -16,8 +16,11 @@ from provd.proxmox.read.guests import Run, StoredGuest
 from provd.proxmox.ssh.shell import shell
 
 _SCRIPT = files(__package__).joinpath("devices.sh").read_text()
-_STORAGE, _NVME, _DISPLAY, _USB = "0x01", "0x0108", "0x03", "0x0c03"
-"""The beginnings of PCI classes."""
+# The beginnings of PCI classes.
+_STORAGE = "0x01"
+_NVME = "0x0108"
+_DISPLAY = "0x03"
+_USB = "0x0c03"
 
 
 class DiskCarrier(StrEnum):
@@ -45,7 +48,8 @@ class NodeDevices:
 
     def holders(self, config: GuestConfig, key: str) -> Iterator[tuple[DiskCarrier, str]]:
         """Yield the kind and address of each device behind a `hostpci` or `usb` key that can hold data."""
-        options, bus = config.options(key, "host"), "usb" if key.startswith("usb") else "pci"
+        options = config.options(key, "host")
+        bus = "usb" if key.startswith("usb") else "pci"
         named = self.mappings.get(f"{bus}:{options.get('mapping', '')}") or [options.get("host", "")]
         for device in filter(None, ";".join(named).lower().replace("0x", "").split(";")):
             if bus == "pci":

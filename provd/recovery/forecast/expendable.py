@@ -19,7 +19,8 @@ async def mark(app_state: AppState, vmid: int, volume: str | None, by: str) -> N
     """
 
     def write(change: Change) -> None:
-        guest, old = _guest(change.db, vmid, volume), forecast.record(change.db)
+        guest = _guest(change.db, vmid, volume)
+        old = forecast.record(change.db)
         whole = Mark(
             vmid=vmid, kind=guest.kind, name=guest.name, identity=identity_of(guest), by=by, at=change.at
         )

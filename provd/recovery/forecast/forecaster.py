@@ -113,9 +113,11 @@ class Forecaster:
 
         With another key, a backup may not open. Each storage keeps the newest ones of a guest.
         """
-        by_id, counts = {guest.vmid: guest for guest in guests}, Counter[tuple[str, str, int, int]]()
+        by_id = {guest.vmid: guest for guest in guests}
+        counts = Counter[tuple[str, str, int, int]]()
         for listed in sorted(self._opened, key=lambda listed: listed.at, reverse=True):
-            name, guest = listed.storage, by_id.get(listed.vmid)
+            name = listed.storage
+            guest = by_id.get(listed.vmid)
             limit = UNFIT_READ if guest and why_unfit(self._opened[listed], guest) else BACKUPS_READ
             counts[key := (*listed.place, listed.vmid, limit)] += 1
             has_changed = _access(storages.get(name)) != _access(self._storages.get(name))
@@ -240,7 +242,8 @@ def _first_rescue(facts: RescueFacts) -> RescuePlan:
 
     HA takes its room there even where the plan prefers a newer backup.
     """
-    plan, guests = decide(facts, _CONFIRMED), {guest.vmid: guest.guest for guest in facts.guests}
+    plan = decide(facts, _CONFIRMED)
+    guests = {guest.vmid: guest.guest for guest in facts.guests}
     by_ha = [
         row for planned in plan.guests if (row := after_ha(planned, guests[planned.vmid])) is not planned
     ]

@@ -64,11 +64,14 @@ class RecoverySimulation:
         If a guest needs a second rescue, because its replica turns out better than the planned backup, return
         all guests that stay. Otherwise, and with `is_last`, return none.
         """
-        affected, refused, left = {guest.vmid: guest for guest in facts.guests}, [], []
+        affected = {guest.vmid: guest for guest in facts.guests}
+        refused = []
+        left = []
         uncompressed = UncompressedRoom(self.death.today.probe, facts)
         for row in rows:
             moment = self.moment(Way.RESCUE)
-            stored, guest = affected[row.vmid].stored, affected[row.vmid].guest
+            stored = affected[row.vmid].stored
+            guest = affected[row.vmid].guest
             row = after_ha(row, guest)
             if row.target and row.after:
                 guest = (await moment.recovery(stored, row.backup)).guest
@@ -128,7 +131,8 @@ class RecoverySimulation:
 
     async def missing_room(self) -> dict[int, MissingRoom]:
         """Return, by guest ID, the storage space that the restore in its best recovery would lack."""
-        found, at_home = {}, self.moment(Way.REPLACEMENT)
+        found = {}
+        at_home = self.moment(Way.REPLACEMENT)
         for vmid, guest in self.known.items():
             if guest.backup and guest.way is Way.RESCUE:
                 found[vmid] = self._missing_in_rescue.get(vmid)
@@ -273,7 +277,8 @@ def _as_planned(forecast: GuestForecast, row: PlannedGuest, guest: GuestConditio
 
 async def _forecast_in_place(moment: SimulatedRecoveryReader, stored: StoredGuest) -> GuestForecast:
     """Return the forecast for bringing a guest back on the node that it is on, from its disks or backup."""
-    guest, way = (await moment.recovery(stored)).guest, moment.way
+    guest = (await moment.recovery(stored)).guest
+    way = moment.way
     if guest.restore_obstacle or (guest.has_moved and guest.backup):
         way = Way.BY_HAND
     elif guest.has_moved and way is Way.REPLACEMENT:
@@ -370,7 +375,8 @@ async def _with_unread_nodes(moment: SimulatedRecoveryReader, forecast: GuestFor
 
     Another node can have a replica, also of a volume that backups leave out, or a backup of its own.
     """
-    stored, doubts = moment.death.affected_guests[forecast.vmid], dict[str, str]()
+    stored = moment.death.affected_guests[forecast.vmid]
+    doubts = dict[str, str]()
     if not (lost := {volume.key for volume in forecast.volumes if volume.origin is Origin.NOTHING}):
         return forecast
     for backup in [
@@ -378,10 +384,8 @@ async def _with_unread_nodes(moment: SimulatedRecoveryReader, forecast: GuestFor
         for backup in moment.opened
         if backup.vmid == forecast.vmid and backup.node not in ("", moment.node)
     ]:
-        storage, nodes = (
-            backup.volume.partition(":")[0],
-            [node for node in moment.view.online if node == backup.node],
-        )
+        storage = backup.volume.partition(":")[0]
+        nodes = [node for node in moment.view.online if node == backup.node]
         is_listed = moment.view.cluster is not None and moment.view.cluster.node(backup.node) is not None
         if is_listed and isinstance(await moment.backups_on(storage, nodes, stored), NoAnswer):
             doubts |= dict.fromkeys(backed_up(stored), f"{storage} of {backup.node}")
@@ -426,7 +430,8 @@ async def _with_doubts(moment: SimulatedRecoveryReader, forecast: GuestForecast)
 
     If the loss is certain, the message gets provd's assumptions about where the backups are kept.
     """
-    stored, forecast = moment.death.affected_guests[forecast.vmid], await _with_unread_nodes(moment, forecast)
+    stored = moment.death.affected_guests[forecast.vmid]
+    forecast = await _with_unread_nodes(moment, forecast)
     open_keys = {volume.key for volume in forecast.volumes if volume.origin is Origin.NOTHING} & {
         *backed_up(stored)
     }

@@ -58,7 +58,8 @@ async def unsaved(moment: SimulatedRecoveryReader, guest: StoredGuest) -> list[V
     places = [
         (path.key, path.path) for path in paths if holds_data(path.path) or path.path.startswith(groups)
     ]
-    mapped, devices = [path for path in config.paths() if path.is_mapped], passed_through(config)
+    mapped = [path for path in config.paths() if path.is_mapped]
+    devices = passed_through(config)
     found: list[VolumeForecast] = []
     if mapped or devices:
         node_devices = await _devices(moment, guest)

@@ -84,7 +84,8 @@ def _of_refusal(check: Check, facts: ReplacementFacts) -> Effect:
     """
     if check.needs_consent or check.name in _ANSWERED_THEN:
         return Effect(name=check.name, severity=Severity.NOTE, message=check.message)
-    severity, advice = Severity.OBSTACLE if check.final else Severity.NOTE, check.advice
+    severity = Severity.OBSTACLE if check.final else Severity.NOTE
+    advice = check.advice
     if blocks_pxe_boot(check):
         advice = (
             f"{advice.removesuffix(usb_stick_advice(facts.newcomer)).strip()} A USB stick works without this."
@@ -126,7 +127,8 @@ def of_limited_storages(death: AssumedDeath, guests: Mapping[int, GuestForecast]
 
 def of_quorum(death: AssumedDeath, plan: RescuePlan) -> Iterator[Effect]:
     """Yield an effect with advice if the cluster would have no quorum without the node."""
-    cluster, before = death.afterwards.cluster, death.survey.cluster
+    cluster = death.afterwards.cluster
+    before = death.survey.cluster
     if cluster is None or before is None or cluster.quorate:
         return
     message = f"Without {death.node}, the cluster has no quorum, so no guest can start."

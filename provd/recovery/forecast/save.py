@@ -21,7 +21,8 @@ def save_results(
 
     `found` has an entry for each node. A node without a result keeps its last one.
     """
-    last, old = forecast.everyone(change.db), forecast.record(change.db)
+    last = forecast.everyone(change.db)
+    old = forecast.record(change.db)
     results = [
         result if result.scenarios else evolve(last.get(result.node.lower(), result), problem=result.problem)
         for result in found

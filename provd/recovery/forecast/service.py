@@ -84,7 +84,9 @@ class Forecasts:
 
         It queries no other machine.
         """
-        last, nodes, marks = self.app_state.store.read_cached(forecasts.everyone), self._nodes(), self.marks()
+        last = self.app_state.store.read_cached(forecasts.everyone)
+        nodes = self._nodes()
+        marks = self.marks()
         found = (last.get(name) or NodeForecast(node=name, at=now()) for name in sorted({*last, *nodes}))
         return [
             evolve(with_marks(forecast, marks), problem=self._why_stale(forecast, nodes))
@@ -192,7 +194,8 @@ class Forecasts:
         offline = (report for report in nodes.values() if report.health.status is Status.OFFLINE)
         if gone := [report.name for report in offline if (report.reading.away_since or last.at) > last.at]:
             return f"{listed(gone)} went offline after the last check"
-        read, name = self.app_state.store.read_cached, last.node.lower()
+        read = self.app_state.store.read_cached
+        name = last.node.lower()
         before = read(forecasts.record).homes
         seen = {guest.vmid for guest in guests_in([last]) if guest.node == last.node}
         present = (guest for guest in read(known_guests.everyone) if guest.node.lower() == name)
@@ -208,7 +211,8 @@ class Forecasts:
         async with self._observing:
             if self._answered < request:
                 asked = self._asked
-                self._error, self._answered = await self._round(), asked
+                self._error = await self._round()
+                self._answered = asked
             return self._error
 
     async def _round(self) -> str:
@@ -216,7 +220,8 @@ class Forecasts:
 
         Raises `Conflict` if it cannot run. An operation that begins meanwhile ends it that way.
         """
-        refusal, read = self._refusal(), self.app_state.store.read
+        refusal = self._refusal()
+        read = self.app_state.store.read
         if refusal:
             raise Conflict(refusal)
 

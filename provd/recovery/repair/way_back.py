@@ -58,7 +58,8 @@ async def _return(context: Context) -> None:
 
 async def _catch_up(context: Context) -> None:
     """Protect the old system's volumes from replication, and give it corosync's present files."""
-    admin, node = context.services.admin, context.node
+    admin = context.services.admin
+    node = context.node
     record = context.store.read(lambda db: way_back.of(db, context.host_id))
     if record is None or record.is_back or record.is_only_node:
         return

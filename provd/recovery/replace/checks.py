@@ -54,7 +54,8 @@ def old_system(facts: ReplacementFacts) -> Check | None:
         return impossible(
             OLD_SYSTEM, message, advice=f"{reinstall_only_node(facts.name)} {forecast_hint(facts.name)}"
         )
-    is_off, is_other = facts.declared_off, facts.candidate is not None
+    is_off = facts.declared_off
+    is_other = facts.candidate is not None
     check = is_dead(facts.name, facts.cluster_node, facts.life, declared_off=is_off, other_machine=is_other)
     if (
         facts.life.answers
@@ -74,7 +75,8 @@ def move(facts: ReplacementFacts) -> Check | None:
     """
     if facts.move is None or facts.life.answers:
         return None
-    name, system = facts.name, [disk for disk in facts.old_disks if disk.system]
+    name = facts.name
+    system = [disk for disk in facts.old_disks if disk.system]
     if any(is_called(disk, named) for disk in system for named in facts.request.disks):
         return impossible("move", "A move never erases the old system disk.", advice="Name the new disk.")
     if facts.move.has_run_again and facts.backed_up_guests:
@@ -293,7 +295,8 @@ def nic_mapping(facts: ReplacementFacts) -> Check | None:
     """
     if facts.candidate is None or facts.old is None:
         return None
-    newcomer, seen = facts.newcomer, facts.candidate.inspected
+    newcomer = facts.newcomer
+    seen = facts.candidate.inspected
     mapping = listed([f"{name} is {mac}" for name, mac in facts.cards.items()], 16)
     advice = (
         "Choose another mapping."
@@ -336,7 +339,8 @@ def disks(facts: ReplacementFacts) -> Check | None:
     It blocks if that is or could be an old data disk or the old system disk, or if a name is ambiguous.
     Return None without an installation plan or image.
     """
-    selection, named = facts.disk_selection, facts.request.disks
+    selection = facts.disk_selection
+    named = facts.request.disks
     if (
         isinstance(facts.newcomer.plan, NoPlan) or facts.newcomer.installer.image is None
     ):  # Their own checks block.
@@ -477,7 +481,8 @@ def ha(facts: ReplacementFacts) -> Check | None:
     Warn if HA could start them on the new system as soon as it joins. Return None if there is nothing to
     report.
     """
-    survey, node = facts.survey, facts.cluster_node
+    survey = facts.survey
+    node = facts.cluster_node
     if not isinstance(survey, Survey) or (node is not None and node.online):
         return None
     if survey.ha_services is None and node is not None:

@@ -88,7 +88,8 @@ class ReplacementReader:
         ):
             return facts
         former = facts.config_backup.facts.guests if facts.config_backup is not None else ()
-        run, view = partial(run_on, self.old_system.admin), ClusterObservation.of(facts.survey)
+        run = partial(run_on, self.old_system.admin)
+        view = ClusterObservation.of(facts.survey)
         view = evolve(view, paused=self.old_system.admin.paused_replication)
         try:
             recoveries = await read_recoveries(
@@ -203,7 +204,8 @@ class ReplacementReader:
         The checks of a rebuild then see the first host of a new cluster. Without such a configuration, the
         facts stay as they are.
         """
-        request, newcomer = facts.request, facts.newcomer
+        request = facts.request
+        newcomer = facts.newcomer
         newest = self.old_system.store.read(lambda db: candidate_backups(db, facts.host, None))[0]
         chosen = request.config_backup_id if request.config_backup_id != newest.id else None
         last = await read_last_node(self.old_system, self.old_machines, facts.host, chosen)
@@ -255,7 +257,8 @@ class ReplacementReader:
         self, facts: RebuildFacts, host: Host, candidate: OtherMachine | None, request: ReplaceRequest
     ) -> RebuildFacts:
         """Adapt the facts so that the rebuild checks see a new machine join a cluster without the node."""
-        server_types, survey = self.old_system.profiles.server_types, facts.survey
+        server_types = self.old_system.profiles.server_types
+        survey = facts.survey
         if isinstance(survey, Survey) and survey.cluster is not None:
             rest = survey.cluster.without_node(host.hostname)
             survey = evolve(

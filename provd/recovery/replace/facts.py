@@ -212,7 +212,8 @@ class ReplacementFacts:
 
         A rule or a kernel name can come to mean a disk that the checks have not warned about.
         """
-        old, spared = self.old_disks, self._spared()
+        old = self.old_disks
+        spared = self._spared()
         system = [
             stable_name(disk, old) for disk in old if disk.system and disk.device not in self.request.disks
         ]

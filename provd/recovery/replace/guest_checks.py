@@ -38,7 +38,8 @@ def guests(facts: ReplacementFacts) -> Check | None:
     behind = _left_on_system_disk(facts)
     if not facts.guests and not behind:
         return ok("guests", f"{facts.name} has no guests.")
-    plan, groups = facts.prediction, defaultdict[str, list[GuestRecovery]](list)
+    plan = facts.prediction
+    groups = defaultdict[str, list[GuestRecovery]](list)
     intact = [found for found in facts.guests if found.recovery_option in _INTACT]
     if len(intact) == len(facts.guests):
         condition = (
@@ -78,7 +79,8 @@ def final_backups(facts: ReplacementFacts) -> Check | None:
     """
     if facts.move is None or facts.move.has_run_again:  # The check `move` has that case.
         return None
-    plan, storages = facts.prediction, facts.survey.storages if isinstance(facts.survey, Survey) else None
+    plan = facts.prediction
+    storages = facts.survey.storages if isinstance(facts.survey, Survey) else None
     shared = {storage.id for storage in storages or () if storage.shared}
 
     def lacks_it(found: GuestRecovery) -> bool:
@@ -180,7 +182,9 @@ def servers(facts: ReplacementFacts) -> Check | None:
     plan = facts.prediction
     if not plan.infrastructure_guests:
         return None
-    by_id, sentences, advice = {server.guest.vmid: server for server in plan.infrastructure_guests}, [], []
+    by_id = {server.guest.vmid: server for server in plan.infrastructure_guests}
+    sentences = []
+    advice = []
     if order := [
         f"{'starts' if has_its_disks(by_id[vmid]) else 'restores and starts'} {_with_jobs(by_id[vmid])}"
         for vmid in plan.starts
@@ -200,7 +204,9 @@ def servers(facts: ReplacementFacts) -> Check | None:
 
 def _stays_off(facts: ReplacementFacts, found: GuestRecovery) -> tuple[str, str]:
     """Return why an infrastructure guest does not start after the replacement, and what the owner can do."""
-    vmid, label, plan = found.guest.vmid, found.guest.label, facts.prediction
+    vmid = found.guest.vmid
+    label = found.guest.label
+    plan = facts.prediction
     if vmid in plan.could_start and (vmid in plan.chosen or has_its_disks(found)):
         return "needs a server that is not chosen", f"Choose the server of {label} too."
     if vmid in plan.could_start:

@@ -105,7 +105,8 @@ class GuestPrediction:
         Guests that have moved, or that provd has shut down, do not count. A guest that was off can be an old
         copy of a router, and must not start unasked.
         """
-        guest, seen = found.guest, self.record.candidates.get(found.guest.vmid)
+        guest = found.guest
+        seen = self.record.candidates.get(found.guest.vmid)
         if not guest.serves or guest.has_moved or guest.vmid in self.backed_up_guests:
             return False
         has_served = (

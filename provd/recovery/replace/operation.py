@@ -34,7 +34,9 @@ def _start(
 
     Without a backup, an empty one is pinned. It gets the node's ID, votes and links.
     """
-    db, node, replacement = change.db, options.cluster_node, options.replacement
+    db = change.db
+    node = options.cluster_node
+    replacement = options.replacement
     assert node is not None
     future = evolve(host, server_type=replacement.server_type)
     if replacement.machine is not None:

@@ -86,7 +86,8 @@ def options_of(
     stopped: Collection[int] = (),
 ) -> ReplaceOptions:
     """Build the options of the replace operation from the checked facts and the guests to restore."""
-    request, host = facts.request, facts.newcomer.host
+    request = facts.request
+    host = facts.newcomer.host
     saved = facts.config_backup.facts.membership if facts.config_backup is not None else ClusterEntry()
     removed = Node(
         name=facts.node, nodeid=saved.nodeid or 0, votes=saved.votes, online=False, links=saved.links
@@ -141,7 +142,8 @@ def _new_machine(facts: ReplacementFacts) -> NewMachine | None:
 
     What a machine says about itself needs a confirmation, unlike the label that an operator has read.
     """
-    candidate, serial = facts.candidate, facts.request.serial
+    candidate = facts.candidate
+    serial = facts.request.serial
     if candidate is None:
         return None
     return NewMachine(

@@ -72,16 +72,16 @@ async def _obstacle(context: Context, changing: frozenset[str]) -> str | None:
 
     Raises `CannotInstall` if the old system may run: the operation may have waited since its checks.
     """
-    replacement, node = replacement_of(context), context.node
-    life, cluster = (
-        await context.services[OldMachines].observe(context.host, manual_install_of(context)),
-        None,
-    )
+    replacement = replacement_of(context)
+    node = context.node
+    life = await context.services[OldMachines].observe(context.host, manual_install_of(context))
+    cluster = None
     if replacement.revival is None:
         cluster = await context.services.admin.cluster(context.password, avoid=node)
     else:
         await require_others_off(context, replacement.revival)
-    is_off, is_other = replacement.declared_off, replacement.machine is not None
+    is_off = replacement.declared_off
+    is_other = replacement.machine is not None
     entry = cluster.node(node) if cluster is not None else None
     dead = is_dead(node, entry, life, declared_off=is_off, other_machine=is_other)
     if dead.final:
@@ -138,7 +138,8 @@ def _take_over(context: Context, replacement: Replacement, change: Change) -> No
 
 def _current_state(context: Context, db: Db) -> FormerHost:
     """Return the host's current settings and unfinished steps, as a record for undoing the replacement."""
-    host, pinned = hosts.get(db, context.host_id), config_backup.pinned(db, context.host_id)
+    host = hosts.get(db, context.host_id)
+    pinned = config_backup.pinned(db, context.host_id)
     return FormerHost(
         mac=host.mac,
         server_type=host.server_type,
@@ -195,7 +196,8 @@ async def _undo_take_over(context: Context) -> None:
 
 def _put_back(context: Context, former: FormerHost, change: Change) -> None:
     """Write the host's former machine, settings and identity back, and drop newly added unfinished steps."""
-    db, host_id = change.db, context.host_id
+    db = change.db
+    host_id = context.host_id
     hosts.set_machine(db, host_id, former.mac)
     hosts.set_found(db, host_id, None, former.memory_mib)
     hosts.set_server_type(db, host_id, former.server_type)
@@ -230,7 +232,8 @@ def _change_machine(context: Context, change: Change, machine: NewMachine) -> No
     Power drivers that would start the old machine are replaced by Wake-on-LAN. Raises `Conflict` if the
     machine has become a host that is in use.
     """
-    db, host = change.db, hosts.get(change.db, context.host_id)
+    db = change.db
+    host = hosts.get(change.db, context.host_id)
     candidate = find_candidate(db, host, machine.mac)
     if candidate is not None and (spare := candidate.spare) is not None:
         if busy := operations.busy(db, spare):
@@ -263,7 +266,8 @@ async def _runs_again(context: Context) -> str:
     """
     if not context.must_leave:
         return ""
-    services, node = context.services, context.node
+    services = context.services
+    node = context.node
     entry = (await services.admin.cluster(context.password, avoid=node)).node(node)
     if entry is not None and entry.online:
         return f"{node} runs again. Switch it off, or mark the host as ready."
@@ -304,7 +308,8 @@ async def _renew_key(context: Context) -> str:
             SHARE_KEY.name, f"These nodes were offline and need the new corosync key: {offline}."
         )
     online = [node.name for node in cluster.nodes if node.online]
-    was_locked_out, failure = context.has_unfinished(replace.LOCKED_OUT), None
+    was_locked_out = context.has_unfinished(replace.LOCKED_OUT)
+    failure = None
     try:
         await renew_key(admin, cluster, partial(_record_lockout, context))
     except KeyUnchanged as exc:
@@ -351,7 +356,8 @@ async def _revoke_keys(context: Context) -> str:
     admin = context.services.admin
     cluster = await admin.cluster(context.password, avoid=context.node)
     past = context.store.read(lambda db: replace.of_host(db, context.host_id))
-    keys, sharing = {replacement.root_key for replacement in past} - {""}, []
+    keys = {replacement.root_key for replacement in past} - {""}
+    sharing = []
     for node in (peer for peer in cluster.nodes if peer.online):
         if (own := await _root_key(context, node.name)) in keys:
             keys.remove(own)
@@ -380,7 +386,8 @@ async def _forget_ceph(context: Context) -> str:
 
     If that fails, the step is reported as incomplete.
     """
-    backup, admin = context.config_backup, context.services.admin
+    backup = context.config_backup
+    admin = context.services.admin
     kinds = backup.facts.ceph.daemons if backup is not None else ()
     daemons = [kind if "." in kind else f"{kind}.{context.node}" for kind in kinds]
     if not daemons:
@@ -402,7 +409,8 @@ async def _share_key(context: Context) -> str:
     """
     if not context.has_unfinished(SHARE_KEY.name):
         return "all nodes were online"
-    admin, problems = context.services.admin, []
+    admin = context.services.admin
+    problems = []
     offline = (await admin.cluster(context.password)).without_node(context.node).offline
     for name in offline:
         try:

@@ -45,7 +45,8 @@ def best_option(
     starts: bool,
 ) -> Option | NoPlan:
     """Return the best way to rescue the guest onto `node`, or a clause that says why there is none."""
-    guest, config = affected.guest, affected.stored.config
+    guest = affected.guest
+    config = affected.stored.config
     if node in facts.closed:
         return NoPlan(facts.closed[node])
     if isinstance(
@@ -121,7 +122,8 @@ def _option(
     `devices` are the devices that the node lacks. A loss that `choice` does not accept needs consent, except
     for an idle CD image.
     """
-    data, reasons = list(_lost_data(facts, affected, copy, node)), dict[str, list[str]]()
+    data = list(_lost_data(facts, affected, copy, node))
+    reasons = dict[str, list[str]]()
     if (
         copy.backup
         and affected.guest.backup
@@ -252,5 +254,6 @@ def is_detour(facts: RescueFacts, disk: Volume, storage: str) -> bool:
 
     That is the case if `storage` is local and only one of the two is ZFS, because ZFS only sends to ZFS.
     """
-    own, other = facts.storages.get(disk.storage), facts.storages[storage]
+    own = facts.storages.get(disk.storage)
+    other = facts.storages[storage]
     return own is not None and not other.is_shared and (own.type == "zfspool") != (other.type == "zfspool")

@@ -90,7 +90,8 @@ class RescueReader:
 
         If the node is online, the facts hold only the cluster. Raises `ClusterFailed`.
         """
-        admin, read = self.old_system.admin, self.old_system.store.read
+        admin = self.old_system.admin
+        read = self.old_system.store.read
         view = await ClusterObservation.read(admin)
         assert view.cluster is not None, "it was just read"
         if (entry := view.cluster.node(host.hostname)) is not None and entry.online:
@@ -133,7 +134,10 @@ class RescueReader:
         the guests in `among`, if given, so that plans with the same `among` share their queries. Raises
         `ClusterFailed`.
         """
-        admin, read, view, node = self.old_system.admin, self.old_system.store.read, reader.view, reader.node
+        admin = self.old_system.admin
+        read = self.old_system.store.read
+        view = reader.view
+        node = reader.node
         assert view.cluster is not None, "a rescue is in a cluster"
         offers: list[Offers | NoAnswer] = []
 
@@ -148,7 +152,8 @@ class RescueReader:
         if isinstance(offered := offers[0], NoAnswer):
             raise ClusterFailed(offered.reason)
         if isinstance(jobs, NoAnswer):
-            unread[f"which backup jobs only run on {node}"], jobs = jobs.reason, ()
+            unread[f"which backup jobs only run on {node}"] = jobs.reason
+            jobs = ()
         tasks = {task.vmid: task for task in read(lambda db: guest_orders.of(db, host.id))}
         return RescueFacts(
             node=node,

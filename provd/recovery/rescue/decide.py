@@ -43,7 +43,8 @@ def decide(facts: RescueFacts, request: RescueRequest) -> RescuePlan:
     without guests. Raises `Invalid` if the request does not fit the facts.
     """
     plan = RescuePlan(node=facts.node, at=facts.at, request=request, checks=())
-    name, cluster = facts.node.lower(), facts.cluster
+    name = facts.node.lower()
+    cluster = facts.cluster
     if isinstance(cluster, NoAnswer):
         advice = (
             "A rescue needs another node that runs. "
@@ -60,7 +61,8 @@ def decide(facts: RescueFacts, request: RescueRequest) -> RescuePlan:
             plan, checks=(impossible(OLD_SYSTEM, f"{name} is online in the cluster.", advice=advice),)
         )
     if cluster.node(name) is None and not facts.guests:
-        message, advice = f"{name} is no node of the cluster, and has no guests there.", "See `provd status`."
+        message = f"{name} is no node of the cluster, and has no guests there."
+        advice = "See `provd status`."
         return evolve(plan, checks=(impossible("member", message, advice=advice),))
     _check_request(facts, request)
     dead = is_dead(name, None, facts.life, declared_off=request.old_system_is_off, other_machine=False)
@@ -125,7 +127,8 @@ def _check_request(facts: RescueFacts, request: RescueRequest) -> None:
     """
     if request.keep_old_data and request.discard_old_data:
         raise Invalid("either keep or discard the old data", "keep_old_data")
-    known, chosen = {guest.vmid: guest for guest in facts.guests}, [choice.vmid for choice in request.guests]
+    known = {guest.vmid: guest for guest in facts.guests}
+    chosen = [choice.vmid for choice in request.guests]
     for field, vmids in (("leave_out", request.leave_out), ("guests", chosen)):
         if unknown := [str(vmid) for vmid in vmids if vmid not in known]:
             raise Invalid(f"{facts.node} has no guest {listed(unknown)}", field)
@@ -396,7 +399,8 @@ def _passed_over_by_ha(guest: GuestCondition, nodes: Collection[str], rules: Aff
 
 def _migration(candidate: _Candidate, rules: Affinity) -> Migration:
     """Convert a candidate to the input of the placement planner: allowed nodes, memory and priority."""
-    guest, status = candidate.affected.guest, "running" if candidate.starts else "stopped"
+    guest = candidate.affected.guest
+    status = "running" if candidate.starts else "stopped"
     options = {node: option for node, option in candidate.options.items() if node not in candidate.refused}
     roles = [
         list(InfrastructureRole).index(server.role)
@@ -404,9 +408,11 @@ def _migration(candidate: _Candidate, rules: Affinity) -> Migration:
         for server in guest.serves
     ]
     try:
-        memory, obstacle = candidate.affected.stored.config.memory if candidate.starts else 0, ""
+        memory = candidate.affected.stored.config.memory if candidate.starts else 0
+        obstacle = ""
     except ValueError:
-        memory, obstacle = 0, "its setting `memory` is no number"
+        memory = 0
+        obstacle = "its setting `memory` is no number"
     return Migration(
         guest=Guest(vmid=guest.vmid, kind=guest.kind, node=guest.node, name=guest.name, status=status),
         nodes=frozenset(options),

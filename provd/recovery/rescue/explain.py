@@ -90,7 +90,8 @@ def without_place(facts: RescueFacts, affected: AffectedGuest, place: Placement)
 
 def without_source(facts: RescueFacts, affected: AffectedGuest, request: RescueRequest) -> PlannedGuest:
     """Return the row for a guest that has no usable copy on a running node, with advice for its case."""
-    guest, replace = affected.guest, f"`provd host replace {facts.node.lower()}`"
+    guest = affected.guest
+    replace = f"`provd host replace {facts.node.lower()}`"
     awaited = guest.disks_wait_for or guest.backups_wait_for
     if servers := dict.fromkeys(str(server) for server in awaited if server.vmid != affected.vmid):
         advice = f"It needs {listed(servers)}, which this plan does not bring up. See `provd manual servers`."
@@ -128,7 +129,8 @@ def placed(
 
     `servers` are the rows of the guests that must run before it.
     """
-    copy, verdict = option.copy, Verdict.COMES
+    copy = option.copy
+    verdict = Verdict.COMES
     if option.needs_consent or any(server.verdict is Verdict.NEEDS_CONSENT for server in servers):
         verdict = Verdict.NEEDS_CONSENT
     elif affected.guest.is_managed_by_ha and affected.guest.is_whole and not option.losses:
@@ -171,7 +173,9 @@ def _about_copy(
     facts: RescueFacts, affected: AffectedGuest, option: Option, place: Placement
 ) -> Iterator[str]:
     """Yield notes on the copy that the guest comes from: newer copies, changed storages and lack of space."""
-    guest, copy, storages = affected.guest, option.copy, dict(place.storages)
+    guest = affected.guest
+    copy = option.copy
+    storages = dict(place.storages)
     lost = {loss.key for loss in option.losses}
     yield from in_older_backups({key: backup for key, backup in guest.older.items() if key in lost})
     if copy.data.kind is Source.SHARED:

@@ -21,7 +21,8 @@ async def lower_votes(context: Context, *, declared_off: bool) -> None:
     It does nothing if they have quorum, and first checks again that the node is dead. The owner has allowed
     it. Nothing undoes it, because HA would reset a node without quorum. Raises `ClusterFailed`.
     """
-    admin, node = context.services.admin, context.node
+    admin = context.services.admin
+    node = context.node
     if (await admin.cluster(None, avoid=node)).quorate:
         return
     life = await context.services[OldMachines].observe(context.host)

@@ -28,7 +28,8 @@ def lacking(facts: RescueFacts, config: GuestConfig, node: str, has: Capacity) -
     """
     found = list(_lacking_lines(facts, config, node, has))
     yield from (loss for _, loss in found)
-    lost, kept = {line for line, _ in found}, config.without([loss.key for _, loss in found]).raw
+    lost = {line for line, _ in found}
+    kept = config.without([loss.key for _, loss in found]).raw
     for key, value in (line for line in config.raw if line not in lost and line not in kept):
         yield Loss(key, f"{value.split()[0]} is dropped too")
 

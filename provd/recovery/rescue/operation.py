@@ -93,7 +93,8 @@ async def _recover(context: Context) -> str:
     Returns a warning about the guests that stay as the confirmed plan has said, or run on their node again.
     Raises `ClusterFailed` at the end if any other guest has failed or stays behind.
     """
-    read, operation = context.store.read, context.operation.id
+    read = context.store.read
+    operation = context.operation.id
     orders = read(lambda db: guest_orders.orders(db, operation))
     declared_off = orders.old_system_is_off and confirmation.is_recent(context.operation)
     if orders.lower_expected_votes:
@@ -147,7 +148,8 @@ async def _keep_old_data(context: Context, vmids: Collection[int]) -> list[str]:
     """Keep the old data of those guests that have left the dead node, and return the problems."""
     if not vmids:
         return []
-    guard, node = context.services[ReplicationGuard], context.node
+    guard = context.services[ReplicationGuard]
+    node = context.node
     try:
         await guard.keep_old_data(context.host, vmids)
         jobs = await context.services.admin.replication_jobs(None, avoid=node)

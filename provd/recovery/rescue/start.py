@@ -96,7 +96,8 @@ class Rescues:
         """Find the guests to start that are not on the list, and that their node reports as running."""
         listed = {task.vmid for task in self.app_state.store.read(lambda db: guest_orders.of(db, host_id))}
         unlisted = {order.vmid for order in orders.guests if order.action is GuestAction.START} - listed
-        admin, running = self.reader.old_system.admin, []
+        admin = self.reader.old_system.admin
+        running = []
         with suppress(ClusterFailed, SshFailed):  # The operation refuses the others.
             for guest in await guests.read_guests(admin.run, "", sorted(unlisted)) if unlisted else ():
                 run = partial(admin.ask, guest.node, seconds=ASK_SECONDS)

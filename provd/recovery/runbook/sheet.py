@@ -95,7 +95,8 @@ def _warnings(facts: ClusterFacts) -> Iterator[str]:
 
 def _node(node: RunbookNode) -> RecoverySheetNode:
     """Build a node's entry on the sheet: address, installer settings, disks to keep and unsaved data."""
-    facts, address = node.installer, node.installer.address
+    facts = node.installer
+    address = node.installer.address
     details = [
         *([f"gateway {address.gateway}", f"DNS {address.dns}"] if address else []),
         facts.tag and f"VLAN {facts.tag}",

@@ -87,7 +87,8 @@ class JobRegistry:
         self, job: BackgroundJob, subject: str = "", *, error: str = "", began: datetime | None = None
     ) -> None:
         """Record an attempt. Without `error`, it was a complete success."""
-        key, at = (job.name, subject), began or now()
+        key = (job.name, subject)
+        at = began or now()
         before = self._records.get(key) or Record(due_since=at)
         record = self._records[key] = before.after_attempt(at, one_line(error, ERROR_LIMIT) if error else "")
         if not self._is_refused and (job.every > SAVE_EVERY or _is_news(self._saved.get(key), record)):
@@ -107,7 +108,9 @@ class JobRegistry:
         This also updates the records of new, late and former subjects, so the answer depends on no other
         task.
         """
-        scheduled_job, at, statuses = self.scheduled_jobs[job.name], now(), []
+        scheduled_job = self.scheduled_jobs[job.name]
+        at = now()
+        statuses = []
         subjects = scheduled_job.subjects()
         for key in [key for key in self._records if key[0] == job.name and key[1] not in subjects]:
             del self._records[key]
@@ -148,7 +151,8 @@ class JobRegistry:
                 records.put(db, key, record)
 
         async with self._saving:
-            saved, present = self._saved, dict(self._records)
+            saved = self._saved
+            present = dict(self._records)
             try:
                 if present != saved:
                     await self._store.write(write)
@@ -156,7 +160,8 @@ class JobRegistry:
                 self._is_refused = True
                 self._unsaved.notify()
             else:
-                self._saved, self._is_refused = present, False
+                self._saved = present
+                self._is_refused = False
 
 
 def _is_news(saved: Record | None, new: Record) -> bool:

@@ -46,9 +46,11 @@ async def run_background_job(app_state: AppState, scheduled_job: ScheduledJob) -
     """
     if (work := scheduled_job.work) is None:
         return
-    job, slots = scheduled_job.job, trio.Semaphore(scheduled_job.at_once)
+    job = scheduled_job.job
+    slots = trio.Semaphore(scheduled_job.at_once)
     running: set[str] = set()
-    waiting, is_forced = trio.CancelScope(), scheduled_job.at_start
+    waiting = trio.CancelScope()
+    is_forced = scheduled_job.at_start
 
     async def attempt(subject: str, ended: trio.Event) -> None:
         """Run the job for a subject that still needs it, then wake the scheduling loop."""
@@ -70,7 +72,8 @@ async def run_background_job(app_state: AppState, scheduled_job: ScheduledJob) -
         if not is_forced:
             await _pause(app_state, scheduled_job)
         while True:
-            changed, sleep = app_state.change_signal.next(), LONGEST_SLEEP
+            changed = app_state.change_signal.next()
+            sleep = LONGEST_SLEEP
             for status in app_state.background_jobs.statuses_of(job):
                 if status.deferral or status.subject in running:
                     continue
@@ -104,7 +107,8 @@ async def _attempt(
 
     A failure is not recorded if the subject is deferred or gone by then.
     """
-    job, began = scheduled_job.job, now()
+    job = scheduled_job.job
+    began = now()
     seconds = job.deadline.total_seconds()
     error = f"it did not finish within {duration(seconds)}"
     with trio.move_on_after(seconds):

@@ -25,7 +25,8 @@ def get(db: Db, operation_id: OperationId) -> Rehearsal:
 
 def advance(db: Db, operation_id: OperationId, change: Callable[[Rehearsal], Rehearsal]) -> None:
     """Change a running rehearsal unless it has its result. A result ends the offer of the installer."""
-    before, operation = get(db, operation_id), operations.get(db, operation_id)
+    before = get(db, operation_id)
+    operation = operations.get(db, operation_id)
     if before.has_result or not operation.active or operation.host_id is None:
         return
     after = change(before)

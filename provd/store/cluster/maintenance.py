@@ -9,8 +9,10 @@ from provd.store import hosts, steps, unfinished_steps
 from provd.store.database import Db, timestamp
 from provd.store.recovery import move
 
-START, END, CONFIRM = "start_maintenance", "end_maintenance", "confirm_empty"
-"""The names of steps."""
+# The names of steps.
+START = "start_maintenance"
+END = "end_maintenance"
+CONFIRM = "confirm_empty"
 
 
 def is_on(db: Db, host_id: HostId) -> bool:

@@ -10,7 +10,8 @@ from provd.store.json_columns import from_json, set_from_json, set_to_json, to_j
 
 
 def put(db: Db, operation_id: OperationId, wanted: Safeguards) -> None:
-    overridden, discarded = " ".join(wanted.overridden), " ".join(map(str, sorted(wanted.discarded)))
+    overridden = " ".join(wanted.overridden)
+    discarded = " ".join(map(str, sorted(wanted.discarded)))
     unread = " ".join(wanted.unread) if wanted.unread is not None else None
     flags = (wanted.ceph, wanted.saved_settings, wanted.no_guests)
     db.execute(

@@ -18,8 +18,10 @@ KEPT = 5
 
 A pinned one is extra, and so are those of a half-restored system, and the regular ones below.
 """
-WEEKS, MONTHS = 4, 6
-"""For so many weeks and months that have a regular backup, the newest one of each is kept."""
+# For so many weeks and months that have a regular backup, the newest one of each is kept.
+WEEKS = 4
+MONTHS = 6
+
 HELD = 5
 """How many are kept because the next one has lost essential files."""
 
@@ -173,7 +175,8 @@ def history(db: Db, host_id: HostId) -> list[ConfigBackup]:
 
 def dated_history(db: Db, host_id: HostId) -> list[tuple[datetime, ConfigBackup]]:
     """Return `history`, each backup with the time when it was saved or last found unchanged on the host."""
-    kept, attempt = history(db, host_id), last_attempt(db, host_id)
+    kept = history(db, host_id)
+    attempt = last_attempt(db, host_id)
     compared = next(((backup.taken_at, backup.tree) for backup in kept if backup.is_regular), None)
 
     def current_at(backup: ConfigBackup) -> datetime:

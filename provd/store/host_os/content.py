@@ -62,7 +62,9 @@ class ChunkReader:
     """
 
     def __init__(self, path: Path, seal: Seal) -> None:
-        self._path, self._seal, self._lock = path, seal, threading.Lock()
+        self._path = path
+        self._seal = seal
+        self._lock = threading.Lock()
         self._db: Db | None = None
 
     def root(self, tree: int) -> list[bytes]:
@@ -89,8 +91,10 @@ class ChunkReader:
 
         Reads all chunks. Trees of another sealing key do not count.
         """
-        query, own = "SELECT id FROM trees WHERE key_id = ?", key_id(self._seal)
-        damaged, intact = set(), set()
+        query = "SELECT id FROM trees WHERE key_id = ?"
+        own = key_id(self._seal)
+        damaged = set()
+        intact = set()
         for (tree,) in self._rows(query, own):
             try:
                 self.root(tree)
@@ -145,7 +149,9 @@ class Writer:
     """Writes one tree. Blocks: use it in a worker thread of Trio. All methods raise `StoreUnavailable`."""
 
     def __init__(self, store: Store, seal: Seal, before_write: Callable[[], None] = lambda: None) -> None:
-        self._store, self._seal, self._before_write = store, seal, before_write
+        self._store = store
+        self._seal = seal
+        self._before_write = before_write
         self._reader = ChunkReader(store.path, seal)
         self._hash_key = seal.token("content/ids").reveal().encode()
         self._tree = secrets.randbits(63)
@@ -188,7 +194,8 @@ class Writer:
 
         self._before_write()
         trio.from_thread.run(self._store.write, write)
-        self._batch, self._batch_bytes = {}, 0
+        self._batch = {}
+        self._batch_bytes = 0
 
 
 async def sweep(store: Store, seal: Seal, owned_trees: Callable[[Db], Collection[int]]) -> None:
@@ -198,13 +205,15 @@ async def sweep(store: Store, seal: Seal, owned_trees: Callable[[Db], Collection
         await store.write(partial(_delete, "trees", [tree]))
     reader = ChunkReader(store.path, seal)
     while unused := await trio.to_thread.run_sync(reader.unused_chunks):
-        batch, batch_bytes = [], 0
+        batch = []
+        batch_bytes = 0
         for chunk_id, size in unused:
             batch.append(chunk_id)
             batch_bytes += size
             if batch_bytes >= BATCH_BYTES or len(batch) >= BATCH_CHUNKS:
                 await store.write(partial(_delete, "chunks", batch))
-                batch, batch_bytes = [], 0
+                batch = []
+                batch_bytes = 0
         await store.write(partial(_delete, "chunks", batch), deletes_secrets=True)
 
 

@@ -6,8 +6,9 @@ from provd.domain.recovery.move import Move
 from provd.store import activity, operations, steps, unfinished_steps
 from provd.store.database import Db
 
-SWITCH_OFF, WAITS = "switch_off", "move"
-"""The names of steps. The join of the new system also resolves the unfinished step `WAITS`."""
+# The names of steps. The join of the new system also resolves the unfinished step `WAITS`.
+SWITCH_OFF = "switch_off"
+WAITS = "move"
 
 
 def of(db: Db, host_id: HostId) -> Move | None:

@@ -64,7 +64,8 @@ def history(db: Db, *, package: str = "", limit: int = 20, offset: int = 0) -> U
     """
     wanted = update_results.changing(db, package) if package.strip() else None
     outlines = [outline for outline in _outlines(db) if wanted is None or not wanted.isdisjoint(outline.ids)]
-    runs, has_more = _runs(db, outlines[offset : offset + limit]), len(outlines) > offset + limit
+    runs = _runs(db, outlines[offset : offset + limit])
+    has_more = len(outlines) > offset + limit
     if wanted is None:
         return UpdateHistory(runs=runs, has_more=has_more)
     runs = tuple(
@@ -148,12 +149,15 @@ def _rollout(row: sqlite3.Row, attempts: Sequence[UpdateAttempt], nodes: Mapping
     last = {attempt.operation.hostname: attempt.operation for attempt in attempts}.values()
     reached = {operation.hostname for operation in last}
     waiting = tuple(name for name in nodes if name not in reached)
-    ended_at, reason = parse_optional_timestamp(row["ended_at"]), ""
+    ended_at = parse_optional_timestamp(row["ended_at"])
+    reason = ""
     if ended_at is None or any(operation.active for operation in last):
         state = RunState.PAUSED if row["paused"] else RunState.RUNNING
-        reason, ended_at = row["paused"], None
+        reason = row["paused"]
+        ended_at = None
     elif row["result"]:
-        state, reason = RunState(row["result"]), row["message"]
+        state = RunState(row["result"])
+        reason = row["message"]
     elif broken := [operation for operation in last if operation.outcome is not Outcome.DONE]:
         has_failed = any(operation.outcome is Outcome.FAILED for operation in broken)
         state = RunState.FAILED if has_failed else RunState.CANCELLED

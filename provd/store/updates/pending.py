@@ -45,7 +45,8 @@ def report_of(db: Db, host_id: HostId) -> UpdateReport | None:
     ).fetchone()
     if row is None:
         return None
-    document, seconds = json.loads(row["report"]), row["hindered_seconds"]
+    document = json.loads(row["report"])
+    seconds = row["hindered_seconds"]
     if not isinstance(document, str):
         document["previous_kernel"] = row["previous_kernel"]
     return UpdateReport(

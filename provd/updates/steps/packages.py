@@ -56,7 +56,8 @@ def refuse_if_blocked(checks: Sequence[Check], prefix: str = "") -> None:
 
 def _checks(context: Context, found: Updates) -> list[Check]:
     """Return the checks of the pending updates, and of a new kernel that has failed before."""
-    pending, unattended = context.services[NodeChecks].pending, update_progress(context).is_scheduled
+    pending = context.services[NodeChecks].pending
+    unattended = update_progress(context).is_scheduled
     kernel = pending.check_kernel(context.node, found, unattended=unattended)
     return [*check_updates(context.node, found), *kernel]
 

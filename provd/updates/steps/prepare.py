@@ -74,12 +74,11 @@ async def _confirm_empty(context: Context) -> str:
     checks = (await context.services[Gate].wait(context, seconds=READY_SECONDS)).checks
     vote_problems = [check for check in checks if check.name in VOTES and check.result is not Result.OK]
     if problem := " ".join(check.message for check in vote_problems):
-        message, level = (
-            f"no guest runs on {context.node}, but do not switch it off: {problem}",
-            Level.WARNING,
-        )
+        message = f"no guest runs on {context.node}, but do not switch it off: {problem}"
+        level = Level.WARNING
     else:
-        message, level = f"no guest runs on {context.node}: you can shut it down", Level.INFO
+        message = f"no guest runs on {context.node}: you can shut it down"
+        level = Level.INFO
     await context.report(Event.MAINTENANCE_DRAINED, message, level)
     return message
 

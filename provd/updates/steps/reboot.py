@@ -55,7 +55,8 @@ async def request_reboot(
     second reboot. The operation holds the membership lock until the node is verified. `prepare_boot` runs
     after the gate, and returns a command for the node to run right before its reboot.
     """
-    node, restart = context.node, restart_of(context)
+    node = context.node
+    restart = restart_of(context)
     if (before := update_progress(context).before_restart) is not None:  # provd was restarted.
         try:
             progress = await restart.progress()
@@ -93,7 +94,8 @@ async def _arm(context: Context) -> None:
     cluster = await context.services.admin.cluster(None, avoid=context.avoided_node)
     others = cluster.without_node(context.node).nodes
     peers = [str(address) for node in others for address in (node.address, *node.links.values()) if address]
-    progress, ask = update_progress(context), partial(context.ask, seconds=SLOW_SECONDS)
+    progress = update_progress(context)
+    ask = partial(context.ask, seconds=SLOW_SECONDS)
     unpin_for = progress.next_kernel if progress.unpin_kernel else ""
     trial = await kernel_trial.arm(ask, list(dict.fromkeys(peers)), unpin_for)
     if trial.is_unprotected:
@@ -132,7 +134,8 @@ async def _undo_restart(context: Context) -> None:
 
     That keeps the lock for up to `OFFLINE_SECONDS`, so that nobody counts on the node's vote.
     """
-    before, pauses = update_progress(context).before_restart, Pauses(POLL_SECONDS)
+    before = update_progress(context).before_restart
+    pauses = Pauses(POLL_SECONDS)
     if before is None or context.has_done(WAIT_FOR_BOOT.name):
         return
     with trio.move_on_after(OFFLINE_SECONDS):
@@ -163,10 +166,13 @@ async def _wait_for_boot(context: Context) -> None:
     Raises `Incomplete` if the reboot was refused or has not begun, and `DeadlinePassed` if the node does not
     come back.
     """
-    node, before = context.node, update_progress(context).before_restart
+    node = context.node
+    before = update_progress(context).before_restart
     if before is None:  # provd was restarted after the refusal.
         raise context.incomplete(Event.UPDATE_NOTE, f"{node} was not rebooted")
-    pauses, seen, silent_since = Pauses(POLL_SECONDS), "it does not answer", trio.current_time()
+    pauses = Pauses(POLL_SECONDS)
+    seen = "it does not answer"
+    silent_since = trio.current_time()
     await context.report(Event.OPERATION_WAITS, f"waiting until {node} has rebooted")
     seconds = BOOT_SECONDS + SHUTDOWN_SECONDS * len(shutdown.unfinished_starts(context))
     with trio.move_on_after(seconds) as timeout:
@@ -212,7 +218,9 @@ async def _reset_once(context: Context) -> bool:
     It does so only if that brings back the old kernel, and if the other nodes see it offline. The only node
     is not reset if it had guests to shut down.
     """
-    power, host, read = context.services[NetworkStart].power, context.host, context.store.read
+    power = context.services[NetworkStart].power
+    host = context.host
+    read = context.store.read
     was_reset = read(lambda db: activity.has_in(db, context.operation.id, [Event.HOST_RESET_AFTER_HANG]))
     if was_reset or not update_progress(context).reset_helps:
         return False
@@ -253,10 +261,12 @@ async def _check_kernel(context: Context) -> str:
 
     Raises `Incomplete` if the node has fallen back to the old kernel, or runs another one than expected.
     """
-    node, ask = context.node, partial(context.ask, seconds=SLOW_SECONDS)
+    node = context.node
+    ask = partial(context.ask, seconds=SLOW_SECONDS)
     if (progress := update_progress(context)).before_restart is None:
         return "it was not rebooted"
-    trial, current = await kernel_trial.read_trial(ask), await packages.read_updates(context, refresh=False)
+    trial = await kernel_trial.read_trial(ask)
+    current = await packages.read_updates(context, refresh=False)
     if current.kernel == progress.old_kernel:
         journal = f" Its journal says: {' '.join(trial.journal)}" if trial.journal else ""
         pinned = ""

@@ -35,7 +35,8 @@ async def _reboot_checks(context: Context, found: Updates) -> Sequence[Check]:
         restart_guests=departure.guests is Guests.RESTART,
         shut_down_guests=update_progress(context).shut_down_guests,
     )
-    checks, unpin = context.services[NodeChecks], update_progress(context).unpin_kernel
+    checks = context.services[NodeChecks]
+    unpin = update_progress(context).unpin_kernel
     return (await checks.check_restart_now(context.host_id, found, choice, unpin=unpin)).checks
 
 
@@ -120,7 +121,8 @@ async def _take_over_restart(context: Context, cancelled: Sequence[pending.Updat
     next node.
     """
     last = next((attempt for attempt in cancelled if attempt.before_restart), pending.UpdateProgress())
-    before, own = last.before_restart, context.operation.id
+    before = last.before_restart
+    own = context.operation.id
     if before is None or not await reboot.has_restarted(context, before):
         return False
 

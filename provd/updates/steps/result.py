@@ -174,7 +174,8 @@ async def _record(context: Context, *, hurried: bool = False) -> None:
     """
     if (observed := _stored_observations(context)) is None:
         return
-    pauses, deadline = Pauses(POLL_SECONDS), trio.current_time() + SETTLE_SECONDS
+    pauses = Pauses(POLL_SECONDS)
+    deadline = trio.current_time() + SETTLE_SECONDS
     result, observed = await _compare(context, observed, HURRIED_SECONDS if hurried else READ_SECONDS)
     while not hurried and _may_settle(result, observed) and trio.current_time() < deadline:
         await pauses.wait()

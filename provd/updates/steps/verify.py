@@ -112,12 +112,17 @@ async def _verify(context: Context) -> None:
     It then checks the packages after a failed update and the node's certificate, and releases the membership
     lock. Raises `DeadlinePassed` if a problem remains. The wait is longer while the node starts its guests.
     """
-    node, admin = context.node, context.services.admin
+    node = context.node
+    admin = context.services.admin
     progress = update_progress(context)
-    before, change = progress.before_restart, "the reboot"
+    before = progress.before_restart
+    change = "the reboot"
     if before is None:
-        before, change = progress.before_apt, "the update"
-    pauses, problem, reported = Pauses(POLL_SECONDS), "it does not answer", set[str]()
+        before = progress.before_apt
+        change = "the update"
+    pauses = Pauses(POLL_SECONDS)
+    problem = "it does not answer"
+    reported = set[str]()
     latest = trio.current_time() + START_SECONDS
     with trio.move_on_after(SETTLE_SECONDS) as timeout:
         while problem:

@@ -105,7 +105,8 @@ def blueprint(parts: Parts) -> Blueprint:
 
 def first_steps_view(parts: Parts) -> FirstStepsView:
     """Return the state of the setup guide as JSON: its steps, which are done, and the next one."""
-    config, access = parts.config, parts.proxmox.access
+    config = parts.config
+    access = parts.proxmox.access
     has_hosts = bool(parts.store.read_cached(hosts.everyone))
     done = {
         FirstStep.NETWORK: parts.admin.settings.wanted.network_confirmed,
@@ -115,7 +116,8 @@ def first_steps_view(parts: Parts) -> FirstStepsView:
         FirstStep.MACHINE: has_hosts and parts.store.read_cached(_is_in_use),
         FirstStep.SELFTEST: any(image.proven_by for image in parts.store.read_cached(images.everything)),
     }
-    texts, choice = dict(STEPS), parts.store.read_cached(guide.chosen)
+    texts = dict(STEPS)
+    choice = parts.store.read_cached(guide.chosen)
     if choice is Guide.WITHOUT_NETWORK_BOOT:
         texts[FirstStep.CLUSTER] = ("Connect your cluster", STEPS[FirstStep.CLUSTER][1])
     if access.exists and not has_hosts:
@@ -206,10 +208,12 @@ def guide_context(parts: Parts, *, creates: bool) -> Mapping[str, object]:
 
     `creates` says that the reader wants a new cluster.
     """
-    view, access = first_steps_view(parts), parts.proxmox.access
+    view = first_steps_view(parts)
+    access = parts.proxmox.access
     steps = _shown_steps(view["steps"], view["guide"], complete=view["complete"])
     waiting = [step["step"] for step in _remaining_steps(parts, steps, view["guide"], creates=creates)]
-    installs, last = view["guide"] is Guide.OPEN, parts.monitoring.cluster_monitor.last
+    installs = view["guide"] is Guide.OPEN
+    last = parts.monitoring.cluster_monitor.last
     cluster = last.survey.cluster if last is not None and last.survey is not None else None
     downloads = (job for job in parts.baremetal.image_jobs.everything() if job.kind is JobKind.DOWNLOAD)
     return {

@@ -117,7 +117,8 @@ class BackupDownloadBody(TemporaryFileBody):
 def blueprint(parts: Parts) -> Blueprint:
     """Return the routes below `/api/recovery` that set up, make, download and restore backups of provd."""
     routes = Blueprint("recovery", __name__)
-    recovery, copies = parts.admin.self_backup, parts.admin.self_backup.copies
+    recovery = parts.admin.self_backup
+    copies = parts.admin.self_backup.copies
 
     @routes.get("/api/recovery")
     @endpoint
@@ -229,7 +230,8 @@ def blueprint(parts: Parts) -> Blueprint:
 
 def recovery_view(parts: Parts) -> RecoveryView:
     """Return the state of provd's own backups as JSON: where they are, other provds, and the last restore."""
-    copies, check = parts.admin.self_backup.copies, parts.admin.self_backup.check()
+    copies = parts.admin.self_backup.copies
+    check = parts.admin.self_backup.check()
     state = copies.state
     return {
         "on": copies.key is not None,

@@ -30,11 +30,13 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             parts.store.read_cached(hosts.sightings), key=lambda sighting: (sighting.first_seen, sighting.mac)
         )
         discovered = [sighting_view(sighting) for sighting in seen if not sighting.ignored]
-        postponed, guided = postponed_checks(parts), guided_checks(parts)
+        postponed = postponed_checks(parts)
+        guided = guided_checks(parts)
         checks = [check for check in readiness_view(parts)["checks"] if check["name"] not in postponed]
         faults = [check for check in checks if check["result"] != Result.OK and check["name"] not in guided]
         blockers = [check for check in faults if check["result"] == Result.BLOCKED]
-        reasons, prepares = causes(parts), guide["next"] in PREPARATION
+        reasons = causes(parts)
+        prepares = guide["next"] in PREPARATION
         certain_cause = next((cause.title for cause in reasons if cause.is_certain), "")
         if discovered:
             lead = f"provd has discovered {counted(len(discovered), 'machine')}"

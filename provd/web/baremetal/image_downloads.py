@@ -137,9 +137,11 @@ def blueprint(config: Config, jobs: ImageJobs, survey: Callable[[], Awaitable[Su
         It continues an interrupted download of the same file, and skips one that is imported.
         """
         if body.url is not None and body.sha256 is not None:
-            url, sha256 = body.url, body.sha256
+            url = body.url
+            sha256 = body.sha256
         else:
-            product, published = body.product or Product.PVE, await mirror.read_mirror(mirror_url())
+            product = body.product or Product.PVE
+            published = await mirror.read_mirror(mirror_url())
             needs_cluster = product is Product.PVE and None in (body.release, body.processor)
             cluster, processors = await read_cluster() if needs_cluster else (None, set())
             iso = mirror.choose(
@@ -150,7 +152,8 @@ def blueprint(config: Config, jobs: ImageJobs, survey: Callable[[], Awaitable[Su
                 cluster=cluster,
                 processors=processors,
             ).iso
-            url, sha256 = iso.url, iso.sha256
+            url = iso.url
+            sha256 = iso.sha256
         source = ImageSource(url=url, sha256=sha256, name=body.name, make_default=body.default, by=g.actor)
         return accepted_job(jobs.start_download(source))
 

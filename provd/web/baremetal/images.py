@@ -141,7 +141,8 @@ class UploadList(TypedDict):
 def blueprint(jobs: ImageJobs, pages: Pages) -> Blueprint:
     """Return the routes of the images page, and of the API for images, tools, their jobs and uploads."""
     images = Blueprint("images", __name__)
-    library, uploads = jobs.library, jobs.uploads
+    library = jobs.library
+    uploads = jobs.uploads
 
     # --- images ---
 

@@ -46,7 +46,8 @@ def blueprint(power: PowerControl) -> Blueprint:
         host = power.app_state.host(host_id)
         drivers: list[PowerDriverView] = []
         for driver in power.drivers(host):
-            state, problem = PowerState.UNKNOWN, None
+            state = PowerState.UNKNOWN
+            problem = None
             try:
                 state = await power.state(host, driver)
             except PowerFailed as exc:

@@ -22,7 +22,8 @@ NO_LAN = "provd has no address on the hosts' LAN: Wake-on-LAN needs pxe.enabled:
 def host_standing(parts: Parts, host: Host) -> View:
     """Return provd 0.1's JSON summary of a host: outlook, delays, blockers, disks, hardware, inventory."""
     read = parts.store.read
-    plan, reported = plan_of(parts, host), read(lambda db: hardware.get(db, host.id))
+    plan = plan_of(parts, host)
+    reported = read(lambda db: hardware.get(db, host.id))
     facts = facts_of(parts, host, plan)
     summary = status_line(facts)
     disks = () if isinstance(plan, NoPlan) else plan.disks

@@ -21,7 +21,8 @@ def configured(config: Config, credentials: Path | None) -> Iterator[Secret]:
 
     Files that cannot be read are skipped.
     """
-    named, targets = config.credentials, config.notify.values()
+    named = config.credentials
+    targets = config.notify.values()
     yield from filter(None, [named.root_password_hash, config.heartbeat.url])
     yield from filter(
         None, [secret for target in targets for secret in (target.url, target.webhook, target.secret)]

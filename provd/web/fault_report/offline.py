@@ -44,7 +44,8 @@ def write_offline(
         config = load_file(file, environ)
         database = config.paths.database
     except ConfigError:
-        config, database = Missing(INVALID), _database_despite_errors(file, environ)
+        config = Missing(INVALID)
+        database = _database_despite_errors(file, environ)
 
     def as_owner() -> AbstractContextManager[None]:
         """Return a context that runs as the owner of the database's directory, if that is known."""
@@ -91,7 +92,8 @@ def _database_despite_errors(file: Path | None, environ: Mapping[str, str]) -> P
     source = file or DEFAULT_CONFIG
     with suppress(ConfigError):
         document = Document(source)
-        document.values, document.problems = {"paths": document.values.get("paths")}, []
+        document.values = {"paths": document.values.get("paths")}
+        document.problems = []
         return Layers(document, environ).checked_config({}).paths.database
     if source == DEFAULT_CONFIG:
         return Layers(no_file(), environ).checked_config({}).paths.database

@@ -144,7 +144,8 @@ def machine(db: Db, operation: Operation) -> Iterator[str]:
         yield from (f"Disk selected for the system: {disk.described}" for disk in selection.chosen)
     if operation.kind is Kind.SELFTEST:
         record = selftests.get(db, operation.id)
-        model, place = record.test.model, record.test.place
+        model = record.test.model
+        place = record.test.place
         yield f"The {record.machine}, like {model.name}: {model.firmware}, {model.layout}"
         yield from fields(
             {"MAC address": record.test.vm.mac, "Network": place.network, "Storage": place.storage}

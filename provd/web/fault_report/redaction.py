@@ -14,11 +14,11 @@ from provd.domain.text.secrets import Secret, without
 from provd.proxmox.credentials.api_token import FORM as CLUSTER_TOKEN
 from provd.web.http.auth import TOKEN_PREFIX
 
-SHORTEST, SHORTEST_WORD = 6, 12
-"""The minimum length of a secret that is masked, and of one that has only letters.
+# The minimum length of a secret that is masked, and of one that has only letters. A password like `proxmox`
+# is also a word in the report. Masking that word would reveal the password.
+SHORTEST = 6
+SHORTEST_WORD = 12
 
-A password like `proxmox` is also a word in the report. Masking that word would reveal the password.
-"""
 
 _FORMS = re.compile(
     rf"{TOKEN_PREFIX}[\w-]{{32,}}"

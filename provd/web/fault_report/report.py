@@ -65,7 +65,8 @@ def write_report(sources: ReportSources, wanted: str | None) -> str:
             raise chosen.__cause__
         sections = list(_provd_sections(sources, db))
         if isinstance(chosen, Missing):
-            operation, subject = None, "unknown"
+            operation = None
+            subject = "unknown"
             sections.append(ReportSection("Operation", [], str(chosen)))
         elif (operation := chosen[0]) is None:
             subject = f"none ({chosen[1]})"

@@ -68,7 +68,8 @@ def cluster_nodes(db: Db, survey: Survey | None) -> Iterator[str]:
     `survey` is the last check of the cluster. The database has only the image and the kernel.
     """
     nodes = survey.cluster.nodes if survey is not None and survey.cluster is not None else ()
-    by_name, installed = {host.hostname: host for host in hosts.everyone(db)}, images.installed(db)
+    by_name = {host.hostname: host for host in hosts.everyone(db)}
+    installed = images.installed(db)
     for name in sorted(
         {*(node.name for node in nodes), *(machine.name for machine in node_machines.current(db))}
     ):

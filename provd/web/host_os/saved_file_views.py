@@ -129,16 +129,19 @@ def sources_view(files: SavedFiles, host: Host) -> FileSourceList:
     If the archives cannot be listed, `error` says why.
     """
     try:
-        archives, error = files.archives(host), None
+        archives = files.archives(host)
+        error = None
     except StoreError as exc:
-        archives, error = [], str(exc)
+        error = str(exc)
+        archives = []
     everything: list[Saved] = [*archives, *files.config_backups(host)]
     return {"sources": [source_view(saved) for saved in everything], "error": error}
 
 
 def file_view(item: ListedFile) -> SavedFileView:
     """Return the API view of a saved file, link or folder."""
-    entry, path = item.entry, f"/{escaped(item.path)}"
+    entry = item.entry
+    path = f"/{escaped(item.path)}"
     modified = datetime.fromtimestamp(entry.modified, UTC) if entry and entry.modified else None
     return {
         "path": path,
@@ -170,7 +173,8 @@ async def listing_view(
     listing = await find(
         files, sources(files, host, source), unescaped(path), unescaped(after), limit, hints=hints
     )
-    entry, entries = file_view(listing.item), [file_view(child) for child in listing.children]
+    entry = file_view(listing.item)
+    entries = [file_view(child) for child in listing.children]
     following = None
     if listing.has_more:
         query = {"source": name_of(listing.saved), "path": entry["path"], "after": entries[-1]["name"]}
@@ -193,9 +197,11 @@ async def matches_view(
     `source` limits the search. Sources that cannot be read are reported in `unread`.
     """
     try:
-        among, unread = sources(files, host, source), []
+        among = sources(files, host, source)
+        unread = []
     except StoreError as exc:
-        among, unread = [] if source else [*files.config_backups(host)], [str(exc)]
+        among = [] if source else [*files.config_backups(host)]
+        unread = [str(exc)]
     found = await search(files, among, unescaped(name), limit)
     matches = [_match_view(host, f"/{escaped(path)}", found.paths[path]) for path in sorted(found.paths)]
     return {"matches": matches, "has_more": found.has_more, "unread": [*unread, *found.unread]}

@@ -102,7 +102,8 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         """
         host = parts.app_state.host(host_id)
         found = await find(files, sources(files, host, source), unescaped(path))
-        saved, item = found.saved, found.item
+        saved = found.saved
+        item = found.item
         name = re.sub(r"[^A-Za-z0-9.+-]", "_", item.path.rpartition("/")[2] or host.hostname)[-200:]
         with explain_read_errors(saved):
             await files.verify(saved, item.path)
@@ -147,7 +148,10 @@ async def _page_context(
 
     If the path cannot be listed, it is searched for as a name. An error is returned as text.
     """
-    listing, changes, found, error = None, None, None, ""
+    listing = None
+    changes = None
+    found = None
+    error = ""
     try:
         if path or source:
             listing = await listing_view(

@@ -225,7 +225,8 @@ def blueprint(parts: Parts) -> Blueprint:
             if wipe not in (None, host.hostname):
                 raise Invalid(f"must be the name of the host, {host.hostname}", "wipe")
             await check_password(parts, host_id, body.cluster_password)
-            password, erases = body.cluster_password, wipe is not None
+            password = body.cluster_password
+            erases = wipe is not None
             return _started(
                 await parts.provisioning.decommission_starter.start(host.id, password, g.actor, wipe=erases)
             )

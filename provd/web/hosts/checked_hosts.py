@@ -26,6 +26,7 @@ def checked_hosts(
     """
     checked = [report_view(*pair) for pair in found]
     if wants_fragment():
-        confirm, button = whole_cluster or verb, f"{verb} the cluster"
+        confirm = whole_cluster or verb
+        button = f"{verb} the cluster"
         return fragment("hosts/checked-hosts.html", checked=checked, confirm=confirm, button=button)
     return {"hosts": checked, "whole_cluster": whole_cluster}

@@ -76,14 +76,14 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
 
     @routes.get("/hosts/<id:host_id>")
     async def show_host(host_id: int) -> Response:
-        page, host = (
-            pages.open("hosts/host.html"),
-            displayed_host(parts, parts.app_state.host(HostId(host_id))),
-        )
+        page = pages.open("hosts/host.html")
+        host = displayed_host(parts, parts.app_state.host(HostId(host_id)))
         server_type = parts.server_types.of(host)
-        plan, reported = plan_of(parts, host), read(lambda db: hardware.get(db, host.id))
+        plan = plan_of(parts, host)
+        reported = read(lambda db: hardware.get(db, host.id))
         facts = facts_of(parts, host, plan)
-        summary, late = status_line(facts), delay_of(parts, host, facts.running)
+        summary = status_line(facts)
+        late = delay_of(parts, host, facts.running)
         note = read(lambda db: note_of(db, host))
         is_reason = any(note in reason.message for reason in late.reasons)
         system = running_system(parts, host)

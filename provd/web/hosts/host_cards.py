@@ -21,7 +21,8 @@ def installation(plan: InstallPlan | NoPlan, *, is_node: bool = False) -> Pairs:
     """Return the labels and values that show what a rebuild would install. Empty if it cannot be planned."""
     if isinstance(plan, NoPlan):
         return ()
-    address, unset = plan.address, "the one it has now" if is_node else "from DHCP"
+    address = plan.address
+    unset = "the one it has now" if is_node else "from DHCP"
     return (
         ("Product", plan.product.label),
         ("Disks", ", ".join(plan.disks)),

@@ -64,7 +64,8 @@ class StatusLine:
 
 def status_line(facts: StatusFacts) -> StatusLine:
     """Return the status line of a host's page: its current state, the last error, and what to do next."""
-    host, running = facts.host, facts.running
+    host = facts.host
+    running = facts.running
     if running is not None:
         return StatusLine(
             text=f"in progress, started by {running.started_by}",
@@ -77,7 +78,8 @@ def status_line(facts: StatusFacts) -> StatusLine:
             return _failed_status(facts)
         case State.READY:
             return _ready_status(facts)
-    ended, ahead = facts.ended, "" if facts.plan_problem else "Press Install to set up this host."
+    ended = facts.ended
+    ahead = "" if facts.plan_problem else "Press Install to set up this host."
     if ended is not None and ended.kind is Kind.WIPE and ended.outcome is Outcome.DONE:
         return StatusLine(text="erased its disks", operation=ended, at=ended.finished_at, next=ahead)
     if facts.is_foreign_node:
@@ -132,7 +134,8 @@ def _failed_status(facts: StatusFacts) -> StatusLine:
 
 def _ready_status(facts: StatusFacts) -> StatusLine:
     """Return the status line of a ready host: how long its installation took, and a later failed attempt."""
-    built, ended = facts.built_by, facts.ended
+    built = facts.built_by
+    ended = facts.ended
     if built is None:
         return StatusLine(text="")
     took = duration((built.finished_at - built.started_at).total_seconds()) if built.finished_at else ""

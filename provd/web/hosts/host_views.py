@@ -94,7 +94,8 @@ def record(
 def records_of(db: Db, found: Sequence[Host]) -> tuple[HostRecord, ...]:
     """Return a record for each host, with its last operations, its unfinished steps and its node's health."""
     builds = operations.latest_of_each(db, BUILDS, [host.id for host in found])
-    unresolved, reports = unresolved_hosts(db), nodes.reports(db)
+    unresolved = unresolved_hosts(db)
+    reports = nodes.reports(db)
     return tuple(
         record(
             host,
@@ -147,7 +148,8 @@ async def check_password(parts: Parts, host_id: HostId, password: Secret | None)
 
 def _view(parts: Parts, record: HostRecord) -> HostView:
     """Build the API view of a host without the cache, with its deadline, usual time and attention."""
-    host, operation = record.host, record.operation
+    host = record.host
+    operation = record.operation
     return host_view(
         host,
         operation,

@@ -18,16 +18,14 @@ log = logging.getLogger("provd.web.http.anonymous_limit")
 
 App = Callable[[Scope, ASGIReceiveCallable, ASGISendCallable], Coroutine[Any, Any, None]]
 
-OWN_BURST, OWN_SECONDS = 30, 2
-"""The number of requests that each address always has, and the time to regain one.
+# The number of requests that each address always has, and the time to regain one. An installation needs ten.
+OWN_BURST = 30
+OWN_SECONDS = 2
 
-An installation needs ten.
-"""
-SHARED_BURST, SHARED_SECONDS = 3_000, 1 / 20
-"""The further requests that all addresses share, and the time to regain one.
-
-A whole fleet can start at once, also behind one router.
-"""
+# The further requests that all addresses share, and the time to regain one. A whole fleet can start at once,
+# also behind one router.
+SHARED_BURST = 3_000
+SHARED_SECONDS = 1 / 20
 
 
 class AnonymousLimit:

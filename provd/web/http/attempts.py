@@ -4,10 +4,13 @@ import math
 
 from provd.system.rate_limit import RateLimit
 
-OWN_ATTEMPTS, OWN_SECONDS = 5, 60
-"""The number of failed attempts that each address has, and the time to regain one."""
-ALL_ATTEMPTS, ALL_SECONDS = 30, 10
-"""The same for all addresses together. One address cannot use them up."""
+# The number of failed attempts that each address has, and the time to regain one.
+OWN_ATTEMPTS = 5
+OWN_SECONDS = 60
+
+# The same for all addresses together. One address cannot use them up.
+ALL_ATTEMPTS = 30
+ALL_SECONDS = 10
 
 
 class Attempts:

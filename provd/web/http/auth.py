@@ -251,7 +251,8 @@ class Authenticator:
 
         None if `find` returns no user. Expired sessions are deleted in the same transaction.
         """
-        secret, at = Secret.random(), self._clock()
+        secret = Secret.random()
+        at = self._clock()
 
         def work(change: Change) -> bool:
             user = find(change.db)
@@ -301,7 +302,8 @@ class Authenticator:
         token = valid_token()
         if token is None:
             return None
-        at, token_id = self._clock(), token.id
+        at = self._clock()
+        token_id = token.id
         await self._record_use(token.last_used_at, at, lambda db: rows.touch_token(db, token_id, at))
         return Actor(
             name=f"token {token.name}",

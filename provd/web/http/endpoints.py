@@ -178,9 +178,12 @@ def to_response(result: object) -> Response:
     """
     if isinstance(result, Response):
         return result
-    status, location, view = STATUS.get(type(result), 200), None, result
+    status = STATUS.get(type(result), 200)
+    location = None
+    view = result
     if isinstance(result, Created | Accepted | Unavailable):
-        location, view = result.location, result.view
+        location = result.location
+        view = result.view
     body = b"" if result is None else json.dumps(view, separators=(",", ":")).encode() + b"\n"
     response = Response(body, status=status, content_type="application/json")
     if location is not None:

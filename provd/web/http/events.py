@@ -104,7 +104,9 @@ class Feed:
         """
         changed = self._downloads.change_signal.next()
         if changed is not self._progress_until:
-            before, self._progress, self._progress_until = self._progress, {}, changed
+            before = self._progress
+            self._progress = {}
+            self._progress_until = changed
             self._progress = dict(self._encode_progress(before))
         return self._progress
 
@@ -180,11 +182,13 @@ class EventStream(ResponseBody):
         the same events.
         """
         if self._first_frames is not None:
-            first_frames, self._first_frames = self._first_frames, None
+            first_frames = self._first_frames
+            self._first_frames = None
             return first_frames
         beat_at = trio.current_time() + self._heartbeat_seconds
         while True:
-            new_events, changed = self._feed.change_signal.next(), self._feed.any_change.next()
+            new_events = self._feed.change_signal.next()
+            changed = self._feed.any_change.next()
             if not self._still_valid():
                 raise StopAsyncIteration
             if (frames := self._feed.frames_after(self._last)) is not None:
@@ -215,7 +219,8 @@ class EventStream(ResponseBody):
 
     def _changed_progress(self) -> bytes:
         """Return a `progress` event for each download that has changed or ended since the last call."""
-        shown, running = self._sent_progress, self._feed.progress()
+        shown = self._sent_progress
+        running = self._feed.progress()
         if running is shown:
             return b""
         self._sent_progress = running

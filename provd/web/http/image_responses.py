@@ -19,8 +19,10 @@ TARGET = re.compile(rb"(?:https?://[^/?#]+)?/([0-9A-Za-z-]{1,100})/([0-9A-Za-z.-
 Servers must accept absolute URLs, although only proxies send them (RFC 9112 §3.2.2).
 """
 RANGE = re.compile(rb"bytes=[ \t]*(?:([0-9]{1,100})-([0-9]{0,100})|-([0-9]{1,100}))[ \t]*", re.IGNORECASE)
-PRIVATE, SHARED = "no-store", "public, max-age=2592000"
-"""Values of Cache-Control, for an HTTP cache at server.image_url."""
+# Values of Cache-Control, for an HTTP cache at server.image_url.
+PRIVATE = "no-store"
+SHARED = "public, max-age=2592000"
+
 ENTITY_TAG = re.compile(rb'(W/)?("[\x21\x23-\x7e\x80-\xff]*")')
 
 
@@ -78,7 +80,8 @@ def reply_to(request: h11.Request, served: Served) -> Reply:
 
     The status is 200, 206, 304, 412 or 416, as in RFC 9110 §13.2.2.
     """
-    size, etag = served.file.size, served.file.etag
+    size = served.file.size
+    etag = served.file.etag
     validator = [("ETag", etag), ("Cache-Control", PRIVATE)]
     if_match = header_values(request, b"if-match")
     if if_match and not contains_etag(if_match, etag, weak=False):
@@ -116,9 +119,11 @@ def byte_range(lines: Sequence[bytes], size: int) -> tuple[int, int] | tuple[()]
     if match is None:
         return None
     if match[3]:
-        start, stop = max(size - int(match[3]), 0), size
+        start = max(size - int(match[3]), 0)
+        stop = size
     else:
-        start, stop = int(match[1]), int(match[2]) + 1 if match[2] else size
+        start = int(match[1])
+        stop = int(match[2]) + 1 if match[2] else size
         if match[2] and stop <= start:
             return None
     return (start, min(stop, size)) if start < min(stop, size) else ()

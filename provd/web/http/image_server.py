@@ -184,12 +184,15 @@ class ImageConnection:
         Raises `OSError` if the response could not be sent completely.
         """
         with ExitStack() as files:
-            content, progress = reply.content, None
+            content = reply.content
+            progress = None
             try:
                 parts = open_parts(content.parts(), files) if content is not None else []
             except BadImage as exc:
                 self._log_bad_image(exc)
-                reply, content, parts = refusal(500), None, []
+                reply = refusal(500)
+                content = None
+                parts = []
             if content is not None:
                 download = self._begin_download(content)
                 files.callback(download.end)

@@ -227,14 +227,18 @@ def install(
             anonymous.count(request.remote_addr)
         if request.routing_exception is not None:
             if visitor is not None:  # the error gets a page
-                g.visitor, g.actor, g.auth_off = visitor, visitor.name, not config.auth
+                g.visitor = visitor
+                g.actor = visitor.name
+                g.auth_off = not config.auth
             raise request.routing_exception
         if route is None:
             log.error(
                 "%s has no class in provd/web/http/request_security.py, so it is closed", request.url_rule
             )
             return refusal(404, "Not found.")
-        g.route, g.actor, g.auth_off = route, "", not config.auth
+        g.route = route
+        g.actor = ""
+        g.auth_off = not config.auth
         if (request.content_length or 0) > route.largest_body:
             return too_large(route)
         confidential = route.plane is Plane.OPERATOR or (
@@ -255,7 +259,9 @@ def install(
                 if visitor.session is not None and visitor.session.user.account:
                     command = f"account add {visitor.name}"
                 return refusal(403, f"{lacks}. Use `provd {command} --role {needed}`")
-            g.visitor, g.actor, g.still_valid = visitor, visitor.name, visitor.still_valid
+            g.visitor = visitor
+            g.actor = visitor.name
+            g.still_valid = visitor.still_valid
         if route.plane is not Plane.MACHINE and not is_same_origin(request, visitor, own_origin):
             return refusal(403, "this request comes from a page that is not provd's")
         return await read_body(route)
@@ -398,7 +404,8 @@ def local_user(request: Request) -> Actor | None:
     extension = request.scope.get("extensions", {}).get(LOCAL_USER)
     if extension is None:
         return None
-    user, sudo_user = extension["name"], request.headers.get("Sudo-User", "")
+    user = extension["name"]
+    sudo_user = request.headers.get("Sudo-User", "")
     name = f"{sudo_user} with sudo" if user == "root" and is_name(sudo_user) else user
     return Actor(name=name, by_token=True)
 

@@ -98,7 +98,8 @@ class Sender:
         with self._stall_timeout:
             # Send small parts in one segment with the following data.
             self._stall_timeout.deadline = trio.current_time() + STALL_SECONDS
-            small, counted = bytearray(head), 0
+            small = bytearray(head)
+            counted = 0
             for part in parts:
                 if isinstance(part, bytes):
                     small += part
@@ -106,7 +107,8 @@ class Sender:
                     continue
                 await self._send_bytes(small, socket.MSG_MORE)
                 self._advance(counted)
-                small, counted = bytearray(), 0
+                small = bytearray()
+                counted = 0
                 await self._send_file(part)
             await self._send_bytes(small, 0)
             self._advance(counted)
@@ -123,8 +125,10 @@ class Sender:
 
         Raises `BadImage` if the file is too short or cannot be read.
         """
-        out, fd = self._sock.fileno(), part.fd
-        offset, end = part.extent.offset, part.extent.offset + part.extent.length
+        out = self._sock.fileno()
+        fd = part.fd
+        offset = part.extent.offset
+        end = part.extent.offset + part.extent.length
         since_checkpoint = 0
         while offset < end:
             count = min(WINDOW, end - offset)
@@ -168,7 +172,8 @@ async def sendfile_from_disk(out: int, fd: int, offset: int, count: int, disk: t
     thread has not started.
     """
     with ExitStack() as opened:
-        out, fd = duplicate_fd(out, opened), duplicate_fd(fd, opened)
+        out = duplicate_fd(out, opened)
+        fd = duplicate_fd(fd, opened)
         held = [opened.pop_all()]
 
     def send() -> int:

@@ -82,7 +82,8 @@ def listen(address: str) -> socket.socket:
     match = re.fullmatch(r"\[([^\]]*)\]:([0-9]{1,5})|([^:]*):([0-9]{1,5})", address)
     if match is None:
         raise ConfigError(f"cannot listen on {address}: not an address and a port like 0.0.0.0:8080")
-    host, port = (match[1] or match[3] or ""), int(match[2] or match[4])
+    host = match[1] or match[3] or ""
+    port = int(match[2] or match[4])
     sock = socket.socket(socket.AF_INET6 if match[2] else socket.AF_INET, socket.SOCK_STREAM)
     try:
         sock.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
@@ -187,7 +188,8 @@ class Connection(TCPServer):
         # Hypercorn's type is `trio.SSLStream`, although it accepts both.
         super().__init__(ASGIWrapper(self._answer), config, context, LifespanState(), cast("Any", stream))
         self._asgi = app
-        self._slot, self._sign_in = slot, sign_in
+        self._slot = slot
+        self._sign_in = sign_in
         self._scope = slot.scope
         self._scope.shield = True
         self._closing = False
@@ -242,7 +244,9 @@ class Connection(TCPServer):
             return
         # Hypercorn closes the connection after a response to an unread body. The client must know this, or
         # its next request is lost (RFC 9112 §9.6).
-        taken, unread, answered = 0, announces_body(scope["headers"]), False
+        unread = announces_body(scope["headers"])
+        taken = 0
+        answered = False
 
         async def take() -> ASGIReceiveEvent:
             """Return the request's next body message for the app, and end the body at `LARGEST_BODY`.

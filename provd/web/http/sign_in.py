@@ -133,7 +133,8 @@ def blueprint(
 
     async def with_password(offered: AccountSignIn, form: Form, browser: Browser) -> ResponseReturnValue:
         """Sign in with the posted account and password, or show the second-factor form or the error."""
-        user, realm = form["username"].strip(), form.get("realm", "pam")
+        user = form["username"].strip()
+        realm = form.get("realm", "pam")
         try:
             result = await offered.with_password(user, realm, Secret(form.get("password", "")), browser)
         except NotSignedIn as exc:

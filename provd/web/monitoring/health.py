@@ -112,7 +112,8 @@ def accepted_views(parts: Parts) -> list[ConcernView]:
 
 def alert_view(alert: Alert, accepted: Acceptance | None = None) -> ConcernView:
     """Return an alert as the API shows it."""
-    action, since = alert.action, alert.report.health.since if alert.report is not None else None
+    action = alert.action
+    since = alert.report.health.since if alert.report is not None else None
     return {
         "id": alert.id,
         "name": alert.name,

@@ -55,7 +55,8 @@ def progress(parts: Parts, operation: Operation) -> dict[str, Any]:
     newer = latest[0].id if latest and latest[0].id != operation.id else None
     installer = installer_log_view(parts.store, operation)
     is_done = operation.outcome is Outcome.DONE
-    rows, guests = parts.sequencer.rows(operation), read(lambda db: _guest_views(db, operation))
+    rows = parts.sequencer.rows(operation)
+    guests = read(lambda db: _guest_views(db, operation))
     result = _result(parts, operation, rows, is_latest=newer is None)
     is_open = newer is None and not operation.active and not (result and result.is_final)
     return {
@@ -171,7 +172,9 @@ def _result(
     A rescue has its own if it saved only some guests. The latest rescue of an offline node also names the
     lost guests.
     """
-    read, host_id, result = parts.store.read, operation.host_id, result_of(operation, rows)
+    read = parts.store.read
+    host_id = operation.host_id
+    result = result_of(operation, rows)
     if operation.kind is Kind.RESCUE and operation.outcome in (Outcome.DONE, Outcome.FAILED):
         guests = read(lambda db: guest_progress.of(db, operation.id))
         result = partly_rescued(guests, read(lambda db: _known_guests(db, guests))) or result

@@ -40,7 +40,8 @@ def phases(operation: Operation, rows: Sequence[StepRow]) -> list[StepView]:
     """Group the operation's steps by phase, each with its times and whether it is done, current or ahead."""
     reached = next((row.phase for row in reversed(rows) if row.started), None)
     views: list[StepView] = []
-    is_done, until = operation.outcome is Outcome.DONE, operation.finished_at
+    is_done = operation.outcome is Outcome.DONE
+    until = operation.finished_at
     for phase in reversed(KINDS[operation.kind].phases):
         own = [row for row in rows if row.phase == phase.key]
         if phase.steps and not own:

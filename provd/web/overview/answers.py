@@ -121,7 +121,8 @@ def recovery_summary(forecasts: Sequence[NodeForecast], guests: Collection[NodeG
     elif len(current) < len(forecasts):
         tone = Tone.UNKNOWN
     elif counts[None]:
-        tone, detail = Tone.UNKNOWN, "Guests have changed since the last check"
+        tone = Tone.UNKNOWN
+        detail = "Guests have changed since the last check"
     else:
         tone = Tone.GOOD
     if expendable := counts[GuestOutcome.EXPENDABLE]:

@@ -68,7 +68,8 @@ def attention_rows(
     first = [(place, gap) for place, gap in worst[:1] if gap.severity is Severity.LOSS]
     rows = [_gap_row(*pair) for pair in first]
     if trouble and not any(map(_is_about_contact, alerts)):
-        label, href = CHECK_CLUSTER.label, CHECK_CLUSTER.href
+        label = CHECK_CLUSTER.label
+        href = CHECK_CLUSTER.href
         rows.append(AlertRow(name="cluster", message=trouble, label=label, href=href, is_urgent=True))
     rows += [_alert_row(alert) for alert in alerts if alert.name not in _HAVE_CARDS]
     rows += _online_node_rows(nodes, guests)

@@ -49,13 +49,13 @@ class Overview:
 
 def overview_of(parts: Parts, nodes: Mapping[str, NodeReport], alerts: Sequence[Alert]) -> Overview:
     """Build the Overview from stored data: cluster state, attention list, updates, recovery and timeline."""
-    watch, monitor, at = parts.monitoring.node_watch, parts.monitoring.cluster_monitor, now()
+    watch = parts.monitoring.node_watch
+    monitor = parts.monitoring.cluster_monitor
+    at = now()
     survey = monitor.last.survey if monitor.last is not None else None
     forecasts = parts.recovery.forecasts.current()
-    gaps, outcomes = (
-        gaps_of(forecasts),
-        worst_outcomes([scenario for forecast in forecasts for scenario in forecast.scenarios]),
-    )
+    gaps = gaps_of(forecasts)
+    outcomes = worst_outcomes([scenario for forecast in forecasts for scenario in forecast.scenarios])
     at_risk = {
         vmid
         for vmid, outcome in outcomes.items()

@@ -254,7 +254,8 @@ def tiles(
 
     def of(record: HostRecord) -> Markup:
         """Render the tile of one host, from the cache if possible."""
-        note, system = notes.get(record.host.id, ""), running_system(parts, record.host)
+        note = notes.get(record.host.id, "")
+        system = running_system(parts, record.host)
         if system is not None and system.online and record.host.state is State.REGISTERED:
             note = note or "Online in the cluster"
         node = nodes.get(record.host.id)

@@ -135,7 +135,8 @@ def _lane(
     if len(past) == MOST_OPERATIONS and past[0].started_at > start:
         phrases.append("earlier operations not shown")
     seen = [span for span in spans if span.presence is not Presence.SILENT]
-    outages, silences = _merged_spans(seen, Presence.OUTAGE), _merged_spans(spans, Presence.SILENT)
+    outages = _merged_spans(seen, Presence.OUTAGE)
+    silences = _merged_spans(spans, Presence.SILENT)
     for periods, among, who, begun, over in (
         (outages, seen, node.name, "went offline", "offline"),
         (silences, spans, "provd", "lost contact with the cluster", "no contact with the cluster"),

@@ -148,7 +148,8 @@ def boot_progress_view(
 
     `attempt` is its last rebuild, whose log supplies the steps unless the installer is booting now.
     """
-    last, boot = boot_tracker.last_of(host.mac), boot_tracker.boot_of(host.mac)
+    last = boot_tracker.last_of(host.mac)
+    boot = boot_tracker.boot_of(host.mac)
     if last is not None and host.state is State.PXE_READY and last.at < host.state_since:
         boot = None  # from before the rebuild
     installs = BOOTS[host.state] is Boots.INSTALLER
@@ -178,7 +179,8 @@ def attempt_step_views(
 
     `waits`: the operation has not changed its host's state, so no step is expected yet.
     """
-    operation, seen = attempt.operation, boot.stations if boot is not None else {}
+    operation = attempt.operation
+    seen = boot.stations if boot is not None else {}
     views = []
     for stop in sorted(attempt.passed, key=STEP_INDEX.__getitem__):
         here = operation.active and STEP_INDEX[stop] == attempt.reached

@@ -75,7 +75,9 @@ def blueprint(parts: Parts) -> Blueprint:
 
 def removal_warnings(parts: Parts, host: Host) -> list[str]:
     """Return a sentence for each thing that provd deletes or stops tracking when the host is removed."""
-    saved, read, name = config_backups_view(parts, host), parts.store.read, host.hostname
+    saved = config_backups_view(parts, host)
+    read = parts.store.read
+    name = host.hostname
     sentences = []
     if saved["snapshots"]:
         sentences.append("provd deletes its configuration backups, which a replacement needs.")
@@ -147,7 +149,8 @@ async def removal_view(parts: Parts, host_id: HostId, request: RemovalCheckReque
     guests = list(labels)
     if survey.guests is None:
         guests = ["All guests that provd could not read"]
-    rest, moves = survey.cluster.without_node(departing.name), options.guests is not Guests.STAY
+    rest = survey.cluster.without_node(departing.name)
+    moves = options.guests is not Guests.STAY
     return {
         **view,
         "member": True,

@@ -72,7 +72,8 @@ class SelftestList(TypedDict):
 def blueprint(parts: Parts) -> Blueprint:
     """Return the API routes that start and show test installations, and destroy their virtual machines."""
     api = Blueprint("selftests", __name__, url_prefix="/api")
-    read, starter = parts.store.read, parts.provisioning.selftest_starter
+    read = parts.store.read
+    starter = parts.provisioning.selftest_starter
 
     @api.get("/selftests")
     @endpoint
@@ -134,7 +135,9 @@ def selftest_views(db: Db, limit: int = SHOWN) -> list[SelftestView]:
 
 def selftest_view(db: Db, record: SelftestRecord) -> SelftestView:
     """Return the API view of a test installation: its setup, what it has proven, and the state of its VM."""
-    test, proof, operation = record.test, record.proof, operations.get(db, record.operation_id)
+    test = record.test
+    proof = record.proof
+    operation = operations.get(db, record.operation_id)
     return {
         "operation_id": operation.id,
         "outcome": operation.outcome,
@@ -159,7 +162,8 @@ def _check_view(checked: CheckedSelftest) -> SelftestCheckView:
     checks = checks_view(checked.checks)
     if checked.order is None:
         return {"verdict": Result.BLOCKED, "summary": "", "choice": None, "checks": checks}
-    model, place = checked.order.test.model, checked.order.test.place
+    model = checked.order.test.model
+    place = checked.order.test.place
     return {
         "verdict": checks[0]["result"],
         "summary": checked.summary,

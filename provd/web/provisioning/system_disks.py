@@ -93,8 +93,10 @@ def system_disks_view(parts: Parts, operation_id: OperationId) -> SystemDisksVie
     selection = parts.store.read(lambda db: disk_selections.find(db, operation_id))
     if selection is None:
         return None
-    question, erased = selection.question if operation.active else "", selection.erased
-    obstacles, key = selection.obstacles if question else (), selection.latest.key
+    question = selection.question if operation.active else ""
+    erased = selection.erased
+    obstacles = selection.obstacles if question else ()
+    key = selection.latest.key
     wanted = parts.store.read(lambda db: safeguards.of(db, operation_id))
     stayed = (wanted.stayed or frozenset()) - wanted.discarded if question else ()
     return {

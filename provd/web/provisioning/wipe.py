@@ -182,7 +182,8 @@ def certificate_of(parts: Parts, operation_id: OperationId) -> CertificateView:
 
 def _read_wipe(db: Db, operation_id: OperationId) -> tuple[Operation, Wipe]:
     """Return an operation and its record of erased disks. Raises `NotFound` if it erases none."""
-    operation, wipe = operations.get(db, operation_id), wipes.find(db, operation_id)
+    operation = operations.get(db, operation_id)
+    wipe = wipes.find(db, operation_id)
     if wipe is None:
         raise NotFound(f"operation {operation_id} erases no disks")
     return operation, wipe

@@ -71,7 +71,8 @@ def outage_of(parts: Parts, host: Host, running: Operation | None) -> NodeOutage
     reading = report.reading
     if reading.contact not in (Contact.OFFLINE, Contact.SILENT):
         return None
-    forecast, is_confirmed = _forecast(parts, host), reading.contact is Contact.OFFLINE
+    forecast = _forecast(parts, host)
+    is_confirmed = reading.contact is Contact.OFFLINE
     return NodeOutage(
         since=report.health.since,
         is_confirmed=is_confirmed,

@@ -47,7 +47,8 @@ def stored_rows(
     worse, milder = (
         _guest_forecasts(forecast, failure) for failure in (Failure.MACHINE, Failure.SYSTEM_DISK)
     )
-    order, rows = {vmid: place for place, vmid in enumerate(worse)}, []
+    order = {vmid: place for place, vmid in enumerate(worse)}
+    rows = []
     for guest in sorted(
         last_known_guests, key=lambda guest: (not guest.is_down, order.get(guest.vmid, len(order)))
     ):
@@ -127,12 +128,12 @@ def _from_plan(
     targets = _targets_with_dependencies(guest, guests)
     # The row's action leaves out all other guests, so also those for which a stopped server would start.
     starts = any(vmid in targets for vmid in guest.starts_for) if guest.starts_for else guest.starts
-    source, verb, notes = "Replica", "Start on" if starts else "Move to", []
+    source = "Replica"
+    verb = "Start on" if starts else "Move to"
+    notes = []
     if guest.source is Source.BACKUP:
-        source, verb = (
-            f"Backup on {guest.backup.partition(':')[0]}" if guest.backup else "Backup",
-            "Restore on",
-        )
+        source = f"Backup on {guest.backup.partition(':')[0]}" if guest.backup else "Backup"
+        verb = "Restore on"
     elif guest.source is Source.SHARED:
         source = "Its own disks" if has_moved else "Shared storage"
     if guest.after:

@@ -98,7 +98,8 @@ async def plan_failback(parts: Parts, host: Host, vmids: Sequence[int]) -> Retur
 
     Raises `Conflict` if the host is busy or cannot be queried.
     """
-    read, admin = parts.store.read, parts.proxmox.admin
+    read = parts.store.read
+    admin = parts.proxmox.admin
     if host.id not in read(failback.hosts):
         return {"guests": [], "volumes": []}
 
@@ -154,7 +155,9 @@ def _guest_view(planned_failback: PlannedFailback) -> ReturningGuestView:
 
 def _volume_view(unused: UnusedVolume, planner: Planner, *, is_unused: bool) -> OldVolumeView:
     """Return the API view of a rescued guest's old volume: what replaces it, and whether it can be used."""
-    guest, old, observation = unused.guest, unused.volume, planner.observation
+    guest = unused.guest
+    old = unused.volume
+    observation = planner.observation
     stored = observation.stored(guest)
     in_use = next((disk.name for disk in (stored.disks if stored else ()) if disk.key == old.key), None)
     can_use = (
@@ -168,7 +171,8 @@ def _volume_view(unused: UnusedVolume, planner: Planner, *, is_unused: bool) -> 
         clients = ", ".join(observation.configs[vmid].label for vmid in vmids)
         message += f" A change also restarts the guests that use its storage: {clients}."
     if is_unused and stored is not None and stored.node != observation.home.node:
-        paused, home = observation.view.paused.get(guest.vmid), observation.home.node
+        paused = observation.view.paused.get(guest.vmid)
+        home = observation.home.node
         room = "make room, and " if paused is not None and home in paused.full_nodes else ""
         message += f" To use the old one, first {room}migrate the guest to {home}."
     return {
@@ -188,7 +192,8 @@ def _volume_view(unused: UnusedVolume, planner: Planner, *, is_unused: bool) -> 
 
 def _comparison(unused: UnusedVolume, observed: HomeObservation, in_use: str | None) -> str:
     """Return the sentences that compare a rescued guest's old volume with the volume that it uses now."""
-    guest, stored = unused.guest, observed.stored(unused.guest)
+    guest = unused.guest
+    stored = observed.stored(unused.guest)
     failure = f"has the data from the time when {observed.home.node} failed, before"
     state = "was created or changed after" if unused.volume.is_newer else failure
     old = f"{unused.volume.name} on {observed.home.node} {state} the rescue of {guest.at:%F %R} UTC."

@@ -26,10 +26,8 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
     @routes.get("/recovery")
     async def recovery_page() -> Response:
         page = pages.open("recovery/recovery.html")
-        forecasts, recovered = (
-            parts.recovery.forecasts.current(),
-            parts.admin.self_backup.copies.state.recovered_at,
-        )
+        forecasts = parts.recovery.forecasts.current()
+        recovered = parts.admin.self_backup.copies.state.recovered_at
         reports = parts.monitoring.node_watch.reports()
         offline = {name for name, report in reports.items() if report.health.status is Status.OFFLINE}
         return page.draw(

@@ -132,7 +132,9 @@ def _rank(row: ShownNode) -> tuple[int, ...]:
 
 def _node_row(forecast: NodeForecast, gaps: Sequence[Gap]) -> ShownNode:
     """Return the row for one node's forecast, with its guests sorted worst first."""
-    scenarios, saved, at = forecast.scenarios, forecast.settings_at, forecast.at
+    scenarios = forecast.scenarios
+    saved = forecast.settings_at
+    at = forecast.at
     guests = defaultdict[int, dict[Failure, GuestForecast]](dict)
     for scenario in scenarios:
         for guest in scenario.guests:

@@ -27,7 +27,8 @@ def loss_sentences(nodes: Sequence[ShownNode]) -> list[str]:
         outcome: listed(dict.fromkeys(row.guest.label for row in rows if row.outcome is outcome), _NAMED)
         for outcome in GuestOutcome
     }
-    sentences, start = [], f"If {'a' if nodes[1:] else 'your'} node died tonight,"
+    sentences = []
+    start = f"If {'a' if nodes[1:] else 'your'} node died tonight,"
     if losses := [text.format(names[outcome]) for outcome, text in _LOSSES.items() if names[outcome]]:
         sentences.append(f"{start} you could lose {', and '.join(losses)}.")
     gone = (row.guest for node in known for row in node.guests if row.guest.is_gone)

@@ -47,7 +47,8 @@ class MoveView(TypedDict):
 
 def move_view(parts: Parts, host: Host) -> MoveView:
     """Return whether a node is prepared for its move to a new disk or machine, and the next steps."""
-    move, name = parts.store.read(lambda db: moves.of(db, host.id)), host.hostname
+    move = parts.store.read(lambda db: moves.of(db, host.id))
+    name = host.hostname
     if move is None:
         return {"off_at": None, "can_go_back": False, "has_run_again": False, "next_steps": []}
     waits = parts.store.read(lambda db: maintenance.waits_for_hardware(db, host.id))

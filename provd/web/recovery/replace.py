@@ -186,7 +186,8 @@ def _guest_recovery_view(
     facts: ReplacementFacts, recovery: GuestRecovery, marks: Sequence[Mark]
 ) -> GuestFateView:
     """Return the API view of how a guest and each of its volumes would come back in a replacement."""
-    guest, final = recovery.guest, facts.prediction.final_backup(recovery)
+    guest = recovery.guest
+    final = facts.prediction.final_backup(recovery)
     doubts = rank_sources(guest).doubts_against_restore(now())
     is_removed = facts.cluster is not None and facts.cluster_node is None
     return {

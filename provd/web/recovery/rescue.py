@@ -224,7 +224,8 @@ def _guest_view(guest: PlannedGuest, plan: RescuePlan) -> PlannedGuestView:
 
 def _as_rows(parts: Parts, host_id: HostId, plan: RescuePlan) -> Response:
     """Render a rescue plan as the HTML table of guests on the page of the dead node."""
-    report, blocking = parts.monitoring.node_watch.reports().get(plan.node.lower()), obstacles(plan)
+    report = parts.monitoring.node_watch.reports().get(plan.node.lower())
+    blocking = obstacles(plan)
     has_choices = any(
         guest.target or guest.needs_overcommit or (guest.stays_behind and guest.backups)
         for guest in plan.guests

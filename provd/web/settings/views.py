@@ -45,7 +45,8 @@ class SettingsView(TypedDict):
 
 def settings_view(parts: Parts) -> SettingsView:
     """Return all settings as JSON, with the proposed network and the changes that are not applied yet."""
-    settings, config = parts.admin.settings, parts.admin.settings.wanted
+    settings = parts.admin.settings
+    config = parts.admin.settings.wanted
     names = [
         *keys.KEYS,
         *(f"{keys.SERVER_TYPES}.{key}" for key in parts.server_types.current),
@@ -74,7 +75,8 @@ def setting_view(parts: Parts, key: str) -> SettingView:
     """Return one setting as JSON: its value without secrets, and whether it is from a file, stored or
     default.
     """
-    file, stored = parts.admin.settings.file_of(key), parts.admin.settings.stored
+    file = parts.admin.settings.file_of(key)
+    stored = parts.admin.settings.stored
     if keys.is_named(key):
         value = _summary(parts, key) if file else masked(key, stored[key])
     else:

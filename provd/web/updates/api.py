@@ -109,7 +109,8 @@ class MemberCheckList(TypedDict):
 def blueprint(parts: Parts) -> Blueprint:
     """Return the API routes that check for updates, update and reboot nodes, and manage maintenance."""
     api = Blueprint("updates", __name__, url_prefix="/api")
-    starter, pending = parts.updates.update_starter, parts.updates.pending
+    starter = parts.updates.update_starter
+    pending = parts.updates.pending
 
     def views(reports: Iterable[PreflightReport], kind: Kind) -> list[MemberCheckView]:
         """Return the API view of each node's preflight checks."""
@@ -306,12 +307,15 @@ def pending_view(parts: Parts, host: Host) -> PendingView:
             {"name": package.name, "old": package.old or None, "new": package.new or None}
             for package in updates.packages
         ]
-    view["summary"], view["problem"], view["kernel"] = _summary(updates), _problem(updates), updates.kernel
+    view["summary"] = _summary(updates)
+    view["problem"] = _problem(updates)
+    view["kernel"] = updates.kernel
     node = parts.store.read_cached(nodes.reports).get(host.hostname)
     if node is not None and (ended := node.ended_support) is not None:
         view["summary"] = view["summary"] if updates.packages else "Support ended"
         view["problem"] = view["problem"] or f"{ended.message(host.hostname)} {ended.advice}"
-    view["restart_due"], view["restart_expected"] = bool(updates.restart_due), bool(updates.restart_expected)
+    view["restart_due"] = bool(updates.restart_due)
+    view["restart_expected"] = bool(updates.restart_expected)
     view["pin"] = _pin_view(parts, host, pin) if (pin := updates.pin) else None
     view["old_kernels"] = [kernel.release for kernel in updates.old_kernels]
     view["restart_reason"] = f"{capitalized(updates.restart_due)}." if updates.restart_due else None

@@ -44,7 +44,8 @@ class HistoryPage:
 
 def history_page(store: Store, query: Mapping[str, str]) -> HistoryPage:
     """Return the page of the update history that the query parameters `package` and `page` select."""
-    package, text = query.get("package", "").strip(), query.get("page", "")
+    package = query.get("package", "").strip()
+    text = query.get("page", "")
     number = max(1, int(text)) if text.isdecimal() and len(text) < 7 else 1
     found = store.read_cached(history, package=package, limit=RUNS, offset=RUNS * (number - 1))
     return HistoryPage(

@@ -30,7 +30,8 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         page = pages.open("updates/updates.html")
         has_access = parts.proxmox.access.exists and parts.proxmox.access.credentials.key is not None
         nodes = _nodes(parts) if has_access else []
-        pending, steps = pending_of(nodes, read(failed_kernels), now()), read(current_steps)
+        pending = pending_of(nodes, read(failed_kernels), now())
+        steps = read(current_steps)
         hosts = [node.host for node in nodes if node.host is not None]
         rollout = rollout_view(parts)
         is_rolling_out = rollout is not None and rollout["ended_at"] is None
@@ -64,7 +65,8 @@ def _nodes(parts: Parts) -> list[NodeReport]:
 
     def unwatched(name: str) -> NodeReport:
         """Return a report with unknown health for a node that the health monitor has not seen yet."""
-        host, health = hosts.get(name), Health(status=Status.UNKNOWN, message="")
+        host = hosts.get(name)
+        health = Health(status=Status.UNKNOWN, message="")
         last = parts.updates.pending.last(host) if host is not None else None
         return NodeReport(name=name, host=host, reading=Reading(), health=health, updates=last)
 

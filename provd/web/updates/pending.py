@@ -129,7 +129,8 @@ class Pending:
 
 def pending_of(nodes: Sequence[NodeReport], failed_kernels: Mapping[str, str], at: datetime) -> Pending:
     """Return the nodes' update status: a row for each usable result, and the uncertain ones by cause."""
-    rows, unchecked = [], dict[Unchecked, Unchecked]()
+    rows = []
+    unchecked = dict[Unchecked, Unchecked]()
     for node in nodes:
         if (doubt := _why_unchecked(node, at)) is not None:
             key = evolve(doubt, evidence=())

@@ -139,7 +139,8 @@ def schedule_status(parts: Parts) -> ScheduleStatus:
                 "operation_ids": [operation.id for operation in failures],
             }
         else:
-            opens_at, closes_at = rfc3339(opening.opens_at), rfc3339(opening.closes_at)
+            opens_at = rfc3339(opening.opens_at)
+            closes_at = rfc3339(opening.closes_at)
             status["next_run"] = {"opens_at": opens_at, "closes_at": closes_at}
         return status
 

@@ -482,7 +482,9 @@ def of(checks: Iterable[Check], check: str) -> list[Check]:
 @needs_lan
 def test_finds_another_proxy_a_boot_option_and_a_port_in_use(lan: Lan) -> None:
     """In one run, with their addresses."""
-    router, rogue, here = lan.add(ROUTER), lan.add(ROGUE), lan.add(PROVD)
+    router = lan.add(ROUTER)
+    rogue = lan.add(ROGUE)
+    here = lan.add(PROVD)
     lan.dnsmasq(
         router,
         "dhcp-range=10.77.0.100,10.77.0.200,1h",
@@ -516,7 +518,8 @@ def test_without_a_dhcp_server_and_a_running_provd(lan: Lan) -> None:
 @needs_lan
 def test_reaches_a_running_provd_from_the_lan_address(lan: Lan) -> None:
     """It uses its own ports. A public_url that leads elsewhere is a problem."""
-    router, here = lan.add(ROUTER), lan.add(PROVD)
+    router = lan.add(ROUTER)
+    here = lan.add(PROVD)
     lan.dnsmasq(router, "dhcp-range=10.77.0.100,10.77.0.200,1h")
     lan.start(
         here, sys.executable, "-c", STAND_IN, str(lan.folder), ready=lambda pid: listens(pid, "tcp", 8080)

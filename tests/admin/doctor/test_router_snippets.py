@@ -79,7 +79,8 @@ def test_escapes_dollar_signs_for_mikrotik() -> None:
 def test_dnsmasq_selects_the_right_file(tmp_path: Path) -> None:
     """A real dnsmasq, for BIOS, UEFI, and UEFI HTTP boot."""
     with open_lan(tmp_path) as lan:
-        router, machine = lan.add(ROUTER), lan.add(PROVD)
+        router = lan.add(ROUTER)
+        machine = lan.add(PROVD)
         lan.dnsmasq(router, "dhcp-range=10.77.0.100,10.77.0.200,1h", snippet_for("dnsmasq").text)
         seen = {each["firmware"]: each for each in ask(machine, offers=3)}
     assert {name: each["file"] for name, each in seen.items()} == {

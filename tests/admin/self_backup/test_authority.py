@@ -152,6 +152,7 @@ async def test_the_first_look_finds_newer_copies_although_a_member_hangs(parts, 
     monkeypatch.setattr(BackupWriter, "nodes", ["pve2"])
     monkeypatch.setattr("provd.admin.self_backup.authority.SURVEY_SECONDS", 0)
     monkeypatch.setattr("provd.admin.self_backup.nodes.list_copies", AsyncMock(return_value=newer))
-    copies.connection, copies.admin = Mock(reach=trio.sleep_forever), MagicMock()
+    copies.connection = Mock(reach=trio.sleep_forever)
+    copies.admin = MagicMock()
     with pytest.raises(Superseded, match="newer state"):
         await parts.app_state.authority.require()

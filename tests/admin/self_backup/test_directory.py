@@ -13,7 +13,8 @@ AT = datetime(2026, 1, 1, tzinfo=UTC)
 
 
 async def test_a_damaged_copy_is_dropped_and_replaces_no_older_one(tmp_path, monkeypatch):
-    share, copy = tmp_path / "share", tmp_path / file_name(AT, "0123abcd")
+    share = tmp_path / "share"
+    copy = tmp_path / file_name(AT, "0123abcd")
     share.mkdir()
     await directory.prepare(share)
     (share / file_name(AT - timedelta(days=1), "0123abcd")).write_bytes(b"older")

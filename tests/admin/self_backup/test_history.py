@@ -19,7 +19,8 @@ from provd.admin.self_backup.history import (
 from provd.store.admin import self_backup
 from provd.store.database import migrate, migrations, open_store, timestamp
 
-AT, OWNER = datetime(2026, 1, 1, tzinfo=UTC), "0123abcd"
+AT = datetime(2026, 1, 1, tzinfo=UTC)
+OWNER = "0123abcd"
 
 
 def named(day):
@@ -40,8 +41,10 @@ async def after(store, *names, place=ANYWHERE, **state):
 
 @pytest.mark.parametrize("day", [1.5, 2, 400], ids=["earlier", "the same second", "later"])
 async def test_a_copy_of_a_lost_state_is_noticed_and_kept(store, day):
-    own, lost = [named(one) for one in range(5)], named(day)
-    names, known = [*own, lost, lost + HEAD, file_name(AT, "ffffffff")], await after(store, *own)
+    own = [named(one) for one in range(5)]
+    lost = named(day)
+    names = [*own, lost, lost + HEAD, file_name(AT, "ffffffff")]
+    known = await after(store, *own)
     assert known.newer({"pve1": names, "pve2": own}) == {"pve1": [lost, lost + HEAD]}
     assert known.replaced(own[4], "pve1", names) == own[:2]
     assert known.replaced(own[4] + HEAD, "pve1", names) == own

@@ -82,7 +82,8 @@ async def test_a_replica_does_not_set_up_a_member_again(parts, admin, monkeypatc
 
 
 async def test_a_state_without_copies_finds_newer_ones_before_it_resumes(parts, admin, monkeypatch):
-    operation, copies = await recorded(parts, Kind.REBUILD, Stage.LEFT), parts.admin.self_backup.copies
+    operation = await recorded(parts, Kind.REBUILD, Stage.LEFT)
+    copies = parts.admin.self_backup.copies
     admin.cluster.return_value = UNLISTED
     newer = {file_name(now(), copies.owner): 1}
     monkeypatch.setattr(BackupWriter, "_survey", AsyncMock(return_value=({"pve2"}, set())))
@@ -95,7 +96,8 @@ async def test_a_state_without_copies_finds_newer_ones_before_it_resumes(parts, 
 
 
 async def test_a_superseded_provd_boots_no_tool(parts):
-    host, starter = await register(parts, "pve1"), evolve(parts.baremetal.tool_starter, tool_access=Mock())
+    host = await register(parts, "pve1")
+    starter = evolve(parts.baremetal.tool_starter, tool_access=Mock())
     options = {"initrd": None, "arguments": "", "minutes": 60, "by": "a test"}
     await starter.set(host.id, "memtest.efi", **options)
     parts.app_state.authority = NotYetKnown()

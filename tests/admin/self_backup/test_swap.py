@@ -19,14 +19,16 @@ def contents(directory):
 @pytest.mark.parametrize("moves", range(7))
 @pytest.mark.parametrize(("key", "stays"), [("copy", {}), ("present", {"archives.db": "present"})])
 def test_the_next_start_finishes_it(tmp_path, monkeypatch, moves, key, stays):
-    prepared, kept = swap.work_dir(tmp_path) / "state", swap.kept_dir(tmp_path, now())
+    prepared = swap.work_dir(tmp_path) / "state"
+    kept = swap.kept_dir(tmp_path, now())
     prepared.mkdir()
     for name in PRESENT:
         (tmp_path / name).write_text("present")
     (prepared / "provd.db").write_text("copy")
     (prepared / "sealing.key").write_text(key)
     swap.commit(prepared, kept)
-    allowed, replace = iter(range(moves)), Path.replace
+    allowed = iter(range(moves))
+    replace = Path.replace
 
     def replace_or_stop(source, target):
         next(allowed)

@@ -218,7 +218,8 @@ async def test_the_export_is_read_back(opened, tmp_path):
             name: (await api.call("GET", f"/api/settings/export?file={name}"))[1]
             for name in ("provisioning.yaml", "server-types.yaml")
         }
-        config, types = api.parts.admin.settings.wanted, api.parts.server_types.current
+        config = api.parts.admin.settings.wanted
+        types = api.parts.server_types.current
     for name, text in files.items():
         (tmp_path / name).write_text(text)
     async with opened("other state") as api:
@@ -231,7 +232,8 @@ async def test_example_values_are_not_active(opened, tmp_path):
     for name in ("provisioning.yaml", "server-types.yaml"):
         shutil.copy(EXAMPLES / name, tmp_path)
     async with opened() as api:
-        config, gpu = api.parts.config, api.parts.server_types.current["gpu"]
+        config = api.parts.config
+        gpu = api.parts.server_types.current["gpu"]
         assert (config.server.public_url, config.pxe.enabled) == ("http://192.0.2.5:8080", False)
         assert (config.credentials.root_password_hash, config.proxmox.existing_node) == (None, None)
         assert (gpu.profile.ssh_keys, gpu.addresses) == (None, None)

@@ -14,7 +14,8 @@ from timeouts import TIMEOUT
 
 @needs_namespaces
 async def test_dhcp_begins_after_the_confirmation(tmp_path):
-    log, empty = tmp_path / "log", tmp_path / "provisioning.yaml"
+    log = tmp_path / "log"
+    empty = tmp_path / "provisioning.yaml"
     empty.write_text("{}")
     environ = {
         **os.environ,

@@ -114,7 +114,8 @@ def test_hashes_as_openssl_does(password):
 
 def test_the_default_type_never_guesses_a_disk():
     names = [parse_disk("System disk")]
-    data, system = Disk(device="/dev/sda"), Disk(device="/dev/sdb", system=True)
+    data = Disk(device="/dev/sda")
+    system = Disk(device="/dev/sdb", system=True)
     assert resolve(names, [data]) == (data,)
     assert resolve(names, [data, system]) == (system,)
     with pytest.raises(UnclearDisk):

@@ -59,7 +59,8 @@ def make_iso(
     for number, (name, content) in enumerate(files.items()):
         folder = ""
         for part in name.split("/")[1:-1]:
-            parent, folder = folder, f"{folder}/{part}"
+            parent = folder
+            folder = f"{folder}/{part}"
             if folder not in made:
                 made[folder] = f"{made[parent]}/D{len(made):03}"
                 image.add_directory(made[folder], rr_name=part, **({"joliet_path": folder} if joliet else {}))

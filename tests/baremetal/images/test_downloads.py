@@ -12,7 +12,8 @@ from provd.baremetal.images.downloads import KEPT, NOTIFY_SECONDS, Download, Dow
 from provd.domain.hosts import HostId, OperationId
 
 MIB = 1 << 20
-HOST, OPERATION = HostId(1), OperationId(7)
+HOST = HostId(1)
+OPERATION = OperationId(7)
 
 
 class Watched(Downloads):
@@ -107,7 +108,8 @@ def test_a_file_is_complete_only_without_gaps(ranges: list[tuple[int, int, bool]
         downloads = Watched()
         sent: set[int] = set()
         for one, other, breaks in ranges:
-            start, stop = min(one, other), max(one, other)
+            start = min(one, other)
+            stop = max(one, other)
             if start == stop:
                 continue
             part = downloads.open(total=20, start=start, stop=stop)

@@ -70,16 +70,21 @@ class Mirror:
         while not head.endswith(b"\r\n\r\n"):
             head += await stream.receive_some()
         first, *lines = head.decode().strip().split("\r\n")
-        name, fault = first.split()[1].partition("?")[0].removeprefix("/"), ""
+        name = first.split()[1].partition("?")[0].removeprefix("/")
+        fault = ""
         wanted = dict(line.split(": ") for line in lines).get("Range", "")
         if name.endswith(".iso"):
             self.ranges.append(wanted)
             fault = self.faults.pop(0) if self.faults else ""
         status, headers, body = iso_mirror.reply(self.files.get(name), "" if fault == "no range" else wanted)
         if fault == "busy":
-            status, headers, body = 503, {}, b""
+            status = 503
+            headers = {}
+            body = b""
         if fault == "moved":
-            status, headers, body = 302, {"location": f"/{name}?again"}, b""
+            status = 302
+            headers = {"location": f"/{name}?again"}
+            body = b""
         headers = {**headers, "content-length": len(body), "connection": "close"}
         fields = "".join(f"{key}: {value}\r\n" for key, value in headers.items())
         body = body[:5000] if fault in ("cut", "stall") else body
@@ -184,7 +189,8 @@ async def recommended(api: Api) -> list[tuple[str, str]]:
 
 
 async def test_downloads_the_iso_for_the_processor_of_the_cluster(api: Api, mirror: Mirror) -> None:
-    api.release, api.processors = "9.2.4", {"pve1": Processor.ARM64}
+    api.release = "9.2.4"
+    api.processors = {"pve1": Processor.ARM64}
     assert await recommended(api) == [("arm64", "matches the cluster's 9.2.4")]
     assert (await api.download()).image == "proxmox-ve_9.2-1-arm64"
     assert (await api.download(release="9.2")).image == "proxmox-ve_9.2-1-arm64"
@@ -201,7 +207,8 @@ async def test_downloads_the_iso_for_the_processor_of_the_cluster(api: Api, mirr
 async def test_no_iso_matches_an_unknown_or_mixed_cluster(
     api: Api, processors: list[Processor], doubt: str
 ) -> None:
-    api.release, api.processors = "9.2.4", {f"pve-{one}": one for one in processors}
+    api.release = "9.2.4"
+    api.processors = {f"pve-{one}": one for one in processors}
     assert await recommended(api) == [("amd64", f"for amd64; the cluster has 9.2.4, but {doubt}")]
 
 
@@ -264,7 +271,8 @@ async def test_a_damaged_part_is_downloaded_again(api, mirror, size):
     ids=["changed", "missing", "loop"],
 )
 async def test_a_wrong_file_is_not_imported(api, mirror, content, faults, words):
-    mirror.files[FILE], mirror.faults = content, list(faults)
+    mirror.files[FILE] = content
+    mirror.faults = list(faults)
     job = await api.download()
     assert (job.state, words in job.detail) == ("failed", True), job.detail
     assert (api.jobs.library.everything(), sum(api.kept)) == ([], 0)

@@ -305,7 +305,8 @@ class Requests:
 @needs("nginx")
 async def test_a_cache_serves_the_iso_to_the_second_machine(house: World, tmp_path: Path) -> None:
     """Only the part with the secret of the rebuild comes from provd, and needs a valid token."""
-    image, requests = house.image("pve-9"), Requests(house.installer_access)
+    image = house.image("pve-9")
+    requests = Requests(house.installer_access)
     async with trio.open_nursery() as nursery:
         (address,) = await nursery.start(
             image_server.serve, requests, Downloads(lambda _: None), [listen("127.0.0.1:0")]

@@ -91,7 +91,9 @@ def unpack_archive(data: bytes, at: int, found: dict[str, tuple[int, bytes]]) ->
     while True:
         assert data[at : at + 6] == b"070701"
         numbers = [int(data[at + 6 + 8 * i : at + 14 + 8 * i], 16) for i in range(13)]
-        mode, size, name_size = numbers[1], numbers[6], numbers[11]
+        mode = numbers[1]
+        size = numbers[6]
+        name_size = numbers[11]
         name = data[at + 110 : at + 110 + name_size]
         assert name.endswith(b"\0")
         start = at + 110 + name_size
@@ -120,7 +122,8 @@ def decompress(data: bytes) -> tuple[bytes, int]:
 def zstd_frame(data: bytes) -> int:
     """How long the frame at the head of `data` is (RFC 8878 §3.1.1)."""
     descriptor = data[4]
-    single, checksum = bool(descriptor & 0x20), bool(descriptor & 0x04)
+    single = bool(descriptor & 0x20)
+    checksum = bool(descriptor & 0x04)
     at = 5 + (0 if single else 1) + (0, 1, 2, 4)[descriptor & 3]
     at += (1 if single else 0, 2, 4, 8)[descriptor >> 6]
     last = False
@@ -155,7 +158,8 @@ def files(tmp_path: Path) -> Mapping[str, CompositeFile]:
 @pytest.fixture
 def archive(files: Mapping[str, CompositeFile]) -> bytes:
     """What stands behind the initrd."""
-    merged, initrd = read(files[MERGED]), read(files[INITRD])
+    merged = read(files[MERGED])
+    initrd = read(files[INITRD])
     assert merged.startswith(initrd)
     return merged[len(initrd) + -len(initrd) % 4 :]
 

@@ -46,7 +46,8 @@ def read(data: bytes, path: str) -> bytes:
 
 def read_elsewhere(data: bytes, path: str) -> bytes:
     """Read with pycdlib."""
-    image, content = pycdlib.PyCdlib(), io.BytesIO()
+    image = pycdlib.PyCdlib()
+    content = io.BytesIO()
     image.open_fp(io.BytesIO(data))
     image.get_file_from_iso_fp(content, rr_path=path)
     image.close()
@@ -76,9 +77,11 @@ def test_adds_one_file_and_changes_nothing_else(tmp_path: Path, maker: str) -> N
     assert after[found.mode_offset : found.mode_offset + MODE_FILE_SIZE] == PLACEHOLDER
     assert mode_file_offset(io.BytesIO(after)) == found.mode_offset
     assert read_elsewhere(after, "/auto-installer-mode.toml") == PLACEHOLDER
-    old, new = IsoVolume(io.BytesIO(data)), IsoVolume(io.BytesIO(after))
+    old = IsoVolume(io.BytesIO(data))
+    new = IsoVolume(io.BytesIO(after))
     for path, content in contents().items():
-        before, now = old.find(path), new.find(path)
+        before = old.find(path)
+        now = new.find(path)
         assert before is not None
         assert now is not None
         assert (now.offset, now.size) == (before.offset, before.size)

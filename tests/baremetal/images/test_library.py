@@ -522,7 +522,8 @@ async def test_a_complete_upload_survives_a_restart_at_the_end_of_its_import(
     tmp_path: Path, iso: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Its file was moved into the image already."""
-    began, publish = threading.Event(), files.ImageFiles.publish
+    began = threading.Event()
+    publish = files.ImageFiles.publish
 
     def publish_late(*arguments: Any) -> None:
         began.set()

@@ -24,7 +24,8 @@ def package_of(contents: dict[str, bytes | str], compression: str = "xz") -> byt
         for path, content in contents.items():
             entry = tarfile.TarInfo(path)
             if isinstance(content, str):
-                entry.type, entry.linkname = tarfile.SYMTYPE, content
+                entry.type = tarfile.SYMTYPE
+                entry.linkname = content
                 files.addfile(entry)
             else:
                 entry.size = len(content)

@@ -90,7 +90,8 @@ ODD_SERIALS = ["", "000000000", "SERIAL1", "SERIAL10", "serial1", "S*", "S[EX]RI
 def test_erases_the_shown_disks_or_none(serials, level, nvme, wwns, listed, boot):
     filesystem, raid, count = level
     machine = machine_with(serials, nvme=nvme, wwns=wwns)
-    shown, booted = machine.disks[:count], lab.in_boot(machine, boot, "seed")
+    shown = machine.disks[:count]
+    booted = lab.in_boot(machine, boot, "seed")
     selection = DiskSelection.shown([disk.device for disk in shown], udev_list(machine), expects_list=listed)
     if listed:
         selection = selection.after_list(DiskList(udev_list(booted), "boot"))
@@ -131,7 +132,8 @@ BLANK = live("nvme1n1", "BLANK1", gib=250, wwid="eui.0025385b71b0c5d1")
 TANK = live("nvme0n1", "TANK01", "partitions", "zfs_member tank")
 SAS = live("sda", "Z1Z0ABCD", "LVM2_member ceph-1f", wwid="naa.5000c500a1b2c3d4", gib=4000, rotational=True)
 STICK = live("sdb", "", "vfat", usb=True, usb_serial="4C530001", gib=16)
-VIRTIO, MMC = live("vda", "VM-DISK"), live("mmcblk0", "0x1b2c3d4e", gib=32)
+VIRTIO = live("vda", "VM-DISK")
+MMC = live("mmcblk0", "0x1b2c3d4e", gib=32)
 ALL = [TANK, BLANK, SAS, STICK, VIRTIO, MMC]
 
 

@@ -261,7 +261,8 @@ async def test_a_second_run_changes_nothing(node: Node, home: Home, shell: str) 
     node.install(home.url, gpu=True)
     await node.boot(shell)
     node.install(home.url, gpu=True)
-    files, calls = node.files(), node.calls()
+    files = node.files()
+    calls = node.calls()
     await node.boot(shell)
     assert [r.body for r in home.requests] == [home.requests[0].body] * 2
     assert {**node.files(), STORED: ()} == {**files, STORED: ()}

@@ -18,7 +18,12 @@ def load_option(kind, subtype, size, *, active=True):
     return struct.pack("<IH", active, len(path)) + "Entry\0".encode("utf-16-le") + path
 
 
-DISK, PXE, OTHER_CARD, VENDOR, INACTIVE, MISSING = 0, 0x1A, 0x2003, 4, 5, 6
+DISK = 0
+PXE = 0x1A
+OTHER_CARD = 0x2003
+VENDOR = 4
+INACTIVE = 5
+MISSING = 6
 ENTRIES = {
     DISK: load_option(4, 1, 42),
     PXE: load_option(3, 11, 37),

@@ -72,7 +72,8 @@ class Web:
             if path.endswith("/no-answer"):
                 content = b"reboot\n"
             if path.endswith("/inspection"):
-                self.inspection, content = self.reports.pop()[2], b"install /dev/nvme0n1\n"
+                self.inspection = self.reports.pop()[2]
+                content = b"install /dev/nvme0n1\n"
             await stream.send_all(b"HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n" % len(content) + content)
 
 
@@ -142,7 +143,8 @@ def installation(image: Path, web: Web) -> dict[str, object]:
     It is only the part with the settings, because the live system does not look into it.
     """
     iso = (image / ISO).read_bytes()
-    at, around = iso.index(PLACEHOLDER), 1 << 20
+    at = iso.index(PLACEHOLDER)
+    around = 1 << 20
     prepared = iso[max(0, at - around) : at + around]
     web.files["/proxmox.iso"] = served = prepared.replace(PLACEHOLDER, b"mode".ljust(len(PLACEHOLDER)))
     return {

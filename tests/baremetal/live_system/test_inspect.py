@@ -21,7 +21,8 @@ pytestmark = test_wipe.pytestmark
 @pytest.fixture
 def machine(tmp_path):
     with ExitStack() as stack:
-        machine, blkid = Machine(tmp_path, stack), find_program("blkid")
+        machine = Machine(tmp_path, stack)
+        blkid = find_program("blkid")
         shutil.copy(blkid, machine.root / "bin/blkid")
         for library in libraries(blkid):
             (copy := machine.root / library.relative_to("/")).parent.mkdir(parents=True, exist_ok=True)

@@ -52,7 +52,9 @@ class Machine:
     """A root directory for the task, with disks that are files."""
 
     def __init__(self, directory: Path, stack: ExitStack) -> None:
-        self.root, self._files, self._stack = directory / "root", directory, stack
+        self.root = directory / "root"
+        self._files = directory
+        self._stack = stack
         for name in ("bin", "dev", "tmp", "tasks", "proc/sys/kernel/random", "sys/class/net/eth0/device"):
             (self.root / name).mkdir(parents=True)
         for name in ("sys/class/dmi/id", "sys/block"):
@@ -122,12 +124,14 @@ def serving(provd: Provd) -> Iterator[str]:
         def do_POST(self) -> None:
             assert self.headers["Authorization"] == "Bearer secret"
             body = self.rfile.read(int(self.headers["Content-Length"])).decode()
-            status, answer = 200, provd.orders
+            status = 200
+            answer = provd.orders
             if self.path in ("/disks", "/inspection"):
                 provd.machine = json.loads(body)
                 provd.before_orders()
             else:
-                status, answer = provd.respond(body), "noted\n"
+                status = provd.respond(body)
+                answer = "noted\n"
                 provd.reports.append(body)
             self.send_response(status)
             self.send_header("Content-Length", str(len(answer)))
@@ -149,7 +153,8 @@ def serving(provd: Provd) -> Iterator[str]:
 
 def test_erases_only_the_disks_that_provd_names(machine: Machine) -> None:
     """All of it, and reports what the machine has."""
-    erased, kept = machine.add_disk("sda"), machine.add_disk("sdb")
+    erased = machine.add_disk("sda")
+    kept = machine.add_disk("sdb")
     before = kept.read_bytes()
     (machine.root / "sys/class/net/eth0/device/modalias").write_text("usb:v046BpFFB0\n")
     provd = Provd("erase sda\n")

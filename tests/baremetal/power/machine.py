@@ -29,8 +29,10 @@ class Machine:
             (directory / "password").write_text(password)
         nuc = {"display_name": "NUC", "boot_disk": "/dev/sda", "hostname_prefix": "nuc", "power": [settings]}
         (directory / "types.yaml").write_text(yaml.safe_dump({"server_types": {"nuc": nuc}}))
-        types, passwords = ServerTypes(directory / "types.yaml"), PowerPasswords(Seal(bytes(32)), None)
-        self.power, self.host = PowerControl(app_state, types, passwords, lambda: None), host
+        types = ServerTypes(directory / "types.yaml")
+        passwords = PowerPasswords(Seal(bytes(32)), None)
+        self.power = PowerControl(app_state, types, passwords, lambda: None)
+        self.host = host
 
     async def state(self) -> PowerState:
         return await self.power.state(self.host, self.power.drivers(self.host)[0])

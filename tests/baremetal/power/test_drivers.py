@@ -54,7 +54,8 @@ async def test_redfish(control: Control, redfish: Bmc) -> None:
     assert redfish.orders[-1] == "boot pxe"
 
     # Nothing else gets the password, until an operator accepts the new certificate.
-    url, store = redfish.settings["url"], machine.power.app_state.store
+    url = redfish.settings["url"]
+    store = machine.power.app_state.store
     await store.write(lambda db: [power.unpin(db, url), power.pin(db, url, "AB:" * 31 + "AB", now())])
     with pytest.raises(PowerFailed, match="expected was AB:AB"):
         await machine.act(PowerAction.ON)
@@ -91,7 +92,8 @@ async def test_ipmi_reports_what_the_bmc_did_not_do(control, ipmi):
 @needs_ipmi
 async def test_ipmi_switches_the_timer_of_the_boot_device_off(control, ipmi, monkeypatch):
     """The simulator has no such timer, so only the request is visible."""
-    commands, run = [], programs.run
+    commands = []
+    run = programs.run
 
     async def record(command, **more):
         commands.append(" ".join(command).partition("OPERATOR ")[2])
@@ -110,7 +112,8 @@ async def test_a_fence_agent(
     if freedesktop_os_release()["VERSION_CODENAME"] == "bookworm":
         library = agent = files_of("fence-agents")
     else:
-        library, agent = files_of("fence-agents-common"), files_of("fence-agents-ipmilan")
+        library = files_of("fence-agents-common")
+        agent = files_of("fence-agents-ipmilan")
     program = tmp_path / "fence_ipmilan"
     program.write_text(
         f'#!/bin/sh\nPYTHONPATH="{library}/usr/share/fence" exec "{agent}/usr/sbin/{program.name}"\n'

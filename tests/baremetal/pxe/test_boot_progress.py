@@ -21,7 +21,8 @@ from provd.store.change_signal import ChangeSignal
 from provd.store.database import Store, now
 from provd.store.host_changes import AppState, Change
 
-MAC, UNKNOWN_MACHINE = Mac("52:54:00:00:00:01"), Mac("52:54:00:00:00:99")
+MAC = Mac("52:54:00:00:00:01")
+UNKNOWN_MACHINE = Mac("52:54:00:00:00:99")
 
 
 @define

@@ -130,7 +130,9 @@ async def test_reports_downloads_of_installer_files(tmp_path: Path) -> None:
             boot_servers.report_download(app_state, told.append, progress)
             return told[0] if told else None
 
-        kernel, image, cut = tell("vmlinuz", 1000), tell("installer.img", 1000), tell("proxmox.iso", 430)
+        kernel = tell("vmlinuz", 1000)
+        image = tell("installer.img", 1000)
+        cut = tell("proxmox.iso", 430)
         assert kernel is not None
         assert (kernel.mac, kernel.hop) == (MAC, Hop.KERNEL)
         assert image is not None

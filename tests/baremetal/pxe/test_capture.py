@@ -18,7 +18,8 @@ from provd.baremetal.pxe.capture import PacketRecorder
 from provd.domain.hosts import Mac
 
 MAC = Mac("52:54:00:00:00:01")
-CLIENT, SERVER = ("0.0.0.0", 68), ("255.255.255.255", 67)
+CLIENT = ("0.0.0.0", 68)
+SERVER = ("255.255.255.255", 67)
 PCAPS = Path(__file__).parent / "pcaps"
 
 
@@ -78,7 +79,8 @@ def test_a_recorded_uefi_boot_is_read_as_dhcp() -> None:
         sent = [packet for packet in packets if BOOTP in packet and UDP in packet]
     assert sent
     for packet in sent:
-        source, target = (packet[IP].src, packet[UDP].sport), (packet[IP].dst, packet[UDP].dport)
+        source = (packet[IP].src, packet[UDP].sport)
+        target = (packet[IP].dst, packet[UDP].dport)
         flight.record(MAC, source=source, target=target, payload=bytes(packet[UDP].payload))
     found = read(flight.pcap(MAC))
     assert [packet[DHCP].options[0] for packet in found] == [packet[DHCP].options[0] for packet in sent]
@@ -92,7 +94,8 @@ def test_the_file_format_matches_that_of_scapy(tmp_path: Path) -> None:
     file = tmp_path / "scapy.pcap"
     with PcapWriter(str(file), linktype=101, endianness="<") as writer:
         writer.write(packet)
-    ours, theirs = flight.pcap(MAC), file.read_bytes()
+    ours = flight.pcap(MAC)
+    theirs = file.read_bytes()
     # Scapy announces another snapshot length (octets 16 to 19 of the file header).
     assert (ours[:16], ours[20:]) == (theirs[:16], theirs[20:])
 

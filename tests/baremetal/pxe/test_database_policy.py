@@ -26,7 +26,8 @@ from provd.store.database import Store, now
 from provd.store.host_changes import AppState
 
 NOW = datetime(2026, 11, 23, tzinfo=UTC)
-MAC, UNKNOWN_MACHINE = Mac("02:00:00:00:00:01"), Mac("02:00:00:00:00:02")
+MAC = Mac("02:00:00:00:00:01")
+UNKNOWN_MACHINE = Mac("02:00:00:00:00:02")
 
 
 def policy_of(

@@ -16,14 +16,16 @@ from provd.store import hosts
 from provd.store.baremetal import hardware
 from provd.store.database import now
 
-SNP, IPXE = "snponly.efi", "ipxe.efi"
+SNP = "snponly.efi"
+IPXE = "ipxe.efi"
 
 
 class Machine:
     """A registered machine that is offered the installer."""
 
     def __init__(self, store):
-        self.store, self.records = store, LoaderRecords(store)
+        self.store = store
+        self.records = LoaderRecords(store)
         self.host = store.read(lambda db: hosts.register(db, "nuc1", MAC, "nuc", HostOptions(), now()))
         self.set_state(State.PXE_READY)
 

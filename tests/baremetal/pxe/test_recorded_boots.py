@@ -91,7 +91,8 @@ def exchanges(file: str) -> Iterator[tuple[Captured, list[Captured]]]:
             continue
         if asked is not None:
             yield asked, answers
-        asked, answers = each, []
+        asked = each
+        answers = []
     assert asked is not None
     yield asked, answers
 

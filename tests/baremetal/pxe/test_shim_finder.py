@@ -36,7 +36,8 @@ from provd.store.images import NewImage
 )
 async def test_finds_shim(tmp_path: Path, on_image: str | None, on_node: str | None, problem: str) -> None:
     """On the default image's ISO, or else on a node. That copy is kept. An old GRUB does not count."""
-    image, asked = tmp_path / "pve", list[str]()
+    image = tmp_path / "pve"
+    asked = list[str]()
     image.mkdir()
     if on_image:
         (image / SHIM).write_bytes(program())

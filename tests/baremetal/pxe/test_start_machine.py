@@ -147,10 +147,8 @@ async def test_resets_a_machine_that_hangs(
             "reset": [*tell, "set", "reset", "1"],
         }
         world = World(store, tmp_path, None, json.dumps([driver]))
-        host, start = (
-            await world.host(Fact.SCRIPT_FETCHED),
-            NetworkStart(world.app_state, world.power, world.boot_tracker),
-        )
+        host = await world.host(Fact.SCRIPT_FETCHED)
+        start = NetworkStart(world.app_state, world.power, world.boot_tracker)
         assert world.app_state.boots(world.app_state.host(host.id)) is Boots.INSTALLER
         await start.recover(host)
         await start.recover(host)
@@ -217,7 +215,8 @@ async def test_never_resets_a_machine_whose_old_system_may_run(store, tmp_path, 
     touch = ["/usr/bin/touch", str(tmp_path / "was-switched")]
     driver = {"driver": "command", "on": touch, "state": ["/bin/echo", "on"], "reset": touch}
     world = World(store, tmp_path, None, json.dumps([driver]))
-    host, start = await world.host(), NetworkStart(world.app_state, world.power, world.boot_tracker)
+    host = await world.host()
+    start = NetworkStart(world.app_state, world.power, world.boot_tracker)
     await world.app_state.note(NewActivity(event=event, message="a test", host_id=host.id, operation_id=1))
     with trio.fail_after(TIMEOUT):
         await start.run(host.id)

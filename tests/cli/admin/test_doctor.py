@@ -22,7 +22,9 @@ paths: {{state_dir: state}}
 def config(tmp_path: Path) -> Path:
     """A configuration without running services, with a loopback public URL."""
     file = tmp_path / "provisioning.yaml"
-    listen, images, api = free_port(), free_port(), free_port()
+    listen = free_port()
+    images = free_port()
+    api = free_port()
     text = CONFIG.format(
         url=f"http://127.0.0.1:{listen}",
         listen=listen,
@@ -53,7 +55,8 @@ def test_a_problem_sets_the_exit_code(config: Path, capsys: pytest.CaptureFixtur
 
 def test_prints_text_and_creates_no_files(config: Path, capsys: pytest.CaptureFixture[str]) -> None:
     """Without colours if stdout is not a terminal. Not even the state directory is created."""
-    before, files = dict(os.environ), set(config.parent.iterdir())
+    before = dict(os.environ)
+    files = set(config.parent.iterdir())
     assert doctor(config, "--no-probe") == 3
     printed = capsys.readouterr().out
     assert "✗ server.public_url" in printed

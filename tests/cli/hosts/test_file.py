@@ -138,7 +138,8 @@ async def test_the_work_grows_linearly(apply, parts):
     """Counts the instructions of SQLite, which do not depend on the speed of the machine."""
     steps = []
     await parts.app_state.change(lambda change: change.db.set_progress_handler(lambda: steps.append(1), 10))
-    numbers, per_host = count(), []
+    numbers = count()
+    per_host = []
     for size in (20, 200):
         steps.clear()
         lines = [f"- {{mac: 5254{next(numbers):08}, server_type: nuc}}" for _ in range(size)]

@@ -13,7 +13,8 @@ def disk(key: str, state: str, *, usb: bool = False) -> Json:
 
 def test_kept_disks_are_only_selected_by_name() -> None:
     """Those are USB drives, and disks that were left out before."""
-    new, backup = disk("NEW", "undecided"), disk("BACKUP", "kept")
+    new = disk("NEW", "undecided")
+    backup = disk("BACKUP", "kept")
     known = [disk("SYS", "waiting"), backup, new, disk("GONE", "missing")]
     assert choose_disks([*known, disk("STICK", "undecided", usb=True)], ()) == [known[0], new]
     assert choose_disks(known, ("/dev/backup", "SYS")) == known[:2]

@@ -81,7 +81,8 @@ async def test_many_unfit_backups_do_not_hide_a_fit_one(site, unfit):
 async def test_a_failing_storage_does_not_hide_another_one(site):
     for hours in range(1, 8):
         site.backup(hours, None)
-    site.storages["second"], site.backups = site.storages["nas"], []
+    site.storages["second"] = site.storages["nas"]
+    site.backups = []
     own = site.backup(96, SAVED, storage="second")
     assert (await site.recovery(VM)).backup.volume == own
 

@@ -21,6 +21,7 @@ def test_it_ends_after_twelve_hours_or_if_the_clock_was_set_back(hours_ago, coun
 @pytest.mark.parametrize(("power", "has_ended"), [(None, True), (PowerState.OFF, False)])
 async def test_only_a_power_driver_helps_after_the_clock_was_set_back(power, has_ended):
     context = AsyncMock(operation=SimpleNamespace(started_at=now() + timedelta(hours=1)), node="pve3")
-    context.store.read, context.services = lambda _: False, FakeServices()
+    context.store.read = lambda _: False
+    context.services = FakeServices()
     context.services[OldMachines].power_of.return_value = power, ""
     assert ("clock was set back" in await why_ended(context)) == has_ended

@@ -168,7 +168,8 @@ async def test_a_directory_is_shared_if_its_file_system_is(lab, mount, file_syst
 async def test_a_storage_that_hangs_spoils_no_other_guest(lab, monkeypatch):
     monkeypatch.setattr(probe, "ANSWER_SECONDS", 15)  # It also limits the storage that answers.
     lab.storages["slow"] = {"type": "nfs", "shared": 1}
-    lab.hangs, lab.refuses = "slow", "pve1"
+    lab.hangs = "slow"
+    lab.refuses = "pve1"
     found = await lab.recoveries("scsi0: slow:a\n", "scsi0: nas:vm-100-disk-0\n")
     assert [one.recovery_option for one in found] == ["unknown", "shared"]
 

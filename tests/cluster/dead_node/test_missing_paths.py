@@ -34,7 +34,8 @@ async def test_only_a_lost_directory_is_created_again(lab, line, advice):  # noq
 
 
 async def test_the_advised_command_leads_to_a_start(lab):  # noqa: F811
-    line, node = r"lxc.mount.entry: /srv/my\040share a none bind,create=dir", lab.nodes["pve3"]
+    line = r"lxc.mount.entry: /srv/my\040share a none bind,create=dir"
+    node = lab.nodes["pve3"]
     [command] = re.findall("`(.*)`", (await look(lab, line)).message)
     await node.run(command.replace("/srv", f"{node.root}/srv"))
     assert (await look(lab, line)).actions == ("start",)

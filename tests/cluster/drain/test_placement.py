@@ -57,7 +57,8 @@ def test_a_guest_goes_where_it_can_run(one, way, reason):
 @pytest.mark.parametrize("one", [guest(status="stopped", bridges={"vmbr1"}), guest(snippets={HOOK})])
 def test_a_guest_may_wait_where_it_cannot_start_but_does_not_return_there(one):
     assert targets(cluster(one)) == {100: "pve2"}
-    [away], [back] = plan(cluster(one), ["pve1"]), plan_return(cluster(one), "pve1")
+    [away] = plan(cluster(one), ["pve1"])
+    [back] = plan_return(cluster(one), "pve1")
     assert (away.way, back.way, back.reason) == (
         MigrationMode.MOVES,
         MigrationMode.STAYS,

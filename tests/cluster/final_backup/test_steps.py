@@ -90,7 +90,8 @@ async def test_a_failed_listing_is_no_erased_volume(context, db, monkeypatch, in
         operation = operations.open_(db, host, Kind.REBUILD, "anna", now())
         db.execute("UPDATE operations SET answered_at = started_at WHERE id = ?", (installed_in,))
         operations.close(db, operation.id, Outcome.FAILED, UNEXPLAINED, now())
-    context.host_id, context.store.read = host.id, lambda read: read(db)
+    context.host_id = host.id
+    context.store.read = lambda read: read(db)
     context.saved[100] = evolve(context.saved[100], backed_up_in="2-20260101030000")
     context.answers.read_volumes.side_effect = [ClusterFailed("timeout"), {VOLUME}]
     monkeypatch.setattr(resources, "read_free_space", AsyncMock(side_effect=[room]))
@@ -158,7 +159,8 @@ async def test_a_backup_that_is_not_restored_is_named_before_provd_forgets_it(co
     ],
 )
 async def test_a_backup_server_that_has_skipped_a_file_has_no_final_backup(tmp_path, warning):
-    node, name = FakeRoot(tmp_path), "ct/100/2026-01-01T03:00:00Z"
+    node = FakeRoot(tmp_path)
+    name = "ct/100/2026-01-01T03:00:00Z"
     node.put("etc/pve/nodes/pve3/lxc/100.conf", "")
     node.program("hostname", "echo pve3")
     node.program("pct", "echo status: stopped")
@@ -172,7 +174,8 @@ async def test_a_backup_server_that_has_skipped_a_file_has_no_final_backup(tmp_p
 
 
 async def test_a_backup_that_is_only_in_memory_is_not_readable(tmp_path):
-    node, volume = FakeRoot(tmp_path), "usb:backup/a.tar.zst"
+    node = FakeRoot(tmp_path)
+    volume = "usb:backup/a.tar.zst"
     node.program("pvesm", f"echo {node.put('a.tar.zst', 'data')}")
     node.program("zstd")
     await commands.read_through(node.run, volume)
@@ -220,7 +223,8 @@ async def test_no_node_goes_without_a_whole_copy_of_the_clusters_files(context, 
     monkeypatch.setattr(last_state, "read_running_node", AsyncMock(return_value=(None, saved | lost, None)))
     monkeypatch.setattr(last_state, "with_cluster_files", Mock())
     monkeypatch.setattr(last_state, "open_cluster_files", AsyncMock(return_value=ClusterFiles(saved)))
-    context.services[SystemReader].backup_files.saving, context.store = nullcontext, Mock()
+    context.services[SystemReader].backup_files.saving = nullcontext
+    context.store = Mock()
     context.services.admin.guests.return_value = [GUEST]
     with pytest.raises(ProfileFailed, match=cause):
         await last_state.save_last_state(context)

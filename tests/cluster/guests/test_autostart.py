@@ -25,7 +25,8 @@ async def test_a_directory_counts_only_if_its_share_is_mounted(tmp_path):
     assert [needs[path] for path in absent] == ["the bridge vnet1", "/mnt/my films"]
 
 
-STORAGES, UNIT = "etc/pve/storage.cfg", "etc/systemd/system/mnt-pve-a.mount"
+STORAGES = "etc/pve/storage.cfg"
+UNIT = "etc/systemd/system/mnt-pve-a.mount"
 DIRECTORY = "dir: a\n\tpath /mnt/pve/a\n"
 
 
@@ -48,7 +49,8 @@ DIRECTORY = "dir: a\n\tpath /mnt/pve/a\n"
     ],
 )
 async def test_an_empty_mount_point_is_not_its_file_system(tmp_path, file, text, is_mount):
-    node, paths = FakeRoot(tmp_path), ["/mnt/pve/a/films", "/link"]
+    node = FakeRoot(tmp_path)
+    paths = ["/mnt/pve/a/films", "/link"]
     node.put("mnt/pve/a/films/written-to-the-root-disk", "")
     (tmp_path / "link").symlink_to("mnt/pve/a")
     node.put("etc/hostname", "Pve1\n")

@@ -62,7 +62,8 @@ async def test_only_the_owner_can_order_an_older_backup(parts):
     [(900, {}, 1), (9, {}, 0), (900, {"unsearched": ()}, 0), (900, {"is_backup_chosen": True}, 0)],
 )
 async def test_only_an_old_backup_that_provd_has_picked_gets_a_warning(hours, seen, warnings):
-    context, found = AsyncMock(), Backup("nas:a", now() - timedelta(hours=hours), frozenset())
+    context = AsyncMock()
+    found = Backup("nas:a", now() - timedelta(hours=hours), frozenset())
     await warn_of_unread_storages(context, guest(100, backup=found, **{"unsearched": ["pve2"]} | seen))
     assert context.report.await_count == warnings
 

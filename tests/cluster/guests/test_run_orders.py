@@ -18,7 +18,8 @@ from provd.domain.guests.infrastructure_guests import (
 from provd.proxmox.read.guests import StorageDefinition
 from provd.system.priority_limiter import PriorityLimiter
 
-DNS, NAS = 8, 9
+DNS = 8
+NAS = 9
 SERVERS = InfrastructureGuests(
     candidates={vmid: KnownGuest(vmid=vmid) for vmid in (DNS, NAS)},
     corrections=(
@@ -26,8 +27,9 @@ SERVERS = InfrastructureGuests(
         Correction(vmid=NAS, role=InfrastructureRole.STORAGE, storage="nas"),
     ),
 )
-RESTORE, BOOT = 100, 7
-"""Seconds."""
+# Seconds.
+RESTORE = 100
+BOOT = 7
 
 
 def order(vmid, target, backup_on="", **more):

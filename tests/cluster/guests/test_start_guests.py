@@ -18,7 +18,8 @@ for vmid in $(echo "$4" | tr , ' '); do
     if [ "$vmid" = 666 ]; then echo "Starting VM 666 failed: no such device"; else : >"run/$vmid"; fi
 done
 """
-DISK, BRIDGE = "scsi0: nas:vm-101-disk-0\n", "net0: bridge=vmbr7\n"
+DISK = "scsi0: nas:vm-101-disk-0\n"
+BRIDGE = "net0: bridge=vmbr7\n"
 
 
 @pytest.fixture

@@ -36,7 +36,8 @@ async def test_the_silent_work_of_a_descendant_counts(tmp_path):
 
 
 async def test_the_polls_of_the_script_are_no_progress_of_its_restore(tmp_path):
-    node, probe = FakeRoot(tmp_path), restore_probe(100)
+    node = FakeRoot(tmp_path)
+    probe = restore_probe(100)
     files = ("var/lock/provd-guest-100", "var/lib/provd-restore/100/pid")
     for file in files:
         node.put(file, "")

@@ -84,7 +84,8 @@ async def scene(request: pytest.FixtureRequest, tmp_path: Path) -> AsyncIterator
     """Parameters: the number of members, and whether provd has an SSH key to them or the password."""
     size, has_key = request.param
     async with open_admin(tmp_path, size) as lab, trio.open_nursery() as nursery:
-        root, port = tmp_path / "pve50", lab.cluster.read().ssh_port
+        root = tmp_path / "pve50"
+        port = lab.cluster.read().ssh_port
         install_pve_tools(root, cluster_dir=lab.cluster.directory, hostname="pve50", ip=IP)
         for directory in ("run", "tmp", "var/log"):
             (root / directory).mkdir(parents=True, exist_ok=True)
@@ -309,7 +310,8 @@ async def test_the_guard_beside_a_leaving_host_with_quorum_alone_needs_its_coros
     pid_file = scene.lab.cluster.machine_root("pve1") / "run/provd-quorum-guard/pid"
     scene.lab.cluster.add_cluster_node("pve50", "127.77.0.50", online=False)
     with scene.lab.cluster.edit() as state:
-        state.nodes["pve50"].votes, state.expected_votes = 2, 3
+        state.nodes["pve50"].votes = 2
+        state.expected_votes = 3
     cluster = await scene.lab.admin.cluster(None)
     with pytest.raises(ClusterFailed, match="Repair its corosync link"):
         await guard_quorum(scene.context, scene.lab.admin, cluster, votes=2)

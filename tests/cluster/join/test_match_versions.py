@@ -39,7 +39,8 @@ async def context(parts, tmp_path):
 
 
 async def test_a_retry_refuses_unfinished_packages_and_then_prepares_the_restart(context, monkeypatch):
-    node, build = context.machine, AsyncMock(return_value="")
+    node = context.machine
+    build = AsyncMock(return_value="")
     monkeypatch.setattr(match_versions.drivers, "build_or_pin", build)
     await context.mark_unfinished(MATCH.name, match_versions.UNFINISHED)
     node.put(f"boot/vmlinuz-{packages.NEW_KERNEL}", "")

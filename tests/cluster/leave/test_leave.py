@@ -145,7 +145,8 @@ async def test_the_last_member_regains_quorum_without_provd(world):
 
 async def test_changes_nothing_without_the_lock(world: World) -> None:
     """Also after a restart of the daemon."""
-    node, other = await world.leaver("pve2"), await world.leaver("pve3", Stage.ASKED)
+    node = await world.leaver("pve2")
+    other = await world.leaver("pve3", Stage.ASKED)
     assert await world.lab.store.write(lambda db: departures.acquire_lock(db, other.operation.id, NOW))
     ways_out = (
         world.cluster_leave.leave_for_good,

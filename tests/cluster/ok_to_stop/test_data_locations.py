@@ -210,7 +210,8 @@ async def test_the_advice_for_a_container_with_a_bind_mount_lets_it_stay(read):
     ],
 )
 async def test_a_guest_of_the_node(read, storage, stopped_in_rebuild, running_in_restart):
-    stopped, running = guest(100, disk(storage), status="stopped"), guest(100, disk(storage))
+    stopped = guest(100, disk(storage), status="stopped")
+    running = guest(100, disk(storage))
     assert recovery_option(REBUILD, await read(REBUILD, stopped)) == stopped_in_rebuild
     assert recovery_option(RESTART, await read(RESTART, running)) == running_in_restart
     assert recovery_option(RESTART, await read(RESTART, stopped)) == "stays"

@@ -75,7 +75,8 @@ async def test_a_maintenance_does_not_end_if_ha_would_bring_the_guest(store, dis
     admin = AsyncMock()
     admin.replication_jobs.return_value = [JOB]
     admin.services.return_value = [HaService(sid="vm:100", node="pve1", state="started")]
-    admin.displaced_from.return_value, admin.affinities.return_value = set(), {}
+    admin.displaced_from.return_value = set()
+    admin.affinities.return_value = {}
     gate = Gate(None, StopFactsReader(admin), None)
     context = SimpleNamespace(node="pve3", password=None, store=store)
     await gate.require_safe_return(context)

@@ -21,7 +21,8 @@ ROUTER = guest(100, f"net0: virtio={MAC},bridge=vmbr0", name="router")
 
 async def with_qdevice(read, stop_request, host, router="", nodes=TWO, **more):
     facts = await read(stop_request, ROUTER, cluster=evolve(nodes, qdevice_votes=1), **more)
-    other, count = read.roots["pve1"], len(nodes.nodes) + 1
+    other = read.roots["pve1"]
+    count = len(nodes.nodes) + 1
     other.put(
         "etc/pve/corosync.conf", f"quorum {{\n  device {{\n    net {{\n      host: {host}\n}}\n}}\n}}\n"
     )

@@ -34,7 +34,8 @@ async def test_the_file_of_another_guest_with_the_same_id_is_neither_adopted_nor
     assert not records.adopt(PAUSED, ["pve3"], Change(db, NOW))
     assert paused_replication.by_guest(db) == {100: own}
 
-    files, sent = UndoFiles(store), []
+    files = UndoFiles(store)
+    sent = []
 
     async def run(command, stdin):
         sent.append(command.rpartition("save")[2] + stdin.decode())

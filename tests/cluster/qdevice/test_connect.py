@@ -33,7 +33,8 @@ async def not_needed():
 
 
 async def test_gets_the_certificate_of_another_member_without_a_subscription(tmp_path):
-    api, new = node(tmp_path / "member"), node(tmp_path / "new")
+    api = node(tmp_path / "member")
+    new = node(tmp_path / "new")
     api.put(KEY, "secret", 0o660)
 
     async def export():

@@ -215,7 +215,8 @@ class Play:
             self.observe()
 
     async def _prepare(self) -> None:
-        world, plan = self.world, self.plan
+        world = self.world
+        plan = self.plan
         world.configure(lambda document: document.update(deadlines={"joining": "8s"}))
         world.before = _give_sqlite_the_clock
         await world.start()
@@ -259,7 +260,8 @@ class Play:
         match step:
             case Rebuild(machine=number, keep_entry=keep_entry, force=force, restart=restart):
                 host = self._host(number)
-                name, force = host["hostname"], force or (self.plan.ceph and restart)
+                name = host["hostname"]
+                force = force or (self.plan.ceph and restart)
                 body = {"keep_entry": keep_entry, "drain": self.plan.trusted, "restart_guests": restart}
                 body |= {"force": name} if force else {}
                 if await self._ask("POST", f"/api/hosts/{host['id']}/rebuild", body):
@@ -421,7 +423,8 @@ class Play:
 
     async def _settle(self) -> None:
         """Wait until no operation is active. Cancels operations that make no progress."""
-        seen, since = self._said(), trio.current_time()
+        seen = self._said()
+        since = trio.current_time()
         with trio.fail_after(2 * TIMEOUT):
             while (active := self._rows(ACTIVE)) or not (rollout := await self._rollout())["ended_at"]:
                 await trio.sleep(GLANCE)
@@ -430,7 +433,8 @@ class Play:
                 for name in self.world.cluster.read().nodes:
                     self._repair(name)
                 if self._said() != seen:
-                    seen, since = self._said(), trio.current_time()
+                    seen = self._said()
+                    since = trio.current_time()
                 elif trio.current_time() - since > QUIET:
                     print(f"--- cancelled without progress: {active}")
                     for (operation,) in active:

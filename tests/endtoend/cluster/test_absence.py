@@ -90,7 +90,8 @@ async def test_a_parked_guest_has_one_home(tmp_path):
     async with cluster_with(tmp_path, 2, 3, nodes=1) as (world, _, hosts):
         with world.cluster.edit() as state:
             state.guests += [Guest(vmid=vmid, node="pve2") for vmid in (100, 101, 102)]
-        before, (two, three) = places(world), (f"/api/hosts/{host['id']}/maintenance" for host in hosts)
+        before = places(world)
+        (two, three) = (f"/api/hosts/{host['id']}/maintenance" for host in hosts)
         await run(world, "POST", two)
         assert "pve3" in places(world).values()
         for method, path in (("POST", three), ("DELETE", two), ("DELETE", three)):
@@ -122,7 +123,8 @@ async def test_a_restart_waits_for_the_backup_that_locks_a_guest(tmp_path):
         assert set(places(world).values()) == {"pve3"}
         (world.cluster.pve / "nodes/pve3/qemu-server/100.conf").write_text("memory: 2048\n")
         with world.cluster.edit() as state:
-            state.guests[0].config, state.tasks = {}, []
+            state.guests[0].config = {}
+            state.tasks = []
         over = await world.until_over(operation)
         assert (over["outcome"], await moved(world, over)) == ("done", ["100", "100"])
 
@@ -134,7 +136,8 @@ async def test_a_container_moves_only_to_a_member_with_its_devices(tmp_path):
             config = {"dev0": "/dev/dri/renderD128", "lxc.mount.entry": raw}
             state.guests.append(Guest(vmid=100, node="pve3", type="lxc", config=config))
         FakeRoot(machine.root).put("dev/dri/renderD128", "")
-        path, request = f"/api/hosts/{host['id']}/maintenance", {"restart_guests": True}
+        path = f"/api/hosts/{host['id']}/maintenance"
+        request = {"restart_guests": True}
         assert "lacks /dev/dri/renderD128" in (await world.call("POST", path, request, expect=409))["detail"]
         FakeRoot(world.nodes["pve2"].root).put("dev/dri/renderD128", "")
         await run(world, "POST", path, request)

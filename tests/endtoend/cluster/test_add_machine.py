@@ -160,7 +160,8 @@ async def test_a_storage_that_cannot_be_added_is_unfinished_until_a_repair(tmp_p
         with monkeypatch.context() as patch:
             patch.setitem(LOCAL_STORAGES, "lvm", evolve(LOCAL_STORAGES["lvm"], probe="false"))
             host, _ = await world.whole_rebuild(world.machine(2))
-        path, name = f"/api/hosts/{host['id']}", host["hostname"]
+        path = f"/api/hosts/{host['id']}"
+        name = host["hostname"]
         [step] = (await world.call("GET", f"{path}/leftovers"))["leftovers"]
         assert f"`pvesm set local-lvm --nodes {name},pve1`" in step["message"]
 

@@ -16,7 +16,8 @@ from provd.provisioning.preflight.checks import installation
 
 
 async def test_a_boot_entry_or_one_network_boot_ends_the_warning(unconnected):  # noqa: F811
-    world, machine = unconnected, unconnected.node_machine(2)
+    world = unconnected
+    machine = unconnected.node_machine(2)
     machine.boot_order.put_first(DISK)
     await world.power_on_node(machine)
     await connect(world)
@@ -42,7 +43,8 @@ async def test_a_boot_entry_or_one_network_boot_ends_the_warning(unconnected):  
 
 @pytest.mark.simulated
 async def test_the_answer_counts_until_a_rebuild_fails(unconnected, tmp_path, monkeypatch):  # noqa: F811
-    world, machine = unconnected, unconnected.node_machine(2)
+    world = unconnected
+    machine = unconnected.node_machine(2)
     machine.boot_order.put_first(DISK)
     await world.power_on_node(machine)
     await connect(world)
@@ -70,7 +72,8 @@ async def test_the_answer_counts_until_a_rebuild_fails(unconnected, tmp_path, mo
 async def test_a_node_that_needs_nomodeset_and_boots_from_another_card_comes_back(unconnected):  # noqa: F811
     adapter = Nic(name="enx02000000aa02", mac="02:00:00:00:aa:02", driver="r8152")
     built_in = Nic(name="enp2s0", mac="02:00:00:00:01:02")
-    world, machine = unconnected, unconnected.node_machine(2, nics=(adapter, built_in))
+    world = unconnected
+    machine = unconnected.node_machine(2, nics=(adapter, built_in))
     machine.faults.needs_argument = "nomodeset"
     (machine.root / "etc/default/grub.d").mkdir(exist_ok=True)
     (machine.root / "etc/default/grub.d/installer.cfg").write_text(

@@ -222,7 +222,8 @@ async def test_members_that_went_down_while_the_daemon_was_stopped_are_noticed(t
     async with open_world(tmp_path, nodes=3) as world:
         world.set_faults(udp_blocked=True)
         await world.start()
-        first, second = world.machine(1), world.machine(2)
+        first = world.machine(1)
+        second = world.machine(2)
         before_it = await world.rebuild(await world.register(first))
         world.power_on(first)
         await world.reported(before_it, Event.JOIN_WAITS_FOR_QUORUM)

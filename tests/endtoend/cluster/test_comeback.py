@@ -44,7 +44,9 @@ async def test_a_download_that_fails_after_the_checks_keeps_the_member(tmp_path)
 
 async def test_a_restore_on_a_new_machine_names_what_is_missing(tmp_path):
     async with cluster_with(tmp_path, 3, nodes=2) as (world, _, [host]):
-        config, state, backup = world.lab.configuration, world.database.parent, str(tmp_path / "backup.db")
+        config = world.lab.configuration
+        state = world.database.parent
+        backup = str(tmp_path / "backup.db")
         power = {"driver": "ipmi", "address": "127.0.0.1", "username": "provd", "password": "a-password"}
         await world.register(world.machine(9), options={"power": [power]})
         assert (await provd("backup", backup, config=config)).status == 0

@@ -28,7 +28,8 @@ async def restart_with(world, **keys):
 
 
 async def test_one_password_is_enough_to_update_and_replace_the_named_node_and_to_add_one(named, tmp_path):
-    world, config = named, named.lab.configuration
+    world = named
+    config = named.lab.configuration
     await world.more_nodes(2)
     await world.start()
     await world.power_on_node(machine := world.node_machine(3))
@@ -95,7 +96,8 @@ async def test_token_and_key_belong_only_to_the_named_cluster(named):
 
 
 async def test_a_new_provd_with_the_same_file_recovers_without_quorum(named):
-    world, login = named, {"password": named.password}
+    world = named
+    login = {"password": named.password}
     await world.more_nodes(2)
     await world.start()
     await world.call("POST", CONNECTION, login, expect=201)

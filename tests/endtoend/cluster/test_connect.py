@@ -54,13 +54,16 @@ async def hosts_of(world):
 
 
 async def test_connects_with_a_second_factor_imports_members_and_leaves_nothing(unconnected, tmp_path):
-    world, config = unconnected, unconnected.lab.configuration
-    node, late = world.node_machine(2), world.node_machine(3)
+    world = unconnected
+    config = unconnected.lab.configuration
+    node = world.node_machine(2)
+    late = world.node_machine(3)
     (node.root / "etc/hosts").write_text(f"{node.ip} pve2.lab.example pve2\n")
     world.cluster.repair_configuration("pve2")
     await world.power_on_node(node)
     with world.cluster.edit() as state:
-        state.tfa, state.users["provd@pve"] = "totp", {}
+        state.tfa = "totp"
+        state.users["provd@pve"] = {}
     before = access_in(world)
 
     assert (await connect(world, 422, fingerprint="AB" * 32))["field"] == "fingerprint"
@@ -143,7 +146,9 @@ async def test_a_failed_connection_is_undone_and_an_unreachable_cluster_keeps_pr
 
 
 async def test_it_finds_the_ssh_port_unless_the_file_names_another(unconnected):
-    world, before, port = unconnected, access_in(unconnected), unconnected.nodes["pve1"].ssh_port
+    world = unconnected
+    before = access_in(unconnected)
+    port = unconnected.nodes["pve1"].ssh_port
     world.configure(lambda document: document["ssh"].update(port=1))
     await world.restart_killed()
     assert f"its SSH port is {port}" in (await connect(world, 502))["detail"]
@@ -195,9 +200,11 @@ async def test_a_single_node_becomes_a_cluster_if_the_request_names_one(unconnec
 
 @pytest.mark.parametrize("can_undo", [True, False])
 async def test_a_failed_creation_is_undone(unconnected, can_undo):
-    world, root = unconnected, unconnected.nodes["pve1"].root
+    world = unconnected
+    root = unconnected.nodes["pve1"].root
     with world.cluster.edit() as state:
-        state.name, state.faults.corosync_fails = None, True
+        state.name = None
+        state.faults.corosync_fails = True
         state.guests.append(Guest(vmid=100, node="pve1"))
     for file in (world.cluster.pve / "corosync.conf", *root.glob("etc/corosync/*")):
         file.unlink()
@@ -218,7 +225,8 @@ async def test_a_failed_creation_is_undone(unconnected, can_undo):
 
 
 async def test_only_the_inspected_machine_and_the_selected_disk_are_erased(unconnected):
-    world, config = unconnected, unconnected.lab.configuration
+    world = unconnected
+    config = unconnected.lab.configuration
     await connect(world)
     disks = tuple(Disk(name=f"nvme{n}n1", size=1 << 40, serial=f"S6B0NX{n}", model="Lab SSD") for n in (0, 1))
     machine = world.machine(2, disks=disks)
@@ -262,7 +270,8 @@ async def test_an_inspected_machine_creates_a_cluster_and_its_twin_is_refused(tm
     """The twin has the same MAC address and the same disk. The server type names the management card."""
     async with open_world(tmp_path / "lab", nodes=0) as world:
         await world.start()
-        machine, twin = world.machine(2), world.machine(3)
+        machine = world.machine(2)
+        twin = world.machine(3)
         twin.mac = machine.mac
         twin.hardware = evolve(twin.hardware, nics=machine.hardware.nics, disks=machine.hardware.disks)
         host = await world.call("POST", "/api/hosts", {"mac": machine.mac, "server_type": "nuc"}, expect=201)
@@ -318,7 +327,8 @@ async def test_no_ssh_login_stays_open_after_a_disconnection(unconnected, simula
 
 
 async def test_a_disconnection_names_the_temporary_changes_that_stay(unconnected):
-    world, job = unconnected, {"id": "100-0", "target": "pve3", "was_enabled": True, "is_removed": True}
+    world = unconnected
+    job = {"id": "100-0", "target": "pve3", "was_enabled": True, "is_removed": True}
     await connect(world)
     await world.stop()
     with world.cluster.edit() as state:

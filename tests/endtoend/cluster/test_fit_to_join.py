@@ -43,7 +43,8 @@ async def test_running_machines_stay_away_from_a_system_that_is_behind_until_a_r
             )
             state.ha_resources.append(HaResource(sid="vm:100", node="pve3"))
         assert (await world.until_over(await world.rebuild(host, drain=True)))["outcome"] == "done"
-        left, cluster = await unfinished(world, host), world.cluster.read()
+        left = await unfinished(world, host)
+        cluster = world.cluster.read()
         assert "pve-manager 9.1.4 instead of 9.1.9" in left["match_versions"]
         for step, vmid in (("end_maintenance", 100), ("return_guests", 101)):
             assert f"{vmid} (guest{vmid}) cannot migrate" in left[step]

@@ -135,7 +135,8 @@ async def test_a_restart_of_one_of_two_waits_while_ha_is_armed(tmp_path, hold):
         with world.cluster.edit() as state:
             state.guests += [Guest(vmid=100, node="pve2"), with_gpu(101, "pve3")]
             state.ha_resources.append(HaResource(sid="vm:100", node="pve2"))
-        path, boots = f"/api/hosts/{host['id']}/restart", three.boots
+        path = f"/api/hosts/{host['id']}/restart"
+        boots = three.boots
         report, _ = await dry_run(world, path, SHUT_DOWN)
         assert {"fencing", "shut down"} <= {one["name"] for one in report["checks"]}
         operation = await world.call("POST", path, SHUT_DOWN, expect=202)
@@ -160,7 +161,8 @@ async def test_a_vote_that_is_lost_during_the_shutdown_stops_the_restart(tmp_pat
         with world.cluster.edit() as state:
             state.guests += [Guest(vmid=100, node="pve1"), with_gpu(101, "pve3")]
             state.ha_resources.append(HaResource(sid="vm:100", node="pve1"))
-        path, boots = f"/api/hosts/{lab.host['id']}/restart", lab.three.boots
+        path = f"/api/hosts/{lab.host['id']}/restart"
+        boots = lab.three.boots
         async with AsyncExitStack() as trouble:
             async with held([lab.three.root], "pvesh", "*stopall*") as reached:
                 operation = await world.call("POST", path, SHUT_DOWN, expect=202)
@@ -198,7 +200,8 @@ async def test_before_the_start(tmp_path, kind):
 @pytest.mark.parametrize("kind", [*KINDS, "restart"])
 async def test_at_the_last_look(tmp_path, hold, kind):
     async with open_lab(tmp_path, kind) as lab:
-        world, boots = lab.world, lab.three.boots
+        world = lab.world
+        boots = lab.three.boots
         operation = await lab.start(202)
         await world.reported(operation, Event.OPERATION_WAITS, HOLDS)
         lab.set_backup("first")
@@ -225,7 +228,8 @@ async def test_at_the_last_look(tmp_path, hold, kind):
 
 async def test_a_maintenance_that_loses_a_vote_says_to_keep_the_node_on(tmp_path, hold):
     async with open_lab(tmp_path, "maintenance") as lab:
-        world, column = lab.world, KINDS.index("maintenance")
+        world = lab.world
+        column = KINDS.index("maintenance")
         for title, trouble in TROUBLES.items():
             if trouble.at_last_look[column] != WARNS:
                 continue

@@ -39,7 +39,8 @@ async def test_a_host_joins_with_ssh_key_and_token_only(tmp_path: Path) -> None:
 
 
 def archived(world):
-    seal, path = Seal(load_master_key(world.database.parent, None)), world.database.with_name("archives.db")
+    seal = Seal(load_master_key(world.database.parent, None))
+    path = world.database.with_name("archives.db")
     with archives.open_archives(path) as store:
         [archive] = store.read(archives.everything)
     return {name: entry.content for name, entry in Archives(path, seal, 0).entries(archive)}

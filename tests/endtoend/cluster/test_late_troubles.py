@@ -24,7 +24,8 @@ async def test_a_failed_read_gives_up_no_further_guest(tmp_path):
         operation = await world.rebuild(host, drain=True, force="pve3", give_up=[102])
         await world.reported(operation, Event.OPERATION_WAITS, "vzdump")
         with world.cluster.edit() as state:
-            state.tasks, state.faults.broken_paths = [], ["/cluster/resources"]
+            state.tasks = []
+            state.faults.broken_paths = ["/cluster/resources"]
         over = await world.until_over(operation)
         assert (over["outcome"], machine.wipes()) == ("failed", 0)
         assert "could not read the guests" in over["detail"]
@@ -46,7 +47,8 @@ async def test_an_override_does_not_cover_another_result(tmp_path):
         await world.reported(operation, Event.OPERATION_WAITS, "could not read the storage")
         await world.reported(operation, Event.OPERATION_WAITS, "qmrestore")
         with world.cluster.edit() as state:
-            state.faults.broken_paths, state.tasks = [], []
+            state.faults.broken_paths = []
+            state.tasks = []
         await world.reported(operation, Event.CLUSTER_RELEASED)
 
 

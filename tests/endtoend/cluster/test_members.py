@@ -27,7 +27,8 @@ async def cluster_with(
     """A cluster of `nodes`, and of running machines `pve<number>` that are registered as hosts."""
     async with open_world(directory, nodes=nodes, trusted=trusted) as world:
         await world.start()
-        machines, hosts = [], []
+        machines = []
+        hosts = []
         for number in numbers:  # one after the other: a member that is off misses changes of the cluster
             machines.append(world.node_machine(number))
             hosts.append(await world.register_node(machines[-1]))

@@ -36,7 +36,9 @@ EXAMPLES = int(os.environ.get("PROVD_EXAMPLES") or 2)
 
 
 def random_step(random: Random) -> Step:
-    machine, node, flag = random.randrange(3), random.randrange(4), random.random() < 0.5
+    machine = random.randrange(3)
+    node = random.randrange(4)
+    flag = random.random() < 0.5
     rebuild = Rebuild(machine, keep_entry=random.random() < 0.25, force=random.random() < 0.25, restart=flag)
     return random.choice(
         [
@@ -53,7 +55,8 @@ def random_step(random: Random) -> Step:
 
 
 def random_plan(random: Random) -> Plan:
-    nodes, node_machines = random.randint(1, 4), random.randint(0, 3)
+    nodes = random.randint(1, 4)
+    node_machines = random.randint(0, 3)
     newcomers = random.randint(0 if node_machines else 1, 1 if node_machines < 3 else 0)
     steps = tuple(random_step(random) for _ in range(random.randint(6, 14)))
     trusted = random.random() < 0.5

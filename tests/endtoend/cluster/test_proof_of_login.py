@@ -16,7 +16,8 @@ from provd.updates.options import UpdateOptions
 from provd.updates.steps.verify import VERIFY_NODE
 from proxmox.traffic import counting
 
-HOST, NODE = 3, "pve3"
+HOST = 3
+NODE = "pve3"
 
 
 @pytest.fixture
@@ -27,7 +28,8 @@ async def parts(tmp_path, simulation):
 
 async def context_of_update(parts):
     """Open an update of the node, which nothing runs."""
-    services, host = parts.sequencer.services, parts.app_state.host(HOST)
+    services = parts.sequencer.services
+    host = parts.app_state.host(HOST)
     options = UpdateOptions(cluster_node=(await services.admin.cluster(None)).node(NODE))
 
     def begin(change):
@@ -78,7 +80,8 @@ async def test_a_step_that_can_change_the_network_or_sshd_shares_no_login(parts)
 
 
 async def test_an_irreversible_step_logs_in_again(parts, monkeypatch):
-    context, sessions = await context_of_update(parts), []
+    context = await context_of_update(parts)
+    sessions = []
 
     async def note_session(_):
         sessions.append(await next_session(parts))

@@ -38,7 +38,8 @@ def blockers(report):
 
 async def test_another_machine_takes_the_place_of_a_dead_member(tmp_path):
     async with handmade(tmp_path) as (world, old, host, files):
-        path, config = f"/api/hosts/{host['id']}", world.lab.configuration
+        path = f"/api/hosts/{host['id']}"
+        config = world.lab.configuration
         add_guests(world)
         before = world.cluster.read().nodes["pve3"]
         old_key = (old.root / "root/.ssh/id_rsa.pub").read_text().split()[1]
@@ -64,7 +65,8 @@ async def test_another_machine_takes_the_place_of_a_dead_member(tmp_path):
         with world.cluster.edit() as state:
             state.guests[0].node = state.ha_resources[0].node = "pve1"
             for guest in state.guests[2:]:
-                guest.status, guest.lost = "stopped", [guest.config["scsi0"]]
+                guest.status = "stopped"
+                guest.lost = [guest.config["scsi0"]]
 
         new = world.machine(4, hardware=evolve(nuc(NICS[0].mac, "127.77.1.4"), nics=NICS))
         request = {**word, "mac": new.mac, "serial": new.serial}

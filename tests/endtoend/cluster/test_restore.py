@@ -53,7 +53,8 @@ async def handmade(directory, bridge=LINUX_BRIDGE, *, trusted=True):
         await world.start()
         nics = (Nic(name="enp2s0", mac="02:00:00:00:01:03"), Nic(name="enp3s0", mac="12:00:00:00:00:03"))
         machine = world.node_machine(3, hardware=evolve(nuc(nics[0].mac, "127.77.1.3"), nics=nics))
-        system, gateway = FakeRoot(machine.root), machine.ip.rpartition(".")[0] + ".254"
+        system = FakeRoot(machine.root)
+        gateway = machine.ip.rpartition(".")[0] + ".254"
         files = {
             "etc/network/interfaces": INTERFACES.format(ip=machine.ip, gateway=gateway, bridge=bridge),
             MESH: "auto nic1\niface nic1 inet static\n    address 127.78.0.3/24\n",
@@ -88,7 +89,8 @@ def changed(machine, files):
 )
 async def test_a_renewal_restores_the_member(tmp_path, bridge, adopt):
     async with handmade(tmp_path, bridge) as (world, machine, host, files):
-        config, links = world.lab.configuration, world.cluster.read().nodes["pve3"].links
+        config = world.lab.configuration
+        links = world.cluster.read().nodes["pve3"].links
         if adopt:
             assert (await provd("host", "adopt", "pve3", "--yes", config=config)).status == 0
         choice = ["--restore", "everything"] if adopt else []

@@ -51,7 +51,8 @@ async def test_ceph_nodes_stop_one_at_a_time(tmp_path):
     async with cluster_with(tmp_path, 2, 3, nodes=1) as (world, machines, hosts):
         (world.cluster.pve / "ceph.conf").touch()
         with world.cluster.edit() as state:
-            state.ceph_nodes, state.ceph_objection = ["pve1", "pve2", "pve3"], "it recovers"
+            state.ceph_nodes = ["pve1", "pve2", "pve3"]
+            state.ceph_objection = "it recovers"
         for machine, host in zip(machines, hosts, strict=True):
             monitor = machine.root / f"var/lib/ceph/mon/ceph-{host['hostname']}"
             monitor.mkdir(parents=True)

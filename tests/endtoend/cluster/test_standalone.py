@@ -25,7 +25,9 @@ def dissolve(world, node):
     """Make the lab's only node standalone."""
     machine = Machine(world.cluster.machine_root(node))
     with world.cluster.edit() as state:
-        state.name, state.nodes[node].nodeid, state.profile = None, 0, "pve92"
+        state.name = None
+        state.nodes[node].nodeid = 0
+        state.profile = "pve92"
     with machine.edit() as own:
         own.corosync = False
     for file in ("corosync.conf", ".members"):
@@ -45,7 +47,8 @@ def login(world, machine):
 @pytest.fixture
 async def standalone(unconnected):
     """The connected standalone node pve2 with container 101. Returns the world, its machine and its host."""
-    world, machine = unconnected, unconnected.node_machine(2)
+    world = unconnected
+    machine = unconnected.node_machine(2)
     await world.power_on_node(machine)
     await world.node_down("pve1")
     with world.cluster.edit() as state:
@@ -69,7 +72,8 @@ async def check_standalone(world, machine, host, data="marker"):
 
 async def test_it_is_watched_saved_forecast_updated_and_rebooted_as_it_is(standalone):
     world, machine, host = standalone
-    path, boots = f"/api/hosts/{host['id']}", machine.boots
+    path = f"/api/hosts/{host['id']}"
+    boots = machine.boots
     unsaved = {gap["name"] for gap in (await world.call("POST", "/api/recovery/check", {}))["gaps"]}
     assert unsaved & {"snapshot", "cluster", "member"} == {"snapshot"}
     assert (await world.call("POST", f"{path}/snapshots"))["snapshots"]
@@ -88,7 +92,8 @@ async def test_it_is_watched_saved_forecast_updated_and_rebooted_as_it_is(standa
 @pytest.mark.parametrize("way", ["rebuild", "move", "replace"])
 async def test_it_comes_back_standalone_with_its_configuration_and_guest(standalone, way):
     world, machine, host = standalone
-    path, files = f"/api/hosts/{host['id']}", {"priv/storage/nas.pw": "secret"}
+    path = f"/api/hosts/{host['id']}"
+    files = {"priv/storage/nas.pw": "secret"}
     files["nodes/pve/config"] = "# left from a former name\n"
     for name, text in files.items():
         write_file(world.cluster.pve / name, text)
@@ -163,7 +168,8 @@ async def test_a_join_by_the_owner_is_noticed_and_the_advice_connects_that_clust
     world.cluster.renew_certificate("pve2", days=700)
     (world.cluster.pve / "priv/authorized_keys").write_text("")
     with world.cluster.edit() as state:
-        state.users, state.tokens = {}, {}
+        state.users = {}
+        state.tokens = {}
     health = await world.when(partial(world.call, "GET", "/api/health"), lambda found: "joined" in str(found))
     await follow(world, *re.search("joined a cluster.*?`provd (.*?)`", str(health))[1].split(), "-y")
     assert (await world.call("POST", CONNECTION, login(world, machine), expect=201))["cluster"] == "theirs"
@@ -185,7 +191,8 @@ async def test_a_new_provd_takes_over(standalone):
 @pytest.mark.parametrize("has_only_a_new_certificate", [False, True])
 async def test_a_new_installation_is_not_taken_for_the_node_of_a_copy(standalone, has_only_a_new_certificate):
     world, machine, host = standalone
-    path, key = f"/api/hosts/{host['id']}", await turn_on(world)
+    path = f"/api/hosts/{host['id']}"
+    key = await turn_on(world)
     await world.call("POST", f"{path}/snapshots")
     await world.call("POST", f"{PATH}/copies")
     copy = copies_on(world, "pve2")[-1].read_bytes()

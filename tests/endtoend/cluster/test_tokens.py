@@ -65,7 +65,8 @@ async def test_renews_the_token_of_a_file_that_expired_while_provd_was_off(tmp_p
         await world.start()
         assert await failure(world) == ""
         await world.stop()
-        name, secret = "provd@pve!container-100-1700000000-1700086400", "0123456789"
+        name = "provd@pve!container-100-1700000000-1700086400"
+        secret = "0123456789"
         (world.lab.directory / "cluster-token").write_text(f"{name}={secret}")
         with world.cluster.edit() as state:
             state.tokens = {name: Token(secret=secret, expire=1700086400)}
@@ -85,7 +86,8 @@ async def test_one_of_two_nodes_is_replaced_although_the_token_has_expired(tmp_p
         await world.stop()
         await destroy(world, machine)
         world.configure(lambda document: document["credentials"].pop("cluster_password_file", None))
-        name, secret = "provd@pve!reads-1700000000-1700086400", "0123456789"
+        name = "provd@pve!reads-1700000000-1700086400"
+        secret = "0123456789"
         (world.lab.directory / "cluster-token").write_text(f"{name}={secret}")
         with world.cluster.edit() as state:
             state.users["provd@pve"] = {"/": ROLES["PVEAuditor"]}

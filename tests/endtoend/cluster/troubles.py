@@ -22,7 +22,11 @@ from provd.store.database import now
 from timeouts import TIMEOUT
 
 KINDS = ("rebuild", "removal", "update", "maintenance")
-REFUSED, WAITS, WARNS, GOES_ON, CANNOT_BE = "refused", "waits", "warns", "goes on", "cannot be"
+REFUSED = "refused"
+WAITS = "waits"
+WARNS = "warns"
+GOES_ON = "goes on"
+CANNOT_BE = "cannot be"
 
 
 @frozen
@@ -120,10 +124,8 @@ async def qdevice_disconnected(lab):
 
 @asynccontextmanager
 async def ceph_objects(lab):
-    configuration, monitor = (
-        lab.world.cluster.pve / "ceph.conf",
-        lab.three.root / "var/lib/ceph/mon/ceph-pve3",
-    )
+    configuration = lab.world.cluster.pve / "ceph.conf"
+    monitor = lab.three.root / "var/lib/ceph/mon/ceph-pve3"
     with lab.world.cluster.edit() as state:
         state.ceph_objection = "too few monitors"
     monitor.mkdir(parents=True)

@@ -15,7 +15,8 @@ from provd.first_look.look import take_first_look
 
 def install_ssh(world, monkeypatch, *, refusing=()):
     """`ssh root@NAME` or `root@ADDRESS` runs its command on that node, unless the node is `refusing`."""
-    nodes, cases = world.cluster.read().nodes, []
+    nodes = world.cluster.read().nodes
+    cases = []
     for name, node in nodes.items():
         variables = shlex.join(f"{key}={value}" for key, value in environment_of(Path(node.root)).items())
         action = f'echo "Welcome to {name}"; exec env {variables} sh -c "$3"'

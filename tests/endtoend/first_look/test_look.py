@@ -54,7 +54,8 @@ def outcomes(found):
 @pytest.mark.parametrize("seed", chosen_seeds("2,3,19"))
 async def test_it_changes_nothing_and_agrees_with_the_daemon(tmp_path, monkeypatch, simulation, seed):
     async with build(tmp_path / "lab", evolve(draw(seed), provd="outside")) as site:
-        world, owner = site.world, Owner(site)
+        world = site.world
+        owner = Owner(site)
         install_ssh(world, monkeypatch)
         (temporary := tmp_path / "temporary").mkdir()
         monkeypatch.setattr(tempfile, "tempdir", str(temporary))
@@ -84,7 +85,9 @@ async def site(tmp_path, monkeypatch):
 
 @pytest.mark.simulated
 async def test_no_secret_leaves_a_node_and_each_command_is_shown_first(site, monkeypatch):
-    root, replies, shown = site.machines["pve2"].root, [], []
+    root = site.machines["pve2"].root
+    replies = []
+    shown = []
     with site.world.cluster.edit() as state:
         secrets = {"cipassword": "CANARY1", "env": 'KEY="CANARY2"', "description": "CANARY3"}
         for config in (
@@ -99,7 +102,8 @@ async def test_no_secret_leaves_a_node_and_each_command_is_shown_first(site, mon
         "etc/pve/priv/storage/nas.pw": "CANARY8",
     }.items():
         write_file(root / name, f"{(root / name).read_text() if (root / name).exists() else ''}\n{line}\n")
-    receive, write = AgentSession.receive, AgentSession._write
+    receive = AgentSession.receive
+    write = AgentSession._write
 
     def record(login, line):
         replies.extend(bytes.fromhex(word.decode()) for word in line.split()[3:])
@@ -136,7 +140,8 @@ async def test_a_storage_that_is_not_active_is_not_used(site):
 
 @pytest.mark.simulated
 async def test_a_storage_that_hangs_leaves_its_guests_unknown_and_no_process(site, simulation):
-    before, began = simulation.lockstep.describe(), trio.current_time()
+    before = simulation.lockstep.describe()
+    began = trio.current_time()
     first, second, third = (machine.root for machine in site.machines.values())
     hang = "trap '' TERM; exec /bin/sleep 9999"
     with (
@@ -204,14 +209,17 @@ async def test_the_command_uses_the_owners_openssh_and_writes_json_and_a_page(tm
         guests=(guest,),
     )
     async with build(tmp_path / "lab", home) as site:
-        world, machine, key = site.world, site.machines["pve1"], KeyPair.generate("owner")
+        world = site.world
+        machine = site.machines["pve1"]
+        key = KeyPair.generate("owner")
         await world.stop()
         with world.cluster.edit() as state:
             state.guests[0].name = "<b>wiki"
         write_file(tmp_path / "key", key.private_openssh(), 0o600)
         with (machine.root / "root/.ssh/authorized_keys").open("a") as keys:
             keys.write(f"{key.public_line}\n")
-        config, page = tmp_path / "config", tmp_path / "page.html"
+        config = tmp_path / "config"
+        page = tmp_path / "page.html"
         config.write_text(
             f"Host home\nHostName {machine.ip}\nPort {world.lab.ports.ssh}\nUser root\nRequestTTY force\n"
             f"IdentityFile {tmp_path / 'key'}\nRemoteCommand tmux\n"

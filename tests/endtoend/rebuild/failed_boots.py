@@ -15,8 +15,10 @@ from endtoend.recovery.test_last_node import add_container
 from endtoend.updates.small_clusters import drop_first_node
 from endtoend.world import World
 
-NAME, HOST = "pve3", "/api/hosts/1"
-VOLUME, MARKER = "local-lvm:vm-101-disk-0", "newer than its nightly backup"
+NAME = "pve3"
+HOST = "/api/hosts/1"
+VOLUME = "local-lvm:vm-101-disk-0"
+MARKER = "newer than its nightly backup"
 
 STAGES = {
     "firmware": {"ignores_boot_entry": True},

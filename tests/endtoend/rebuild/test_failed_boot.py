@@ -34,8 +34,10 @@ def cases():
 @pytest.mark.parametrize(("stage", "size", "ha", "ending"), cases())
 async def test_the_node_and_its_guests_come_back(tmp_path, stage, size, ha, ending):
     async with node_of(tmp_path, size, ha=ha == "ha") as node:
-        world, operation = node.world, await node.rebuild(stage)
-        hangs, fails_by_itself = "hangs_in" in STAGES[stage], stage in ("memory", "network")
+        world = node.world
+        operation = await node.rebuild(stage)
+        hangs = "hangs_in" in STAGES[stage]
+        fails_by_itself = stage in ("memory", "network")
         await world.reported(operation, Event.CLUSTER_SERVICES_DISABLED if size > 1 else Event.HOST_RESTARTED)
         if ending == "killed":
             await world.restart_killed()

@@ -97,7 +97,8 @@ async def test_a_lost_sealing_key(world: World) -> None:
     await world.hold_at(machine, host, State.INSTALLING)
     await world.kill()
     (world.lab.directory / "state" / "sealing.key").unlink()
-    config, copy = world.lab.configuration, str(world.lab.directory / "copy.db")
+    config = world.lab.configuration
+    copy = str(world.lab.directory / "copy.db")
     refused = await provd("serve", config=config)
     assert refused.status == 2
     assert f"installation {operation['id']} of nuc1 was started with another database key" in refused.err

@@ -123,7 +123,8 @@ async def test_five_rebuilds_join_one_at_a_time(world: World) -> None:
         for line in reversed(lines["activity"])
         if line["event"] in (Event.HOST_JOIN_STARTED, Event.JOIN_VERIFIED)
     ]
-    begins, ends = joins[::2], joins[1::2]
+    begins = joins[::2]
+    ends = joins[1::2]
     assert [what for what, _ in begins] == [Event.HOST_JOIN_STARTED] * 5
     assert [what for what, _ in ends] == [Event.JOIN_VERIFIED] * 5
     assert [host for _, host in begins] == [host for _, host in ends]

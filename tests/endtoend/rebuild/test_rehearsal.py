@@ -56,7 +56,8 @@ async def test_a_node_reaches_the_installer_and_comes_back_with_its_guests(tmp_p
 async def test_a_failed_boot_is_reported_after_the_node_is_back(tmp_path, stage):
     async with node_of(tmp_path, 3) as node:
         node.machine.faults = Faults(**STAGES[stage])
-        world, operation = node.world, await rehearse(node.world, **SHUT_DOWN)
+        world = node.world
+        operation = await rehearse(node.world, **SHUT_DOWN)
         if stage == "iso":
             await node.until(Phase.HANGING)
             await world.set_deadline("pxe_booted", 1)

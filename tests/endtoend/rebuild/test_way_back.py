@@ -92,7 +92,8 @@ async def test_guests_that_may_have_run_while_provd_was_down_are_not_erased(tmp_
 @pytest.mark.parametrize("has_ended", [False, True])
 async def test_the_other_node_of_two_gets_its_quorum_again_after_its_own_reboot(tmp_path, has_ended):
     async with node_of(tmp_path, 2, ha=True) as node:
-        world, operation = node.world, await hanging(node)
+        world = node.world
+        operation = await hanging(node)
         if has_ended:
             await node.cancel(operation)
         await world.node_down("pve1")
@@ -150,7 +151,8 @@ def change_jobs(world, state):
 @pytest.mark.parametrize("change", [change_membership, change_key, change_guests, change_jobs])
 async def test_after_a_change_only_a_repair_brings_the_old_system_back(tmp_path, change):
     async with node_of(tmp_path, 3) as node:
-        world, operation = node.world, await hanging(node)
+        world = node.world
+        operation = await hanging(node)
         await node.cancel(operation)
         with world.cluster.edit() as state:
             change(world, state)
@@ -200,7 +202,8 @@ async def test_services_of_ha_that_the_owner_had_disabled_stay_so(tmp_path):
 
 async def test_the_removal_is_tried_again_until_the_cluster_accepts_it(tmp_path):
     async with node_of(tmp_path, 3) as node:
-        world, operation = node.world, await hanging(node)
+        world = node.world
+        operation = await hanging(node)
         with world.cluster.edit() as state:
             state.lock_held_until = float("inf")
         await node.press_reset()
@@ -281,7 +284,8 @@ async def test_an_only_node_that_is_silent_for_long_gets_no_answer_file(tmp_path
 
 async def test_a_node_that_the_owner_has_enabled_after_a_change_is_backed_up_again(tmp_path):
     async with node_of(tmp_path, 3) as node:
-        world, operation = node.world, await in_old_system(node)
+        world = node.world
+        operation = await in_old_system(node)
         with world.cluster.edit() as state:
             change_guests(world, state)
         await node.cancel(operation)

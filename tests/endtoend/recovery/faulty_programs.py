@@ -16,7 +16,8 @@ from endtoend.world import TIMEOUT
 @contextmanager
 def faulty(root, program, arguments, script):
     """The shell runs `script` first if the arguments match that pattern. `$real` is the program."""
-    path, draft = root / "usr/local/bin" / program, root / f"faulty-{program}"
+    path = root / "usr/local/bin" / program
+    draft = root / f"faulty-{program}"
     real = root / f"real-{program}"
     is_simulated = path.exists()
     found = shutil.copy(path, real) if is_simulated else shutil.which(program)

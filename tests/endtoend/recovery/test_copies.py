@@ -88,7 +88,9 @@ def provd_access(world):
 
 async def test_gets_provd_and_its_node_back_with_the_root_password_and_the_key(tmp_path):
     async with handmade(tmp_path / "lab") as (world, old, host, files):
-        config, key_file, path = world.lab.configuration, tmp_path / "key.txt", f"/api/hosts/{host['id']}"
+        config = world.lab.configuration
+        key_file = tmp_path / "key.txt"
+        path = f"/api/hosts/{host['id']}"
         assert "provd has no backup" in (await provd("recovery", "status", config=config)).out
         await world.call("POST", f"{path}/snapshots")
         assert (await provd("recovery", "on", str(key_file), config=config)).status == 0
@@ -194,7 +196,8 @@ async def test_recovers_without_quorum_and_exchanges_the_credentials_later(prote
 
 async def test_recovers_from_a_file_when_no_node_is_left_and_arms_no_host(protected, tmp_path):
     world, key = protected
-    config, file = world.lab.configuration, tmp_path / "provd.copy"
+    config = world.lab.configuration
+    file = tmp_path / "provd.copy"
     spare = (await hosts_of(world))["spare"]
     operation = await world.call("POST", f"/api/hosts/{spare['id']}/inspect", expect=202)
     await world.call("PATCH", "/api/settings", {"settings": {"server.allowed_hosts": ["old.example"]}})
@@ -231,7 +234,8 @@ async def test_recovers_from_a_file_when_no_node_is_left_and_arms_no_host(protec
 
 async def test_keeps_few_copies_and_says_where_it_cannot_write(protected, tmp_path):
     world, _ = protected
-    nas, stat = tmp_path / "nas", world.nodes["pve2"].root / "usr/local/bin/stat"
+    nas = tmp_path / "nas"
+    stat = world.nodes["pve2"].root / "usr/local/bin/stat"
     await world.call("PUT", f"{PATH}/directory", {"directory": str(nas)}, expect=422)
     nas.mkdir()
     await world.call("PUT", f"{PATH}/directory", {"directory": str(nas)})
@@ -300,7 +304,9 @@ async def test_reports_copies_that_are_too_old(protected):
 
 
 async def test_what_the_files_set_comes_back_as_settings(unconnected, tmp_path):
-    world, config, secret = unconnected, unconnected.lab.configuration, tmp_path / "secret"
+    world = unconnected
+    config = unconnected.lab.configuration
+    secret = tmp_path / "secret"
     types = world.lab.directory / "server-types.yaml"
     secret.write_text("json://127.0.0.1/secret")
     secret.chmod(0o600)
@@ -342,7 +348,8 @@ async def test_a_wrong_key_does_not_hide_the_former_provd(protected):
 
 async def test_copies_that_are_newer_than_a_file_stay(protected, tmp_path):
     world, key = protected
-    config, file = world.lab.configuration, tmp_path / "provd.copy"
+    config = world.lab.configuration
+    file = tmp_path / "provd.copy"
     assert (await provd("recovery", "download", str(file), config=config)).status == 0
     await world.call("POST", f"{PATH}/copies")
     newer = copies_on(world, "pve1")[-1]

@@ -28,7 +28,8 @@ async def test_a_node_does_not_keep_a_copy_that_its_disk_has_damaged(protected):
 
 async def test_a_recovery_refuses_the_copy_of_another_cluster(protected):
     world, key = protected
-    copy, summary = io.BytesIO(), Summary(taken_at=clock.now(), cluster="other", ssh_key=b"")
+    copy = io.BytesIO()
+    summary = Summary(taken_at=clock.now(), cluster="other", ssh_key=b"")
     write_copy(copy, parse_recovery_key(Secret(key)), summary, {})
     headers = {"Upload-Offset": "0", "Content-Type": "application/octet-stream"}
     assert (await world.client.patch(f"{PATH}/upload", content=copy.getvalue(), headers=headers)).is_success

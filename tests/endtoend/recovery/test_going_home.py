@@ -26,7 +26,10 @@ from provd.store.recovery import failback
 from provd.system.ssh import Completed
 from timeouts import TIMEOUT
 
-HOST, ROOT, PHOTOS, DISK = "/api/hosts/1", "fast:vm-102-disk-0", "fast:vm-102-disk-1", "pool:vm-103-disk-0"
+HOST = "/api/hosts/1"
+ROOT = "fast:vm-102-disk-0"
+PHOTOS = "fast:vm-102-disk-1"
+DISK = "pool:vm-103-disk-0"
 FILMS = "/mnt/pve/media/films,mp=/films"
 
 
@@ -42,7 +45,8 @@ def add_guests(state):
         Storage(storage="files", type="nfs", content="images", shared=True, options={"server": "192.0.2.50"}),
         Storage(storage="media", type="nfs", content="rootdir", shared=True, options=media),
     ]
-    config, replicas = {"scsi0": DISK, "usb0": "host=1a86:7523"}, {"pve2": {DISK: true_time() - 300}}
+    config = {"scsi0": DISK, "usb0": "host=1a86:7523"}
+    replicas = {"pve2": {DISK: true_time() - 300}}
     state.guests += [
         server(
             102, "files", "pve3", "192.0.2.50", rootfs=f"{ROOT},size=1G", mp0=f"{PHOTOS},mp=/photos,size=1G"
@@ -57,7 +61,8 @@ def add_guests(state):
 
 
 def data(world, vmid):
-    one, state = guest(world, vmid), world.cluster.read()
+    one = guest(world, vmid)
+    state = world.cluster.read()
     assert (one.node, one.status) == ("pve3", "running")
     return {key: contents.read(state, "pve3", volume) for key, volume in contents.named(one).items()}
 
@@ -138,7 +143,8 @@ async def test_guests_return_and_both_copies_stay_until_the_owner_chooses(tmp_pa
 async def test_the_advice_of_a_failed_return_works(tmp_path):
     """106 and 107 have got a bind mount since their rescue. The restore of 108 never began."""
     async with cluster_with(tmp_path, 3, nodes=2) as (world, [three], _):
-        one, disk = world.nodes["pve1"], "fast:vm-108-disk-0"
+        one = world.nodes["pve1"]
+        disk = "fast:vm-108-disk-0"
         run = partial(run_in, one)
         with world.cluster.edit() as state:
             state.storages.append(Storage(storage="fast", type="lvmthin"))

@@ -217,7 +217,8 @@ async def test_a_half_restored_guest_does_not_start(tmp_path):
         await world.power_on_node(machine)
         await actions(world)
         with world.cluster.edit() as state:
-            lost, state.guests[2].lost = state.guests[2].lost, []
+            lost = state.guests[2].lost
+            state.guests[2].lost = []
         file = world.cluster.pve / "nodes/pve3/lxc/102.conf"
         file.rename(file.with_name("102.conf.before-restore"))
         file.write_text("lock: create\n")
@@ -251,7 +252,8 @@ async def test_replication_does_not_overwrite_a_system_disk_that_may_have_surviv
         assert "old system disk" in task["message"]
         if configured_on != "pve3":
             with world.cluster.edit() as state:  # HA also recovers a guest on a node without its disks.
-                state.guests[0].node, state.guests[0].lost = configured_on, ["local-zfs:vm-103-disk-0"]
+                state.guests[0].node = configured_on
+                state.guests[0].lost = ["local-zfs:vm-103-disk-0"]
         assert (await order(world, 103, "replica"))["outcome"] == "done"
         assert world.cluster.read().replication == []
         [left] = (await world.call("GET", "/api/hosts/1/leftovers"))["leftovers"]

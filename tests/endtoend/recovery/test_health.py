@@ -177,7 +177,8 @@ async def test_a_lost_vote_and_a_refusing_repository_need_attention_until_they_a
         (machine.root / packages.OFFER / "failure").unlink()
         await provd(*attention["no_updates"]["action"]["command"].split()[1:], config=world.lab.configuration)
         with world.cluster.edit() as state:
-            state.nodes["pve1"].qdevice, state.qdevice["State"] = True, "Connect failed"
+            state.nodes["pve1"].qdevice = True
+            state.qdevice["State"] = "Connect failed"
         assert "corosync-qnetd" in (await health(world))[1]["qdevice"]["advice"]
         with world.cluster.edit() as state:
             state.qdevice["State"] = "Connected"

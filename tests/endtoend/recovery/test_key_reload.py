@@ -32,7 +32,8 @@ async def rescued_cluster(directory):
 @pytest.mark.parametrize("interruption", ["cancel", "kill", "disconnect"])
 async def test_the_survivor_keeps_its_quorum(tmp_path, interruption):
     async with rescued_cluster(tmp_path) as (world, machine, host):
-        survivor, key = world.nodes["pve1"], world.cluster.directory / "authkey"
+        survivor = world.nodes["pve1"]
+        key = world.cluster.directory / "authkey"
         old_key = key.read_bytes()
         async with held([survivor.root], "corosync-cfgtool", "-R") as reloading:
             operation = await world.call("POST", "/api/hosts/1/replace", IS_OFF, expect=202)

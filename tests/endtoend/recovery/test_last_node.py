@@ -34,7 +34,8 @@ async def destroy(world, machine):
     machine.replace_disk("nvme0n1", serial=f"NEW{name.upper()}")
     with world.cluster.edit() as state:
         for guest in (one for one in state.guests if one.node == name):
-            guest.lost, guest.status = [guest.config["rootfs"]], "stopped"
+            guest.lost = [guest.config["rootfs"]]
+            guest.status = "stopped"
 
 
 async def install(world, host, machine, operation):
@@ -44,13 +45,15 @@ async def install(world, host, machine, operation):
 
 
 async def test_the_container_of_a_single_node_runs_again_on_a_blank_machine(unconnected):
-    world, config = unconnected, unconnected.lab.configuration
+    world = unconnected
+    config = unconnected.lab.configuration
     old = world.node_machine(2)
     await world.power_on_node(old)
     await world.node_down("pve1")
     with world.cluster.edit() as state:
         del state.nodes["pve1"]
-        state.name, state.profile = None, "pve93"
+        state.name = None
+        state.profile = "pve93"
     (world.cluster.pve / "corosync.conf").unlink()
     add_container(world, 101, "pve2")
     login = {"address": old.ip, "fingerprint": world.cluster.fingerprint("pve2"), "password": world.password}
@@ -182,7 +185,8 @@ async def test_a_node_that_answers_keeps_the_configuration_from_being_written(tm
 
 async def test_an_old_machine_that_returns_ends_the_replacement_and_can_stay(tmp_path):
     async with cluster_of(tmp_path, 2) as (world, [old], [host]):
-        path, new = f"/api/hosts/{host['id']}", world.machine(4)
+        path = f"/api/hosts/{host['id']}"
+        new = world.machine(4)
         await world.call("POST", f"{path}/snapshots")
         await world.power_off(old)
         request = {**WORD, "mac": new.mac, "serial": new.serial, "cards": {"enp2s0": new.mac}}

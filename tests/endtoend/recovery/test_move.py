@@ -19,7 +19,8 @@ def places(world):
 
 async def test_one_of_two_nodes_moves_to_another_machine(tmp_path):
     async with cluster_with(tmp_path, 2, nodes=1) as (world, [old], [host]):
-        path, config = f"/api/hosts/{host['id']}", world.lab.configuration
+        path = f"/api/hosts/{host['id']}"
+        config = world.lab.configuration
         with world.cluster.edit() as state:
             state.guests += [Guest(vmid=100, node="pve2"), Guest(vmid=101, node="pve2")]
             state.ha_resources.append(HaResource(sid="vm:100", node="pve2"))

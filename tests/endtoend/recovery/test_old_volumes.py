@@ -23,14 +23,16 @@ from endtoend.updates.small_clusters import run
 from endtoend.world import open_world
 from provd.store.database import now, timestamp
 
-HOST, DISK = "/api/hosts/1", "tank:vm-100-disk-0"
+HOST = "/api/hosts/1"
+DISK = "tank:vm-100-disk-0"
 
 
 class Replicated:
     """VM 100 runs on pve3, and is replicated to pve1 and then to pve2."""
 
     def __init__(self, world, machine):
-        self.world, self.machine = world, machine
+        self.world = world
+        self.machine = machine
 
     @property
     def guest(self):
@@ -295,7 +297,8 @@ async def test_the_old_volume_is_offered_if_the_second_node_dies_too(tmp_path):
 async def test_a_rescue_that_ends_right_after_the_move_leaves_no_job_for_a_migration(tmp_path, simulation):
     async with replicated(tmp_path) as lab:
         await lab.die()
-        execute, has_moved = simulation.execute, trio.Event()
+        execute = simulation.execute
+        has_moved = trio.Event()
 
         async def stop_after_move(*arguments):
             done = await execute(*arguments)
@@ -419,7 +422,8 @@ async def test_what_0_7_0_has_recorded_is_protected_and_gets_its_jobs_back(tmp_p
                 "pvesr create-local-job 100-2 pve2",
             ]
         assert {lab.type(line) for line in lines} == {0}
-        volume, at = {"key": "scsi0", "name": DISK}, timestamp(now())
+        volume = {"key": "scsi0", "name": DISK}
+        at = timestamp(now())
         guest = {
             "vmid": 100,
             "kind": "qemu",

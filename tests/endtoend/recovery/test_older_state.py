@@ -50,7 +50,8 @@ async def lose_a_host(world):
 
 
 async def test_an_older_state_writes_nothing_and_recovers_the_newer_one_from_the_nas(protected, tmp_path):
-    (world, key), nas = protected, tmp_path / "nas"
+    (world, key) = protected
+    nas = tmp_path / "nas"
     nas.mkdir()
     await world.call("PUT", f"{PATH}/directory", {"directory": str(nas)})
     await lose_a_host(world)
@@ -119,7 +120,8 @@ async def test_three_nodes_hold_the_copies_and_a_recovery_starts_from_another(un
 
 
 async def test_a_directory_that_hangs_delays_only_itself(protected, tmp_path):
-    (world, _), nas = protected, tmp_path / "nas"
+    (world, _) = protected
+    nas = tmp_path / "nas"
     nas.mkdir()
     before = copies_on(world, "pve2")[0]
     with leased(nas / f"provd-{owner_of(before.name)}.partial") as is_awaited:

@@ -138,7 +138,8 @@ async def test_it_is_rebuilt_with_its_guest_after_a_failed_network_boot(tmp_path
 
 async def test_the_advised_commands_remove_that_option_and_the_host(tmp_path):
     async with cluster_of(tmp_path, 2) as (world, _, [host]):
-        path, file = f"/api/hosts/{host['id']}", tmp_path / "hosts.yaml"
+        path = f"/api/hosts/{host['id']}"
+        file = tmp_path / "hosts.yaml"
         await world.call("PATCH", path, {"options": {**host["options"], "cluster": "none"}})
         _, checks = await dry_run(world, f"{path}/rebuild")
         assert not checks["cluster"]["overridable"]
@@ -156,7 +157,8 @@ async def test_the_advised_commands_remove_that_option_and_the_host(tmp_path):
 
 
 async def test_the_advised_commands_allow_its_erasure(unconnected):
-    world, machine = unconnected, unconnected.node_machine(2)
+    world = unconnected
+    machine = unconnected.node_machine(2)
     await world.power_on_node(machine)
     await world.node_down("pve1")
     with world.cluster.edit() as state:

@@ -85,7 +85,8 @@ async def test_a_node_of_three_gets_its_guest_at_once_and_its_packages_later(tmp
 
 
 async def test_a_spare_provd_brings_back_the_only_node_and_its_name_server(unconnected, tmp_path):
-    world, config = unconnected, unconnected.lab.configuration
+    world = unconnected
+    config = unconnected.lab.configuration
     old = world.node_machine(2)
     await world.power_on_node(old)
     await world.node_down("pve1")
@@ -142,8 +143,10 @@ async def test_a_broken_attempt_is_no_dead_end(tmp_path, monkeypatch):
     async with cluster_with(tmp_path, 2, nodes=1) as (world, [old], [host]):
         await world.call("POST", f"/api/hosts/{host['id']}/snapshots")
         await world.power_off(old)
-        new, record = world.machine(4), "SELECT mac, host_keys, layout FROM hosts"
-        manual_install, before = await world.install_by_hand(new, "pve2", ip=old.ip), world.rows(record)
+        new = world.machine(4)
+        record = "SELECT mac, host_keys, layout FROM hosts"
+        manual_install = await world.install_by_hand(new, "pve2", ip=old.ip)
+        before = world.rows(record)
         wanted = {"old_system_is_off": True, "lower_expected_votes": True}
         wanted["cards"] = {old.hardware.nics[0].name: new.mac}
 

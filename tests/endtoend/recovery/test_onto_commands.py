@@ -17,7 +17,8 @@ async def test_the_sheets_lead_to_a_new_node_and_to_a_replacement(tmp_path, monk
     (orders := tmp_path / "faults").mkdir()
     patch_daemons(monkeypatch, faults.install, orders)
     async with cluster_with(tmp_path, 2, nodes=1) as (world, [machine], [host]):
-        run, file = partial(provd, "host", config=world.lab.configuration), tmp_path / "password"
+        run = partial(provd, "host", config=world.lab.configuration)
+        file = tmp_path / "password"
 
         def login(manual_install):
             file.write_text(manual_install["password"])

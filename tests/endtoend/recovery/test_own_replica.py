@@ -47,7 +47,8 @@ def undo_files(lab):
 @pytest.mark.parametrize("decision", ["keep", "restore"])
 async def test_an_outdated_provd_puts_the_job_back_after_the_decision(tmp_path, decision):
     async with replicated(tmp_path) as lab:
-        world, key = lab.world, tmp_path / "key"
+        world = lab.world
+        key = tmp_path / "key"
         key.write_text(await turn_on(world))
         start_replica = await replicate_provd(world)
         await world.call("POST", "/api/recovery/copies")
@@ -158,10 +159,8 @@ async def checks_of_jobs(world):
 
 async def test_a_new_provd_lists_the_jobs_on_the_dead_node_once_that_is_registered(tmp_path):
     async with replicated(tmp_path) as lab:
-        world, listed = (
-            lab.world,
-            "SELECT hostname FROM leftovers JOIN hosts ON hosts.id = host_id ORDER BY 1",
-        )
+        world = lab.world
+        listed = "SELECT hostname FROM leftovers JOIN hosts ON hosts.id = host_id ORDER BY 1"
         await lab.die()
         await lab.rescue()
         world.expected_violations = UNTIL_ADOPTED
@@ -210,7 +209,8 @@ async def test_the_printed_commands_start_the_replica_of_provd_and_keep_its_newe
     commands = "".join(re.findall(r"(?m)^    (.*\n)", printed))
     assert commands in (CHECKOUT / "deploy/docs/install.md").read_text()
     async with replicated(tmp_path / "lab") as lab:
-        cluster, volume = lab.world.cluster, "tank:subvol-100-disk-0"
+        cluster = lab.world.cluster
+        volume = "tank:subvol-100-disk-0"
         await lab.world.kill()
         with cluster.edit() as state:
             state.guests[:] = [Guest(vmid=100, node="pve3", type="lxc", config={"rootfs": volume})]

@@ -29,7 +29,8 @@ def container(vmid, storage="local-lvm", **config):
 def share(name, vmids, **options):
     """It has a backup of each of these containers."""
     names = (f"{name}:backup/vzdump-lxc-{vmid}-2026_01_01-03_00_00.tar.zst" for vmid in vmids)
-    backups, content = dict.fromkeys(names, true_time() - 3600), "images,rootdir,backup"
+    backups = dict.fromkeys(names, true_time() - 3600)
+    content = "images,rootdir,backup"
     return Storage(storage=name, type="nfs", content=content, shared=True, backups=backups, options=options)
 
 
@@ -78,8 +79,10 @@ async def test_one_request_brings_all_guests_up_although_provd_is_killed(tmp_pat
             await world.call("POST", "/api/hosts/1/rescue", {"old_system_is_off": True}, expect=409)
             await world.restart_killed()
         with world.cluster.edit() as state:
-            state.guests[4].node, state.guests[4].status = "pve2", "running"
-            state.ha_resources[0].node, state.ha_resources[0].state = "pve2", "started"
+            state.guests[4].node = "pve2"
+            state.guests[4].status = "running"
+            state.ha_resources[0].node = "pve2"
+            state.ha_resources[0].state = "started"
         ended = await world.until_over(operation)
         assert ended["outcome"] == "done", ended["cause"]
         assert running(world) == {100, 101, 102, 103, 110}
@@ -90,7 +93,8 @@ async def test_one_request_brings_all_guests_up_although_provd_is_killed(tmp_pat
 
 async def test_a_failed_restore_goes_back_and_a_cancelled_rescue_can_be_continued(tmp_path):
     async with died_with(tmp_path, [container(100), container(101)], share("nas", [100, 101])) as (world, _):
-        file, targets = world.cluster.pve / "nodes/pve3/lxc/100.conf", {100: "pve1", 101: "pve2"}
+        file = world.cluster.pve / "nodes/pve3/lxc/100.conf"
+        targets = {100: "pve1", 101: "pve2"}
         before = file.read_text()
         async with held([world.nodes["pve2"].root], "pct", "restore*") as restoring:
             with faulty(world.nodes["pve1"].root, "pct", "restore*", "exit 1"):

@@ -68,7 +68,8 @@ async def test_a_rescue_ends_when_its_target_dies_and_can_be_continued(tmp_path,
 
 async def test_the_advice_leads_to_a_rescue_if_the_qdevice_has_died_with_the_node(tmp_path):
     async with cluster_with(tmp_path, 2, nodes=1) as (world, [machine], _):
-        address, body = "127.77.0.60", {"old_system_is_off": True, "lower_expected_votes": True}
+        address = "127.77.0.60"
+        body = {"old_system_is_off": True, "lower_expected_votes": True}
         with world.cluster.edit() as state:
             state.storages.append(share("nas", []))
             state.guests.append(server(100, "vote", "pve2", address, rootfs="nas:vm-100-disk-0,size=1G"))

@@ -11,7 +11,8 @@ from deploy.lab.runtime import true_time
 from endtoend.cluster.test_members import cluster_with
 from endtoend.recovery.test_last_node import install
 
-NAMES, FILES = "127.77.1.53", "127.77.1.60"
+NAMES = "127.77.1.53"
+FILES = "127.77.1.60"
 NEWER = versions.IMAGE | {"pve-manager": "9.1.9"}
 
 

@@ -18,13 +18,16 @@ from endtoend.recovery.test_last_node import install
 from endtoend.updates.small_clusters import SHUT_DOWN, dry_run, run
 from provd.domain.activity import Event
 
-THREE, TWO, DISK = "/api/hosts/1", "/api/hosts/2", "pool:vm-103-disk-0"
+THREE = "/api/hosts/1"
+TWO = "/api/hosts/2"
+DISK = "pool:vm-103-disk-0"
 
 
 def only_103(world):
     add_guests(world.cluster)
     with world.cluster.edit() as state:
-        state.guests, state.replication = [state.guests[3]], [state.replication[1]]
+        state.guests = [state.guests[3]]
+        state.replication = [state.replication[1]]
         state.guests[0].lost = []
 
 
@@ -76,7 +79,8 @@ async def test_the_replica_of_a_job_that_the_owner_has_disabled_outlives_each_op
         only_103(world)
         write(world, "pve2", "kept")
         with world.cluster.edit() as state:
-            state.guests[0].status, state.replication[0].disable = "running", True
+            state.guests[0].status = "running"
+            state.replication[0].disable = True
         offer_updates(three.root, KERNEL)
         refusal = await world.call("POST", f"{THREE}/update", {}, expect=409)
         with world.cluster.edit() as state:
@@ -97,7 +101,8 @@ async def test_ha_does_not_move_a_guest_along_a_job_that_is_disabled_after_the_c
     async with cluster_with(tmp_path, 3, nodes=1) as (world, [three], _):
         only_103(world)
         with world.cluster.edit() as state:
-            state.guests[0].status, state.replication[0].target = "running", "pve1"
+            state.guests[0].status = "running"
+            state.replication[0].target = "pve1"
             state.guests[0].replicas = {"pve1": state.guests[0].replicas["pve2"]}
             state.ha_resources.append(HaResource(sid="vm:103", node="pve3"))
             state.tasks.append(Task(node="pve3"))
@@ -105,7 +110,8 @@ async def test_ha_does_not_move_a_guest_along_a_job_that_is_disabled_after_the_c
         await world.reported(operation, Event.OPERATION_WAITS, "vzdump")
         write(world, "pve1", "kept")
         with world.cluster.edit() as state:
-            state.replication[0].disable, state.tasks = True, []
+            state.replication[0].disable = True
+            state.tasks = []
         over = await world.until_over(operation)
         assert (over["outcome"], data_on(world, "pve1")) == ("failed", "kept")
 

@@ -102,7 +102,8 @@ async def test_a_replacement_locks_out_no_node_that_has_run_again(tmp_path, monk
 
 async def test_the_confirmation_does_not_hide_a_power_driver_that_reports_on(tmp_path):
     async with died_with(tmp_path, [container(100, "nas")], share("nas", [])) as (world, machine):
-        port, command = free_port(), partial(provd, config=world.lab.configuration)
+        port = free_port()
+        command = partial(provd, config=world.lab.configuration)
         await world.nursery.start(plugs.serve_plugs, {machine.mac: machine}, world.power_on, port)
         await world.call("PATCH", "/api/hosts/1", {"options": {"power": [plugs.driver(port, machine.mac)]}})
         await run_for_a_minute_and_lose_the_network(world, machine)

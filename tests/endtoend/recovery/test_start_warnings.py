@@ -59,7 +59,8 @@ async def test_the_alert_the_notification_and_the_page_name_the_command_that_kee
         await lab.provd("cluster check")
         await lab.die()
         notification = await lab.until_notified()
-        status, page = await lab.provd("status"), (await lab.world.client.get("/hosts/1")).text
+        status = await lab.provd("status")
+        page = (await lab.world.client.get("/hosts/1")).text
         for text in (notification, " ".join(status.split()), page):
             assert "starting pve3 discards what VM 100" in text
             assert "provd host rescue pve3" in text

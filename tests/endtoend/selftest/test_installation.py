@@ -74,7 +74,8 @@ async def test_the_machine_is_like_its_model(bench, firmware, options, expected)
 
 async def test_the_machine_gets_nothing_of_a_real_host(bench):
     """Its model has an address and a power driver, and hosts go to the inventory."""
-    world, inventory = bench.world, new_inventory()
+    world = bench.world
+    inventory = new_inventory()
     use_inventory(world, inventory, nuc=TYPE_ID)
     address = {"cidr": "127.77.1.3/24", "gateway": "127.77.1.1", "dns": "127.77.1.1"}
     plug = {"driver": "http", "on": f"http://127.0.0.1:{free_port()}/on"}

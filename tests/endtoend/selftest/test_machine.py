@@ -107,7 +107,8 @@ async def test_a_machine_that_somebody_has_destroyed_is_not_called_kept(bench):
     def destroy_by_hand(machine):
         machine.faults.never_powers_on = True
         with bench.world.cluster.edit() as state:
-            state.guests, state.volumes = [], {}
+            state.guests = []
+            state.volumes = {}
 
     await bench.start()
     bench.hypervisor.prepare = destroy_by_hand
@@ -129,7 +130,8 @@ async def test_of_two_simultaneous_tests_one_starts(bench):
 
 
 async def test_a_restored_database_pauses_its_test_and_names_machines_that_it_does_not_know(bench):
-    world, backup = bench.world, str(bench.world.lab.directory / "backup.db")
+    world = bench.world
+    backup = str(bench.world.lab.directory / "backup.db")
     await bench.start()
     bench.with_fault(never_powers_on=True)
     await world.until({"id": (await bench.begin())["host_id"]}, "pxe_ready")

@@ -26,7 +26,8 @@ async def test_the_configured_cluster_checks_passwords(world):
 
 
 async def test_disconnecting_ends_roles_and_sessions(unconnected):
-    world, run = unconnected, partial(provd, "account", config=unconnected.lab.configuration)
+    world = unconnected
+    run = partial(provd, "account", config=unconnected.lab.configuration)
     await connect(world)
     with world.cluster.edit() as state:
         state.accounts["anna@pve"] = Account(password=ANNA["password"])

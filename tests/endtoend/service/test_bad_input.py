@@ -28,7 +28,9 @@ from timeouts import TIMEOUT
 pytestmark = pytest.mark.real
 
 MIB = 1 << 20
-IDLE, DONE_WITH, BUSY = "02:00:00:00:02:01", "02:00:00:00:02:02", "02:00:00:00:02:03"
+IDLE = "02:00:00:00:02:01"
+DONE_WITH = "02:00:00:00:02:02"
+BUSY = "02:00:00:00:02:03"
 UNKNOWN_MACHINE = "02:00:00:00:02:99"
 JSON = {"Content-Type": "application/json"}
 FORM = {"Content-Type": "application/x-www-form-urlencoded"}
@@ -517,7 +519,8 @@ async def test_invalid_server_types_keep_the_last_valid_ones(world: World) -> No
     """The API says what is wrong, and where."""
     await world.start()
     file = world.lab.directory / "server-types.yaml"
-    read, valid = partial(world.call, "GET", "/api/server-types"), file.read_text()
+    read = partial(world.call, "GET", "/api/server-types")
+    valid = file.read_text()
     before = (await read())["server_types"]
     file.write_text("server_types: {nuc: 5}\n")
     types = await world.when(

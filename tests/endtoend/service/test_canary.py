@@ -94,7 +94,8 @@ class SecretScanner:
 
     async def look_at_processes(self) -> None:
         """Record the arguments of all processes of this lab until cancelled."""
-        directory, seen = self.world.lab.directory, set()
+        directory = self.world.lab.directory
+        seen = set()
         outsiders = pids() - {pid for pid, _ in processes_of(directory, pids())}
         while True:
             for _, arguments in processes_of(directory, pids() - outsiders):
@@ -243,16 +244,20 @@ def no_password_file(world: World) -> None:
 @pytest.mark.parametrize("given", ["from a file", "in the call"])
 async def test_a_rebuild_leaks_no_secret(world: World, given: str) -> None:
     """Neither the password from a file or a request, nor a token that the inventory repeats in its errors."""
-    inventory, machine = new_inventory(), world.machine(pace=0.15)
+    inventory = new_inventory()
+    machine = world.machine(pace=0.15)
     use_inventory(world, inventory, nuc=TYPE_ID)
-    belong, password, told = WHERE_THEY_BELONG, {}, Event.INVENTORY_TOLD
+    belong = WHERE_THEY_BELONG
+    password = {}
+    told = Event.INVENTORY_TOLD
     if given == "from a file":
         password_in_file(world, CLUSTER_PASSWORD)
     else:
         no_password_file(world)
         inventory.answer = lambda shown: plain("401 Unauthorized", f"{shown}: {shown}")
         belong = belong - {("cluster password", "cluster-password")}
-        password, told = {"cluster_password": CLUSTER_PASSWORD}, Event.INVENTORY_PENDING
+        password = {"cluster_password": CLUSTER_PASSWORD}
+        told = Event.INVENTORY_PENDING
     async with inventory.up(), watched(world) as scanner:
         world.set_faults(udp_blocked=True)  # the join waits until it was seen
         operation = await rebuild_until_join(scanner, machine, **password)

@@ -210,7 +210,8 @@ async def test_files_created_by_root_belong_to_the_daemon(open_lab: Lab) -> None
 
     The daemon refuses to start as root.
     """
-    lab, nobody = open_lab, pwd.getpwnam("nobody")
+    lab = open_lab
+    nobody = pwd.getpwnam("nobody")
     state = lab.directory / "state"
     os.chown(state, nobody.pw_uid, nobody.pw_gid)
     refused = await provd("serve", config=lab.configuration)

@@ -37,7 +37,8 @@ async def test_rebuild_a_host_and_wait(world: World) -> None:
     assert (unsure.status, "Confirm it with --yes" in unsure.err) == (2, True)
 
     leader, follower = pty.openpty()
-    result, log = world.lab.directory / "out", world.lab.directory / "log"
+    result = world.lab.directory / "out"
+    log = world.lab.directory / "log"
     environ = {**os.environ, "PROVD_SERVER": str(world.lab.directory / "run" / NAME), "TERM": "xterm"}
     rebuild = start_provd(
         ["host", "rebuild", "nuc1", "--wait", "--yes", "-o", "json"],

@@ -28,7 +28,8 @@ def break_tasks(patch):
     patch.setattr(BackgroundChecks, "watch", fail)
     patch.setattr(Settings, "wait_until_due", fail)
     patch.setattr(Fetcher, "fetch", fail)
-    serve, failures = server.serve, [1, 2]
+    serve = server.serve
+    failures = [1, 2]
 
     async def serve_later(app, sockets, *, task_status, **more):
         if failures:

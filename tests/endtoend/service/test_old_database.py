@@ -13,7 +13,8 @@ from timeouts import TIMEOUT
 async def test_a_restored_copy_does_not_erase_a_finished_host(world: World) -> None:
     """The rebuild in the copy is paused until the operator cancels it. The machine boots from its disk."""
     await world.start()
-    machine, state = world.machine(), world.lab.directory / "state"
+    machine = world.machine()
+    state = world.lab.directory / "state"
     host = await world.register(machine)
     operation = await world.rebuild(host)
     await world.stop()
@@ -49,7 +50,8 @@ async def test_a_restored_copy_does_not_erase_a_finished_host(world: World) -> N
 
 async def test_backup_and_restore(world: World) -> None:
     """A restore needs a stopped daemon. The backup does not contain the sealing key."""
-    config, backup = world.lab.configuration, world.lab.directory / "backup.db"
+    config = world.lab.configuration
+    backup = world.lab.directory / "backup.db"
     await world.start()
     host = await world.register(world.machine())
     operation = await world.rebuild(host)

@@ -35,7 +35,8 @@ def new_secret() -> str:
 
 async def start_with_secrets(world: World) -> tuple[dict[str, str], dict[str, str]]:
     """Returns the secrets that provd has, and those of which it keeps only a hash."""
-    directory, closed = world.lab.directory, f"127.0.0.1:{free_port()}"
+    directory = world.lab.directory
+    closed = f"127.0.0.1:{free_port()}"
     names = ("notification password", "notification topic", "webhook token", "mirror token", "type's power")
     held = {name: new_secret() for name in (*names, "host's power")}
     held["cluster password"] = f'{new_secret()} & "100%"/<b>'

@@ -55,7 +55,8 @@ async def running_caddy(directory: Path, port: int, provd: int) -> AsyncIterator
     [example] = re.findall(r"```\n(provd\.example\.org \{.*?)```", DOCUMENT.read_text(), re.DOTALL)
     site = example.replace("provd.example.org", f"localhost:{port}").replace("8080", str(provd))
     options = "{\n  admin off\n  skip_install_trust\n  auto_https disable_redirects\n}\n"
-    configuration, log = directory / "Caddyfile", directory / "caddy.log"
+    configuration = directory / "Caddyfile"
+    log = directory / "caddy.log"
     configuration.write_text(options + site)
     command = ["caddy", "run", "--adapter", "caddyfile", "--config", str(configuration)]
     environ = {"XDG_DATA_HOME": str(directory), "XDG_CONFIG_HOME": str(directory)}

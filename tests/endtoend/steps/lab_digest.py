@@ -7,7 +7,9 @@ from pathlib import Path
 
 class LabDigest:
     def __init__(self, world, lockstep):
-        self._directory, self._log, self._lockstep = world.lab.directory, str(world.log), lockstep
+        self._directory = world.lab.directory
+        self._log = str(world.log)
+        self._lockstep = lockstep
 
     def take(self):
         """Return the child processes, and the files of the nodes and of provd with a hash of each."""

@@ -29,7 +29,9 @@ from provd.store.database import now
 from provd.store.recovery import failback
 from timeouts import TIMEOUT
 
-NAME, HOST, NODEID = "pve3", "/api/hosts/1", 9
+NAME = "pve3"
+HOST = "/api/hosts/1"
+NODEID = 9
 DISKS = gpu_node("02:00:00:00:02:03", "127.0.0.1").disks
 
 
@@ -288,7 +290,8 @@ class ManualInstallation(Rebuild):
         self.machine.replace_disk("nvme0n1", serial="NEWDISK")
         ip = f"{self.machine.ip.rpartition('.')[0]}.99"
         self.manual_install = await self.world.install_by_hand(self.machine, ip=ip, ssh_port=free_port())
-        self.is_dead, self.own_installations = True, 1
+        self.is_dead = True
+        self.own_installations = 1
 
     async def rebuild(self):
         manual_install = await self.world.with_fingerprint(
@@ -341,7 +344,8 @@ class Guests(Scenario):
     async def prepare(self):
         world = self.world
         with world.cluster.edit() as state:
-            state.guests[-1].status, state.guests[-1].lost = "stopped", ["nas:vm-102-disk-0"]
+            state.guests[-1].status = "stopped"
+            state.guests[-1].lost = ["nas:vm-102-disk-0"]
             state.nodes[NAME].online = False
         await world.call("POST", f"{HOST}/guests/check")
         with world.cluster.edit() as state:

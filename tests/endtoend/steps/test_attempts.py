@@ -13,7 +13,8 @@ async def test_a_retry_keeps_node_id_and_votes(tmp_path):
     """Also if a forced rebuild could not save the files of the node."""
     async with cluster_with(tmp_path, 4, nodes=3) as (world, [machine], [host]):
         with world.cluster.edit() as state:
-            state.nodes["pve4"].nodeid, state.nodes["pve4"].votes = 9, 2
+            state.nodes["pve4"].nodeid = 9
+            state.nodes["pve4"].votes = 2
         FakeRoot(machine.root).program("tar", "exit 2\n")
         world.set_faults(corosync_fails=True)
         first = await world.until_over(await world.rebuild(host, force="pve4"))

@@ -46,8 +46,13 @@ class Injector:
     """Takes the place of `Simulation.execute`, and breaks the command with this number."""
 
     def __init__(self, scenario, simulation, fault=None, number=None):
-        self.scenario, self._execute, self.fault, self.number = scenario, simulation.execute, fault, number
-        self.seen, self.root, self.has_struck = set(), None, trio.Event()
+        self.scenario = scenario
+        self._execute = simulation.execute
+        self.fault = fault
+        self.number = number
+        self.seen = set()
+        self.root = None
+        self.has_struck = trio.Event()
 
     async def __call__(self, server, command, stdin):
         steps = self.scenario.world.rows(_STEP) if self.root is None else ()
@@ -77,12 +82,15 @@ class Survey(Injector):
 
     def __init__(self, scenario, simulation):
         super().__init__(scenario, simulation)
-        self._digest, self._after_previous = LabDigest(scenario.world, simulation.lockstep), None
+        self._digest = LabDigest(scenario.world, simulation.lockstep)
+        self._after_previous = None
         self.repeats = set()
         """Each as a fault and the number of a command."""
 
     async def run_new(self, server, command, stdin, step):
-        number, began, before = len(self.seen), trio.current_time(), self._digest.take()
+        number = len(self.seen)
+        began = trio.current_time()
+        before = self._digest.take()
         done = await self._execute(server, command, stdin)
         after = self._digest.take()
         if after == before and trio.current_time() - began < 1:
@@ -95,7 +103,8 @@ class Survey(Injector):
 
 async def react(scenario, injector):
     """Let provd or the node die, and then do what its owner would do."""
-    world, machine = scenario.world, scenario.machine
+    world = scenario.world
+    machine = scenario.machine
     if injector.fault == "provd_dies":
         await world.restart_killed()
     cluster_node = next((name for name, node in world.nodes.items() if node.root == injector.root), None)
@@ -145,7 +154,8 @@ async def run_scene(directory, simulation, scene, make_injector):
 @cache
 def survey(kind, base):
     """Return the number of commands of a kind of operation, and the faults that repeat another one."""
-    simulation, directory = Simulation(SEED), base / f"survey-{kind}"
+    simulation = Simulation(SEED)
+    directory = base / f"survey-{kind}"
     found = simulation.run(partial(run_scene, directory, simulation, SCENES[kind], Survey))
     return len(found.seen), found.repeats
 

@@ -123,7 +123,8 @@ async def check_result(scenario, step, fault):
 
 
 async def check_promises(scenario):
-    world, machine = scenario.world, scenario.machine
+    world = scenario.world
+    machine = scenario.machine
     with trio.fail_after(TIMEOUT):  # HA moves its services back some time after a maintenance.
         while world.cluster.read().ha_moves_at:
             await trio.sleep(0.05)
@@ -141,7 +142,8 @@ async def check_promises(scenario):
     assert {disk: read_data(machine, disk) for disk in scenario.data} == scenario.data
     for state, armed_until in world.rows("SELECT state, armed_until FROM hosts"):
         assert (state in SETTLED, armed_until) == (True, None)
-        cluster, left = world.cluster.read(), await scenario.unfinished()
+        cluster = world.cluster.read()
+        left = await scenario.unfinished()
         assert not cluster.ha_maintenance or "end_maintenance" in left
         assert not cluster.ceph_noout or "end_noout" in left
         assert not cluster.ha_disarmed or "arm_ha" in left

@@ -82,7 +82,9 @@ class Rollout:
     """The operator of one rollout after the other."""
 
     def __init__(self, scenario, kind):
-        self.scenario, self.world, self.kind = scenario, scenario.world, kind
+        self.scenario = scenario
+        self.world = scenario.world
+        self.kind = kind
         self.is_active = False
         self.archives = []
 
@@ -101,7 +103,8 @@ class Rollout:
 
     async def go_on(self):
         """Start or resume it. A node outside the cluster is reset by hand."""
-        scenario, world = self.scenario, self.world
+        scenario = self.scenario
+        world = self.world
         if self.kind is not Kind.REBUILD:
             await scenario.until_up()
         by_hand = self.kind is Kind.REBUILD and not world.node_states().get(NAME)
@@ -133,7 +136,8 @@ class Rollout:
         await check_promises(self.scenario)
         kept = await archives(self.world)
         assert all(one in kept for one in self.archives)
-        self.is_active, self.archives = False, []
+        self.is_active = False
+        self.archives = []
 
 
 def has_started(answer):

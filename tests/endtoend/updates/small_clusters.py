@@ -23,7 +23,8 @@ async def drop_first_node(world):
     await world.node_down("pve1")
     with world.cluster.edit() as state:
         del state.nodes["pve1"]
-        state.expected_votes, state.profile = state.configured_votes, "pve92"
+        state.expected_votes = state.configured_votes
+        state.profile = "pve92"
     await world.call("POST", "/api/cluster")
 
 

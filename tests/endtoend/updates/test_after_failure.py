@@ -99,7 +99,8 @@ async def test_a_member_that_cannot_run_its_services_stays_in_maintenance(tmp_pa
 @pytest.mark.simulated
 async def test_a_repair_returns_no_guest_to_a_node_that_its_update_has_broken(tmp_path):
     async with cluster_with(tmp_path, 3, nodes=2) as (world, [machine], [host]):
-        world.time_limit, path = 900, f"/api/hosts/{host['id']}"
+        world.time_limit = 900
+        path = f"/api/hosts/{host['id']}"
         with world.cluster.edit() as state:
             state.guests.append(Guest(vmid=100, node="pve3"))
         changes = [("proxmox-kernel-7.0.99-1-pve-signed", "", "7.0.99-1"), ("broken-tool", "1", "2")]

@@ -24,7 +24,8 @@ async def test_exactly_the_guests_that_ran_start_again_in_their_order(tmp_path):
                 Guest(vmid=104, node="pve3", type="lxc", name="wiki"),
             ]
             state.ha_resources += [HaResource(sid=f"vm:{vmid}", node="pve3") for vmid in (100, 103)]
-        before, path = places(world), f"/api/hosts/{host['id']}/update"
+        before = places(world)
+        path = f"/api/hosts/{host['id']}/update"
         offer_updates(machine.root, KERNEL)
         _, problems = await dry_run(world, path, {"restart_guests": True})
         assert "--shut-down-guests" in problems["guests"]["advice"]
@@ -36,7 +37,8 @@ async def test_exactly_the_guests_that_ran_start_again_in_their_order(tmp_path):
         )
 
         over = await run(world, path, SHUT_DOWN)
-        state, said = world.cluster.read(), await world.messages(over)
+        state = world.cluster.read()
+        said = await world.messages(over)
         assert (places(world), running(world)) == (before, {100, 101, 103, 104})
         assert [vmid for vmid in state.starts if vmid != 104] == [101, 100]
         assert {one.state for one in state.ha_resources} == {"started"}
@@ -80,7 +82,8 @@ async def test_a_guest_that_does_not_start_is_no_success(tmp_path):
 
         # The owner has shut 100 down since, and has given 101 its device back.
         with world.cluster.edit() as state:
-            state.guests[0].status, state.guests[1].starts_on = "stopped", []
+            state.guests[0].status = "stopped"
+            state.guests[1].starts_on = []
         await run(world, f"/api/hosts/{host['id']}/repair")
         assert (running(world), world.rows("SELECT * FROM leftovers")) == ({101}, [])
 
@@ -124,14 +127,16 @@ async def test_two_members_that_cannot_disarm_ha_are_updated_once_it_has_no_serv
             state.profile = "pve91"
             state.guests += [Guest(vmid=100, node="pve2"), Guest(vmid=101, node="pve3")]
             state.ha_resources.append(HaResource(sid="vm:100", node="pve2", state="ignored"))
-        before, path = places(world), f"/api/hosts/{hosts[0]['id']}/update"
+        before = places(world)
+        path = f"/api/hosts/{hosts[0]['id']}/update"
         for machine in machines:
             offer_updates(machine.root, KERNEL)
         _, problems = await dry_run(world, path)
         assert "`mv /etc/pve/ha/resources.cfg " in problems["fencing"]["advice"]
 
         with world.cluster.edit() as state:
-            state.ha_resources, state.ha_idle_at = [], true_time() + 900
+            state.ha_resources = []
+            state.ha_idle_at = true_time() + 900
         first = await world.call("POST", path, {}, expect=202)
         await world.reported(first, Event.OPERATION_WAITS, "watchdog")
         with world.cluster.edit() as state:
@@ -162,7 +167,8 @@ async def test_the_only_member_is_updated_and_restarted(tmp_path):
             state.guests += [Guest(vmid=100, node="pve2"), Guest(vmid=101, node="pve2", type="lxc")]
             state.guests.append(Guest(vmid=102, node="pve2", status="stopped", config={"onboot": "1"}))
         offer_updates(machine.root, KERNEL)
-        boots, config = machine.boots, world.lab.configuration
+        boots = machine.boots
+        config = world.lab.configuration
         refused = await provd("host", "update", "pve2", "-y", config=config)
         assert (refused.status, "--shut-down-guests" in refused.err) == (3, True)
         await run(world, f"/api/hosts/{host['id']}/update", SHUT_DOWN)
@@ -180,7 +186,8 @@ async def test_a_cluster_is_restarted_one_member_at_a_time(tmp_path):
     async with cluster_with(tmp_path, 2, 3, nodes=1) as (world, machines, _):
         with world.cluster.edit() as state:
             state.guests += [Guest(vmid=100, node="pve2"), Guest(vmid=101, node="pve3")]
-        before, boots = places(world), [machine.boots + 1 for machine in machines]
+        before = places(world)
+        boots = [machine.boots + 1 for machine in machines]
         offer_updates(machines[0].root, KERNEL)
         started = await provd("cluster", "restart", "-y", config=world.lab.configuration)
         assert started.status == 0, started.err

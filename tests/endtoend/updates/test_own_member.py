@@ -19,7 +19,8 @@ from provd.store import run_marker
 from provd.system import own_machine
 from timeouts import TIMEOUT
 
-GUEST_MAC, NODE_MAC = "BC:24:11:00:00:77", "02:00:00:00:01:03"
+GUEST_MAC = "BC:24:11:00:00:77"
+NODE_MAC = "02:00:00:00:01:03"
 
 
 def live_in(directory, patch):
@@ -68,7 +69,9 @@ async def test_the_member_comes_back_with_its_guests_while_provd_is_off(tmp_path
             state.guests += [Guest(vmid=100, node="pve3"), with_gpu(101, "pve3", name="opnsense")]
             if where != "member":
                 state.guests.append(Guest(vmid=102, node="pve3", type=where, mac=GUEST_MAC, config=held))
-        before, boots, path = places(world), machine.boots, f"/api/hosts/{host['id']}/update"
+        before = places(world)
+        boots = machine.boots
+        path = f"/api/hosts/{host['id']}/update"
         offer_updates(machine.root, KERNEL)
         _, problems = await dry_run(world, path, SHUT_DOWN)
         assert {name: one["result"] for name, one in problems.items()} == {
@@ -96,7 +99,8 @@ async def test_the_guest_of_provd_moves_away_and_back(tmp_path, monkeypatch, kin
         with world.cluster.edit() as state:
             state.guests.append(Guest(vmid=100, node="pve3", type=kind, mac=GUEST_MAC))
         offer_updates(machine.root, KERNEL)
-        path, body = f"/api/hosts/{host['id']}/update", {"restart_guests": True}
+        path = f"/api/hosts/{host['id']}/update"
+        body = {"restart_guests": True}
         report, problems = await dry_run(world, path, body)
         assert problems == {}
         assert [one["result"] for one in report["checks"] if one["name"] == "provd"] == ["ok"]

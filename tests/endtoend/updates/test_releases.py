@@ -16,11 +16,14 @@ async def test_a_newer_node_restarts_after_the_update_of_the_other_and_despite_o
         with world.cluster.edit() as state:
             state.nodes["pve2"].profile = "pve93"
             state.guests += [Guest(vmid=100, node="pve2"), Guest(vmid=101, node="pve2", type="lxc")]
-            state.ceph_nodes, state.ceph_mutes = ["pve2"], ["AUTH_INSECURE_SERVICE_TICKETS"]
+            state.ceph_nodes = ["pve2"]
+            state.ceph_mutes = ["AUTH_INSECURE_SERVICE_TICKETS"]
             state.ceph_errors = ["AUTH_INSECURE_SERVICE_KEY_TYPE", *state.ceph_mutes]
         (world.cluster.machine_root("pve2") / "var/lib/ceph/mon/ceph-pve2").mkdir(parents=True)
         offer_updates(older.root, [("pve-manager", "9.1.4", PROFILES["pve93"].version)])
-        before, path, body = places(world), f"/api/hosts/{host['id']}/restart", {"restart_guests": True}
+        before = places(world)
+        path = f"/api/hosts/{host['id']}/restart"
+        body = {"restart_guests": True}
 
         _, problems = await dry_run(world, path, body)
         commands = re.findall(r"`provd (.+?)`", problems["guests"]["message"])

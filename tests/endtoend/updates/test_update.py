@@ -53,7 +53,8 @@ async def test_a_cluster_is_updated_one_member_at_a_time(tmp_path):
             state.guests += [Guest(vmid=vmid, node="pve2") for vmid in (100, 101)]
             state.guests += [Guest(vmid=102, node="pve2", status="stopped"), Guest(vmid=103, node="pve3")]
             state.ha_resources.append(HaResource(sid="vm:100", node="pve2"))
-        before, boots = places(world), [two.boots, three.boots]
+        before = places(world)
+        boots = [two.boots, three.boots]
         offer_updates(two.root, [*TOOLS, *KERNEL])
         offer_updates(three.root, [("proxmox-ve", "9.1.0", "")])
         assert await blockers(world, UPDATE) == ["packages"]

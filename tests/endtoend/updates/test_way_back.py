@@ -43,7 +43,8 @@ async def test_a_kernel_without_network_is_given_up(tmp_path, monkeypatch):
         for machine in (two, three):
             offer_updates(machine.root, KERNEL)
         break_kernel(two.root, Defect.NO_NETWORK)
-        before, boots = places(world), two.boots
+        before = places(world)
+        boots = two.boots
         (order := tmp_path / "check_kernel").write_text("cancel before")
         await world.call("POST", UPDATE, SHUT_DOWN, expect=202)
 

@@ -16,7 +16,8 @@ TIME_LIMIT = 1200
 
 async def until_provd_has_reacted(world, seconds):
     """Let this time pass in one step. Then wait for new readings, and for each background job that is due."""
-    registry, since = world.daemon.parts.app_state.background_jobs, now()
+    registry = world.daemon.parts.app_state.background_jobs
+    since = now()
     online = {(name,) for name, is_online in world.node_states().items() if is_online}
     await SIMULATOR.get().skip(seconds)
     await _until_empty(lambda: online.symmetric_difference(world.rows(_ONLINE)))

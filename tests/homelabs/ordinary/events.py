@@ -29,7 +29,8 @@ def take_snapshot(state, now, vmid):
 
 
 def add_job(state, now, vmid, target):
-    guest, taken = _guest(state, vmid), {job.id for job in state.replication}
+    guest = _guest(state, vmid)
+    taken = {job.id for job in state.replication}
     if target != guest.node and not transfers.job_to(state, guest, target):
         name = next(name for number in count() if (name := f"{vmid}-{number}") not in taken)
         job = ReplicationJob(id=name, guest=vmid, source=guest.node, target=target)

@@ -31,7 +31,8 @@ class Event:
 
 class OrdinaryLife:
     def __init__(self, seed):
-        self._dice, self._now = Random(f"ordinary life {seed}"), BEGINNING
+        self._dice = Random(f"ordinary life {seed}")
+        self._now = BEGINNING
         self.state = ClusterState(
             profile=self._dice.choice(["pve84", "pve92", "pve92"]),
             nodes={name: ClusterNode(nodeid=int(name[-1]), links={}, online=True) for name in NODES},
@@ -41,7 +42,8 @@ class OrdinaryLife:
         self.steps = [[]]
         """Each is a list of events that follow each other too quickly for provd."""
         self._furnish()
-        self.first_state, self.steps = deepcopy(self.state), []
+        self.first_state = deepcopy(self.state)
+        self.steps = []
         for _ in range(self._dice.choice([1, 1, 2])):
             self._use_cluster()
             self._outage()
@@ -49,7 +51,8 @@ class OrdinaryLife:
         self._add(events.run_ha)
 
     def _furnish(self):
-        dice, state = self._dice, self.state
+        dice = self._dice
+        state = self.state
         sizes = [dice.choice([32, 200, 550]) for _ in range(dice.randint(1, 3))]
         pool_size = int(sum(sizes) * dice.choice([1.1, 1.7, 5])) << 30
         state.storages.append(Storage(storage="tank", type="zfspool", size=pool_size))
@@ -58,12 +61,17 @@ class OrdinaryLife:
         self._add(events.replicate)
 
     def _add_guest(self, vmid, size):
-        dice, state = self._dice, self.state
+        dice = self._dice
+        state = self.state
         home, second, third = dice.sample(NODES, 3)
         if dice.random() < 0.6:
-            kind, sid, config = "qemu", f"vm:{vmid}", {"scsi0": f"tank:vm-{vmid}-disk-0,size={size}G"}
+            kind = "qemu"
+            sid = f"vm:{vmid}"
+            config = {"scsi0": f"tank:vm-{vmid}-disk-0,size={size}G"}
         else:
-            kind, sid, config = "lxc", f"ct:{vmid}", {"rootfs": f"tank:subvol-{vmid}-disk-0,size={size}G"}
+            kind = "lxc"
+            sid = f"ct:{vmid}"
+            config = {"rootfs": f"tank:subvol-{vmid}-disk-0,size={size}G"}
         state.guests.append(Guest(vmid=vmid, node=home, type=kind, config=config))
         contents.realize(state)
         targets = dice.choice([[second], [second], [second, third]])
@@ -77,12 +85,14 @@ class OrdinaryLife:
         state.ha_resources.append(HaResource(sid=sid, node=home, failback=failback))
         if third not in targets or dice.random() < 0.5:
             rule = HaRule(rule=f"home{vmid}", nodes=[f"{home}:2", *targets], resources=[sid])
-            rule.strict, rule.nofailback = dice.random() < 0.5, not failback
+            rule.strict = dice.random() < 0.5
+            rule.nofailback = not failback
             state.ha_rules.append(rule)
 
     def _use_cluster(self):
         """The jobs run, the owner may change a guest, and the guests write."""
-        dice, state = self._dice, self.state
+        dice = self._dice
+        state = self.state
         self._step(events.replicate)
         if guests := [guest for guest in state.guests if state.nodes[guest.node].online]:
             guest = dice.choice(guests)

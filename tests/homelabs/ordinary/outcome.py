@@ -3,7 +3,8 @@
 
 def differences(without_provd, with_provd):
     """Return a line for each guest, job, volume and HA setting that differs between these states."""
-    expected, found = _inventory(without_provd), _inventory(with_provd)
+    expected = _inventory(without_provd)
+    found = _inventory(with_provd)
     return [
         f"{name}: {found.get(name)} with provd, but {expected.get(name)} without"
         for name in sorted(expected.keys() | found.keys())

@@ -17,7 +17,8 @@ def happened():
     for life in map(OrdinaryLife, range(1, 51)):
         after = life.first_state
         for event in (event for step in life.steps for event in step):
-            before, after = after, deepcopy(after)
+            before = after
+            after = deepcopy(after)
             event.apply(after)
             found.append((event, before, after))
     return found

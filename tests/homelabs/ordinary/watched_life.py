@@ -14,8 +14,9 @@ from homelabs.ordinary.attention import until_provd_has_reacted
 from homelabs.ordinary.generator import NODES
 from homelabs.owner import Owner
 
-STEP_SECONDS, LONG_STEP_SECONDS = 300, 3600
-"""provd surveys the cluster every five minutes, and has hourly jobs."""
+# provd surveys the cluster every five minutes, and has hourly jobs.
+STEP_SECONDS = 300
+LONG_STEP_SECONDS = 3600
 
 
 def homelab_of(life):
@@ -28,7 +29,10 @@ def homelab_of(life):
 
 class WatchedLife:
     def __init__(self, site, life, seed):
-        self.site, self.world, self.life, self.dice = site, site.world, life, Random(f"provd {seed}")
+        self.site = site
+        self.world = site.world
+        self.life = life
+        self.dice = Random(f"provd {seed}")
 
     async def run(self):
         """provd stops or dies in one step, and misses up to three others. It always sees the last one."""
@@ -37,7 +41,8 @@ class WatchedLife:
                 setattr(state, name, deepcopy(getattr(self.life.first_state, name)))
         await Owner(self.site).connect()
         last = len(self.life.steps) - 1
-        stops_in, long_step = self.dice.randrange(last), self.dice.randrange(last)
+        stops_in = self.dice.randrange(last)
+        long_step = self.dice.randrange(last)
         starts_in = min(stops_in + self.dice.choice([0, 0, 1, 2, 4]), last)
         for number, step in enumerate(self.life.steps):
             print("===", *step, sep="\n")
@@ -66,8 +71,10 @@ class WatchedLife:
 
     async def _interrupt_provd(self, seconds):
         """End provd after a drawn number of commands and requests, or else when it has reacted."""
-        simulation, end = SIMULATOR.get(), self.dice.choice([self.world.stop, self.world.kill])
-        record, limit = simulation.record, len(simulation.trace) + self.dice.randint(1, 60)
+        simulation = SIMULATOR.get()
+        end = self.dice.choice([self.world.stop, self.world.kill])
+        record = simulation.record
+        limit = len(simulation.trace) + self.dice.randint(1, 60)
 
         def count_message(*message):
             record(*message)

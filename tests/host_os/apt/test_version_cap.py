@@ -135,7 +135,8 @@ async def test_a_system_without_a_list_of_packages_is_not_up_to_date(tmp_path):
     ],
 )
 async def test_apt_stops_at_the_clusters_versions_and_obeys_the_owner(tmp_path, system, expected):
-    node, wanted = node_with_apt(tmp_path, **system), dict.fromkeys(NAMES[:3], "9.2")
+    node = node_with_apt(tmp_path, **system)
+    wanted = dict.fromkeys(NAMES[:3], "9.2")
     own, offers, found = await plan_with_ceiling(node, wanted)
     assert ({one.name: one.new for one in found.packages}, found.apt_errors) == (expected, ())
     assert (bool(own.held), bool(offers.pinned)) == ("held" in system, "pin" in system)

@@ -38,8 +38,14 @@ EMPTY = CHUNK // 4
 
 class ClusterNode:
     def __init__(self, parts, sshd, host, operation, root):
-        self.parts, self.sshd, self.host, self.operation, self.root = parts, sshd, host, operation, root
-        self.archives, self.prefix, self.reports = parts.host_os.system_reader.archives, f"{root}/"[1:], []
+        self.parts = parts
+        self.sshd = sshd
+        self.host = host
+        self.operation = operation
+        self.root = root
+        self.archives = parts.host_os.system_reader.archives
+        self.prefix = f"{root}/"[1:]
+        self.reports = []
 
     def put(self, name, content):
         (self.root / name).parent.mkdir(parents=True, exist_ok=True)
@@ -108,7 +114,8 @@ async def test_files_beneath_a_mount_are_archived_beside_those_on_it(cluster_nod
     tree = "run/provd-hidden/mnt/my %nas.hidden/"
     assert covered.sizes(system) == {tree: 7, f"{tree}dump/large": unpackaged_files.LARGE}
 
-    cluster_node.prefix, open_stream = "", ParamikoSession.open_stream
+    cluster_node.prefix = ""
+    open_stream = ParamikoSession.open_stream
     monkeypatch.setattr(
         ParamikoSession, "open_stream", lambda way, text, data: open_stream(way, mounted(text), data)
     )
@@ -284,12 +291,10 @@ async def test_archives_are_deleted_with_their_host(cluster_node, nursery):
 
 
 async def test_another_database_or_a_lost_file_confuses_nothing(cluster_node, tmp_path):
-    archives, host, operation, later = (
-        cluster_node.archives,
-        cluster_node.host,
-        cluster_node.operation,
-        now() + timedelta(1),
-    )
+    archives = cluster_node.archives
+    host = cluster_node.host
+    operation = cluster_node.operation
+    later = now() + timedelta(1)
     cluster_node.put("a", b"text")
     archive = await cluster_node.take("a")
     with open_store(tmp_path / "new/provd.db") as new:

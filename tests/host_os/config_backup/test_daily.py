@@ -39,8 +39,11 @@ class ClusterNode:
     """A ready host whose files the test sets."""
 
     def __init__(self, parts, host):
-        self.parts, self.host = parts, host
-        self.files, self.error, self.meanwhile = {"etc/hosts": "one"}, None, None
+        self.parts = parts
+        self.host = host
+        self.files = {"etc/hosts": "one"}
+        self.error = None
+        self.meanwhile = None
         self.backup_files = DailyConfigBackups(
             app_state=parts.app_state,
             access=SimpleNamespace(joins=lambda *_: True, credentials=SimpleNamespace(key="a key")),

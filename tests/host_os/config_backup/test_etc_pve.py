@@ -153,7 +153,8 @@ async def test_refused_files_are_named_and_kept_and_the_rest_is_written(tmp_path
 
 @pytest.mark.parametrize("path", [STORAGE, "priv/pve-root-ca.key", "nodes/pve1/lxc/101.conf"])
 async def test_an_essential_file_ends_the_attempt(tmp_path, path):
-    root, command = new_system(tmp_path, path), shell(WRITE, "pve1", "ssh-ed25519 AAAA", "home")
+    root = new_system(tmp_path, path)
+    command = shell(WRITE, "pve1", "ssh-ed25519 AAAA", "home")
     root.program("cmp", "exit 1")
     done = await root.run(command)
     assert (done.exit_status, f"did not take {path}" in done.stderr) == (1, True)
@@ -187,7 +188,8 @@ def test_the_last_forecast_names_the_backup_of_the_same_guest(name):
     files = {"corosync.conf": "name: pve1\n", STORAGE: "nfs: nas\n\tcontent backup\n", **guest}
     scenario = Scenario(failure=Failure.MACHINE, guests=(duty_lab.guest(Origin.BACKUP, identity="web"),))
     seen = NodeForecast(node="pve1", at=datetime.now(UTC), scenarios=(scenario,))
-    saved, at = ClusterFiles(entries(files)), seen.at + duty_lab.DAY
+    saved = ClusterFiles(entries(files))
+    at = seen.at + duty_lab.DAY
     [found] = saved_recoveries(saved, "pve1", DeadNode(SystemFiles({})), at, InfrastructureGuests())
     found = with_last_forecast(found, [seen], at)
     assert found.coverage == "unknown"

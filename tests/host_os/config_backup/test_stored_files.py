@@ -42,7 +42,8 @@ async def joined(pieces):
 
 
 async def test_growth_follows_the_change_and_unused_content_is_deleted(parts):
-    host, files = await host_in(parts, State.READY), parts.host_os.system_reader.backup_files
+    host = await host_in(parts, State.READY)
+    files = parts.host_os.system_reader.backup_files
     lines = [f"{number} {random.Random(number).randbytes(20).hex()}\0" for number in range(20_000)]
     entries = {"large": Entry(LARGE), "copy": Entry(LARGE), "provd/files": Entry.of("".join(lines))}
     entries |= {f"etc/{number}": Entry.of(f"secret {number}") for number in range(1200)}
@@ -68,7 +69,8 @@ async def test_growth_follows_the_change_and_unused_content_is_deleted(parts):
 
 @pytest.mark.parametrize("of_a_release", [False, True])
 async def test_a_snapshot_is_listed_and_downloaded(parts, of_a_release):
-    host, saved = await host_in(parts, State.READY), parts.host_os.saved_files
+    host = await host_in(parts, State.READY)
+    saved = parts.host_os.saved_files
     texts = {"etc/a/one": "1", "etc/a/two": "22", "etc/ab": "333"}
     await save(parts, host, {path: Entry.of(text) for path, text in texts.items()})
     if of_a_release:

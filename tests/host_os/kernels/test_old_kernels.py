@@ -92,7 +92,8 @@ async def operation_on(parts, node, *earlier):
         return await node.run(command, stdin)
 
     pending = SimpleNamespace(ask=ask, last=parts.updates.pending.last)
-    context.services[NodeChecks], context.services.admin.ask = SimpleNamespace(pending=pending), run
+    context.services[NodeChecks] = SimpleNamespace(pending=pending)
+    context.services.admin.ask = run
     for found in (*earlier, await node.report()):
         await put(found)
     return context
@@ -139,7 +140,8 @@ async def test_a_failure_is_a_warning_whose_advice_works(parts, node):
 
 async def test_nothing_is_removed_in_doubt(parts, node):
     node.set_up(3, running=3)
-    before, context = node.install(), await operation_on(parts, node)
+    before = node.install()
+    context = await operation_on(parts, node)
     old = (await node.report()).old_kernels
     assert len(old) == 1
     failed = StepRow(name="check_kernel", title="", phase="", outcome=Outcome.FAILED)

@@ -15,7 +15,8 @@ from provd.host_os.apt import commands
 from provd.host_os.apt.checks import check_updates
 from provd.host_os.apt.replies import parse_updates
 
-ADVANCED, TITLE = "Advanced options for Proxmox VE GNU/Linux", "Proxmox VE GNU/Linux, with Linux"
+ADVANCED = "Advanced options for Proxmox VE GNU/Linux"
+TITLE = "Proxmox VE GNU/Linux, with Linux"
 BY_ID = f"gnulinux-advanced-12ab>gnulinux-{OLD}-advanced-12ab"
 VARIABLE = "sys/firmware/efi/efivars/{}-4a67b082-0a4c-41cf-b6c7-440b29bb8c4f"
 

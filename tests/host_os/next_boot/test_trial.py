@@ -19,7 +19,8 @@ from provd.system.ssh import Completed
 from provd.updates.kernel_trial import SCRIPT, Trial, TrialState, arm, end, read_trial
 
 PEERS = ["192.0.2.2"]
-PIN, HOME = "etc/kernel/proxmox-boot-pin", "var/lib/provd-boot-trial"
+PIN = "etc/kernel/proxmox-boot-pin"
+HOME = "var/lib/provd-boot-trial"
 both_loaders = pytest.mark.parametrize("one_shot", [False, True])
 
 
@@ -215,7 +216,8 @@ async def test_says_when_the_boot_loader_ignores_the_pin(node):
 @pytest.mark.parametrize("defect", kernels.Defect)
 async def test_a_simulated_member_comes_back_from_a_bad_kernel(tmp_path, defect):
     async with open_nodes(tmp_path, 1) as lab:
-        node, said = lab.nodes["pve1"], []
+        node = lab.nodes["pve1"]
+        said = []
         node.say = said.append
 
         async def run(command, stdin=b""):

@@ -42,7 +42,8 @@ def test_rejects_a_truncated_archive():
 
 
 def tar_with(**fields):
-    member, buffer = tarfile.TarInfo("file"), io.BytesIO()
+    member = tarfile.TarInfo("file")
+    buffer = io.BytesIO()
     for name, value in fields.items():
         setattr(member, name, value)
     with tarfile.open(fileobj=buffer, mode="w") as tar:

@@ -200,10 +200,12 @@ async def test_files_beneath_a_mount_are_archived_as_far_as_they_fit(old):
     old.program(
         "unshare", f"printf '%s\\0' '900 mnt/nas' '{unpackaged_files.LARGE} mnt/nas//dump/vm.vma' '0 mnt/usb'"
     )
-    found, plan = await old.forecast(archive_room=1 << 20), await old.plan(archive_room=1 << 20)
+    found = await old.forecast(archive_room=1 << 20)
+    plan = await old.plan(archive_room=1 << 20)
     assert names(found.archived)[coverage.COVERED] == ("/mnt/nas/",)
     assert names(found.lost)[f"{coverage.COVERED}, {NO_ROOM}"] == ("/mnt/nas/dump/vm.vma",)
-    wanted, tree = coverage.to_archive(plan), "run/provd-hidden/mnt/nas.hidden/"
+    wanted = coverage.to_archive(plan)
+    tree = "run/provd-hidden/mnt/nas.hidden/"
     assert tree in wanted.promised
     assert (
         unpackaged_files.separately_listed_paths(plan.old) == [*wanted.unarchived] == [f"{tree}dump/vm.vma"]

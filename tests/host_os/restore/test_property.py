@@ -53,7 +53,8 @@ OTHERS = [
 
 @pytest.mark.parametrize("seed", range(int(os.environ.get("PROVD_EXAMPLES") or 6)))
 async def test_each_setting_is_restored_or_announced_as_lost(install, new, seed):
-    chance, restore = random.Random(seed), list(Restore)[seed % 3]
+    chance = random.Random(seed)
+    restore = list(Restore)[seed % 3]
     old = install("old", ("trixie", "bookworm")[seed % 2])
     (new.root / "etc/pve/nodes/pve3").mkdir(parents=True)
     settings = {

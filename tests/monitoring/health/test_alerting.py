@@ -31,7 +31,9 @@ WORSE = evolve(PINNED, facts=frozenset("ab"))
 
 class Lab:
     def __init__(self, parts: Parts, clock: MockClock) -> None:
-        self.parts, self.clock, self.judge = parts, clock, parts.monitoring.alerting
+        self.parts = parts
+        self.clock = clock
+        self.judge = parts.monitoring.alerting
 
     def restart(self) -> None:
         self.judge = Alerting(self.parts.app_state, self.parts.monitoring.node_watch.reports)
@@ -110,7 +112,8 @@ async def test_an_accepted_condition_returns_if_it_is_worse_or_new(lab: Lab, moc
 
 async def test_page_status_and_metrics_agree_on_an_acceptance(lab: Lab, mock_clock: MockClock) -> None:
     await lab.sees(pve1=Reading(contact=Contact.ONLINE, pools_error="it is <b>mute"))
-    client, body = create_app(lab.parts).test_client(), {"id": "unknown:pve1"}
+    client = create_app(lab.parts).test_client()
+    body = {"id": "unknown:pve1"}
     for decision, is_open in (("accept", False), ("reopen", True)):
         assert (await client.post(f"/api/health/{decision}", json={"id": "other"})).status_code == 404
         assert (await client.post(f"/api/health/{decision}", json=body)).status_code == 200

@@ -44,7 +44,8 @@ def partition(node, disk, *, size=GB, kind=ESP, filesystem="", uuid=""):
 
 async def node_with(directory, layout, bootable="a", filesystem="zfs"):
     """`layout` has the rows of `zpool list -v`, with a letter for each disk."""
-    node, rows = FakeRoot(directory), layout.split()
+    node = FakeRoot(directory)
+    rows = layout.split()
     source = {"zfs": "rpool/ROOT/pve-1", "btrfs": "/dev/sda3", "ext4": "/dev/md0"}[filesystem]
     node.program(
         "findmnt", f'case "$3" in FSTYPE) echo {filesystem};; UUID) echo 5e1f;; *) echo {source};; esac'

@@ -91,7 +91,8 @@ def test_each_online_node_needs_the_vote(reports, expected):
 def test_planned_work_delays_the_alarm_and_its_end_makes_nothing_worse():
     one, two = voters(Vote.WITHHELD, Vote.WITHHELD)
     restarting = evolve(two, health=Health(status=Status.RESTARTING, message=""))
-    [during], [later] = qdevice.of_qdevice([one, restarting], None), qdevice.of_qdevice([one, two], None)
+    [during] = qdevice.of_qdevice([one, restarting], None)
+    [later] = qdevice.of_qdevice([one, two], None)
     assert during.grace > later.grace
     assert during.facts == later.facts
 

@@ -33,7 +33,9 @@ from provd.web.app import create_app
 from web.conftest import parts as parts
 from web.page_lab import get, host_in
 
-MINUTE, HOUR, DAY = timedelta(minutes=1), timedelta(hours=1), timedelta(days=1)
+MINUTE = timedelta(minutes=1)
+HOUR = timedelta(hours=1)
+DAY = timedelta(days=1)
 
 
 async def fail(_):
@@ -52,7 +54,8 @@ async def succeed(_):
 async def registered(clock, parts):
     """They are taken off the list, so that a test can add one at a time."""
     daemon.add_background_jobs(parts, None)
-    found, parts.app_state.background_jobs.scheduled_jobs = parts.app_state.background_jobs.scheduled_jobs, {}
+    found = parts.app_state.background_jobs.scheduled_jobs
+    parts.app_state.background_jobs.scheduled_jobs = {}
     return found
 
 
@@ -69,14 +72,16 @@ async def notified(parts, clock, alert_id):
 @pytest.mark.parametrize("fault", [fail, hang, None], ids=["fails", "hangs", "is skipped"])
 async def test_each_gap_reaches_the_owner_within_three_days(parts, registered, clock, fault):
     await host_in(parts, State.READY)
-    client, background_jobs = create_app(parts).test_client(), parts.app_state.background_jobs
+    client = create_app(parts).test_client()
+    background_jobs = parts.app_state.background_jobs
 
     async def text(path):
         return await (await client.get(path)).get_data(as_text=True)
 
     assert {"snapshots", "updates", "watch", "judge"} < registered.keys()
     for name, real in registered.items():
-        job, began = real.job, now()
+        job = real.job
+        began = now()
         # With this subject, the reports of the real judge are no success of the one that fails here.
         broken = ScheduledJob(job, fault, lambda: ["pve1"], pause=real.pause)
         background_jobs.scheduled_jobs = {name: broken}
@@ -135,7 +140,8 @@ async def test_without_a_free_thread_provd_is_not_healthy(parts, registered, clo
 
 
 async def test_one_cause_is_one_concern(parts, registered, clock, monkeypatch):
-    host, background_jobs = await host_in(parts, State.READY), parts.app_state.background_jobs
+    host = await host_in(parts, State.READY)
+    background_jobs = parts.app_state.background_jobs
     background_jobs.add(evolve(registered[UPDATES.name], subjects=lambda: ["pve1"]))
 
     errors = ["401 Unauthorized"]

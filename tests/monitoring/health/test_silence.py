@@ -27,8 +27,11 @@ from provd.updates.pending import UPDATES
 from web.conftest import parts as parts
 from web.page_lab import get, host_in
 
-HOUR, DAY = timedelta(hours=1), timedelta(days=1)
-BEGAN, WORSE, ENDED = Event.ALERT_BEGAN, Event.ALERT_WORSE, Event.ALERT_ENDED
+HOUR = timedelta(hours=1)
+DAY = timedelta(days=1)
+BEGAN = Event.ALERT_BEGAN
+WORSE = Event.ALERT_WORSE
+ENDED = Event.ALERT_ENDED
 NO_MIRROR = "Failed to fetch http://download.proxmox.com/debian/pve/dists/trixie/InRelease  404  Not Found"
 
 
@@ -150,7 +153,9 @@ async def test_one_failure_after_a_long_stop_is_no_alarm(parts, told, clock, nur
 
 
 def test_an_answer_from_outside_the_cluster_ends_a_silence_but_no_absence():
-    start, reading, silences = now(), Reading(), []
+    start = now()
+    reading = Reading()
+    silences = []
     for hours, contact in enumerate([Contact.OFFLINE, Contact.SILENT, Contact.CUT_OFF, Contact.OFFLINE]):
         reading = _seen(
             "pve3", reading, Mock(best=None, contact=Mock(return_value=contact)), start + hours * HOUR

@@ -27,7 +27,8 @@ from provd.monitoring.infrastructure_guests.probe import read_addresses, read_se
 from provd.monitoring.infrastructure_guests.recorder import merge_services
 from provd.system.ssh import Completed
 
-read, lab = test_data_locations.read, test_guests.lab
+read = test_data_locations.read
+lab = test_guests.lab
 STORAGES = [
     Storage(id="pbs", kind="pbs", server="keeper.lan"),
     Storage(id="far", kind="nfs", server="10.7.0.9"),

@@ -48,7 +48,8 @@ async def test_it_is_secret_and_stops_when_provd_cannot_raise_an_alarm(
     config = load_config(config_in(tmp_path), {"STATE_DIRECTORY": str(tmp_path / "state")})
     with service.up():
         async with open_parts(config, {}) as parts:
-            background_jobs, client = parts.app_state.background_jobs, create_app(parts).test_client()
+            background_jobs = parts.app_state.background_jobs
+            client = create_app(parts).test_client()
             assert background_jobs.statuses_of(HEARTBEAT) == []
             with pytest.raises(Invalid):
                 await parts.admin.settings.change({"heartbeat.url": "t0ken"}, by="anna")

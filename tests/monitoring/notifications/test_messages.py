@@ -191,7 +191,8 @@ def test_a_success_names_its_failed_steps():
 
 
 def test_says_what_has_become_of_nodes():
-    offline, back = news(Event.NODE_OFFLINE), news(Event.NODE_BACK, number=2)
+    offline = news(Event.NODE_OFFLINE)
+    back = news(Event.NODE_BACK, number=2)
     assert (offline.title, offline.url) == ("pve3 is offline", f"{URL}/hosts/3")
     assert [message_of([one], 0, URL).kind for one in (offline, back)] == ["failure", "success"]
     assert message_of([offline, back], 0, URL).title == "provd: 1 offline, 1 online again"

@@ -73,7 +73,8 @@ async def noted(parts: Parts, event: Event) -> str:
 
 async def test_people_are_notified_by_mail_and_ntfy(tmp_path: Path) -> None:
     """A message says which host, what happened, what to do and where to read more."""
-    mail, ntfy = MailServer(), WebServer()
+    mail = MailServer()
+    ntfy = WebServer()
     with mail.up(), ntfy.up():
         to_mail = f"mailto://127.0.0.1:{mail.port}?from=provd@example.org&to=anna@example.org&mode=insecure"
         async with provd_with(
@@ -82,7 +83,8 @@ async def test_people_are_notified_by_mail_and_ntfy(tmp_path: Path) -> None:
             phone={"url": f"ntfy://127.0.0.1:{ntfy.port}/machines", "events": ["failed"]},
         ) as parts:
             await ends(parts, await register(parts, "pve1"))
-            letter, push = await mail.received(), (await ntfy.received()).json
+            letter = await mail.received()
+            push = (await ntfy.received()).json
     text = letter.get_body(("plain",)).get_content()
     assert letter["Subject"] == push["title"] == "Rebuild of pve1 failed"
     for shown in (text, push["message"]):
@@ -118,7 +120,8 @@ async def test_programs_get_each_event_signed_and_once(tmp_path: Path) -> None:
         ("operation.failed", "pve1"),
     ]
     for one in requests:
-        message_id, sent_at = one.headers["webhook-id"], int(one.headers["webhook-timestamp"])
+        message_id = one.headers["webhook-id"]
+        sent_at = int(one.headers["webhook-timestamp"])
         assert one.headers["webhook-signature"] == webhook.signature(KEY, message_id, sent_at, one.body)
     assert len({one.headers["webhook-id"] for one in requests}) == 3
 

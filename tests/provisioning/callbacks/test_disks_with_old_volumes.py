@@ -33,7 +33,8 @@ SECOND_HAND = Disk(device="/dev/sdb", serial="USED01", contents=(Content("ntfs")
 
 async def question(store, spared, other=SECOND_HAND):
     def begin(change):
-        db, at = change.db, change.at
+        db = change.db
+        at = change.at
         host = hosts.register(db, "pve3", Mac("02:00:00:00:00:01"), "compute", HostOptions(), at)
         operation = operations.open_(db, host, Kind.REBUILD, "a test", at)
         db.execute("UPDATE hosts SET state = ?", (State.PXE_READY,))
@@ -92,7 +93,8 @@ async def test_a_blank_disk_has_no_old_volume_after_a_failed_installation(store,
     app_state, first, reports = await question(store, ())
 
     def repeat(change):
-        db, disk = change.db, evolve(SECOND_HAND, contents=contents)
+        db = change.db
+        disk = evolve(SECOND_HAND, contents=contents)
         selection = DiskSelection(names=(disk.serial,)).after_list(DiskList((DATA, disk), "first boot"))
         asking = disk_selections.find(db, first.id)
         disk_selections.put(db, first.id, selection)

@@ -329,7 +329,9 @@ async def test_a_wrong_request_does_not_end_the_rebuild(parts: Parts) -> None:
 
 async def test_warns_if_the_installer_may_select_another_nic(parts: Parts) -> None:
     """With DHCP, it decides which NIC becomes the management interface."""
-    first, second, router = MAC, Mac("02:00:00:00:00:02"), Mac("02:00:00:00:00:03")
+    first = MAC
+    second = Mac("02:00:00:00:00:02")
+    router = Mac("02:00:00:00:00:03")
     host = await start_rebuild(parts)
     for asked_from, warned in ((first, False), (second, True), (router, False)):
         if parts.app_state.host(host.id).state is not State.PXE_BOOTED:
@@ -383,7 +385,8 @@ async def test_a_token_is_valid_for_one_host_and_operation(parts: Parts) -> None
     host = await start_rebuild(parts)
     other = await start_rebuild(parts, Mac("02:00:00:00:00:02"))
     answer = await parts.provisioning.callbacks.installer_requests.answer(posted(MAC), "192.0.2.9")
-    script, token = script_token_in(answer), token_in(answer)
+    script = script_token_in(answer)
+    token = token_in(answer)
     assert token.reveal().encode() in parts.provisioning.callbacks.installer_requests.first_boot_script(
         host.id, script, "192.0.2.9"
     )
@@ -448,7 +451,8 @@ async def test_a_token_in_a_url_expires(parts: Parts) -> None:
     """The installer prints the URL. It is valid for some minutes and one address."""
     host = await start_rebuild(parts)
     answer = await parts.provisioning.callbacks.installer_requests.answer(posted(MAC), "192.0.2.9")
-    script, token = script_token_in(answer), token_in(answer)
+    script = script_token_in(answer)
+    token = token_in(answer)
     document = tomllib.loads(answer.decode())
     assert token.reveal() not in document["post-installation-webhook"]["url"] + document["first-boot"]["url"]
     with pytest.raises(MachineRefused):
@@ -684,10 +688,8 @@ async def test_a_cancelled_operation_offers_nothing(
     host = await start_rebuild(world)
     operation = world.store.read(lambda db: operations.active_on(db, host.id))
     assert operation is not None
-    token, proof = (
-        world.baremetal.installer_access.base_url(operation).rpartition("/")[2],
-        bearer(world, host),
-    )
+    token = world.baremetal.installer_access.base_url(operation).rpartition("/")[2]
+    proof = bearer(world, host)
     if answered:
         await world.provisioning.callbacks.installer_requests.answer(posted(MAC), "192.0.2.9", proof)
     with locked(world.store.path):

@@ -67,7 +67,8 @@ async def inventory(
 
     async def serve(stream: trio.SocketStream) -> None:
         http = h11.Connection(h11.SERVER)
-        head, content = None, b""
+        head = None
+        content = b""
         async with stream:
             while not isinstance(event := http.next_event(), h11.EndOfMessage | h11.ConnectionClosed):
                 if event is h11.NEED_DATA:

@@ -68,7 +68,8 @@ def verdict(check):
 
 
 def test_only_the_unfinished_return_of_a_last_node_may_have_a_cluster():
-    used, last = target(uses=["guests (100)"], is_revived=True), with_facts(GOOD, revives=True)
+    used = target(uses=["guests (100)"], is_revived=True)
+    last = with_facts(GOOD, revives=True)
     resumed = evolve(used, system=evolve(used.system, is_resumed=True))
     assert verdict(checks.check_unused(last, resumed)) == "ok"
     for facts, it in ((last, used), (GOOD, resumed), (GOOD, evolve(target(), known_as="pve1"))):
@@ -196,7 +197,8 @@ def test_the_release_on_the_sheet_is_accepted(releases):
     ).blocks
 
 
-POOL, DIRECTORY = Content(ZFS, "tank"), Content("ext4", mount_point="/mnt/data")
+POOL = Content(ZFS, "tank")
+DIRECTORY = Content("ext4", mount_point="/mnt/data")
 
 
 def with_data_disk(before, now, disk=TANK):

@@ -58,7 +58,8 @@ class Lab:
 
     @cached_property
     def facts(self):
-        runs, closed = not self.stopped, frozenset(["pve2"] * self.maintenance)
+        runs = not self.stopped
+        closed = frozenset(["pve2"] * self.maintenance)
         status = "unknown" if not self.is_up("pve3") else "running" if runs else "stopped"
         own = guest(node="pve3", kind="lxc" if self.guest == "container" else "qemu", status=status)
         service = evolve(HERE, state="started" if runs else "stopped")
@@ -85,7 +86,9 @@ class Lab:
         return [one for one in self._checks() if one and one.blocks and not one.needs_consent]
 
     def _checks(self):
-        facts, purpose, has = self.facts, self.purpose, self.options.__contains__
+        facts = self.facts
+        purpose = self.purpose
+        has = self.options.__contains__
         if purpose == REPLACEMENT:
             asked = dead(
                 old_system_is_off=has("--old-system-is-off"),

@@ -19,7 +19,8 @@ from provd.provisioning.preflight import address_conflicts
 from provd.provisioning.preflight.checks.identity import address_in_use
 from provisioning.preflight.test_checks import GOOD, with_facts
 
-OWN, OTHER = Mac("02:00:00:00:00:01"), Mac("02:00:00:00:00:02")
+OWN = Mac("02:00:00:00:00:01")
+OTHER = Mac("02:00:00:00:00:02")
 SERVERS = InfrastructureGuests(
     services=(Service(role=InfrastructureRole.STORAGE, host="nas", resolved=frozenset({"192.0.2.50"})),),
     candidates={
@@ -59,10 +60,8 @@ async def test_the_record_a_node_or_provd_itself_finds_the_other_machine(
         pxe=SimpleNamespace(enabled=True, lan=("eth0", ip_network("198.51.100.0/24"))),
         proxmox=SimpleNamespace(api_port=8006),
     )
-    admin, arp = (
-        SimpleNamespace(infrastructure_guests=SERVERS, run=node.run),
-        {ip_address("198.51.100.7"): OTHER},
-    )
+    admin = SimpleNamespace(infrastructure_guests=SERVERS, run=node.run)
+    arp = {ip_address("198.51.100.7"): OTHER}
     found = await address_conflicts.AddressConflicts(config, admin, arp.get).find(
         ip_address(address), {OWN}, ask_node=True
     )

@@ -11,7 +11,8 @@ from provd.proxmox.read.fencing import Fencing
 from provisioning.preflight.advised_lab import REPLACEMENT, Lab
 
 OWNER = "The rest is work on hardware, or outside of this operation."
-PVE2, PVE3 = frozenset({"pve2"}), frozenset({"pve3"})
+PVE2 = frozenset({"pve2"})
+PVE3 = frozenset({"pve3"})
 TROUBLES = [
     *({"guest": kind, "ha": ha} for kind in ("vm", "container", "tied") for ha in (None, Fencing.ARMED)),
     {"guest": "vm", "stopped": True},

@@ -15,9 +15,12 @@ from provd.provisioning.preflight.checks.disks import disks
 from provd.provisioning.preflight.checks.layout import layout
 from provisioning.preflight.test_checks import GOOD, with_facts
 
-POOL, GROUP = Content(ZFS, "rpool"), Content(LVM, "pve")
-RAIDZ, MIRROR = PoolMember("p", "v", 1, 2), PoolMember("p", "v", 1, 1)
-SYSTEM, LVM_SYSTEM = [RUNNING_SYSTEM], [GROUP, RUNNING_SYSTEM]
+POOL = Content(ZFS, "rpool")
+GROUP = Content(LVM, "pve")
+RAIDZ = PoolMember("p", "v", 1, 2)
+MIRROR = PoolMember("p", "v", 1, 1)
+SYSTEM = [RUNNING_SYSTEM]
+LVM_SYSTEM = [GROUP, RUNNING_SYSTEM]
 
 
 def cluster_node(*held, filesystem="zfs", **state):

@@ -13,7 +13,8 @@ from provd.domain.baremetal.architectures import FIRMWARES
 from provd.provisioning.preflight.other_boot_servers import FRESH_SECONDS, OtherBootServers
 from provisioning.preflight.test_checks import GOOD, WARNING, found, with_facts
 
-OWN, OTHER = IPv4Interface("127.0.0.1/8"), IPv4Address("198.51.100.9")
+OWN = IPv4Interface("127.0.0.1/8")
+OTHER = IPv4Address("198.51.100.9")
 LEASE = probe.DhcpOffer(
     asked=FIRMWARES[7],
     server=OTHER,
@@ -69,7 +70,8 @@ async def test_sends_nothing_while_pxe_boot_is_off(ask):
 
 
 async def test_searches_once_a_minute(ask, mock_clock):
-    servers, ask.side_effect = search(), [[server(PROXY)], []]
+    servers = search()
+    ask.side_effect = [[server(PROXY)], []]
     assert await servers.find() == await servers.find() != []
     mock_clock.jump(FRESH_SECONDS)
     assert await servers.find() == []

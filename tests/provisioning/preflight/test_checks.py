@@ -208,7 +208,10 @@ HERE = HaService(sid="vm:101", node="pve3", state="started")
 STOPPED = evolve(HERE, state="stopped")
 PINNED = HaRule(id="gpu", kind="rule", nodes=("pve3",), binds=("vm:101",))
 DISABLED = HaService(sid="vm:102", node="pve3", state="disabled")
-OK, WARNING, UNKNOWN, BLOCKED = Result.OK, Result.WARNING, Result.UNKNOWN, Result.BLOCKED
+OK = Result.OK
+WARNING = Result.WARNING
+UNKNOWN = Result.UNKNOWN
+BLOCKED = Result.BLOCKED
 FINAL = "final"
 """Blocked, and cannot be forced."""
 
@@ -226,7 +229,8 @@ CONTENTS: Mapping[str, Sequence[Content]] = {"/dev/nvme0n1": [RUNNING_SYSTEM], "
 def with_layout(storage="local", **more):
     usual = Layout(domain=PLAN.domain, timezone=PLAN.timezone, filesystem="ext4", disks=("S6B",))
     survey = evolve(GOOD.survey, storages=(Storage(id=storage, kind="dir"),))
-    host, plan = evolve(GOOD.host, layout=evolve(usual, **more)), evolve(PLAN, disk_options=usual.lvm)
+    host = evolve(GOOD.host, layout=evolve(usual, **more))
+    plan = evolve(PLAN, disk_options=usual.lvm)
     return evolve(ON_TWO_DISKS, host=host, plan=plan, survey=survey)
 
 

@@ -15,7 +15,8 @@ from provd.provisioning.preflight.install_facts import InstallFacts
 from provisioning.preflight.test_checks import GOOD, MAC, STATIC, WARNING, host, with_facts
 from provisioning.preflight.test_reachability import PLAIN, facts_of, system
 
-SAN, THIRD = Mac("02:00:00:00:00:0b"), Mac("02:00:00:00:00:0c")
+SAN = Mac("02:00:00:00:00:0b")
+THIRD = Mac("02:00:00:00:00:0c")
 CARDS = [
     PhysicalNic(name=name, mac=mac, new_name=name)
     for name, mac in (("lan", MAC), ("san", SAN), ("wan", THIRD))

@@ -157,7 +157,8 @@ def test_an_untagged_service_port_does_not_hide_the_tag_of_the_boot_card():
 
 def test_an_address_in_another_vlan_gets_that_tag():
     old = system(f"{TAGGED[0]}; vmbr0.50: address 10.7.0.2/24")
-    restored, clean = facts_of(old, FAR), facts_of(old, FAR, restore=Restore.CLEAN)
+    restored = facts_of(old, FAR)
+    clean = facts_of(old, FAR, restore=Restore.CLEAN)
     assert (restored.first_network.tag, clean.first_network.tag) == (50, 50)
     assert "other vlan" in {one.name for one in run_checks(restored).blockers}
     assert (reachability.other_vlan(clean), reachability.other_vlan(facts_of(old, B))) == (None, None)
@@ -321,9 +322,14 @@ def test_a_new_node_is_told_of_a_node_that_has_closed_port_22(ports, warns):
     assert bool(reachability.ssh(evolve(GOOD, peer=peer, ssh=SshSection(port=2222)))) is warns
 
 
-A, B, FAR = STATIC, at("10.0.0.9/24"), at("10.7.0.3/24")
-ROUTER, NAMES = evolve(A, gateway=ip_address("10.0.0.99")), evolve(A, dns=ip_address("10.0.0.98"))
-BEFORE, AFTER, WISH = GOOD.at - timedelta(days=1), GOOD.at + timedelta(days=1), None
+A = STATIC
+B = at("10.0.0.9/24")
+FAR = at("10.7.0.3/24")
+ROUTER = evolve(A, gateway=ip_address("10.0.0.99"))
+NAMES = evolve(A, dns=ip_address("10.0.0.98"))
+BEFORE = GOOD.at - timedelta(days=1)
+AFTER = GOOD.at + timedelta(days=1)
+WISH = None
 
 
 @pytest.mark.parametrize(

@@ -85,7 +85,9 @@ async def test_each_type_has_its_own_times(store: Store) -> None:
     """The median of all types if it has no rebuilds. Only successful ones count."""
 
     def fill(db: Db) -> tuple[Host, Host, Host]:
-        quick, slow, new = a_host(db, "nuc"), a_host(db, "server"), a_host(db, "odd")
+        quick = a_host(db, "nuc")
+        slow = a_host(db, "server")
+        new = a_host(db, "odd")
         rebuilt(db, quick, 10)
         rebuilt(db, slow, 100)
         rebuilt(db, quick, 9999, Outcome.FAILED)
@@ -121,7 +123,8 @@ async def test_reads_the_last_operations_of_all_hosts(store: Store) -> None:
     """A limited number each, newest last, in one query."""
 
     def fill(db: Db) -> tuple[HostId, HostId]:
-        one, other = a_host(db, "nuc"), a_host(db, "nuc")
+        one = a_host(db, "nuc")
+        other = a_host(db, "nuc")
         for _ in range(5):
             rebuilt(db, one, 1)
         rebuilt(db, other, 1, Outcome.FAILED)

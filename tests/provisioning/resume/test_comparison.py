@@ -33,14 +33,16 @@ NODE = Node(name="pve1", nodeid=1, online=True)
 ONLINE = Cluster(
     name="lab", version=1, quorate=True, nodes=(NODE, evolve(NODE, name="pve2"), evolve(NODE, name="pve3"))
 )
-OFFLINE, UNLISTED = ONLINE.with_off(["pve1"]), ONLINE.without_node("pve1")
+OFFLINE = ONLINE.with_off(["pve1"])
+UNLISTED = ONLINE.without_node("pve1")
 DEAD = ClusterFailed("no route")
 
 
 @pytest.fixture
 def admin(monkeypatch):
     admin = AsyncMock()
-    admin.is_reinstalled.return_value, admin.cluster.return_value = False, ONLINE
+    admin.is_reinstalled.return_value = False
+    admin.cluster.return_value = ONLINE
     for name in ("cluster", "guests", "is_reinstalled"):
         monkeypatch.setattr(ClusterAdmin, name, getattr(admin, name))
     monkeypatch.setattr(NodeMachines, "learn", AsyncMock())

@@ -116,8 +116,10 @@ async def is_offered_the_installer(parts: Parts) -> bool:
 @pytest.mark.parametrize("trouble", ["copy", "snapshot"])
 async def test_an_old_copy_installs_nothing(tmp_path: Path, state: State, trouble: str) -> None:
     """`copy`: only the database is old. `snapshot`: the whole machine is, and it was started again."""
-    config, run = example_config(tmp_path, server_types=SERVER_TYPES), tmp_path / "run"
-    database, copy = config.paths.database, tmp_path / "copy"
+    config = example_config(tmp_path, server_types=SERVER_TYPES)
+    run = tmp_path / "run"
+    database = config.paths.database
+    copy = tmp_path / "copy"
     async with open_parts(config, {}) as parts:
         await record_rebuild(parts)
         await lead_to(parts, state)
@@ -163,7 +165,8 @@ async def test_a_container_on_another_node(
     monkeypatch.setattr(run_marker, "CONTAINER", tmp_path)
     monkeypatch.setattr(run_marker, "MOUNTS", tmp_path / "mounts")
     run_marker.MOUNTS.write_text(f"volume / {file_system} rw 0 0\n")
-    config, run = example_config(tmp_path, server_types=SERVER_TYPES), tmp_path / "run"
+    config = example_config(tmp_path, server_types=SERVER_TYPES)
+    run = tmp_path / "run"
     note = config.paths.database.with_name("last-run.json")
     async with open_parts(config, {}) as parts, trio.open_nursery() as nursery:
         await start_rebuild(parts)
@@ -194,7 +197,8 @@ async def until_written(file: Path) -> None:
 
 async def test_the_installer_is_offered_again_after_resume(tmp_path: Path) -> None:
     """For as long as at the start of a rebuild. A second resume is refused."""
-    config, run = example_config(tmp_path, server_types=SERVER_TYPES), tmp_path / "run"
+    config = example_config(tmp_path, server_types=SERVER_TYPES)
+    run = tmp_path / "run"
     async with open_parts(config, {}) as parts:
         await start_rebuild(parts)
     async with open_parts(config, {}) as parts, trio.open_nursery() as nursery:

@@ -102,7 +102,8 @@ async def test_quorum_after_pvecm_expected(tmp_path: Path) -> None:
     """/cluster/status is wrong for minutes. The HA status is correct."""
     async with served(tmp_path) as lab, lab.open() as api:
         with lab.cluster.edit() as state:
-            state.quorum_regained_at, state.timings.quorum_seen = time.time(), 0
+            state.quorum_regained_at = time.time()
+            state.timings.quorum_seen = 0
         [row] = [row for row in await api.get("/cluster/status") if row["type"] == "cluster"]
         assert row["quorate"] == 0
         assert (await api.status()).quorate

@@ -51,7 +51,8 @@ def answer(tmp_path, old, settings=""):
     types = (
         f"server_types: {{node: {{display_name: N, boot_disk: /dev/sda, hostname_prefix: n, {settings}}}}}"
     )
-    config, host = example_config(tmp_path, server_types=types), evolve(HOST, layout=old)
+    config = example_config(tmp_path, server_types=types)
+    host = evolve(HOST, layout=old)
     plan = make_plan(config, ServerTypes(config.paths.server_types).of(host), host)
     preview = preview_answer(host, plan, None, (9, 2), "http://192.0.2.1")
     assert preview.wrong == ()

@@ -47,7 +47,8 @@ async def test_a_container_with_its_own_network_needs_the_owners_word(tmp_path, 
     async with served_cluster(tmp_path) as cluster:
         with cluster.edit() as state:
             state.guests = [simulated.Guest(vmid=100, node="pve2")]
-        own, found = OwnGuest(lambda: {OURS}), []
+        own = OwnGuest(lambda: {OURS})
+        found = []
         for own.named in (None, 0, 101, 100):
             found.append((await update(own, cluster), bool(own.doubt)))
     assert found == [(None, True), (None, False), (None, True), ("pve2", False)]

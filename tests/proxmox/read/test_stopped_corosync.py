@@ -76,7 +76,8 @@ async def test_the_check_does_not_repeat_an_old_list(tmp_path, monkeypatch, chan
     async with open_lab(tmp_path) as lab:
         await lose(lab, "pve1", "pve3")
         look = await lab.observe()
-    [quorum], [nodes] = of(look, "quorum"), of(look, "members")
+    [quorum] = of(look, "quorum")
+    [nodes] = of(look, "members")
     assert (quorum.result, nodes.result) == (Result.BLOCKED, Result.UNKNOWN)
     assert cluster_report_view(look, ())["frozen"]
     assert ("corosync" in quorum.advice, "3 of 3" in quorum.evidence) == (True, False)

@@ -125,7 +125,8 @@ async def test_uses_the_custom_certificate(tmp_path: Path) -> None:
 async def test_knows_only_the_processors_that_members_report(tmp_path: Path) -> None:
     async with served_cluster(tmp_path) as cluster:
         with cluster.edit() as state:
-            state.nodes["pve2"].machine, state.nodes["pve3"].machine = "aarch64", None
+            state.nodes["pve2"].machine = "aarch64"
+            state.nodes["pve3"].machine = None
         found = await looked_at(cluster)
     assert (found.processors, dict(found.unseen)) == ({"pve1": "amd64", "pve2": "arm64"}, {})
 

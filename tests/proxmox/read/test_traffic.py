@@ -40,7 +40,8 @@ async def requests_of(work):
 
 async def test_an_idle_hour(tmp_path, mock_clock):
     async with watched(tmp_path) as (lab, nodes):
-        whole, first = await requests_of(lab.observe()), lab.watch.last.survey
+        whole = await requests_of(lab.observe())
+        first = lab.watch.last.survey
         mock_clock.jump(120)
         poll = await requests_of(nodes.observe(is_routine=True))
         routine = await requests_of(lab.watch.observe(is_routine=True))
@@ -111,8 +112,10 @@ async def test_a_dry_run_shares_a_survey_only_of_the_same_member_and_status(tmp_
 
 
 async def test_no_other_task_and_no_later_one_gets_an_answer_of_a_dry_run():
-    numbers, found = iter(range(9)), {}
-    has_asked, is_over = trio.Event(), trio.Event()
+    numbers = iter(range(9))
+    found = {}
+    has_asked = trio.Event()
+    is_over = trio.Event()
 
     async def ask():
         await trio.lowlevel.checkpoint()

@@ -142,7 +142,8 @@ def test_a_pool_without_a_state_is_not_well():
 
 @pytest.mark.parametrize("version", ["", "Version:\n"])
 async def test_a_package_does_not_get_the_version_of_another(tmp_path, version):
-    node, status = FakeRoot(tmp_path), "Status: install ok installed\n"
+    node = FakeRoot(tmp_path)
+    status = "Status: install ok installed\n"
     text = f"Package: pve-manager\n{status}Version: 9\n\nPackage: qemu-server\n{status}{version}\n"
     node.put("var/lib/dpkg/status", text)
     with pytest.raises(ClusterFailed, match="qemu-server"):
@@ -153,7 +154,8 @@ async def test_a_package_does_not_get_the_version_of_another(tmp_path, version):
     ("row", "is_usable"), [({"ctime": 5}, True), ({"size": 5}, False), ({"ctime": None}, False)]
 )
 async def test_a_backup_without_a_time_or_size_is_listed(tmp_path, row, is_usable):
-    node, name = FakeRoot(tmp_path), {"volid": "nas:backup/vzdump-lxc-100-x.tar"}
+    node = FakeRoot(tmp_path)
+    name = {"volid": "nas:backup/vzdump-lxc-100-x.tar"}
     listed = json.dumps([{"ctime": 9, "size": 1} | name, row | name], separators=(",", ":"))
     node.program("pvesh", f"echo '{listed}'")
     assert [not one.defect for one in await backups.read_backups(node.run, "nas", [100])] == [
@@ -170,7 +172,8 @@ async def test_a_guest_with_empty_settings_is_listed(tmp_path, text, settings):
 
 
 async def test_tokens_that_cannot_be_listed_are_not_absent(tmp_path):
-    node, user = FakeRoot(tmp_path), "provd@pve"
+    node = FakeRoot(tmp_path)
+    user = "provd@pve"
     node.put("etc/pve/priv/authorized_keys", "")
     node.program("pveum", f"""[ "$2" = list ] && echo '[{{"userid":"{user}"}}]'""")
     with pytest.raises(ClusterFailed, match="tokens"):

@@ -28,7 +28,8 @@ from provd.proxmox.ssh import key_removal
 from provd.recovery.replace import steps
 from provd.system.ssh import Completed
 
-KILLED, SILENT = Completed(137, "", "Killed"), Completed(0, "", "")
+KILLED = Completed(137, "", "Killed")
+SILENT = Completed(0, "", "")
 
 
 def answering(*replies):
@@ -86,7 +87,8 @@ async def test_a_new_member_needs_both_files_of_corosync(text):
 
 
 async def test_a_member_is_not_imported_with_unread_disks():
-    importer, node = AsyncMock(app_state=Mock()), Mock()
+    importer = AsyncMock(app_state=Mock())
+    node = Mock()
     importer.app_state.store.read.return_value = [node]
     importer.admin.machine_of.return_value = parse_machine(Completed(137, "\n\nMAC=02:00:00:00:00:01", ""))
     with pytest.raises(ClusterFailed, match="could not read its disks"):
@@ -95,7 +97,8 @@ async def test_a_member_is_not_imported_with_unread_disks():
 
 async def test_the_boot_has_ended_only_when_systemd_says_so(tmp_path, monkeypatch):
     monkeypatch.setattr("provd.baremetal.installer.first_boot.Pauses", lambda _: AsyncMock())
-    node, replies = FakeRoot(tmp_path), [KILLED]
+    node = FakeRoot(tmp_path)
+    replies = [KILLED]
     for body in ("exit 1", "echo 9 pve-guests.service start waiting", ""):
         node.program("systemctl", body)
         replies.append(await node.run(restart_command()))
@@ -136,9 +139,7 @@ async def test_files_that_were_not_compared_are_not_unchanged(tmp_path):
 
 async def test_cards_that_cannot_be_read_are_a_fact_for_the_dry_run():
     it = answering(KILLED)
-    it._resolve_names, it._samples, it._read_node = (
-        AsyncMock(),
-        it.open,
-        partial(InstallFactsReader._read_node, it),
-    )
+    it._resolve_names = AsyncMock()
+    it._samples = it.open
+    it._read_node = partial(InstallFactsReader._read_node, it)
     assert "cards could not be read" in (await InstallFactsReader.read(it, Mock(), Mock(), None, None)).unread

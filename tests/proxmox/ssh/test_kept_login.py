@@ -9,7 +9,8 @@ from provd.proxmox.ssh.kept_login import IDLE_SECONDS, RESPONSE_SECONDS, REUSE_S
 from provd.system.keys import KeyPair
 from provd.system.ssh import Completed
 
-LOGIN, COMMAND = 0.25, 2
+LOGIN = 0.25
+COMMAND = 2
 KEY = KeyPair.generate("test")
 
 

@@ -12,12 +12,10 @@ KEY_BODY = "AAAAC3NzaC1lZDI1NTE5AAAAIIYPXYoVsJrVMtWFkxX0HzOaUO2f0yzmYSmBEbpDrmaN
 KEY = f"ssh-ed25519 {KEY_BODY} provd-operation-17"
 ADMIN = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIGq7VqJ1Wk0o0o0o0o0o0o0o0o0o0o0o0o0o0o0o0o0o admin"
 
-KEYS2, HOME, ORG, SHARED = (
-    "root/.ssh/authorized_keys2",
-    "root/.ssh/authorized_keys",
-    "root/.ssh/authorized_keys.org",
-    "etc/pve/priv/authorized_keys",
-)
+KEYS2 = "root/.ssh/authorized_keys2"
+HOME = "root/.ssh/authorized_keys"
+ORG = "root/.ssh/authorized_keys.org"
+SHARED = "etc/pve/priv/authorized_keys"
 
 
 @pytest.fixture(params=["dash", "bash"])

@@ -14,7 +14,8 @@ from provd.domain.recovery.failback import OldVolume, RescuedGuest
 from provd.proxmox.read.guest_config import GuestConfig
 from provd.proxmox.read.guests import StorageDefinition, StoredGuest
 
-AT, OLD = datetime(2026, 3, 1, tzinfo=UTC), "lvm:vm-100-disk-1"
+AT = datetime(2026, 3, 1, tzinfo=UTC)
+OLD = "lvm:vm-100-disk-1"
 PHOTOS = ("mp0", f"{OLD},mp=/photos")
 TYPES = {"lvm": "lvmthin", "other": "lvmthin", "pool": "zfspool", "tank": "zfspool", "nas": "nfs"}
 STORAGES = {
@@ -96,7 +97,8 @@ def test_another_guest_with_its_id_is_not_it():
     ],
 )
 def test_a_volume_takes_a_way_that_proxmox_ve_can_go(now, working, status, way):
-    guest, there = rescued(scsi0=OLD), stored(scsi0=f"{now}:vm-100-disk-0")
+    guest = rescued(scsi0=OLD)
+    there = stored(scsi0=f"{now}:vm-100-disk-0")
     home = evolve(HOME, listed={name: {} for name in working})
     asked = Migration(
         guest=Guest(vmid=100, kind="qemu", node="pve1", name="", status=status), nodes=frozenset()

@@ -4,7 +4,8 @@ from fake_root import FakeRoot
 from provd.cluster.rescued_guests.commands import refit_command
 from provd.proxmox.read.guests import read_guests
 
-CONFIG, SETTINGS = "etc/pve/nodes/pve3/lxc/101.conf", "rootfs: slow:vm-101-disk-0\n"
+CONFIG = "etc/pve/nodes/pve3/lxc/101.conf"
+SETTINGS = "rootfs: slow:vm-101-disk-0\n"
 
 
 async def test_a_guest_that_does_not_shut_down_is_not_changed(tmp_path):

@@ -58,7 +58,8 @@ def test_a_guest_stays_away_if_its_name_cannot_be_made_free():
 
     assert "which a guest on pve3 uses" in why(OLD, in_use=frozenset({OLD}))
     assert "does not answer on pve3 (no pool)" in why(OLD, listed={}, errors={"lvm": "no pool"})
-    base, storages = "lvm:100/base-100-disk-0.raw", {"lvm": evolve(STORAGES["lvm"], type="dir")}
+    base = "lvm:100/base-100-disk-0.raw"
+    storages = {"lvm": evolve(STORAGES["lvm"], type="dir")}
     assert f"`pvesm free {base}`" in why(base, storages=storages, listed={"lvm": {base: 1}})
 
 

@@ -13,7 +13,8 @@ from provd.store.database import now
 
 @pytest.mark.parametrize("ha_state", ["started", "stopped"])
 async def test_a_client_that_stays_off_does_not_keep_its_server_out_of_ha(monkeypatch, ha_state):
-    server, client = ("ct:100", ha_state), ("vm:1100", "started")
+    server = ("ct:100", ha_state)
+    client = ("vm:1100", "started")
     pending_undo = PendingUndo(services=(server, client), clients=(1100,))
     record = RescuedGuest(vmid=100, kind="lxc", name="", at=now(), settings={}, pending_undo=pending_undo)
     monkeypatch.setattr(GuestSuspension, "record", record)

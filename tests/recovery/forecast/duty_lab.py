@@ -29,7 +29,9 @@ from provd.store.guests import known_guests
 from provd.store.monitoring import node_readings
 from web.page_lab import app_of, register
 
-MINUTE, HOUR, DAY = timedelta(minutes=1), timedelta(hours=1), timedelta(days=1)
+MINUTE = timedelta(minutes=1)
+HOUR = timedelta(hours=1)
+DAY = timedelta(days=1)
 CAUSES = {
     Origin.NOTHING: Cause(GapReason.NO_JOB, storage="nas"),
     Origin.UNKNOWN: Cause(GapReason.UNREAD, "nas"),
@@ -42,10 +44,8 @@ def volume(origin, key="scsi0", name="local:disk-0"):
 
 
 def guest(origin, *more, **changes):
-    way, backup = (
-        Way.NONE if origin in CAUSES else Way.RESCUE,
-        "nas:backup/b" if origin is Origin.BACKUP else "",
-    )
+    way = Way.NONE if origin in CAUSES else Way.RESCUE
+    backup = "nas:backup/b" if origin is Origin.BACKUP else ""
     found = GuestForecast(
         vmid=100, kind="qemu", name="web", node="pve1", identity="a", way=way, backup=backup
     )
@@ -54,8 +54,13 @@ def guest(origin, *more, **changes):
 
 class Lab:
     def __init__(self, parts):
-        self.parts, self.hosts, self.guests, self.obstacles = parts, {}, [], ()
-        self.calls, self.error, self.gate = [], None, None
+        self.parts = parts
+        self.hosts = {}
+        self.guests = []
+        self.obstacles = ()
+        self.calls = []
+        self.error = None
+        self.gate = None
 
     async def observe(self, hosts):
         self.calls.append("forecast")

@@ -38,8 +38,13 @@ class ScriptedCluster:
             "nas": share("10.0.0.50"),
         }
         self.survey = evolve(SURVEY, cluster=cluster(3), guests=(), ha_services=(), replication=())
-        self.configs, self.backups, self.jobs, self.commands, self.silent = {}, [], [], [], set()
-        self.settings, self.replicas = OLD, {}
+        self.configs = {}
+        self.backups = []
+        self.jobs = []
+        self.commands = []
+        self.silent = set()
+        self.settings = OLD
+        self.replicas = {}
         for name, node in self.nodes.items():
             programs = {"hostname": f"echo {name}", "pvesh": PVESH, "perl": "exit 1", "zfs": ""}
             for program, body in (
@@ -74,7 +79,8 @@ class ScriptedCluster:
         self._add(listed, "\n".join([f"name: vm{vmid}", *disk, *lines, ""]))
 
     def _add(self, guest, text):
-        self.configs[guest.vmid], directory = text, "lxc" if guest.kind == "lxc" else "qemu-server"
+        self.configs[guest.vmid] = text
+        directory = "lxc" if guest.kind == "lxc" else "qemu-server"
         for one in self.nodes.values():
             one.put(f"etc/pve/nodes/{guest.node}/{directory}/{guest.vmid}.conf", text)
         self.survey = evolve(self.survey, guests=(*self.survey.guests, guest))

@@ -18,7 +18,8 @@ NODES = [f"pve{one}" for one in range(1, 31)]
 @pytest.fixture
 def look(lab, monkeypatch):
     """One shell answers for all nodes. It blocks, so that the mock clock stands still meanwhile."""
-    answers, real_look = {}, Forecaster.observe
+    answers = {}
+    real_look = Forecaster.observe
 
     async def run_process(command, *, cwd, env, **_):
         return subprocess.run(command, cwd=cwd, env=env, input=b"", capture_output=True, check=False)  # noqa: ASYNC221

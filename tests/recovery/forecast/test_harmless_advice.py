@@ -26,7 +26,8 @@ async def test_a_disabled_storage_on_the_system_disk_leaves_no_hope(site):
 
 async def test_foreign_backups_are_opened_once_and_the_advice_names_a_namespace(site):
     site.guest(100)
-    own, site.configs[100] = site.configs[100], site.configs[100].replace("ct100", "stranger")
+    own = site.configs[100]
+    site.configs[100] = site.configs[100].replace("ct100", "stranger")
     for hours in range(1, 8):
         site.back_up(100, "nas", hours)
     [gap] = gaps_of([await site.observe()])

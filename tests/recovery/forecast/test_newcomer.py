@@ -50,7 +50,8 @@ async def test_the_command_says_what_the_page_says(lab, clock):
         guest(Origin.BACKUP, volume(Origin.NOTHING, "mp0", "/srv/photos"), target="pve2", without=(stick,)),
         guest(Origin.DATA_DISK, vmid=101, way=Way.REPLACEMENT, after=(100,), message="provd assumes this."),
     )
-    printed, page = " ".join(command(view).output.split()), Page(await html(lab.parts, "/recovery")).text
+    printed = " ".join(command(view).output.split())
+    page = Page(await html(lab.parts, "/recovery")).text
     for text in (
         *("on pve2", "after the replacement, after VM 100 (web)", "/srv/photos", "is in no backup"),
         *("Rescued without usb0: no other node has it.", "provd assumes this.", "The rescued guests fit"),

@@ -23,7 +23,8 @@ async def test_another_node_answers_for_the_one_that_provd_asks_today(lab):  # n
         found.append([one.name for one in of_replacement(evolve(dead(), survey=assumed))])
         return dead()
 
-    found, lab.forecaster.replacements.foresee = [], foresee
+    found = []
+    lab.forecaster.replacements.foresee = foresee
     for asked in ("pve1 (10.0.0.1)", "pve3 (10.0.0.3)"):
         lab.survey = evolve(lab.survey, asked=asked)
         await lab.observe()

@@ -10,7 +10,8 @@ from provd.recovery.replace.checks import run_replacement_checks
 from recovery.forecast import test_ways_back
 from recovery.replace.test_checks import dead
 
-lab, after_death = test_ways_back.lab, test_guests.lab
+lab = test_ways_back.lab
+after_death = test_guests.lab
 MOUNT = "mp0: nas:vm-100-disk-0,mp=/data,backup=1,size=4T"
 STATUS = [{"active": 1, "avail": 1 << 40}]
 SHORTAGE = "mp0, its restore needs up to 4096 GiB on nas, which lacks 3123 GiB"

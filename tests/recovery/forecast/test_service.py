@@ -28,7 +28,9 @@ from web.conftest import parts as parts
 from web.conftest import shared_routes as shared_routes
 from web.page_lab import get, host_in, html
 
-BACKUP, NOTHING, UNKNOWN = Origin.BACKUP, Origin.NOTHING, Origin.UNKNOWN
+BACKUP = Origin.BACKUP
+NOTHING = Origin.NOTHING
+UNKNOWN = Origin.UNKNOWN
 NO_IMAGE = Effect(name="image", severity=Severity.OBSTACLE, message="No installer.", advice="Download one.")
 
 

@@ -38,7 +38,8 @@ from web.conftest import parts  # noqa: F401
 ROUTER, DNS, NTFY, NAS, PROVD = NUMBERS = range(101, 106)
 PVE2 = Node(name="pve2", nodeid=2, online=True, address=ip_address("10.0.0.12"))
 OWN = Guest(vmid=PROVD, kind="lxc", node="pve1", name="provd", status="running")
-CLOUD, BEAT = "ntfys://ntfy.sh/s3cret", "https://hc-ping.com/s3cret"
+CLOUD = "ntfys://ntfy.sh/s3cret"
+BEAT = "https://hc-ping.com/s3cret"
 
 
 def used(role, n):

@@ -40,7 +40,8 @@ def result(disk=(), machine=(), stops=(), node="pve1"):
 
 
 def told(*days):
-    known, said = None, []
+    known = None
+    said = []
     for number, one in enumerate(days):
         known, news = compare(known, [one], START + number * DAY)
         said += [it.sentence for it in news]
@@ -53,7 +54,8 @@ def note(name):
 
 @pytest.mark.parametrize("name", ["quorum", "alarm", "gateway"])
 def test_a_new_note_is_told_once(name):
-    good, bad = result(), result(stops=note(name))
+    good = result()
+    bad = result(stops=note(name))
     assert told(good, bad, bad, good, bad, bad) == [name]
     assert told(bad, bad, bad) == told(good, bad, good) == []
 

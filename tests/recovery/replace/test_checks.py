@@ -28,7 +28,8 @@ from provd.recovery.replace import checks, guest_checks
 from provd.recovery.replace.facts import OtherMachine, ReplacementFacts, ReplaceRequest
 from provisioning.preflight.test_checks import GOOD, SURVEY, cluster, host, with_facts
 
-SYSTEM, TANK = Disk(device="/dev/nvme0n1", serial="SYS1234"), Disk(device="/dev/sda", serial="TANK1234")
+SYSTEM = Disk(device="/dev/nvme0n1", serial="SYS1234")
+TANK = Disk(device="/dev/sda", serial="TANK1234")
 ONE, TWO, NEW_ONE, NEW_TWO = (f"02:00:00:00:00:0{digit}" for digit in "abcd")
 LINK = "etc/systemd/network/10-{}.link"
 FILES = {

@@ -9,7 +9,8 @@ from provd.domain.cluster.cluster import Cluster, Node
 from provd.domain.errors import ClusterFailed, SshFailed
 from provd.recovery.replace.corosync_key import KeyUnchanged, renew_key, uses_key
 
-KEY, OLD = "etc/corosync/authkey", "the old key"
+KEY = "etc/corosync/authkey"
+OLD = "the old key"
 NODES = tuple(Node(name=f"pve{number}", nodeid=number, online=number != 3) for number in (1, 2, 3, 4))
 CLUSTER = Cluster(name="lab", version=1, quorate=True, nodes=NODES)
 

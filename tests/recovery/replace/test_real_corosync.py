@@ -59,7 +59,8 @@ nodelist {
 
 class Survivor:
     def __init__(self, namespace, directory):
-        self.namespace, self.directory = namespace, directory
+        self.namespace = namespace
+        self.directory = directory
         self.add_program("pvecm", 'exec corosync-quorumtool -e "$2"')
 
     def add_program(self, name, script):
@@ -99,7 +100,8 @@ class Survivor:
 
 @asynccontextmanager
 async def running_corosync(namespace, directory, text, key):
-    configuration, log = directory / "etc/corosync/corosync.conf", directory / "log"
+    configuration = directory / "etc/corosync/corosync.conf"
+    log = directory / "log"
     configuration.parent.mkdir(parents=True)
     configuration.write_text(text.replace("DIRECTORY", str(directory)))
     (directory / "authkey").write_bytes(key)
@@ -133,7 +135,8 @@ async def test_the_reload_keeps_lowered_votes_and_lowers_none_by_itself(tmp_path
 async def test_the_quorum_returns_if_the_connection_drops_and_the_reload_hangs(tmp_path):
     async with running_survivor(tmp_path) as survivor:
         await survivor.lower_votes_and_change_key()
-        steps, gate = tmp_path / "steps", tmp_path / "gate"
+        steps = tmp_path / "steps"
+        gate = tmp_path / "gate"
         steps.touch()
         os.mkfifo(gate)
         survivor.add_program(
@@ -157,8 +160,10 @@ async def test_the_quorum_returns_if_the_connection_drops_and_the_reload_hangs(t
 async def test_the_guard_lowers_no_votes_once_a_node_with_a_majority_has_connected(tmp_path):
     """That node comes and goes between two looks of the guard."""
     both = CONFIGURATION.replace("nodeid: 2\n    quorum_votes: 1", "nodeid: 2\n    quorum_votes: 2")
-    alone, key = both.rpartition("  node {")[0] + "}\n", os.urandom(256)
-    gate, ended = tmp_path / "gate", tmp_path / "ended"
+    alone = both.rpartition("  node {")[0] + "}\n"
+    key = os.urandom(256)
+    gate = tmp_path / "gate"
+    ended = tmp_path / "ended"
     os.mkfifo(gate)
     os.mkfifo(ended)
     with namespaces("pve1", "pve2") as [first, second], gate.open("r+b", buffering=0) as looks:

@@ -85,7 +85,8 @@ async def test_a_bare_mount_point_is_no_share(tmp_path, here, there, is_share):
 
 
 async def test_a_failed_migration_leaves_no_mark_on_a_share(tmp_path):
-    node, text = FakeRoot(tmp_path), "mp1: /a,mp=/a\nmp10: /b,mp=/b,shared=1\n\n[old]\nmp1: /c,mp=/c\n"
+    node = FakeRoot(tmp_path)
+    text = "mp1: /a,mp=/a\nmp10: /b,mp=/b,shared=1\n\n[old]\nmp1: /c,mp=/c\n"
     conf = node.put("etc/pve/nodes/pve1/lxc/100.conf", text)
     node.put("var/lock/.keep", "")
     node.program("pct", f'[ "$1" != migrate ] || {{ cat "{conf}"; exit 1; }}; echo "status: stopped"')

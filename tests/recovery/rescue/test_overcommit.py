@@ -33,7 +33,8 @@ def with_pool(found, kind="lvmthin", **more):
 )
 def test_overcommitting_is_advised_where_it_helps(lines, pool, fits):
     found = with_pool(facts(guest(100, *lines, backup=1)), **pool)
-    before, after = rows(found)[100], rows(found, CONSENT)[100]
+    before = rows(found)[100]
+    after = rows(found, CONSENT)[100]
     assert (before.verdict, "`--overcommit 100`" in before.advice) == ("cannot_come", fits)
     assert (after.verdict == "comes", "It overcommits" in after.message) == (fits, fits)
 

@@ -34,7 +34,8 @@ from provd.recovery.rescue.decide import decide
 from provd.recovery.rescue.facts import AffectedGuest, RescueFacts
 from provisioning.preflight.test_checks import SURVEY, cluster
 
-NOW, NODES = SURVEY.at, ("pve1", "pve2")
+NOW = SURVEY.at
+NODES = ("pve1", "pve2")
 SERVED = {"pbs": 200, "files": 201}
 SHARED = frozenset({"nas", *SERVED})
 SERVERS = InfrastructureGuests(
@@ -52,8 +53,10 @@ def guest(vmid, *lines, backup=None, holder="", replica="", synced=0.1, was_off=
     config = GuestConfig.parse("\t".join(("memory: 1024", *lines)))
     kind = "lxc" if "rootfs" in config.settings else "qemu"
     stored = StoredGuest(vmid=vmid, kind=kind, node=node, config=config, checksum="")
-    places, holds = {"nas": Place.SHARED, "files": Place.UNREACHABLE}, frozenset({"scsi0", "rootfs"})
-    volume, at = f"{'local' if holder else 'nas'}:backup/{vmid}", NOW - timedelta(hours=backup or 0)
+    places = {"nas": Place.SHARED, "files": Place.UNREACHABLE}
+    holds = frozenset({"scsi0", "rootfs"})
+    volume = f"{'local' if holder else 'nas'}:backup/{vmid}"
+    at = NOW - timedelta(hours=backup or 0)
     remains = GuestCondition(
         vmid=vmid,
         kind=kind,
@@ -157,7 +160,8 @@ def test_a_backup_stands_in_for_a_replica_unless_the_replica_was_confirmed():
     ],
 )
 def test_what_no_node_has_is_dropped_only_with_consent(line):
-    found, key = facts(guest(100, ON_NAS, line)), line.partition(":")[0]
+    found = facts(guest(100, ON_NAS, line))
+    key = line.partition(":")[0]
     plan = decide(found, RescueRequest())
     assert (plan.guests[0].verdict, plan.has_work) == ("needs_consent", False)
     [order] = decide(found, RescueRequest(guests=plan.accepted())).orders().guests
@@ -329,7 +333,8 @@ def test_a_guest_that_cannot_come_anyway_costs_no_other_its_newer_backup():
 
 
 def test_a_confirmed_guest_keeps_its_kind_of_source():
-    server, client = GuestChoice(vmid=200, target="pve1"), GuestChoice(vmid=100, target="pve2")
+    server = GuestChoice(vmid=200, target="pve1")
+    client = GuestChoice(vmid=100, target="pve2")
     assert rows(with_replica(900), server, client, only_chosen=True)[100].source == "replica"
     restored = evolve(client, storages={"scsi0": "lvm"})
     assert rows(with_replica(900), server, restored, only_chosen=True)[100].source == "backup"
@@ -442,7 +447,9 @@ def random_facts(pick):
 
 
 def check_orders(found, plan):
-    nodes, used, started = found.offers.migrations, Counter(), set()
+    nodes = found.offers.migrations
+    used = Counter()
+    started = set()
     stored = {one.vmid: one.stored for one in found.guests}
     assert sorted(one.vmid for one in plan.guests) == sorted(stored)
     assert all(one.advice for one in plan.guests if one.verdict == "cannot_come")

@@ -27,7 +27,8 @@ from proxmox.served_cluster import NET, PASSWORD, served_cluster
 from web.page_lab import config_in
 
 ROOT_PASSWORD = PASSWORD.reveal()
-ANNA, ANNAS_PASSWORD = "anna@pve", "pässword & more+"
+ANNA = "anna@pve"
+ANNAS_PASSWORD = "pässword & more+"
 HOST = "127.0.0.1:8080"
 
 

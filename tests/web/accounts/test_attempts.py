@@ -11,7 +11,9 @@ from web.accounts.account_lab import alert
 
 
 async def test_concurrent_guesses_stop_only_the_passwords_of_their_address(lab, monkeypatch):
-    request_ticket, running, most = AccountLogin.request_ticket, [], []
+    request_ticket = AccountLogin.request_ticket
+    running = []
+    most = []
 
     async def counted(*arguments):
         running.append(1)

@@ -236,7 +236,8 @@ async def test_the_old_quorum_of_a_node_that_is_away_leaves_nobody_out(lab):
 
 
 async def test_a_node_that_cannot_check_passwords_is_passed_over(lab, monkeypatch):
-    request_ticket, broken = AccountLogin.request_ticket, {"pve1"}
+    request_ticket = AccountLogin.request_ticket
+    broken = {"pve1"}
 
     async def without_pvedaemon(login, node, *arguments):
         if node.name in broken:

@@ -18,7 +18,8 @@ OTHER = ":".join(["AB"] * 32)
 
 async def test_a_role_applies_to_open_sessions_but_not_to_a_link_with_that_name(lab):
     await lab.give(ANNA, "admin")
-    anna, link = lab.browser(), await lab.with_link(ANNA)
+    anna = lab.browser()
+    link = await lab.with_link(ANNA)
     await anna.sign_in(ANNA, ANNAS_PASSWORD)
     assert await anna.status("/access") == 200
     await lab.give(ANNA, "operate")
@@ -64,7 +65,8 @@ async def test_only_the_same_cluster_keeps_roles_and_sessions_after_a_restart(tm
             await parts.proxmox.connection.api_client(PASSWORD)
             lab = Lab(cluster, parts, create_app(parts), [])
             await lab.give(ANNA, "view")
-            root, link = lab.browser(), await lab.with_link()
+            root = lab.browser()
+            link = await lab.with_link()
             await root.sign_in()
 
         is_same = named == "pve2"
@@ -104,7 +106,9 @@ async def test_works_after_an_upgrade_although_the_configured_certificate_is_out
 
 async def test_an_administrator_turns_the_sign_in_off_and_on(lab):
     await lab.give(ANNA, "view")
-    root, anna, link = lab.browser(), lab.browser(2), await lab.with_link()
+    root = lab.browser()
+    anna = lab.browser(2)
+    link = await lab.with_link()
     await root.sign_in()
     await anna.sign_in(ANNA, ANNAS_PASSWORD)
     off = {"settings": {"proxmox.sign_in": False}}

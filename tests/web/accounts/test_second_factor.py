@@ -66,7 +66,8 @@ async def test_a_half_login_expires(lab, monkeypatch):
 
 async def test_few_half_logins_are_kept(lab, monkeypatch):
     monkeypatch.setattr(account_sign_in, "MOST_HALF_LOGINS", 1)
-    first, second = await halfway(lab), await halfway(lab)
+    first = await halfway(lab)
+    second = await halfway(lab)
     assert [(await one.enter("123456")).status_code for one in (first, second)] == [401, 303]
 
 
@@ -110,7 +111,8 @@ async def test_a_code_waits_for_the_quorum(lab):
     await lab.give(ANNA, "view")
     with lab.cluster.edit() as state:
         state.accounts[ANNA].tfa = "totp"
-    browser, readings = lab.browser(), lab.parts.store.read(node_readings.everyone)
+    browser = lab.browser()
+    readings = lab.parts.store.read(node_readings.everyone)
     await browser.sign_in(ANNA, ANNAS_PASSWORD)
     await lab.parts.store.write(lambda db: node_readings.replace_all(db, {}))
     for _ in range(10):  # These are no failed attempts.

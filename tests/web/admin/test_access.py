@@ -16,7 +16,8 @@ async def test_an_admin_ends_sessions_and_tokens(tmp_path: Path) -> None:
     """The page lists them, and they are refused from the next request on."""
     config = load_config(config_in(tmp_path, auth="on"), {"STATE_DIRECTORY": str(tmp_path / "state")})
     async with open_parts(config, {}) as parts:
-        client, url = create_app(parts).test_client(), config.server.public_url
+        client = create_app(parts).test_client()
+        url = config.server.public_url
 
         async def signed_in(name: str, role: Role) -> dict[str, str]:
             link = await auth.create_sign_in_link(parts.store, url, user=User(name=name, role=role))
@@ -25,7 +26,8 @@ async def test_an_admin_ends_sessions_and_tokens(tmp_path: Path) -> None:
             assert session is not None
             return {"Cookie": f"{auth.COOKIE}={session.reveal()}", "Host": "127.0.0.1:8080", "Origin": url}
 
-        anna, ben = await signed_in("anna", Role.ADMIN), await signed_in("ben", Role.VIEW)
+        anna = await signed_in("anna", Role.ADMIN)
+        ben = await signed_in("ben", Role.VIEW)
         token = await auth.create_token(parts.app_state, "ci", by="a test")
         ci = {"Authorization": f"Bearer {token.reveal()}"}
 

@@ -58,7 +58,9 @@ def app(config: Config, store: Store, doctor: Doctor) -> QuartTrio:
     @app.before_request
     async def before() -> None:
         """What the gate would say of a visitor."""
-        g.visitor, g.actor, g.auth_off = NOBODY, "a test", True
+        g.visitor = NOBODY
+        g.actor = "a test"
+        g.auth_off = True
 
     notifier = Notifier(AppState(store, ChangeSignal()), (), config.dashboard_url)
     types = ServerTypes(config.paths.server_types)

@@ -64,7 +64,8 @@ async def test_the_cluster_decides_whether_the_clock_needs_attention(parts):
     await parts.app_state.change(lambda change: change.note(row, now() + timedelta(weeks=6)))
     checks = parts.admin.background_checks
     for ahead, count in ((3600, 1), (0, 0)):
-        checks.clock, checks.clock_compared_at = check_clock_difference(ahead, "the cluster"), now()
+        checks.clock = check_clock_difference(ahead, "the cluster")
+        checks.clock_compared_at = now()
         status = status_view(parts)
         assert [one["name"] for one in status["health"]["attention"]].count("clock") == count
         assert [one["name"].lower() for one in status["problems"]].count("clock") == count

@@ -144,7 +144,8 @@ async def test_quorum_lost_during_a_join_is_a_warning(tmp_path: Path) -> None:
     async with open_lab(tmp_path) as lab:
         lab.cluster.add_cluster_node("pve5", f"{NET}.5", online=False)
         with lab.cluster.edit() as state:
-            state.nodes["pve5"].votes, state.expected_votes = 2, 4
+            state.nodes["pve5"].votes = 2
+            state.expected_votes = 4
         assert "quorum" in [one["name"] for one in await problems(lab)]
         await change_nodes(lab)
         assert await problems(lab) == []
@@ -159,7 +160,8 @@ async def problems(lab: Lab) -> list[Any]:
 async def test_a_check_in_progress(tmp_path: Path) -> None:
     """The page shows it, and another request waits for its end."""
     async with open_lab(tmp_path) as lab:
-        lock, answers = lab.parts.monitoring.cluster_monitor.lock, []
+        lock = lab.parts.monitoring.cluster_monitor.lock
+        answers = []
 
         async def ask() -> None:
             answers.append((await lab.ask("POST", "/api/cluster", json={})).status_code)
@@ -234,7 +236,8 @@ async def test_cancelling_the_return_of_guests_pauses_the_renewal(
         async def cancel(*_: object) -> Operation:
             return operation
 
-        lab, path = Lab(Cluster(tmp_path), parts), f"/api/operations/{operation.id}/cancel"
+        lab = Lab(Cluster(tmp_path), parts)
+        path = f"/api/operations/{operation.id}/cancel"
         with monkeypatch.context() as running:
             running.setattr(parts.operations, "cancel", cancel)
             assert (await lab.ask("POST", path)).status_code == 200

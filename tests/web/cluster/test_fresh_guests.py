@@ -16,7 +16,8 @@ async def test_two_checks_follow_a_recovery_of_guests(
     parts, nursery, mock_clock, monkeypatch, ends_during_a_check
 ):
     """Proxmox VE can still list a guest as stopped in the first one, and in one that is hurried."""
-    looks, may_answer = [], trio.Event()
+    looks = []
+    may_answer = trio.Event()
 
     async def observe(self, *, is_routine):
         looks.append(trio.current_time())

@@ -75,7 +75,8 @@ async def test_lists_the_sources_and_one_level_with_sums(parts, host):
 
 async def test_each_listed_name_is_printable_and_downloads(parts, host, monkeypatch):
     monkeypatch.setattr(reading, "BATCH", 2)
-    following, contents = "/api/hosts/1/files?path=/srv&limit=3", []
+    following = "/api/hosts/1/files?path=/srv&limit=3"
+    contents = []
     while following:
         page = await (await get(parts, following)).get_json()
         following = page["next"]
@@ -295,7 +296,8 @@ async def test_a_search_reads_once_what_versions_share(parts, host, monkeypatch)
     shared = {f"etc/many/{number}": Entry() for number in range(1000)}
     for number in range(3):
         await add_snapshot(parts, host, shared | {f"etc/many/500-{number}": Entry()})
-    reads, chunk = [], ChunkReader.chunk
+    reads = []
+    chunk = ChunkReader.chunk
     monkeypatch.setattr(ChunkReader, "chunk", lambda self, one: reads.append(one) or chunk(self, one))
     assert await matches(parts, "500-0") == {"/etc/many/500-0": "snapshot-4"}
     assert len(reads) == len(set(reads)) > 5
@@ -315,7 +317,9 @@ async def test_an_open_page_searches_again_only_when_a_version_is_new(parts, hos
         response = await client.get("/hosts/1/files?path=host*", headers={"X-Fragment": "main"})
         return await response.get_data(as_text=True)
 
-    first, reads, chunk = await refresh(), [], ChunkReader.chunk
+    first = await refresh()
+    reads = []
+    chunk = ChunkReader.chunk
     monkeypatch.setattr(ChunkReader, "chunk", lambda self, one: reads.append(one) or chunk(self, one))
     assert (await refresh() == first, len(reads)) == (True, 0)
     await add_snapshot(parts, host, {"opt/hostile": Entry()})

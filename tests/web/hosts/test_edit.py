@@ -70,7 +70,8 @@ async def test_changes_only_what_is_given(parts):
     ],
 )
 async def test_a_wrong_value_names_its_field_and_changes_nothing(parts, body, field):
-    host, other = await register(parts, "pve1"), await register(parts, "pve2", 2)
+    host = await register(parts, "pve1")
+    other = await register(parts, "pve2", 2)
     await edit(parts, other, address=ADDRESS | {"cidr": "192.0.2.22/24"})
     await add_cluster_node(parts, "member", "52:54:00:00:00:99")
     status, problem = await edit(parts, host, serial="G6AN1234", **body)

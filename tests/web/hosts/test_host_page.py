@@ -345,7 +345,8 @@ async def test_the_checks_decide_what_to_confirm(
 async def test_the_api_sends_the_checks_as_a_form(parts: Parts) -> None:
     """To the page's script. Other clients get JSON."""
     host = await register(parts, "pve1")
-    client, path = create_app(parts).test_client(), f"/api/hosts/{host.id}/rebuild?dry_run=true"
+    client = create_app(parts).test_client()
+    path = f"/api/hosts/{host.id}/rebuild?dry_run=true"
     form = await client.post(path, json={}, headers={"X-Fragment": "part"})
     assert Page(await form.get_data(as_text=True)).elements[0][1]["id"] == "rebuild-form"
     assert (await client.post(path, json={})).content_type == "application/json"
@@ -492,7 +493,8 @@ async def test_shows_the_last_warning(parts: Parts) -> None:
 async def test_protect_and_unprotect_by_api(parts: Parts) -> None:
     """The page says why a rebuild is blocked, and offers the other action."""
     host = await register(parts, "pve1")
-    client, path = create_app(parts).test_client(), f"/api/hosts/{host.id}/protection"
+    client = create_app(parts).test_client()
+    path = f"/api/hosts/{host.id}/protection"
     for body in ({}, {"reason": " "}, {"reason": "two\nlines"}, {"reason": "x" * 201}):
         answer = await client.put(path, json=body)
         assert (answer.status_code, (await answer.get_json())["field"]) == (422, "reason")

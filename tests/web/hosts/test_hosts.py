@@ -120,7 +120,8 @@ async def test_many_open_pages_are_rendered_once(
         return render(it, **context)
 
     monkeypatch.setattr(rendering.Page, "render", count)
-    client, fragment = create_app(parts).test_client(), {"X-Fragment": "main"}
+    client = create_app(parts).test_client()
+    fragment = {"X-Fragment": "main"}
     await register(parts, "pve1")
     for path, times in (("/", 1), ("/", 1), ("/?q=x", 2), ("/?q=x", 2)):
         await client.get(path, headers=fragment)
@@ -307,7 +308,8 @@ async def test_asks_about_new_machines(parts: Parts) -> None:
     assert "an operator to confirm the machine" in page.text
     client = create_app(parts).test_client()
     for machine in (await (await get(parts, "/api/machines")).get_json())["machines"]:
-        path, body = f"/api/hosts/{machine['host_id']}/machine", {"key": machine["key"]}
+        path = f"/api/hosts/{machine['host_id']}/machine"
+        body = {"key": machine["key"]}
         assert (await client.delete(path, json=body)).status_code == 409
         assert (await client.post(path, json=body)).status_code == 200
     assert Page(await html(parts, "/")).all("data-question") == []

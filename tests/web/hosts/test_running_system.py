@@ -37,7 +37,8 @@ async def test_shows_address_release_and_guests(parts):
     await parts.store.write(
         lambda db: node_readings.replace_all(db, {"pve1": Reading(contact=Contact.ONLINE)})
     )
-    tile, page = Page(await html(parts, "/?view=table")), Page(await html(parts, f"/hosts/{host.id}"))
+    tile = Page(await html(parts, "/?view=table"))
+    page = Page(await html(parts, f"/hosts/{host.id}"))
     assert f"{EVIL} {EVIL} stopped Proxmox VE 9.1.4" in tile.text
     assert f"100 ({EVIL}) running" in page.text
     assert "https://[2001:db8::5]:8006/" in set(tile.all("href")) & set(page.all("href"))

@@ -25,8 +25,9 @@ ATTRIBUTES = struct.Struct("=6Q3I7I")
 FILE = 2
 """Its node; the root's is 1."""
 NAME = "image.iso"
-MNT_FORCE, MNT_DETACH = 1, 2
-"""The first ends every request that waits (fuse_umount_begin in Linux)."""
+# The first ends every request that waits (fuse_umount_begin in Linux).
+MNT_FORCE = 1
+MNT_DETACH = 2
 
 
 class Question(IntEnum):

@@ -142,7 +142,8 @@ async def test_users_can_sign_in_with_a_full_disk(store: Store, app_state: AppSt
     await store.write(lambda db: db.execute("PRAGMA query_only = ON"))
     with pytest.raises(StoreError):
         await create_token(app_state, "another", by="a test")
-    authenticator, tries = Authenticator(app_state, auth=True), []
+    authenticator = Authenticator(app_state, auth=True)
+    tries = []
     store._writer.set_trace_callback(lambda sql: tries.append(sql) if sql == "BEGIN IMMEDIATE" else None)
     for _ in range(3):
         assert await authenticator.authenticate(bearer(token), None) is not None
@@ -152,7 +153,8 @@ async def test_users_can_sign_in_with_a_full_disk(store: Store, app_state: AppSt
 async def test_a_configured_token_is_stored_once(store: Store, app_state: AppState) -> None:
     """Another token with its name replaces it."""
     authenticator = Authenticator(app_state, auth=True)
-    first, second = Secret("a" * 40), Secret("b" * 40)
+    first = Secret("a" * 40)
+    second = Secret("b" * 40)
     for _ in range(2):
         assert await accept_token(app_state, "environment", first)
     assert len(list_tokens(store)) == 1
@@ -164,7 +166,8 @@ async def test_a_configured_token_is_stored_once(store: Store, app_state: AppSta
 
 async def test_a_created_token_can_be_configured(app_state: AppState) -> None:
     """It keeps its role, and the token that was configured before is refused."""
-    authenticator, old = Authenticator(app_state, auth=True), Secret("a" * 40)
+    authenticator = Authenticator(app_state, auth=True)
+    old = Secret("a" * 40)
     await accept_token(app_state, "environment", old)
     created = await create_token(app_state, "ci", by="a test", role=Role.VIEW)
     assert await accept_token(app_state, "environment", created)
@@ -185,7 +188,8 @@ async def test_restart_does_not_undo_a_revocation(app_state: AppState) -> None:
 
 async def test_a_token_ends_when_it_is_no_longer_configured(app_state: AppState) -> None:
     """It is valid again with the configuration. A revoked one is not."""
-    authenticator, token = Authenticator(app_state, auth=True), Secret("a" * 40)
+    authenticator = Authenticator(app_state, auth=True)
+    token = Secret("a" * 40)
     for _ in range(2):
         assert await accept_token(app_state, "environment", token)
         assert await authenticator.authenticate(bearer(token), None) is not None

@@ -278,7 +278,8 @@ async def test_progress_does_not_delay_events(
     autojump_clock: trio.testing.MockClock,
 ) -> None:
     """Nor heartbeats."""
-    files, history = Files(), History()
+    files = Files()
+    history = History()
     files.put("a", 1)
     async with history.stream(downloads=files.downloads) as events, trio.open_nursery() as nursery:
         reader = aiter(events)
@@ -304,7 +305,8 @@ async def test_a_fast_download_causes_few_queries(
     autojump_clock: trio.testing.MockClock,
 ) -> None:
     """About one per frame, not one per block."""
-    files, looks = Files(), 0
+    files = Files()
+    looks = 0
 
     class Watched(History):
         def after(self, last: int) -> list[Activity]:
@@ -340,7 +342,8 @@ def test_no_text_breaks_a_frame(message: str) -> None:
 
 
 def app_streaming(history: History) -> QuartTrio:
-    app, feed = QuartTrio("test"), history.feed()
+    app = QuartTrio("test")
+    feed = history.feed()
 
     @app.get("/events")
     async def events() -> Response:

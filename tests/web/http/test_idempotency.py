@@ -27,7 +27,8 @@ async def read(response: Response) -> tuple[int, Any]:
 
 async def test_repeated_request_gets_the_same_response(parts: Parts) -> None:
     """Also if it arrives while the first one is executed. Another request cannot use its key."""
-    app, responses = create_app(parts), []
+    app = create_app(parts)
+    responses = []
 
     async def send() -> None:
         responses.append(await post(app, "/api/hosts", HOST))
@@ -79,7 +80,8 @@ async def test_the_database_has_no_plain_hash_of_a_request(parts: Parts) -> None
 
 async def test_request_continues_after_its_client_has_gone(parts: Parts) -> None:
     """The client gets the response when it sends the request again."""
-    started, client_gone = trio.Event(), trio.Event()
+    started = trio.Event()
+    client_gone = trio.Event()
     executed = 0
 
     async def work() -> Response:

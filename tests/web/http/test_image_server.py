@@ -223,7 +223,8 @@ async def test_conditions_and_ranges(site: Site, headers: list[str], status: int
     """The table of RFC 9110 §13.2.2, on one persistent connection."""
     async with served(site) as address:
         answer = await ask(address, get("plain", *headers) + get("bytes.only", CLOSE))
-    first, second = answer[: answer.rindex(b"HTTP/1.1 ")], answer[answer.rindex(b"HTTP/1.1 ") :]
+    first = answer[: answer.rindex(b"HTTP/1.1 ")]
+    second = answer[answer.rindex(b"HTTP/1.1 ") :]
     line, fields, body = head_and_body(first)
     assert line.startswith(f"HTTP/1.1 {status} ")
     assert body == {200: site.content["plain"], 206: site.content["plain"][:2]}.get(status, b"")

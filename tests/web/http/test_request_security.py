@@ -330,7 +330,8 @@ async def test_the_role_decides_what_a_user_can_do(store: Store, credential: Any
 
 async def test_repeated_refusals_are_in_the_history_once(store: Store) -> None:
     """Whatever number of requests there are."""
-    app, app_state = QuartTrio("test", static_folder=None), app_state_of(store)
+    app = QuartTrio("test", static_folder=None)
+    app_state = app_state_of(store)
     install(app, SecurityConfig(public_url=f"http://{HERE}"), app_state)
     app.add_url_rule("/api/hosts", "hosts", lambda: "", methods=["POST"])
     viewer = await bearer_of(store, Role.VIEW)

@@ -258,7 +258,8 @@ async def test_an_error_inside_hypercorn_ends_one_connection(caplog: pytest.LogC
         await send({"type": "http.response.body", "body": b"hello"})
 
     caplog.set_level(logging.INFO, "provd")
-    handler, logger = FullDisk(), logging.getLogger("hypercorn.error")
+    handler = FullDisk()
+    logger = logging.getLogger("hypercorn.error")
     logger.addHandler(handler)
     try:
         async with served(app) as address:

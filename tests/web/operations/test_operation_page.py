@@ -294,7 +294,8 @@ async def test_a_download_ends_at_the_newest_line_of_its_start(parts: Parts) -> 
     """New lines do not extend it."""
     await host_in(parts, State.INSTALLING)
     await many_lines(parts, 2)
-    [operation], newest = active(parts), parts.store.read(activity.bounds)[1]
+    [operation] = active(parts)
+    newest = parts.store.read(activity.bounds)[1]
     async with create_app(parts).test_request_context("/"):
         response = download(parts.store, operation, "ndjson")
     await many_lines(parts, 3)

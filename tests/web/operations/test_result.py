@@ -26,7 +26,8 @@ async def test_no_kind_reports_a_plain_success_after_a_problem(parts):
     rebuild = parts.store.read(lambda db: operations.get(db, 1))
     failed = evolve(parts.sequencer.rows(rebuild)[0], outcome=Outcome.FAILED, detail="no room")
     for kind in Kind:
-        done, title = evolve(rebuild, kind=kind, reason=Reason("")), TRAITS[kind].done.format(host="pve1")
+        done = evolve(rebuild, kind=kind, reason=Reason(""))
+        title = TRAITS[kind].done.format(host="pve1")
         assert result_of(done, []).title == title
         for result in (result_of(done, [failed]), result_of(evolve(done, reason=Reason("no room")), [])):
             assert result.title == f"{title}, with problems"

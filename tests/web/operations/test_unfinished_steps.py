@@ -11,7 +11,8 @@ async def test_dismisses_one_step(parts):
         await parts.app_state.change(
             lambda change, step=step: unfinished_steps.put_failure(change.db, host.id, step, "failed")
         )
-    client, path = create_app(parts).test_client(), f"/api/hosts/{host.id}/leftovers"
+    client = create_app(parts).test_client()
+    path = f"/api/hosts/{host.id}/leftovers"
 
     assert (await client.delete(f"{path}/network", json={})).status_code == 404
     assert (await client.delete(f"{path}/profile", json={})).status_code == 204

@@ -52,7 +52,8 @@ def changed(guest, nodes=3, **changes):
 
 async def test_a_cluster_with_one_gap(parts):
     await register(parts, "a-new-one", 9)
-    found, page = overview(parts), Page(await html(parts, "/"))
+    found = overview(parts)
+    page = Page(await html(parts, "/"))
     assert found.state == StatusTile(Tone.GOOD, "3 nodes online, 8 guests running, 1 stopped")
     assert found.updates == StatusTile(Tone.BUSY, "3 nodes have updates", "No schedule")
     assert found.recovery == StatusTile(Tone.WARNING, "8 of 9 guests would come back", "pve3 is at risk")
@@ -148,7 +149,8 @@ async def test_a_tile_shows_the_step_of_an_update(parts):
 
 
 async def test_the_timeline_draws_only_what_provd_has_watched(parts):
-    earlier, at = NodeHistory(parts.store), now() - timedelta(days=27)
+    earlier = NodeHistory(parts.store)
+    at = now() - timedelta(days=27)
     for contact in (Contact.ONLINE, Contact.OFFLINE, Contact.ONLINE, Contact.UNKNOWN, Contact.ONLINE, None):
         for _ in range(0, 360, 2):
             at += timedelta(minutes=2)
@@ -280,7 +282,8 @@ async def test_a_page_works_out_each_answer_once(parts, monkeypatch, path):
 
 async def test_a_time_in_which_no_node_answered_is_no_outage(parts):
     assert "its own network" not in await html(parts, "/")
-    earlier, at = NodeHistory(parts.store), now() - timedelta(days=27)
+    earlier = NodeHistory(parts.store)
+    at = now() - timedelta(days=27)
     for contact in (Contact.ONLINE, Contact.SILENT, Contact.ONLINE):
         at += timedelta(minutes=2)
         dead = Reading(contact=Contact.OFFLINE if contact is Contact.ONLINE else contact)

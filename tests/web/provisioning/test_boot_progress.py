@@ -30,7 +30,8 @@ from provd.web.http import errors, request_security
 from provd.web.http.request_security import Plane
 from provd.web.provisioning.boot_progress import blueprint, boot_progress_view, progress_view
 
-MAC, UNKNOWN_MACHINE = Mac("52:54:00:00:00:01"), Mac("52:54:00:00:00:99")
+MAC = Mac("52:54:00:00:00:01")
+UNKNOWN_MACHINE = Mac("52:54:00:00:00:99")
 REST = ["report", "phone_home", "ready"]
 """What provd hears of on its web server alone, whatever else it serves."""
 EVIL = "<script>alert('1')</script>"

@@ -76,7 +76,8 @@ def node(name, *guests, disk=(), machine=(), **effects):
 
 
 def homelab():
-    no_job, excluded = Cause(GapReason.NO_JOB, storage="nas"), Cause(GapReason.EXCLUDED, storage="nas")
+    no_job = Cause(GapReason.NO_JOB, storage="nas")
+    excluded = Cause(GapReason.EXCLUDED, storage="nas")
     left_out = VolumeForecast(key="scsi1", name="tank:vm-112-disk-1", origin=Origin.NOTHING, cause=excluded)
     return [
         node("pve1", guest(100, "router", minutes=540), guest(105, "provd", minutes=540), stops=(PROVD,)),
@@ -98,7 +99,8 @@ def homelab():
 
 def cluster(results):
     """For a sheet. Each node has three disks."""
-    router, tank = ip_address("192.168.20.1"), (Content(ZFS, "tank"),)
+    router = ip_address("192.168.20.1")
+    tank = (Content(ZFS, "tank"),)
     system = Disk(
         device="/dev/sda",
         model="Samsung SSD 870 EVO 500GB",

@@ -21,7 +21,8 @@ OTHER = Mac("02:00:00:00:00:99")
 
 
 async def test_another_card_of_the_dead_node_is_offered_only_for_that_node(parts):
-    dead, neighbor = await register(parts, "pve1"), await register(parts, "pve2", 2)
+    dead = await register(parts, "pve1")
+    neighbor = await register(parts, "pve2", 2)
     machine = Identity(links=(Link("lan", dead.mac), Link("san", OTHER)))
     await parts.store.write(lambda db: node_machines.put(db, NodeMachine(name="pve1", machine=machine)))
     await sighted(parts, OTHER, "192.0.2.7", "PXE")
@@ -34,7 +35,8 @@ async def test_another_card_of_the_dead_node_is_offered_only_for_that_node(parts
     ("bios", "is_unused", "result"), [(True, False, WARNING), (False, False, WARNING), (True, True, OK)]
 )
 async def test_only_the_firmware_of_the_new_machine_counts(parts, bios, is_unused, result):
-    dead, spare = await register(parts, "pve3"), await register(parts, "spare", 2)
+    dead = await register(parts, "pve3")
+    spare = await register(parts, "spare", 2)
     for host in (dead, spare):
         parts.baremetal.loader_records.set_secure_boot(host, False)
     reader = parts.recovery.replace_starter.reader

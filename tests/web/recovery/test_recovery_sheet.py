@@ -96,7 +96,8 @@ def test_it_says_what_the_backups_depend_on_and_what_has_none():
 
 
 async def test_each_form_has_the_stored_facts_and_no_secret(cluster_node, capsys):
-    parts, secret = cluster_node.parts, "hunter2"
+    parts = cluster_node.parts
+    secret = "hunter2"
     parts.proxmox.passwords.configured = Secret(secret)
     cluster_node.files = FILES | {"etc/fstab": f"//nas/a /mnt/a cifs password={secret}", "etc/shadow": HASH}
     await cluster_node.take()

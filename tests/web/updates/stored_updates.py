@@ -19,7 +19,8 @@ from provd.store.monitoring import node_readings
 from provd.store.updates import results, rollouts, schedule
 from web.stored_cluster import add_nodes
 
-OLD, NEW = "6.17.2-1-pve", "6.17.4-2-pve"
+OLD = "6.17.2-1-pve"
+NEW = "6.17.4-2-pve"
 PACKAGES = (
     Package("zfsutils-linux", "2.3.3-pve1", "2.3.4-pve1"),
     Package("pve-manager", "9.1.1", "9.1.4"),
@@ -43,7 +44,8 @@ RESULT = UpdateResult(
 
 async def cluster_of(parts, *answers, days_ago=0, contact=Contact.ONLINE, outsiders=()):
     """One node for each answer. None: provd has not asked it."""
-    hosts, at = await add_nodes(parts, answers, days_ago), now()
+    hosts = await add_nodes(parts, answers, days_ago)
+    at = now()
     names = [*(host.hostname for host in hosts), *outsiders]
 
     def write(db):

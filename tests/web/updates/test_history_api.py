@@ -101,10 +101,12 @@ async def view(parts, path):
 
 
 async def test_lists_each_kind_of_run_page_by_page(parts):
-    following, runs = f"{HISTORY}?limit=4", []
+    following = f"{HISTORY}?limit=4"
+    runs = []
     while following:
         page = await view(parts, following)
-        following, runs = page["next"], runs + page["runs"]
+        following = page["next"]
+        runs = runs + page["runs"]
     assert [one["summary"] for one in runs] == [
         "reboot of pve2, 5 min, done",
         "pve1, 6 min, failed: pve1: no answer",

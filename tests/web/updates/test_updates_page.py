@@ -96,7 +96,8 @@ async def test_no_pending_package_does_not_mean_up_to_date(parts, answer, more, 
 
 
 async def test_offers_the_free_repository_where_it_helps(parts):
-    without, broken = evolve(CURRENT, has_pve_repository=False), evolve(CURRENT, apt_errors=("broken",))
+    without = evolve(CURRENT, has_pve_repository=False)
+    broken = evolve(CURRENT, apt_errors=("broken",))
     hosts = await cluster_of(parts, UNSUBSCRIBED, without, broken, OUTDATED)
 
     async def offered(**profile):
@@ -132,7 +133,8 @@ async def test_guests_that_were_not_read_are_unknown(parts):
 
 
 async def test_a_plan_is_made_on_demand_and_holds_only_in_its_situation(nursery, mock_clock):
-    asked, told = [], []
+    asked = []
+    told = []
 
     async def plan(host_id):
         asked.append(host_id)

@@ -40,11 +40,14 @@ LONGEST_FILE = 127
 
 MAGIC = b"\x63\x82\x53\x63"
 HEADER = struct.Struct("!BBBBIHH4s4s4s4s16s64s128s4s")
-BOOTREQUEST, BOOTREPLY = 1, 2
-ETHERNET, ETHERNET_LENGTH = 1, 6
+BOOTREQUEST = 1
+BOOTREPLY = 2
+ETHERNET = 1
+ETHERNET_LENGTH = 6
 NOBODY = IPv4Address(0)
 
-PAD, END = 0, 255
+PAD = 0
+END = 255
 REQUESTED_ADDRESS = 50
 OVERLOAD = 52
 MESSAGE_TYPE = 53
@@ -176,7 +179,8 @@ def parse(data: bytes) -> DhcpRequest:
 
 def collect_options(area: bytes, options: dict[int, bytes]) -> None:
     """Add the options of `area` to `options`. Repeated ones are joined (RFC 3396 §7). Raises `BadPacket`."""
-    at, end = 0, len(area)
+    at = 0
+    end = len(area)
     while at < end:
         code = area[at]
         if code == END:
@@ -219,7 +223,8 @@ def _user_classes(value: bytes) -> tuple[bytes, ...]:
 
     A value without valid prefixes, as iPXE sends it, is a single class.
     """
-    classes, at = [], 0
+    classes = []
+    at = 0
     while at < len(value):
         after = at + 1 + value[at]
         if value[at] == 0 or after > len(value):

@@ -43,7 +43,8 @@ The transaction ids are fixed: a proxy with loop detection, such as provd, treat
 repeated packet.
 """
 
-SERVER, CLIENT = ("255.255.255.255", 67), 68
+SERVER = ("255.255.255.255", 67)
+CLIENT = 68
 DISCARD = 9
 LARGEST = 2048
 MOST_OFFERS = 200

@@ -53,9 +53,12 @@ and a Supermicro X11SSE-F does not fail with PXE-E18."""
 FIRST_PRIORITY = bytes([1, 1, 1])
 """Option 175 for iPXE: prefer this offer to a boot file from the LAN's DHCP server (DHCP_EB_PRIORITY)."""
 
-HTTP, BZIMAGE, EFI = 0x13, 0x18, 0x24
-"""iPXE feature numbers (features.h). The version, 0xeb, is unreliable: iPXE 1.21.1 in Debian 13 reports
-1.0.0, and a check of it would load iPXE in a loop."""
+# iPXE feature numbers (features.h). The version, 0xeb, is unreliable: iPXE 1.21.1 in Debian 13 reports 1.0.0,
+# and a check of it would load iPXE in a loop.
+HTTP = 0x13
+BZIMAGE = 0x18
+EFI = 0x24
+
 
 BOOT_LOOP = "iPXE boot loop: it loaded iPXE three times and never requested its script"
 
@@ -144,7 +147,9 @@ class PxeRequest:
 
     def contact(self, outcome: str) -> BootContact:
         """Return the boot step to record for this request, with a message that ends in `outcome`."""
-        ipxe, port, ciaddr = self.client.ipxe, self.arrival.dhcp_port, self.request.ciaddr
+        ipxe = self.client.ipxe
+        port = self.arrival.dhcp_port
+        ciaddr = self.request.ciaddr
         question = "its script" if ipxe else QUESTIONS[port]
         return BootContact(
             mac=self.request.mac,
@@ -268,7 +273,8 @@ def _answer(
     pxe_request: PxeRequest, policy: Policy, ports: Ports, *, file: str, outcome: str
 ) -> ReplyDecision:
     """Build the proxy DHCP reply that names `file` as the boot file, with its destination and boot step."""
-    request, arrival = pxe_request.request, pxe_request.arrival
+    request = pxe_request.request
+    arrival = pxe_request.arrival
     offer = arrival.dhcp_port is DhcpPort.DHCP
     # iPXE accepts only PXEClient in the offer of a proxy, whatever it sent itself (dhcp.c).
     ipxe = pxe_request.client.ipxe

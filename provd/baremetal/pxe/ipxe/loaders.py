@@ -51,7 +51,8 @@ class IpxeVersion:
     def parse(cls, text: str) -> "IpxeVersion | None":
         """Extract release and commit date from an iPXE version string. Returns None if it has neither."""
         text = re.sub(r"[^ -~]", "?", text.strip())[:80]
-        day, release = _DATE.search(text), _RELEASE.match(text)
+        day = _DATE.search(text)
+        release = _RELEASE.match(text)
         committed = None
         if day is not None:
             try:

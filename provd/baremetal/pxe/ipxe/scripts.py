@@ -205,7 +205,8 @@ def installer_script(
     live.img. The script boots the local disk after six failed attempts. Raises `Invalid` for values that are
     unsafe in an iPXE script.
     """
-    base, name = _safe_url(base_url), parse_hostname(hostname)
+    base = _safe_url(base_url)
+    name = parse_hostname(hostname)
     load = _LOAD[form].format(arguments=" ".join([KERNEL_ARGUMENTS, *arguments]))
     return LOAD_WITH_RETRIES.format(
         purpose=f"install Proxmox VE on {name}",

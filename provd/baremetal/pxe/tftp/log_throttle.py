@@ -4,8 +4,9 @@ import logging
 
 import trio
 
-LINES, LINES_PERIOD = 200, 10.0
-"""At most this many lines per period, in seconds."""
+# At most this many lines per period, in seconds.
+LINES = 200
+LINES_PERIOD = 10.0
 
 
 class LogThrottle:
@@ -25,7 +26,8 @@ class LogThrottle:
         if now >= self._until:
             if self._said > LINES:
                 self._log.info("suppressed %d log lines about TFTP", self._said - LINES)
-            self._until, self._said = now + LINES_PERIOD, 0
+            self._until = now + LINES_PERIOD
+            self._said = 0
         self._said += 1
         if self._said <= LINES:
             self._log.log(level, message, *args)

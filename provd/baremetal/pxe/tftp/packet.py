@@ -22,7 +22,9 @@ from provd.domain.errors import BadPacket
 
 HEADER = struct.Struct("!HH")
 """Opcode and block number, or opcode and error code: the first four bytes of DATA, ACK and ERROR."""
-DATA, ACK, ERROR = 3, 4, 5
+DATA = 3
+ACK = 4
+ERROR = 5
 
 FACTORY = TftpPacketFactory()
 REQUESTS = {b"\0\1": TftpPacketRRQ, b"\0\2": TftpPacketWRQ}

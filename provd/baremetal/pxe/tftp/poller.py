@@ -46,7 +46,8 @@ class Poller:
     def watch(self, fd: int, on_readable: Handler, on_tick: Handler) -> None:
         """Call `on_readable` for each datagram or error, and `on_tick` regularly. Raises OSError."""
         self._epoll.register(fd, select.EPOLLIN)
-        self._readers[fd], self._tickers[fd] = on_readable, on_tick
+        self._readers[fd] = on_readable
+        self._tickers[fd] = on_tick
         self._busy.set()
 
     def forget(self, fd: int) -> None:
@@ -65,7 +66,8 @@ class Poller:
 
         It yields to Trio regularly, and polls briefly before it sleeps if clients answer quickly.
         """
-        poll, readers = self._epoll.poll, self._readers
+        poll = self._epoll.poll
+        readers = self._readers
         checkpoint_at = idle_since = spin_seconds = 0.0
         while True:
             ready = poll(0, BATCH)

@@ -233,7 +233,8 @@ class TftpServer:
         """
         size: int | None = len(content)
         if request.mode == "netascii":
-            content, size = netascii(content), None
+            content = netascii(content)
+            size = None
         terms = negotiate(request.options, size=size, bounds=self.limits.bounds)
         if not terms.answer and not self.first_blocks.allows(datagram.peer[0]):
             return

@@ -43,7 +43,9 @@ MOST_BYTES = 65_000
 UNABLE_TO_SEGMENT = frozenset({EINVAL, EIO, EMSGSIZE})
 """The errors which mean that a block exceeds the MTU, or the driver does not support segmentation."""
 
-read, write, writev = os.read, os.write, os.writev
+read = os.read
+write = os.write
+writev = os.writev
 
 FIRST_ACK = HEADER.pack(ACK, 0)
 
@@ -94,7 +96,8 @@ class Transfer:
         self._sock = sock
         self._fd = sock.fileno()
         """For os.read and os.write, which are faster than the socket's methods."""
-        self._blocks, self._window = blocks_of(content, terms.blksize), terms.windowsize
+        self._blocks = blocks_of(content, terms.blksize)
+        self._window = terms.windowsize
         self._last = self._blocks.last
         self._per_write = 1
         """Blocks per write. More than one if the kernel supports UDP segmentation."""
@@ -173,7 +176,8 @@ class Transfer:
     def end(self, outcome: TransferOutcome, reason: str = "") -> None:
         """End the transfer. Only the first call counts."""
         if self.outcome is None:
-            self.outcome, self.reason = outcome, reason
+            self.outcome = outcome
+            self.reason = reason
             self._awaited = None
             self.over.set()
 
@@ -266,7 +270,9 @@ class Transfer:
             self._repeated = False
             return
         if not self._measured:
-            self._measured, self._round_trip, self._deviation = True, seconds, seconds / 2
+            self._measured = True
+            self._round_trip = seconds
+            self._deviation = seconds / 2
         else:
             off = seconds - self._round_trip
             self._deviation += (abs(off) - self._deviation) / 4
@@ -301,7 +307,8 @@ class Transfer:
         until = first + self._window
         if until > self._last:
             until = self._last
-        self._sent, self._sent_at = until, now
+        self._sent = until
+        self._sent_at = now
         packet, self._awaited = exchange(self._blocks, until)
         try:
             if until - first == 1:

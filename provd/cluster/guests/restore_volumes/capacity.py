@@ -67,7 +67,8 @@ class RestoreCandidate:
             for storage in self.other_storages() if self._is_short(recipe, copy.storage) else ():
                 moved = self._for_container(places | {copy.key: storage})
                 if storage in self.free and not self._is_short(moved, storage):
-                    recipe, places[copy.key] = moved, storage
+                    recipe = moved
+                    places[copy.key] = storage
                     break
         return recipe
 
@@ -88,7 +89,10 @@ class RestoreCandidate:
         """Describe the temporary copies that cannot be avoided, and are not known to fit."""
         if not any(volume.slot in self.storages for volume in self.backup.volumes) or self.single_disks():
             return None
-        recipe, sentences, advice, is_known = self.best(), [], [], False
+        recipe = self.best()
+        sentences = []
+        advice = []
+        is_known = False
         for storage in sorted({copy.storage for copy in recipe.temporary}):
             keys = listed([copy.key for copy in recipe.temporary if copy.storage == storage])
             needs = recipe.needs(storage)

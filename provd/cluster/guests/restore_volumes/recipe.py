@@ -96,7 +96,8 @@ def for_container(
     places = _places(guest, wanted, spare, storages) | {
         saved.key: storages[wanted[0].slot] for saved in skipped
     }
-    places, allocations = places | dict(spare_on), []
+    places = places | dict(spare_on)
+    allocations = []
     words = ["pct", "restore", str(guest.vmid), backup.volume, *_INERT]
     words += ["--unprivileged", str(int(is_true(guest.config.settings.get("unprivileged"))))]
     for saved in (*wanted, *spare):
@@ -136,10 +137,12 @@ def _mount_point(
     restored: Collection[str],
 ) -> Allocation:
     """Return the size and needed space of the new volume for one mount point of a container's backup."""
-    is_temporary, is_thin = saved.slot not in restored, storage.type in sizes.THIN_TYPES
+    is_temporary = saved.slot not in restored
+    is_thin = storage.type in sizes.THIN_TYPES
     today = next((disk for disk in guest.disks if disk.key == saved.slot and disk.storage), None)
     volume = today or Volume(saved.slot, "", saved.size, shared=False)
-    expected, most = sizes.expected_size(volume, backup, storage), sizes.most_data(backup)
+    expected = sizes.expected_size(volume, backup, storage)
+    most = sizes.most_data(backup)
     if is_temporary and not volume.size:
         expected = max(expected, sizes.image_for(backup.size))
     needs = (
@@ -196,7 +199,8 @@ def for_machine(
             f"its cloud-init drive is in the way. Each start writes that anew, so run "
             f"`pvesm free {blocked[places[wanted[0].key]]}` on {guest.node}, and repeat the restore"
         )
-    words, moves = ["qm", "create", str(guest.vmid), "--archive", backup.volume, *_INERT], {}
+    words = ["qm", "create", str(guest.vmid), "--archive", backup.volume, *_INERT]
+    moves = {}
     is_as_saved = all(places[disk.key] == disk.storage for disk in largest_first)
     first_places = places
     if not is_as_saved or any(drive.storage not in usable for drive in drives):

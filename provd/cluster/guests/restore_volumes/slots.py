@@ -44,7 +44,8 @@ def _slots(guest: StoredGuest, saved: GuestConfig) -> Mapping[str, str]:
 
     A name alone is weak evidence, because a restore numbers disks anew.
     """
-    today, is_machine = guest.config, guest.kind == "qemu"
+    today = guest.config
+    is_machine = guest.kind == "qemu"
     in_both = saved.settings.keys() & today.settings.keys()
     signs: list[Callable[[Volume, Volume], bool]] = [
         lambda old, new: not is_machine and _path(saved, old).strip("/") == _path(today, new).strip("/"),

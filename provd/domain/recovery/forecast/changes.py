@@ -75,14 +75,17 @@ def compare(known: Known | None, forecasts: Sequence[NodeForecast], at: datetime
     A new or worse flaw other than a loss waits for a later round to confirm it. The first result is told at
     once, without its notes.
     """
-    old, news = known or Known(), dict[str, Flaw]()
-    told, suspected = dict[str, Told](), dict[str, datetime]()
+    old = known or Known()
+    news = dict[str, Flaw]()
+    told = dict[str, Told]()
+    suspected = dict[str, datetime]()
     is_away = any(forecast.problem for forecast in forecasts)
     current = [forecast for forecast in forecasts if not forecast.problem]
     for key, flaw in _flaws(current).items():
         can_wait = is_away and flaw.severity in (Severity.OBSTACLE, Severity.NOTE)
         latest = at + (WHILE_AWAY if can_wait else CONFIRM_AFTER)
-        before, due = old.told.get(key), min(old.suspected.get(key, latest), latest)
+        before = old.told.get(key)
+        due = min(old.suspected.get(key, latest), latest)
         if before is not None and before.severity.rank <= flaw.severity.rank:
             # Unknown is no improvement.
             told[key] = Told(before.severity if flaw.severity is Severity.UNKNOWN else flaw.severity, at)

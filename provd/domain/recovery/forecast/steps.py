@@ -40,14 +40,14 @@ class Exposed:
 def step_for(cause: Cause, exposed: Sequence[Exposed]) -> Remedy:
     """Return the message, advice and shell commands that fix this cause for the exposed volumes."""
     guests = sorted({item.guest.vmid: item.guest for item in exposed}.values(), key=lambda guest: guest.vmid)
-    names, nodes = (
-        listed([guest.label for guest in guests], MOST_NAMED),
-        sorted({item.node for item in exposed}),
-    )
+    names = listed([guest.label for guest in guests], MOST_NAMED)
+    nodes = sorted({item.node for item in exposed})
     each = (f"{item.volume.key} of {item.guest.label} ({item.volume.name})" for item in exposed)
     volumes = listed(list(dict.fromkeys(each)), MOST_NAMED)
-    subject, lack = cause.subject, f"There is no recent and complete backup of {names}"
-    job, run = f"/cluster/backup/{subject}", tuple(_back_up(guests, cause.storage))
+    subject = cause.subject
+    lack = f"There is no recent and complete backup of {names}"
+    job = f"/cluster/backup/{subject}"
+    run = tuple(_back_up(guests, cause.storage))
 
     def pvesh(*arguments: str) -> tuple[Command, ...]:
         """Return a `pvesh` command for the first guest's node, followed by the commands that back the guests
@@ -260,7 +260,8 @@ def _include(guest: GuestForecast, exposed: Sequence[Exposed]) -> Iterator[Comma
     They lift a container's protection meanwhile, and reboot it if it runs. Each command reads the volume
     itself, because that may have moved since the forecast.
     """
-    program, vmid = program_of(guest.kind), guest.vmid
+    program = program_of(guest.kind)
+    vmid = guest.vmid
     if is_locked := _refuses_edits(guest):
         yield Command(guest.node, f"pct set {vmid} --protection 0")
     for key in sorted({item.volume.key for item in exposed if item.guest.vmid == vmid}):

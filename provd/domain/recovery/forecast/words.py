@@ -86,7 +86,8 @@ def headline(forecast: NodeForecast) -> str:
     if not forecast.scenarios:
         return f"If {forecast.node} died tonight: unknown"
     results = {scenario.failure: summary([scenario]) + _reset(scenario) for scenario in forecast.scenarios}
-    disk, machine = results.get(Failure.SYSTEM_DISK), results.get(Failure.MACHINE)
+    disk = results.get(Failure.SYSTEM_DISK)
+    machine = results.get(Failure.MACHINE)
     text = f"If {forecast.node} died tonight: {disk or machine}"
     if disk and machine and disk != machine:
         text = (
@@ -105,7 +106,8 @@ def answers(forecast: NodeForecast) -> dict[str, str]:
 
 def _answer(forecast: NodeForecast, scenario: Scenario) -> str:
     """Return the answer for one failure, like `all 3 guests come back from usb (up to 10 h old)`."""
-    text, outcomes = summary([scenario]), [guest.outcome for guest in scenario.guests]
+    text = summary([scenario])
+    outcomes = [guest.outcome for guest in scenario.guests]
     back = [guest for guest in scenario.guests if guest.outcome is GuestOutcome.COMES_BACK]
     dying = {
         volume.cause.subject

@@ -10,7 +10,10 @@ from provd.host_os.config_backup.tar import Entry, Files
 from provd.proxmox.read.guest_config import GuestConfig, is_true
 from provd.proxmox.read.guests import StorageDefinition, StoredGuest
 
-HA, REPLICATION, STORAGE, KEYS = "ha/resources.cfg", "replication.cfg", "storage.cfg", "priv/authorized_keys"
+HA = "ha/resources.cfg"
+REPLICATION = "replication.cfg"
+STORAGE = "storage.cfg"
+KEYS = "priv/authorized_keys"
 CLUSTER_ID = "cluster-id"
 """A file that pmxcfs creates since Proxmox VE 9.3, and lets nobody write."""
 

@@ -38,7 +38,8 @@ async def restore(run: Run, plan: RestorePlan, new: SystemFiles) -> Sequence[str
 
     Returns what it changed. If a promised package fails, it does the rest, and then raises `ProfileFailed`.
     """
-    chosen, present = plan.packages(new.release), installed(new)
+    chosen = plan.packages(new.release)
+    present = installed(new)
     promised = chosen.unmet(present, PackageOutcome.CARRIED)
     wanted = [*promised, *chosen.unmet(present, PackageOutcome.IF_OFFERED)]
     failed, problem = await _install(run, plan, new, wanted) if wanted else (set(), "")
@@ -93,7 +94,8 @@ async def _install(
             raise ProfileFailed(cause(done))
         missing = set(done.stdout.split())
         names = sorted(missing & free)
-        failed, free = failed | (missing - free), set()
+        failed = failed | (missing - free)
+        free = set()
         problems += [cause(done)] if missing.difference(names) else []
     return failed, ". ".join(problems)
 

@@ -97,7 +97,8 @@ def installed(system: SystemFiles) -> Mapping[str, InstalledPackage]:
     They have no versions and no sources if an earlier release saved the system, or it was read through the
     API.
     """
-    offered, manual = offers(system.read("provd/offers")), system.names("wanted")
+    offered = offers(system.read("provd/offers"))
+    manual = system.names("wanted")
     details = {
         row[0]: row for line in system.lines("provd/packages") if (row := [*line.split("\t"), *[""] * 3])
     }
@@ -283,7 +284,8 @@ def choose(
         lost |= more
     if restore is not Restore.CLEAN:
         for name in _implied(old, release) - every.keys():
-            every, courses[name] = {**every, name: InstalledPackage(name=name)}, PackageOutcome.CARRIED
+            every = {**every, name: InstalledPackage(name=name)}
+            courses[name] = PackageOutcome.CARRIED
     return Packages(every, courses, is_exact)
 
 
@@ -319,7 +321,8 @@ def _closure(
     following: Callable[[InstalledPackage], frozenset[str]],
 ) -> set[str]:
     """Return the names of the installed `roots`, and of all installed packages that `following` leads to."""
-    reached, waiting = set(), list(roots)
+    reached = set()
+    waiting = list(roots)
     while waiting:
         if (name := waiting.pop()) in every and name not in reached:
             reached.add(name)

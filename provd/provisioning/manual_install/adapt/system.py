@@ -90,7 +90,9 @@ async def _seconds_ahead(run: Run, reference: Clock) -> int:
 
     The reference is read before and after, so a slow answer does not count as a wrong clock.
     """
-    before, own, after = await reference(), parse_time(await run_script(run, TIME)), await reference()
+    before = await reference()
+    own = parse_time(await run_script(run, TIME))
+    after = await reference()
     nearest_reference = min(max(own, before), after)
     ahead = own - nearest_reference
     return ahead if abs(ahead) > TOLERATED_SECONDS else 0

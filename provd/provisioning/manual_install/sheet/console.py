@@ -35,7 +35,8 @@ def console_commands(tag: str, *, lacp: bool) -> list[str]:
     """
     if not (tag or lacp) or not re.fullmatch("[0-9]{0,4}", tag):
         return []
-    commands, port = [f"f={FILE}", "c=$(awk '/bridge-ports/ {print $2}' $f)"], "$c"
+    commands = [f"f={FILE}", "c=$(awk '/bridge-ports/ {print $2}' $f)"]
+    port = "$c"
     if lacp:
         commands.append(r'printf "auto bond0\niface bond0\n bond-slaves $c\n bond-mode 802.3ad\n" >>$f')
         port = "bond0"

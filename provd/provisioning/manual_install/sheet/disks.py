@@ -9,7 +9,8 @@ from typing import TypedDict
 from provd.domain.baremetal.hardware import Disk
 from provd.domain.disks.contents import RUNNING_SYSTEM, in_words
 
-GIB, TIB = 1 << 30, 1 << 40
+GIB = 1 << 30
+TIB = 1 << 40
 
 
 class SparedDisk(TypedDict):

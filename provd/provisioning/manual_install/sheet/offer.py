@@ -31,7 +31,8 @@ def usb_stick_advice(facts: RebuildFacts) -> str:
 
     It is empty if that is not possible: for another product than Proxmox VE, or without a cluster.
     """
-    name, has_cluster = facts.host.hostname, facts.survey is not None or facts.restoration.plan is not None
+    name = facts.host.hostname
+    has_cluster = facts.survey is not None or facts.restoration.plan is not None
     if facts.product is not Product.PVE or not has_cluster:
         return ""
     if facts.is_online:

@@ -103,7 +103,8 @@ def _entry(name: str, label: str, value: object, otherwise: str, hint: str = "")
 
 def _system(facts: SheetFacts) -> Iterator[SheetEntry]:
     """Yield the sheet's rows for the release, file system, time zone and password."""
-    layout, major = facts.layout, facts.release.partition(".")[0]
+    layout = facts.layout
+    major = facts.release.partition(".")[0]
     yield _entry(
         "release", "Proxmox VE ISO", facts.release, "the release of your cluster", f"or a later {major}.x"
     )
@@ -122,7 +123,8 @@ def _system(facts: SheetFacts) -> Iterator[SheetEntry]:
 
 def _network(facts: SheetFacts) -> Iterator[SheetEntry]:
     """Yield the sheet's rows for the management NIC, host name, IP address, gateway and DNS server."""
-    address, domain = facts.address, facts.layout.domain or "home.arpa"
+    address = facts.address
+    domain = facts.layout.domain or "home.arpa"
     cabled = "the card with the cable to your nodes' network"
     yield _entry(
         "card",

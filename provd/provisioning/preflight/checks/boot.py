@@ -18,7 +18,8 @@ def boot(facts: RebuildFacts) -> Check | None:
     kept = [disk for disk in facts.disks or () if disk not in erased]
     if isinstance(facts.plan, NoPlan) or not erased or not kept:
         return None
-    system, asks = new_system(facts, facts.plan), facts.installer.boot_mode is BootMode.LIVE
+    system = new_system(facts, facts.plan)
+    asks = facts.installer.boot_mode is BootMode.LIVE
     if obstacles := system.obstacles(erased, kept):
         message = " ".join(f"{obstacle.reason}." for obstacle in obstacles)
         if asks and facts.cluster_node is None:
@@ -39,7 +40,8 @@ def boot(facts: RebuildFacts) -> Check | None:
 
 def new_system(facts: RebuildFacts, plan: InstallPlan) -> NewSystem:
     """Describe the system that `plan` installs, with the machine's firmware mode and its selected disks."""
-    layout, hardware = facts.host.layout, facts.hardware
+    layout = facts.host.layout
+    hardware = facts.hardware
     reported_bios = hardware.bios if hardware else None
     bios = layout.bios if facts.contents and layout is not None else reported_bios
     return NewSystem.of(plan, bios, facts.disk_selection.chosen, facts.disks or ())

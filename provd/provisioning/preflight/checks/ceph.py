@@ -23,7 +23,8 @@ def runs_ceph(facts: RebuildFacts) -> bool:
 
 def osds(facts: RebuildFacts) -> Check | None:
     """Check whether the node runs Ceph, and if so, whether its OSDs survive the rebuild."""
-    survey, node = facts.survey, facts.cluster_node
+    survey = facts.survey
+    node = facts.cluster_node
     if not isinstance(survey, Survey) or node is None:
         return None
     evidence = f"the cluster lists Ceph on {listed(sorted(survey.ceph_nodes or ())) or 'no node'}"
@@ -43,7 +44,9 @@ def packages(facts: RebuildFacts) -> Check | None:
     """Check that the new system can install the release of Ceph that the old one runs."""
     if not isinstance(facts.old_system.risks, Risks) or not facts.old_system.risks.ceph_services:
         return None
-    name, release, profile = "ceph packages", facts.old_system.risks.ceph_release, facts.profile
+    name = "ceph packages"
+    release = facts.old_system.risks.ceph_release
+    profile = facts.profile
     if not release:
         return impossible(name, f"provd could not read which release of Ceph {facts.name} runs.")
     if profile.subscription_key and profile.repositories is None and facts.old_system.risks.ceph_enterprise:

@@ -170,13 +170,15 @@ def release(facts: RebuildFacts) -> Check | None:
     image = facts.installer.image
     if not isinstance(image, str):
         return warning("release", "The release to be installed is unknown.", evidence)
-    new, majors = version_of(image)[0], {_major(version) for version in others.values()}
+    new = version_of(image)[0]
+    majors = {_major(version) for version in others.values()}
     if "releases" in facts.survey.unseen or 0 in majors:
         sentence = f"Not all nodes report their release, so Proxmox VE {image} was not compared."
         return warning("release", sentence, evidence)
     stay = f"an image of Proxmox VE {max(majors)} and make it the default."
     if new < min(majors):
-        age, advice = "older", f"Import {stay}"
+        age = "older"
+        advice = f"Import {stay}"
     elif new > max(majors):
         age = "newer"
         advice = (

@@ -34,7 +34,9 @@ ASKS = "If it is unclear which disk is meant, provd asks before anything is eras
 
 def disks(facts: RebuildFacts) -> Check | None:
     """Check that it is clear and safe which disks the rebuild erases. The evidence lists the known disks."""
-    plan, selection, known = facts.plan, facts.disk_selection, facts.disks
+    plan = facts.plan
+    selection = facts.disk_selection
+    known = facts.disks
     if isinstance(plan, NoPlan):
         return None
     evidence = f"{facts.name} has not reported its disks yet"
@@ -129,7 +131,8 @@ def _unverified_message(facts: RebuildFacts, selection: DiskSelection) -> str:
 
 def _doubts(selection: DiskSelection) -> Iterator[str]:
     """Yield a warning for each selected disk whose name may mean another disk at the next boot."""
-    known, devices = selection.latest.disks, [disk.device for disk in selection.chosen]
+    known = selection.latest.disks
+    devices = [disk.device for disk in selection.chosen]
     for name in selection.names:
         if form_of(name) is NameForm.KERNEL and name not in devices:
             yield (

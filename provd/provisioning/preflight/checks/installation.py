@@ -91,7 +91,8 @@ def network_boot(facts: RebuildFacts) -> Check | None:
 
 def kernel_arguments(facts: RebuildFacts) -> Check | None:
     """Report the kernel arguments that the installer gets, and the node's workarounds that it cannot get."""
-    old, found = facts.machine_system, facts.needs.kernel_arguments
+    old = facts.machine_system
+    found = facts.needs.kernel_arguments
     configured = facts.server_type.installer_arguments if facts.server_type is not None else ()
     passed = kernel_workarounds.merged(found, configured)
     own = software.running_arguments(old) if old is not None else ()
@@ -112,7 +113,8 @@ def kernel_arguments(facts: RebuildFacts) -> Check | None:
         )
     if not sentences:
         return None
-    message, evidence = " ".join(sentences), f"not passed: {listed(left_out)}" if left_out else ""
+    message = " ".join(sentences)
+    evidence = f"not passed: {listed(left_out)}" if left_out else ""
     if not found and not missing:
         return ok("kernel arguments", message, evidence)
     return warning("kernel arguments", message, evidence, _advice(facts) if missing else "")
@@ -120,7 +122,8 @@ def kernel_arguments(facts: RebuildFacts) -> Check | None:
 
 def boot_entry(facts: RebuildFacts) -> Check | None:
     """Warn if nothing shows that the host's NIC can PXE boot, and name the node's other NICs that can."""
-    node, never = facts.install_facts, f"{facts.name} has never booted from provd with {facts.host.mac}"
+    node = facts.install_facts
+    never = f"{facts.name} has never booted from provd with {facts.host.mac}"
     booted = [card for card in node.cards if card.mac in facts.pxe.booted_nics - {facts.host.mac}]
     if facts.pxe.has_network_booted or not (node.unread or node.lacks_boot_entry or booted):
         return None

@@ -28,7 +28,9 @@ def layout(facts: RebuildFacts) -> Check | None:
     It blocks if encryption, other partitions or a storage would be lost, or if the disks are unhealthy or too
     unequal in size.
     """
-    plan, old, choose = facts.plan, facts.host.layout, _how_to_choose(facts)
+    plan = facts.plan
+    old = facts.host.layout
+    choose = _how_to_choose(facts)
     if isinstance(plan, NoPlan):
         return None
     chosen = facts.host.options.filesystem or (facts.server_type and facts.server_type.filesystem)
@@ -79,7 +81,8 @@ def _check_disk_state(facts: RebuildFacts, old: Layout) -> Check | None:
     This applies whichever file system it gets.
     """
     erased = facts.disk_selection.chosen
-    problems, choose = [], _how_to_choose(facts)
+    problems = []
+    choose = _how_to_choose(facts)
     if old.is_encrypted or any(
         content.kind == LUKS for disk in facts.disks or () if disk.system for content in disk.contents or ()
     ):
@@ -153,7 +156,8 @@ def _missing_storage(facts: RebuildFacts, plan: InstallPlan) -> str:
         for storage in storages or ()
         if not storage.disabled and (not storage.nodes or any(map(facts.is_this_host, storage.nodes)))
     }
-    old, new = facts.host.layout, LOCAL_STORAGE[options_key(plan.filesystem)]
+    old = facts.host.layout
+    new = LOCAL_STORAGE[options_key(plan.filesystem)]
     if old is not None and old.filesystem:
         here &= {LOCAL_STORAGE[options_key(old.filesystem)]}
     return "" if new in here else min(here & set(LOCAL_STORAGE.values()), default="")

@@ -29,7 +29,8 @@ def other_node(name: str, lookup: Lookup) -> Check | None:
     This is for every operation that erases the host. Returns None if nothing matches and no cluster lists
     nodes.
     """
-    found, survey = lookup.found, lookup.survey
+    found = lookup.found
+    survey = lookup.survey
     if found is not None and found.cluster_node.former:
         return _unlisted(name, found, "provd no longer manages that cluster")
     if found is not None and not found.cluster_node.is_called(name):

@@ -43,7 +43,8 @@ def nic(facts: RebuildFacts) -> Check | None:
     if facts.install_facts.unread:
         return _unread("nic", facts)
     wanted = facts.plan.management_nic or f"the network card {facts.management_mac}"
-    cards, card = _known_nics(facts), _management_nic(facts)
+    cards = _known_nics(facts)
+    card = _management_nic(facts)
     if cards is None:
         message = f"The management interface is {wanted}. Only the installer can confirm that."
         advice = _nic_advice(facts) if facts.plan.management_nic else ""
@@ -85,7 +86,8 @@ def profile(facts: RebuildFacts) -> Check:
 
     It passes if the old network files are restored, or the profile has no network.
     """
-    interfaces, cards = facts.profile.network, _known_nics(facts)
+    interfaces = facts.profile.network
+    cards = _known_nics(facts)
     old = facts.restoration.plan
     if old is not None and old.has_network:
         return ok("network", "The host gets its network files and the names of its network cards back.")
@@ -171,7 +173,8 @@ def kept_address(facts: RebuildFacts) -> StaticAddress | None:
     """
     if facts.addressing.address_choice.sources:
         return facts.addressing.address_choice.address
-    address, first = facts.install_facts.address, facts.first_network
+    address = facts.install_facts.address
+    first = facts.first_network
     has_tag = first is not None and first.tag is not None  # The installer's lease is from another VLAN.
     has_same_lease = not has_tag and facts.management_mac == facts.host.mac
     if (
@@ -198,7 +201,8 @@ def _installed_ip(facts: RebuildFacts) -> IPAddress | None:
 
 def _has_management_port(facts: RebuildFacts) -> bool:
     """Whether the NIC that the installer uses carries the node's management address now."""
-    card, present = _management_nic(facts), facts.restoration.present
+    card = _management_nic(facts)
+    present = facts.restoration.present
     if card is not None and (card.new_name or card.name) in facts.install_facts.management_ports:
         return True
     return present is not None and installer_nic(facts, present) in old_network.management_ports(present)
@@ -249,7 +253,8 @@ def node_address(facts: RebuildFacts) -> Check | None:
 
     It says whether the node keeps that address, moves to another, or falls back to DHCP.
     """
-    static, wanted = facts.install_facts.address, facts.host.options.address
+    static = facts.install_facts.address
+    wanted = facts.host.options.address
     if facts.cluster_node is None:
         return None
     in_cluster = facts.cluster_node.address if facts.cluster_node.online else None
@@ -327,7 +332,8 @@ def _planned_addresses(facts: RebuildFacts) -> tuple[Sequence[IPInterface], Sequ
     Raises `Invalid` if the network of the profile does not fit.
     """
     static = facts.host.options.address or facts.install_facts.address
-    planned, declared = [static.cidr] if static else [], []
+    planned = [static.cidr] if static else []
+    declared = []
     for interface in facts.profile.network or ():
         if isinstance(address := interface.address, IPInterface):
             planned.append(

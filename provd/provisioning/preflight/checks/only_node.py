@@ -93,7 +93,8 @@ def route_to_provd(facts: RebuildFacts) -> Check | None:
     """
     if not (routers := routers_shut_down(facts)):
         return None
-    name, own = "way to provd", urlsplit(facts.installer.public_url).hostname or ""
+    name = "way to provd"
+    own = urlsplit(facts.installer.public_url).hostname or ""
     message = f"provd at {own} may need {routers[0]} to reach {facts.name}, and shuts that guest down."
     advice = (
         f"Give provd an address in the network of {facts.name}. If that guest is no router, correct it as in "

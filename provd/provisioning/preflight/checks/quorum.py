@@ -11,10 +11,13 @@ from provd.provisioning.preflight.facts import RebuildFacts
 
 def joining(facts: RebuildFacts) -> Check | None:
     """Check that quorum holds from the moment the cluster lists the joining host until it votes."""
-    cluster, rest, node = facts.cluster, facts.rest, facts.cluster_node
+    cluster = facts.cluster
+    rest = facts.rest
+    node = facts.cluster_node
     if cluster is None or rest is None or not rest.nodes or cluster.is_standalone:
         return None
-    name, offline = facts.name, listed(rest.offline)
+    name = facts.name
+    offline = listed(rest.offline)
     new_votes = ClusterEntry(
         votes=node.votes if node else 1, keep_entry=facts.choices.keep_entry
     ).votes_to_join

@@ -78,7 +78,8 @@ def _may_have_unread_tag(facts: RebuildFacts) -> bool:
 
 def _unknown_tag(facts: RebuildFacts) -> Check | None:
     """Return the check `vlan` if provd cannot tell whether the host needs a VLAN tag, and else None."""
-    old, way = facts.restoration.newest, facts.switch_uplinks
+    old = facts.restoration.newest
+    way = facts.switch_uplinks
     message = f"provd cannot tell whether {facts.name} needs a VLAN tag, and sets up none."
     advice = "Go on only if its port on the switch carries the management network without a tag."
     if _may_have_unread_tag(facts):
@@ -101,7 +102,8 @@ def other_vlan(facts: RebuildFacts) -> Check | None:
 
     The restored files would have the new address in place of the former one, in the former VLAN.
     """
-    plan, wanted = facts.restoration.plan, facts.host.options.address
+    plan = facts.restoration.plan
+    wanted = facts.host.options.address
     if plan is None or not plan.has_network or wanted is None or wanted.cidr.ip not in facts.new_addresses:
         return None
     before, after = ({link.tag for link in ways} for ways in (facts.former_uplinks, facts.uplinks))
@@ -121,13 +123,17 @@ def guest_network(facts: RebuildFacts) -> Check | None:
     Without network files or a profile, the network of the first boot stays. A host without a known network is
     compared with another node.
     """
-    first, plan, wanted = facts.first_network, facts.restoration.plan, facts.host.options.address
+    first = facts.first_network
+    plan = facts.restoration.plan
+    wanted = facts.host.options.address
     if first is None or first.tag is None or facts.profile.network or (plan is not None and plan.has_network):
         return None
-    system, way = facts.own_network, facts.uplinks
+    system = facts.own_network
+    way = facts.uplinks
     peer = None if facts.own_network else facts.peer
     if peer is not None and peer.system is not None and wanted is not None:
-        system, way = peer.system, network.uplinks_to(peer.system, wanted.cidr.ip)
+        system = peer.system
+        way = network.uplinks_to(peer.system, wanted.cidr.ip)
     if system is None or keeps_guest_network(system, way, first):
         return None
     return (warning if peer else blocked)(
@@ -144,7 +150,9 @@ def switch_needs(facts: RebuildFacts) -> str:
 
     provd cannot see the switch.
     """
-    way, needs, ports = facts.switch_uplinks, [], facts.install_facts.management_ports
+    way = facts.switch_uplinks
+    needs = []
+    ports = facts.install_facts.management_ports
     if facts.restoration.unread and len(ports) > max(len(way), 1):
         return f"{facts.name} only boots from the network if {listed(sorted(ports))} work without a bond."
     if not way or (
@@ -183,7 +191,8 @@ def uplink(facts: RebuildFacts) -> Check | None:
     untagged = frozenset(link for link in facts.uplinks if not link.tag and not link.is_wireless)
     if old is None or isinstance(facts.plan, NoPlan) or not untagged or _first_boot_has_nics(facts):
         return None
-    card, carriers = installer_nic(facts, old), {link.card for link in untagged}
+    card = installer_nic(facts, old)
+    carriers = {link.card for link in untagged}
     for own in network.addresses(old):
         if facts.plan.address and own.network == facts.plan.address.cidr.network:
             carriers |= {link.card for link in network.uplinks_to(old, own.ip) if not link.tag}
@@ -208,7 +217,8 @@ def cable(facts: RebuildFacts) -> Check | None:
     The installer needs a wired NIC. A bridge without ports leads only to guests, such as a router that has
     the NICs.
     """
-    old, wanted = facts.restoration.newest, facts.host.options.address or facts.install_facts.address
+    old = facts.restoration.newest
+    wanted = facts.host.options.address or facts.install_facts.address
     if old is None or wanted is None or not all(link.is_wireless for link in facts.uplinks):
         return None
     if not any(wanted.cidr.ip in own.network for own in network.addresses(old)):
@@ -237,7 +247,8 @@ def ssh(facts: RebuildFacts) -> Check | None:
 
     The first-boot script opens provd's SSH port. Accounts and the client's settings come back later.
     """
-    old, section = facts.restoration.newest, facts.ssh
+    old = facts.restoration.newest
+    section = facts.ssh
     if old is None:
         return _port_of_peer(facts)
     if section.user != "root" and any(
@@ -258,7 +269,8 @@ def ssh(facts: RebuildFacts) -> Check | None:
 
 def _port_of_peer(facts: RebuildFacts) -> Check | None:
     """Warn if another node accepts SSH only on a custom port, because the new system connects to port 22."""
-    peer, port = facts.peer, facts.ssh.port
+    peer = facts.peer
+    port = facts.ssh.port
     if peer is None or peer.system is None or not _with_port(peer.system, port, SSHD_CONFIG):
         return None
     if _with_port(peer.system, 22, SSHD_CONFIG):

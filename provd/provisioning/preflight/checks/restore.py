@@ -29,8 +29,10 @@ def rebuild_forecast(facts: RebuildFacts) -> RestorePreview | None:
 
 def _installer_forecast(facts: RebuildFacts) -> RestorePreview:
     """Return what the installation itself keeps, changes and loses: name, address, layout, node ID, keys."""
-    forecast, kept = RestorePreview(), ["the name"]
-    before, after = facts.install_facts.address, facts.host.options.address or kept_address(facts)
+    forecast = RestorePreview()
+    kept = ["the name"]
+    before = facts.install_facts.address
+    after = facts.host.options.address or kept_address(facts)
     if before is not None and after is not None and before.cidr == after.cidr:
         kept.append(f"the address {after.cidr}")
     elif before is not None:
@@ -58,7 +60,8 @@ def settings(facts: RebuildFacts) -> Check | None:
 
     It blocks if guests or the cluster need them.
     """
-    forecast, restoration = rebuild_forecast(facts), facts.restoration
+    forecast = rebuild_forecast(facts)
+    restoration = facts.restoration
     if restoration.unread and restoration.restore is not Restore.CLEAN:
         message = f"provd could not read the settings of {facts.name}, so they would be lost."
         return unknown("settings", message, restoration.unread, "Check again, or choose a clean system.")

@@ -12,7 +12,8 @@ def secure_boot(facts: RebuildFacts) -> Check | None:
 
     A machine that provd cannot ask gets a warning: its owner may have changed the setting.
     """
-    known, name = facts.install_facts.secure_boot, facts.name
+    known = facts.install_facts.secure_boot
+    name = facts.name
     if known is None or known.firmware in (FirmwareState.BIOS, FirmwareState.UEFI):
         return None
     is_on = known.firmware is FirmwareState.SECURE_BOOT

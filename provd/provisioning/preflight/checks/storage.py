@@ -50,7 +50,9 @@ def _new_storage(facts: RebuildFacts) -> LocalStorage | None:
 
     Any other node keeps the storages that its owner has given it.
     """
-    plan, old, layout = facts.plan, facts.restoration.newest, facts.host.layout
+    plan = facts.plan
+    old = facts.restoration.newest
+    layout = facts.host.layout
     if isinstance(plan, NoPlan):
         return None
     own = LOCAL_STORAGES[options_key(plan.filesystem)]

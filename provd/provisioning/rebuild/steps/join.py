@@ -65,7 +65,8 @@ async def _confirm(context: Context) -> str:
     Anyone can have the host's MAC address, and the next steps let the machine into the cluster. Raises
     `DeadlinePassed` when only `JOIN_TIME` is left of the temporary key's lifetime.
     """
-    app_state, host_id = context.app_state, context.host_id
+    app_state = context.app_state
+    host_id = context.host_id
     identity = app_state.store.read(lambda db: identities.get(db, host_id))
     if identity.established or context.services.config.identity is not NewMachines.CONFIRM:
         return "" if identity.established else "skipped: the configuration trusts new machines"
@@ -162,7 +163,8 @@ async def _links(context: Context) -> Sequence[IPAddress]:
 
 async def _verify_again(context: Context) -> None:
     """Raise `JoinFailed` if a host that joined in an earlier attempt is not a working node any more."""
-    services, name = context.services, context.operation.hostname
+    services = context.services
+    name = context.operation.hostname
     avoid = "" if is_first_node(context) else name
     cluster = await services.admin.cluster(context.password, avoid=avoid)
     if problem := membership_problem(cluster, name, context.ssh.address):
@@ -204,7 +206,8 @@ async def _undo(context: Context) -> str:
 
     A host that has joined stays in the cluster.
     """
-    hostname, remains = context.operation.hostname, []
+    hostname = context.operation.hostname
+    remains = []
     if context.has_done(JOIN.name):
         return f"{hostname} has joined, and stays in the cluster"
     if _has_begun(context) and (problem := await run_once(context, join.undo_command())):

@@ -28,7 +28,8 @@ async def save_last_state(context: Context) -> tuple[int, ClusterFiles]:
     and its /etc/pve. Raises `CannotInstall`, `ClusterFailed` and `ProfileFailed`.
     """
     await verify_final_backups(context)
-    old_system, pinned = context.services[SystemReader], context.config_backup
+    old_system = context.services[SystemReader]
+    pinned = context.config_backup
     try:
         with trio.fail_after(READ_SECONDS):
             system, cluster, facts = await read_running_node(old_system, context.host)

@@ -33,7 +33,9 @@ from provd.system.polling import Pauses
 
 async def _release(context: Context) -> None:
     """Wait until the only node is ok to stop, save its cluster's configuration, and offer the installer."""
-    services, host, revival = context.services, context.host, None
+    services = context.services
+    host = context.host
+    revival = None
 
     async def save() -> None:
         """Repeat the last checks and back up /etc/pve. Raises `CannotInstall` if another node has joined."""

@@ -17,7 +17,9 @@ from provd.store.host_changes import Change
 
 async def _release_for_rebuild(context: Context) -> None:
     """Wait until the node is ok to stop and passes the last checks, and then offer it the installer."""
-    services, host, record = context.services, context.host, None
+    services = context.services
+    host = context.host
+    record = None
 
     async def also(context: Context) -> None:
         """Check again that the node can be installed, and that its guests' final backups are still valid."""

@@ -102,7 +102,8 @@ async def _compare(context: Context) -> str:
     It repeats the comparison while links, storages or units may still be starting. Raises `Incomplete` if
     differences remain.
     """
-    backup, plan = context.config_backup, await restore_plan(context)
+    backup = context.config_backup
+    plan = await restore_plan(context)
     if backup is None or plan is None:
         return NOTHING
     if not plan.old.source:
@@ -112,10 +113,12 @@ async def _compare(context: Context) -> str:
         missing, release = await _differences(context, plan)
         if not missing.keys() & SETTLING:
             break
-    result, level = "the new system has all that was to come back", Level.INFO
+    result = "the new system has all that was to come back"
+    level = Level.INFO
     if missing:
         listed = "; ".join(f"{kind}: {shown(names)}" for kind, names in missing.items())
-        result, level = f"the new system differs from the old one in {listed}", Level.WARNING
+        result = f"the new system differs from the old one in {listed}"
+        level = Level.WARNING
 
     announced = await _announced_losses(context, backup, plan, release)
 
@@ -139,7 +142,8 @@ async def _announced_losses(
 
     The archive is that of the operation that took the configuration backup.
     """
-    taken_by, read = backup.operation_id, context.store.read
+    taken_by = backup.operation_id
+    read = context.store.read
     room = read(lambda db: safeguards.of(db, taken_by)).archive_room if taken_by is not None else 0
     preview = await trio.to_thread.run_sync(forecast, evolve(plan, archive_room=room, is_saved=True), release)
     titles = {

@@ -104,7 +104,9 @@ def _needs_free_repository(context: Context) -> bool:
 
     A running or restored system keeps its repositories, because the owner may have subscribed since.
     """
-    services, host, backup = context.services, context.host, context.config_backup
+    services = context.services
+    host = context.host
+    backup = context.config_backup
     restores = backup is not None and backup.has_archive and backup.facts.restore is not Restore.CLEAN
     is_new_node = context.has_temporary_key and services.access.joins(host) and not restores
     return is_new_node and services[SystemReader].needs_free_repository(host)

@@ -76,7 +76,8 @@ async def _postpone(context: Context) -> str:
         await context.app_state.change(
             lambda change: uplink.mark_servers_unfinished(change.db, context.host_id, servers)
         )
-    reason, wanted = await uplink.why_no_uplink(context), {uplink.START_SERVERS}
+    reason = await uplink.why_no_uplink(context)
+    wanted = {uplink.START_SERVERS}
     if reason:
         wanted |= {name for name in DOWNLOAD if not _must_finish_apt(context, name)}
     if reason or any(server.role not in NETWORK for server in servers):
@@ -114,7 +115,9 @@ def plan_remaining_steps(context: Context, after: str, change: Change) -> None:
 
     This also applies in a retry or a repair of the replacement.
     """
-    db, host_id, operation_id = change.db, context.host_id, context.operation.id
+    db = change.db
+    host_id = context.host_id
+    operation_id = context.operation.id
     installation = steps.last_planned(db, host_id, *boot_steps.NEW_SYSTEM_STEPS) or operation_id
     wanted = {row.name for row in steps.of(db, installation)}
     done = steps.done_since(db, host_id, *boot_steps.NEW_SYSTEM_STEPS)

@@ -25,13 +25,16 @@ async def _add_storage(context: Context) -> str:
 
     Raises `Incomplete`, because the node works without it.
     """
-    admin, node, change = context.services.admin, context.node, None
+    admin = context.services.admin
+    node = context.node
+    change = None
     try:
         with trio.fail_after(ADD_SECONDS):
             filesystem = await run_script(context.run, "findmnt -n -o FSTYPE /")
             if filesystem not in RAIDS:
                 raise ProfileFailed(f"the installer has none for the file system {filesystem!r}")
-            own, storages = LOCAL_STORAGES[options_key(filesystem)], await admin.storages(context.password)
+            own = LOCAL_STORAGES[options_key(filesystem)]
+            storages = await admin.storages(context.password)
             nodes = [cluster_node.name for cluster_node in (await admin.cluster(context.password)).nodes]
             if change := addition(own, node, storages):
                 await run_script(context.run, f"{own.probe} && {change.command}")

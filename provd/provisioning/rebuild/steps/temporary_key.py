@@ -128,7 +128,8 @@ def _if_skipped(context: Context) -> str:
 
 def _on_cancel(context: Context) -> Iterator[str]:
     """Yield sentences on what a cancellation does to the temporary SSH key, the tokens and a retry."""
-    state, host = context.host.state, context.operation.hostname
+    state = context.host.state
+    host = context.operation.hostname
     if state in (State.INSTALLING, State.INSTALLED):
         yield "The tokens in the answer file stop working."
     if _has_key(context):

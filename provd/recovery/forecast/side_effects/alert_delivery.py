@@ -20,7 +20,8 @@ def of_alarm(own: OwnFacts, downtime: Downtime) -> Iterator[Effect]:
 
     It says whether the heartbeat service would still report it.
     """
-    node, stops = downtime.node, own.stops_in(downtime)
+    node = downtime.node
+    stops = own.stops_in(downtime)
     reasons = {name: _why_unreached(target, downtime) for name, target in own.targets.items()}
     if not stops and not all(reasons.values()):
         return

@@ -94,7 +94,8 @@ def _restarted(death: AssumedDeath, guests: Mapping[int, GuestForecast]) -> froz
 
     HA needs quorum, restores no backup, drops no device, and does not wait for a storage server.
     """
-    cluster, rules = death.afterwards.cluster, death.survey.ha_rules
+    cluster = death.afterwards.cluster
+    rules = death.survey.ha_rules
     if cluster is None or not cluster.quorate or rules is None:
         return frozenset()
     return frozenset(

@@ -48,7 +48,8 @@ def of_download(downtime: Downtime, part: str, back: Collection[int], advice: st
 
     The guests in `back` run by then.
     """
-    downtime, node = evolve(downtime, off=downtime.off.difference(back)), downtime.node
+    node = downtime.node
+    downtime = evolve(downtime, off=downtime.off.difference(back))
     if lost := {name for role in NETWORK for name in _lost_in_use(downtime, role, node.lower())} - {node}:
         message = (
             f"A new system of {node} cannot get {part} back without {listed(sorted(lost))}, "

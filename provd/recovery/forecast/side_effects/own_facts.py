@@ -62,7 +62,8 @@ async def read_own_facts(copies: BackupWriter, probe: Probe, online: Sequence[st
 
     One node resolves all names, because it also sees which NICs have those addresses.
     """
-    notifier, beat = copies.contents.notifier, copies.contents.config.heartbeat.url
+    notifier = copies.contents.notifier
+    beat = copies.contents.config.heartbeat.url
     targets = {
         name: server_in(target.url)
         for name, target in notifier.targets.items()

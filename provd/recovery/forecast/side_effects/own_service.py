@@ -65,7 +65,8 @@ def _stopped(own: OwnFacts, downtime: Downtime) -> Effect:
 
 def _where(own: OwnFacts, downtime: Downtime) -> str:
     """Return a sentence that says where provd runs, and why it stops with the node."""
-    node, guest = downtime.node, own.guest
+    node = downtime.node
+    guest = own.guest
     if downtime.runs_provd or guest is None:
         return f"provd runs on {node}, and stops with it."
     if guest.node.lower() == node.lower():

@@ -73,11 +73,13 @@ def captured(file: str) -> Iterator[Captured]:
     magic, link = struct.unpack_from("<I16xI", content)
     assert magic == 0xA1B2C3D4, "not a capture in little endian"
     head = LINKS[link]
-    at, number = 24, 0
+    at = 24
+    number = 0
     while at < len(content):
         length = int.from_bytes(content[at + 8 : at + 12], "little")
         frame = content[at + 16 : at + 16 + length]
-        at, number = at + 16 + length, number + 1
+        at = at + 16 + length
+        number = number + 1
         ip = frame[head:]
         if (head and frame[12:14] != b"\x08\x00") or ip[9] != 17:
             continue

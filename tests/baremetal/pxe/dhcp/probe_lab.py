@@ -19,7 +19,9 @@ from timeouts import TIMEOUT
 CHECKOUT = Path(__file__).parents[4]
 NIC = "up0"
 """The network card of everybody who stands at the switch."""
-ROUTER, ROGUE, PROVD = "10.77.0.1", "10.77.0.66", "10.77.0.2"
+ROUTER = "10.77.0.1"
+ROGUE = "10.77.0.66"
+PROVD = "10.77.0.2"
 
 no_lan = obstacle() or ("" if shutil.which("dnsmasq") else "dnsmasq is not installed")
 needs_lan = pytest.mark.skipif(bool(no_lan), reason=no_lan or "there is a LAN")
@@ -44,7 +46,8 @@ class Lan:
     """One switch and the namespaces connected to it."""
 
     def __init__(self, stack: ExitStack, folder: Path) -> None:
-        self.stack, self.folder = stack, folder
+        self.stack = stack
+        self.folder = folder
         (self.switch,) = stack.enter_context(namespaces("switch"))
         bridge(self.switch, "br0")
 
@@ -68,7 +71,8 @@ class Lan:
     def dnsmasq(self, namespace: Namespace, *lines: str) -> None:
         """A DHCP server in the namespace, with `lines` as its dnsmasq.conf."""
         number = next(NUMBERS)
-        config, leases = self.folder / f"dnsmasq{number}.conf", self.folder / f"leases{number}"
+        config = self.folder / f"dnsmasq{number}.conf"
+        leases = self.folder / f"leases{number}"
         common = ("port=0", f"interface={NIC}", "bind-interfaces", "user=root", "no-ping", "no-resolv")
         config.write_text("\n".join([*common, f"dhcp-leasefile={leases}", "pid-file=", *lines]) + "\n")
         command = ("dnsmasq", "--keep-in-foreground", f"--conf-file={config}")

@@ -49,9 +49,11 @@ def read(data: bytes) -> Packet:
     """Parse a packet. Asserts that it is complete and that only zeros follow its end."""
     assert len(data) >= 240, "shorter than a header"
     op, htype, hlen, hops, xid, secs, flags, *rest, magic = HEADER.unpack_from(data)
-    addresses, (chaddr, sname, file) = rest[:4], rest[4:]
+    addresses = rest[:4]
+    (chaddr, sname, file) = rest[4:]
     assert magic == bytes([99, 130, 83, 99]), "no DHCP"
-    options, at = [], 240
+    options = []
+    at = 240
     while True:
         assert at < len(data), "no option 255"
         if data[at] == 255:
@@ -59,7 +61,8 @@ def read(data: bytes) -> Packet:
         if data[at] == 0:
             at += 1
             continue
-        code, length = data[at], data[at + 1]
+        code = data[at]
+        length = data[at + 1]
         value = data[at + 2 : at + 2 + length]
         assert len(value) == length, f"option {code} is cut off"
         options.append((code, value))
@@ -75,7 +78,8 @@ def read(data: bytes) -> Packet:
 
 def check_reply(data: bytes, asked: bytes, *, server: str) -> Packet:
     """Assert what must hold for every proxy reply to `asked`, and return the parsed reply."""
-    reply, request = read(data), read(asked)
+    reply = read(data)
+    request = read(asked)
     assert len(data) >= 300, "shorter than BOOTP's packet"
     limit = max(576, int.from_bytes(request.option(57) or b"", "big")) - 28
     assert len(data) <= limit, f"longer than the {limit} bytes that the client takes"

@@ -40,7 +40,8 @@ def reply(**changes: object) -> DhcpReply:
 @pytest.mark.parametrize("client", CLIENTS, ids=str)
 def test_reads_real_packets_like_scapy(client: Captured) -> None:
     """For all captured packets of real firmware."""
-    ours, theirs = parse(client.payload), BOOTP(client.payload)
+    ours = parse(client.payload)
+    theirs = BOOTP(client.payload)
     options: dict[object, object] = dict(each[:2] for each in theirs[DHCP].options if isinstance(each, tuple))
     assert (ours.xid, ours.secs, ours.flags, ours.hops) == (
         theirs.xid,

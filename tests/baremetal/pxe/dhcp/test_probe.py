@@ -153,7 +153,9 @@ def test_returns_an_empty_list_without_servers(lan: Lan) -> None:
 @needs_lan
 def test_lists_all_servers_with_their_offers(lan: Lan) -> None:
     """The DHCP server of the LAN, another proxy, and a proxy on this machine."""
-    router, rogue, here = lan.add(ROUTER), lan.add(ROGUE), lan.add(PROVD)
+    router = lan.add(ROUTER)
+    rogue = lan.add(ROGUE)
+    here = lan.add(PROVD)
     lan.dnsmasq(router, DHCP)
     lan.dnsmasq(rogue, "dhcp-range=10.77.0.0,proxy", "pxe-service=X86-64_EFI,rogue,rogue.efi")
     lan.dnsmasq(here, "dhcp-range=10.77.0.0,proxy", "pxe-service=x86PC,own,undionly")
@@ -174,8 +176,10 @@ def test_lists_all_servers_with_their_offers(lan: Lan) -> None:
 @needs_lan
 def test_the_probe_gets_no_lease(lan: Lan) -> None:
     """Even after many probes."""
-    router, here = lan.add(ROUTER), lan.add(PROVD)
+    router = lan.add(ROUTER)
+    here = lan.add(PROVD)
     lan.dnsmasq(router, DHCP)
-    first, second = ask(here, offers=3), ask(here, offers=3)
+    first = ask(here, offers=3)
+    second = ask(here, offers=3)
     assert {each["address"] for each in first} == {each["address"] for each in second}
     assert [file.read_text() for file in lan.folder.glob("leases*")] in ([], [""])

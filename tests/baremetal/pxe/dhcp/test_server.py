@@ -90,7 +90,10 @@ class World:
 @pytest.fixture
 async def world() -> AsyncIterator[World]:
     ports = Ports(dhcp=free_port(), boot_server=free_port(), client=free_port())
-    desk, recorder, neighbours, replies = FixedPolicy(), Recorder(), Neighbours(), Counter[str]()
+    desk = FixedPolicy()
+    recorder = Recorder()
+    neighbours = Neighbours()
+    replies = Counter[str]()
     with await open_udp("0.0.0.0", ports.client, broadcast=True) as client:
         async with trio.open_nursery() as nursery:
 
@@ -146,7 +149,8 @@ async def test_reports_contacts_and_records_packets(world: World) -> None:
             label=LABEL,
         )
     ]
-    client, ours = (str(HOME), world.ports.client), (str(HOME), world.ports.dhcp)
+    client = (str(HOME), world.ports.client)
+    ours = (str(HOME), world.ports.dhcp)
     assert world.recorder.packets == [
         (MAC, client, ("127.255.255.255", world.ports.dhcp), question),
         (MAC, ours, ("255.255.255.255", world.ports.client), data),
@@ -226,7 +230,9 @@ async def test_learns_addresses_from_dhcp_requests(world: World) -> None:
 
 async def test_many_packets_do_not_block_other_tasks(world: World) -> None:
     """All are answered, with regular checkpoints."""
-    count, answers, at_each_turn = 160, 0, [0]
+    count = 160
+    answers = 0
+    at_each_turn = [0]
 
     async def take_turns() -> None:
         while answers < count:
@@ -310,7 +316,8 @@ def test_uses_the_address_in_pxe_subnet() -> None:
 
 def test_replies_before_recording() -> None:
     """Firmware is waiting for the reply."""
-    desk, recorder = FixedPolicy(), Recorder()
+    desk = FixedPolicy()
+    recorder = Recorder()
     here = responder(boot_policy=desk, recorder=recorder)
     noted: list[int] = []
 

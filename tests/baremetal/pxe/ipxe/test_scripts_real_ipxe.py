@@ -155,7 +155,8 @@ class Screen:
 async def machine(tmp_path: Path, script: str, files: dict[str, bytes]) -> AsyncIterator[tuple[Screen, Web]]:
     """A BIOS machine whose iPXE chains to `script`. BASE in the script is the web server's URL."""
     web = Web(files)
-    prelude, image = tmp_path / "prelude.ipxe", tmp_path / "disk.img"
+    prelude = tmp_path / "prelude.ipxe"
+    image = tmp_path / "disk.img"
     image.write_bytes(disk())
     with trio.fail_after(TIMEOUT):
         async with trio.open_nursery() as nursery:

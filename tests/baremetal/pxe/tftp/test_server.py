@@ -367,7 +367,8 @@ async def test_ends_when_the_port_of_the_client_is_closed(autojump_clock: MockCl
             await client.receive()
             await client.send(ack(0))
             await client.receive()
-            sent_by, server_side = client.address, client.peer
+            sent_by = client.address
+            server_side = client.peer
         with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as dying:
             dying.bind(sent_by)
             assert server_side is not None
@@ -413,7 +414,9 @@ async def test_size_probe_of_ovmf(autojump_clock: MockClock) -> None:
 
 def tftp_requests(path: Path) -> list[bytes]:
     """The payloads to port 69 of a capture of Ethernet frames (pcap, little-endian)."""
-    data, found, offset = path.read_bytes(), [], 24
+    data = path.read_bytes()
+    found = []
+    offset = 24
     while offset < len(data):
         (length,) = struct.unpack_from("<I", data, offset + 8)
         frame = data[offset + 16 : offset + 16 + length]
@@ -536,7 +539,8 @@ async def test_records_requests_and_errors() -> None:
             await client.ask("nowhere")
             await client.receive()
         assert [payload[:2] for _, _, payload in server.packets] == [b"\0\1", b"\0\6", b"\0\1", b"\0\5"]
-        asked, granted = server.packets[0], server.packets[1]
+        asked = server.packets[0]
+        granted = server.packets[1]
         assert asked[:2] == (client.address, server.address)
         assert granted[1] == client.address
         assert granted[0] != server.address
@@ -581,7 +585,8 @@ class LogCounter(logging.Filter):
 
 @pytest.fixture
 def log_lines() -> Iterator[LogCounter]:
-    counter, logger = LogCounter(), logging.getLogger("provd.netboot.tftp.server")
+    counter = LogCounter()
+    logger = logging.getLogger("provd.netboot.tftp.server")
     before = logger.level
     logger.addFilter(counter)
     logger.setLevel(logging.DEBUG)
@@ -626,7 +631,8 @@ async def test_ten_thousand_malformed_datagrams(log_lines: LogCounter) -> None:
         try:
             await flood(client, 1000)
             memory = forget()
-            begun, said = trio.current_time(), log_lines.lines
+            begun = trio.current_time()
+            said = log_lines.lines
             await flood(client, 8500)
             periods = (trio.current_time() - begun) // LINES_PERIOD + 2
             lines = log_lines.lines - said
@@ -687,14 +693,19 @@ def read_in_windows(server: tuple[str, int]) -> Iterator[socket.socket | bytes |
         _, peer = sock.recvfrom(2000)
         sock.connect(peer)
         sock.send(ack(0))
-        digest, blocks, unacknowledged, length = hashlib.sha256(), 0, 0, 1468
+        digest = hashlib.sha256()
+        blocks = 0
+        unacknowledged = 0
+        length = 1468
         while length == 1468:
             yield None
             data = sock.recv(2000)
             block = struct.unpack_from("!HH", data)[1]
             if block == blocks + 1:
                 digest.update(data[4:])
-                blocks, unacknowledged, length = block, unacknowledged + 1, len(data) - 4
+                blocks = block
+                unacknowledged = unacknowledged + 1
+                length = len(data) - 4
             if block != blocks or unacknowledged == 16 or length < 1468:
                 unacknowledged = 0
                 sock.send(struct.pack("!HH", ACK, blocks))

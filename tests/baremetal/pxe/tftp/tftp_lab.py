@@ -174,8 +174,13 @@ class Client:
 
         Repeats the last packet after `again` seconds without a reply.
         """
-        last, to = request(name, mode, options), self.server
-        window, blksize, content, blocks, unacknowledged = 1, 512, b"", 0, 0
+        last = request(name, mode, options)
+        to = self.server
+        window = 1
+        blksize = 512
+        content = b""
+        blocks = 0
+        unacknowledged = 0
         while True:
             await self.send(last, to)
             advanced = False
@@ -185,7 +190,8 @@ class Client:
                     packet = await self.receive()
                 if packet is None:
                     if blocks:
-                        last, unacknowledged = ack(blocks), 0
+                        last = ack(blocks)
+                        unacknowledged = 0
                     break
                 to = packet.peer
                 if packet.opcode == ERROR:
@@ -193,18 +199,24 @@ class Client:
                 if packet.opcode == OACK:
                     window = int(packet.options.get("windowsize", 1))
                     blksize = int(packet.options.get("blksize", 512))
-                    last, advanced = ack(0), blocks == 0
+                    last = ack(0)
+                    advanced = blocks == 0
                 elif packet.block == (blocks + 1) & 0xFFFF:
                     content += packet.data
-                    blocks, unacknowledged = blocks + 1, unacknowledged + 1
+                    blocks = blocks + 1
+                    unacknowledged = unacknowledged + 1
                     if len(packet.data) < blksize:
                         await self.send(ack(blocks), to)
                         return content
                     if unacknowledged == window:
-                        last, unacknowledged, advanced = ack(blocks), 0, True
+                        last = ack(blocks)
+                        unacknowledged = 0
+                        advanced = True
                 elif window > 1:
                     # Something before it is missing, or was said twice: tell what is here, like EDK2.
-                    last, unacknowledged, advanced = ack(blocks), 0, True
+                    last = ack(blocks)
+                    unacknowledged = 0
+                    advanced = True
 
 
 @frozen(kw_only=True)

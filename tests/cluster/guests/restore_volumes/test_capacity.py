@@ -12,7 +12,8 @@ from provd.cluster.guests.restore_volumes.capacity import RestoreCandidate
 from provd.domain.errors import ClusterFailed
 from provd.proxmox.read.guests import StorageDefinition
 
-SERVER, ON_ZFS = "pbs:backup/ct/101/x", "rootfs: tank:subvol-101-disk-1,size="
+SERVER = "pbs:backup/ct/101/x"
+ON_ZFS = "rootfs: tank:subvol-101-disk-1,size="
 DEFINED = {
     name: StorageDefinition(storage=name, type=kind, content="rootdir")
     for name, kind in {"ssd": "lvmthin", "tank": "zfspool", "pool": "zfspool", "usb": "dir"}.items()
@@ -22,7 +23,8 @@ DEFINED = {
 def fitting(config, storages, archive=SERVER, data=0, **free):
     """Sizes are in GiB."""
     guest, backup = opened(config, volume=archive)
-    backup, free = evolve(backup, size=data << 30), {name: size << 30 for name, size in free.items()}
+    backup = evolve(backup, size=data << 30)
+    free = {name: size << 30 for name, size in free.items()}
     return RestoreCandidate(
         guest=guest, backup=backup, storages=storages, node="pve3", defined=DEFINED, free=free
     )

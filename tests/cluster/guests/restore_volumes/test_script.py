@@ -14,8 +14,11 @@ from provd.domain.errors import ClusterFailed
 from provd.proxmox.read.guests import read_guests
 from provd.system.ssh import Completed
 
-CONFIG, RULES = "etc/pve/nodes/pve3/lxc/101.conf", "etc/pve/firewall/101.fw"
-ROOT, SPARE, SURVIVOR = "ssd:vm-101-disk-0", "ssd:vm-101-disk-1", "tank:subvol-101-disk-0"
+CONFIG = "etc/pve/nodes/pve3/lxc/101.conf"
+RULES = "etc/pve/firewall/101.fw"
+ROOT = "ssd:vm-101-disk-0"
+SPARE = "ssd:vm-101-disk-1"
+SURVIVOR = "tank:subvol-101-disk-0"
 ORPHAN = "ssd:vm-101-disk-7"
 BEGIN = f"""\
 [ ! -e {CONFIG} ] || exit 9

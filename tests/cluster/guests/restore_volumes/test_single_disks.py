@@ -13,8 +13,10 @@ from provd.cluster.guests.restore import restore
 from provd.domain.errors import ClusterFailed
 from provd.proxmox.read.guests import read_guests
 
-CONFIG, SURVIVOR = "etc/pve/nodes/pve3/qemu-server/101.conf", "tank:vm-101-disk-0"
-FILE, SERVER = "nas:backup/a b.vma.zst", "pbs:backup/vm/101/2026-01-01T03:00:00Z"
+CONFIG = "etc/pve/nodes/pve3/qemu-server/101.conf"
+SURVIVOR = "tank:vm-101-disk-0"
+FILE = "nas:backup/a b.vma.zst"
+SERVER = "pbs:backup/vm/101/2026-01-01T03:00:00Z"
 MACHINE = f"""\
 ide2: old:vm-101-cloudinit,media=cdrom
 scsi0: old:vm-101-disk-0,ssd=1,size=8G
@@ -72,7 +74,8 @@ def node(tmp_path):
 
 async def restore_lost(node, archive=FILE):
     [guest] = await read_guests(node.run, "pve3")
-    backup, storages = opened(MACHINE, volume=archive)[1], {"scsi0": "ssd", "tpmstate0": "tank"}
+    backup = opened(MACHINE, volume=archive)[1]
+    storages = {"scsi0": "ssd", "tpmstate0": "tank"}
     return await restore(node.run, guest, backup, storages=storages, is_home=True)
 
 
