@@ -95,7 +95,8 @@ def test_an_update_keeps_the_configuration_and_replaces_the_program(root: Path) 
         (root / "opt/provd/current/lib/provd/removed_long_ago.py").touch()
         result = install("--root", str(root), "--no-deps")
         assert result.returncode == 0, result.stderr
-    assert (own.read_text(), unit.read_text()) == ("# mine\n" + before, "[Service]\n")
+    assert own.read_text() == "# mine\n" + before
+    assert unit.read_text() == "[Service]\n"
     assert f"{unit} is kept" in result.stdout
     assert "provd is up to date" in result.stdout
     new = int(str((root / "opt/provd/current").readlink()))
@@ -111,7 +112,8 @@ def test_purge_asks_only_on_a_terminal(tmp_path: Path, typed: bytes | None, is_k
     with open(keys, "wb", buffering=0) as keyboard, open(terminal, "rb"):
         keyboard.write(typed or b"")
         result = install("--root", str(tmp_path), "--purge", stdin=terminal if typed else subprocess.DEVNULL)
-    assert (state.exists(), result.returncode) == (is_kept, int(is_kept)), result.stderr
+    assert state.exists() == is_kept, result.stderr
+    assert result.returncode == int(is_kept), result.stderr
 
 
 def test_an_unknown_option_is_refused(tmp_path: Path) -> None:

@@ -194,7 +194,8 @@ def test_no_container_is_created_for_the_package_of_another_architecture(tmp_pat
 
 def test_a_failure_says_how_to_remove_the_container(tmp_path):
     done = create_container(tmp_path, "amd64", "amd64")
-    assert (done.returncode, done.stderr.count("pct destroy 100")) == (100, 1)
+    assert done.returncode == 100
+    assert done.stderr.count("pct destroy 100") == 1
 
 
 ADD = "ha-manager add ct:100 --state started --comment provd"
@@ -233,7 +234,8 @@ def create_in_cluster(directory, status, *options, change="true", **other_progra
 )
 def test_ha_is_turned_on_if_the_cluster_can_lose_a_node(tmp_path, status):
     done, changes = create_in_cluster(tmp_path, status)
-    assert (done.returncode, changes) == (0, [ADD])
+    assert done.returncode == 0
+    assert changes == [ADD]
     assert "Proxmox HA restarts provd" in done.stderr
 
 
@@ -249,7 +251,8 @@ def test_ha_is_turned_on_if_the_cluster_can_lose_a_node(tmp_path, status):
 )
 def test_ha_stays_off_with_a_reason_if_the_cluster_cannot_lose_a_node(tmp_path, status, reason):
     done, changes = create_in_cluster(tmp_path, status)
-    assert (done.returncode, changes) == (0, [])
+    assert done.returncode == 0
+    assert changes == []
     assert reason in done.stderr
     assert ADD in done.stderr
     assert "Proxmox HA restarts provd" not in done.stderr
@@ -258,7 +261,8 @@ def test_ha_stays_off_with_a_reason_if_the_cluster_cannot_lose_a_node(tmp_path, 
 def test_a_replicated_container_is_not_added_to_ha(tmp_path):
     """tests/endtoend/recovery/test_own_replica.py follows the printed commands."""
     done, changes = create_in_cluster(tmp_path, pvecm(1, 1, 1, quorum=2), *REPLICATE)
-    assert (done.returncode, changes) == (0, [])
+    assert done.returncode == 0
+    assert changes == []
     assert (tmp_path / "replicated").exists()
     assert "pvesr delete 100-0 --force" in done.stderr
 
@@ -276,7 +280,8 @@ def test_an_update_takes_a_replicated_container_out_of_ha(tmp_path, service, gue
     jobs = [{"id": f"{guest}-{number}", "guest": guest} for number in (0, 1)]
     pvesh = f"case $2 in */resources) echo '{json.dumps([service])}' ;; *) echo '{json.dumps(jobs)}' ;; esac"
     done, changes = create_in_cluster(tmp_path, "true", "--update", "100", pvesh=pvesh)
-    assert (done.returncode, changes) == (0, ["ha-manager remove ct:100"] * removes)
+    assert done.returncode == 0
+    assert changes == ["ha-manager remove ct:100"] * removes
     assert done.stderr.count("pvesr delete 100-") == 2 * removes
 
 
@@ -285,7 +290,8 @@ def test_an_update_also_finds_a_job_that_provd_has_removed_for_now(tmp_path):
     (undo / "100-0.json").touch()
     pvesh = """case $2 in */resources) echo '[{"sid": "ct:100", "comment": "provd"}]' ;; *) echo [] ;; esac"""
     done, changes = create_in_cluster(tmp_path, "true", "--update", "100", pvesh=pvesh)
-    assert (done.returncode, changes) == (0, ["ha-manager remove ct:100"])
+    assert done.returncode == 0
+    assert changes == ["ha-manager remove ct:100"]
     assert "pvesr delete 100-0" in done.stderr
 
 
@@ -295,12 +301,14 @@ def test_an_update_leaves_a_container_in_ha_that_was_moved_to_shared_storage(tmp
         *) echo '[{"storage": "nas", "shared": 1, "avail": 1, "active": 1}]' ;; esac"""
     pct = '[ "$1" != config ] || echo rootfs: nas:100/vm-100-disk-0.raw'
     done, changes = create_in_cluster(tmp_path, "true", "--update", "100", pvesh=pvesh, pct=pct)
-    assert (done.returncode, changes) == (0, [])
+    assert done.returncode == 0
+    assert changes == []
 
 
 def test_a_failure_of_ha_says_how_to_remove_the_container(tmp_path):
     done, changes = create_in_cluster(tmp_path, pvecm(1, 1, 1, quorum=2), change="exit 255")
-    assert (done.returncode, changes) == (255, [ADD])
+    assert done.returncode == 255
+    assert changes == [ADD]
     assert "pct destroy 100" in done.stderr
 
 

@@ -14,4 +14,5 @@ def test_shellcheck_accepts_the_scripts_for_nodes():
     scripts = [file for file in ROOT.glob("provd/**/*.sh") if "# shellcheck shell=" in file.read_text()]
     assert scripts
     done = subprocess.run(["shellcheck", *scripts], capture_output=True, text=True, check=False)
-    assert (done.returncode, done.stdout) == (0, "")
+    assert done.returncode == 0
+    assert done.stdout == ""

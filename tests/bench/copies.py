@@ -49,7 +49,8 @@ async def bytes_per_node(directory, count):
     files, problems = await nodes.on_each(open_node, names, nodes.list_copies)
     survey = BackupSurvey(files=files, problems=problems, elsewhere=names)
     holders, problems = await spread(open_node, copy, survey, history, ())
-    assert (len(holders), problems) == (3, {})
+    assert len(holders) == 3
+    assert problems == {}
     return sum(sent) / count
 
 

@@ -21,7 +21,8 @@ def test_the_selected_disk_is_erased_and_the_next_dialog_sends_it(lab, page):
     form.get_by_label("To erase, type nuc1").fill("nuc1")
     form.get_by_role("button", name="Erase and install").click()
     expect(page.locator("#outcome")).to_contain_text("done")
-    assert (machine.wipes("nvme0n1"), machine.wipes("nvme1n1")) == (0, 1)
+    assert machine.wipes("nvme0n1") == 0
+    assert machine.wipes("nvme1n1") == 1
 
     open_page(page, f"/hosts/{host['id']}")
     page.locator("#open-rebuild").click()

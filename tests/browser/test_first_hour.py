@@ -57,7 +57,8 @@ def test_a_new_user_connects_the_cluster_and_adds_a_machine(tmp_path, visit, scr
         )
         assert found == ("pve2", world.cluster.fingerprint("pve1"))
         assert world.node_states() == {"pve1": True, "pve2": True}
-        assert (machine.wipes("nvme0n1"), machine.wipes("nvme1n1")) == (0, 1)
+        assert machine.wipes("nvme0n1") == 0
+        assert machine.wipes("nvme1n1") == 1
 
         open_page(page, "/add")
         expect(page.locator("#first-steps")).to_be_hidden()

@@ -50,7 +50,8 @@ def test_an_administrator_sets_provd_up(tmp_path, visit, browser_errors, screens
             defaults.get_by_label("Time zone").fill("Europe/Vienna")
             press(defaults, "Save")
             expect(defaults).to_contain_text("Saved.")
-            assert (stored("install.domain"), stored("install.country")) == ("my.example", "at")
+            assert stored("install.domain") == "my.example"
+            assert stored("install.country") == "at"
 
             dialog = page.locator("dialog[open]")
             press(page, "Add a server type")
@@ -81,7 +82,8 @@ def test_an_administrator_sets_provd_up(tmp_path, visit, browser_errors, screens
             expect(dialog).to_have_count(0)
             saved = stored("server_types.mini")
             assert saved["gpu"] is True
-            assert (saved["power"][0]["port"], saved["power"][0]["password"]) == (6230, "***")
+            assert saved["power"][0]["port"] == 6230
+            assert saved["power"][0]["password"] == "***"
             lab.call("POST", "/api/hosts", {"mac": "52:54:00:00:00:07", "server_type": "mini"}, expect=201)
 
             press(page, "Add a target")

@@ -64,7 +64,8 @@ async def recover(case: Case, terminal: Terminal, promises: list[dict]) -> None:
     assert [*doubles(state, cluster.pve), *judge.harm(state), *judge.broken_promises(state)] == []
     assert list(lost_lines(before, state, promises)) == []
     assert await data_mounts(site) == mounted
-    assert (state.quorate, site.world.node_states()) == (True, dict.fromkeys(case.nodes, True))
+    assert state.quorate is True
+    assert site.world.node_states() == dict.fromkeys(case.nodes, True)
     assert list(case.right.recovery.mismatches(" ".join(terminal.outputs))) == []
     assert running(state) >= set(case.right.runs)
     assert {guest.vmid for guest in state.guests if guest.node == case.dies} >= set(case.right.at_home)

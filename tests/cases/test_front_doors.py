@@ -33,7 +33,8 @@ async def test_a_rebuild_with_the_default_answers_keeps_guests_files_and_passwor
         cluster = terminal.site.world.cluster
         places = {guest.vmid: (guest.node, guest.status) for guest in cluster.read().guests}
         status, said = await terminal.converse(REBUILD, "", "", "", "", "", "y")
-        assert (status, "root keeps its password" in said) == (0, True)
+        assert status == 0
+        assert "root keeps its password" in said
         assert {guest.vmid: (guest.node, guest.status) for guest in cluster.read().guests} == places
         assert (terminal.site.machines["pve3"].root / "usr/local/bin/fan.sh").exists()
         assert has_old_password(terminal)
@@ -43,10 +44,13 @@ async def test_a_script_learns_all_options_at_once_and_gets_the_new_password(tmp
     async with connected(tmp_path) as terminal:
         status, said = await terminal.run("host rebuild pve3 --yes")
         options = said.partition("To go on, add: ")[2]
-        assert (status, "discard" in said.partition("Error")[2]) == (3, False)
+        assert status == 3
+        assert "discard" not in said.partition("Error")[2]
         assert {"--migrate-guests", "--restart-guests"} <= set(options.split())
         status, said = await terminal.run(f"host rebuild pve3 {options} --dry-run")
-        assert (status, "use --keep-root-password" in said, await kinds(terminal)) == (0, True, [])
+        assert status == 0
+        assert "use --keep-root-password" in said
+        assert await kinds(terminal) == []
         assert re.search(r"pve3 can be rebuilt, with \d warnings? \(.*settings", said)
         status, said = await terminal.run(f"host rebuild pve3 {options} --yes --wait")
         assert status == 0
@@ -57,7 +61,9 @@ async def test_a_script_learns_all_options_at_once_and_gets_the_new_password(tmp
 async def test_a_new_disk_leads_to_a_move_which_erases_nothing(tmp_path):
     async with connected(tmp_path) as terminal:
         status, said = await terminal.converse(REBUILD, "2", "", "y")
-        assert (status, await kinds(terminal), "This switches pve3 off" in said) == (0, ["move"], True)
+        assert status == 0
+        assert await kinds(terminal) == ["move"]
+        assert "This switches pve3 off" in said
         terminal.site.machines["pve3"].replace_disk("nvme0n1", serial="NEWDISK")
         terminal.site.world.nursery.start_soon(terminal.boot_when_asked, terminal.site.machines["pve3"])
         assert (await terminal.converse("host recover pve3", "", "y", "y"))[0] == 0
@@ -72,7 +78,8 @@ async def test_install_registers_and_inspects_a_machine(tmp_path):
         assert len(await terminal.read("host list")) == 3
         terminal.site.world.nursery.start_soon(terminal.boot_when_asked, machine)
         status, _ = await terminal.converse(f"host install {machine.mac} --wait", "", "", "pve4", "y")
-        assert (status, await kinds(terminal)) == (0, ["inspection", "rebuild"])
+        assert status == 0
+        assert await kinds(terminal) == ["inspection", "rebuild"]
         assert terminal.site.world.node_states()["pve4"]
 
 
@@ -80,7 +87,9 @@ async def test_install_offers_a_usb_stick(tmp_path):
     async with connected(tmp_path) as terminal:
         assert (await terminal.run("host install"))[0] == 2
         status, said = await terminal.converse("host install", "2")
-        assert (status, "Enter this in the installer" in said, await kinds(terminal)) == (130, True, [])
+        assert status == 130
+        assert "Enter this in the installer" in said
+        assert await kinds(terminal) == []
 
 
 async def test_a_command_that_follows_a_cancelled_update_of_the_cluster_fails(tmp_path):
@@ -90,7 +99,8 @@ async def test_a_command_that_follows_a_cancelled_update_of_the_cluster_fails(tm
             offer_updates(machine.root, KERNEL)
         terminal.site.world.nursery.start_soon(cancel_first_operation, terminal)
         status, said = await terminal.converse("cluster update --wait", "", "y")
-        assert (status, len(await kinds(terminal))) == (1, 1)
+        assert status == 1
+        assert len(await kinds(terminal)) == 1
         assert "cancelled" in said
 
 
@@ -120,11 +130,9 @@ async def test_no_dry_run_starts_or_changes_anything(tmp_path):
             "cluster restart --restart-guests",
         ):
             status, said = await terminal.run(f"{line} --dry-run --yes --wait")
-            assert (status in (0, 1, 2, 3), "No such option" in said, "Traceback" in said) == (
-                True,
-                False,
-                False,
-            )
+            assert status in (0, 1, 2, 3)
+            assert "No such option" not in said
+            assert "Traceback" not in said
         assert await kinds(terminal) == []
         assert [(host["id"], host["state"]) for host in await terminal.read("host list")] == hosts
         assert await terminal.read("cluster rollout") is None
@@ -137,7 +145,8 @@ async def test_the_advice_for_a_limited_storage_makes_a_rescue_possible(tmp_path
         with terminal.site.world.cluster.edit() as state:
             contents.storage_of(state, "nas").nodes.append("pve2")
         _, said = await terminal.run("recovery check pve1")
-        assert ("on pve2" in said, "no other node may use" in said) == (True, False)
+        assert "on pve2" in said
+        assert "no other node may use" not in said
 
 
 async def test_the_owner_clears_the_alert_of_a_cancelled_installation(tmp_path):

@@ -66,7 +66,8 @@ async def kinds(terminal):
 async def test_one_command_asks_for_each_consent_once(tmp_path):
     async with after_death(tmp_path, case_with(tmp_path, ("qdevice: 192.0.2.3\n", ""))) as terminal:
         status, said = await terminal.converse(RECOVER, "y", "", "y", "y")
-        assert (status, at_home(terminal)) == (0, {100, 101})
+        assert status == 0
+        assert at_home(terminal) == {100, 101}
         assert [said.count(text) for text in ("stay off", "lowers the expected votes", "Error")] == [1, 1, 0]
         assert await kinds(terminal) == ["guests", "replacement", "homecoming"]
         assert shadow.accepts(terminal.site.machines["pve1"].root, terminal.site.world.password)
@@ -78,9 +79,12 @@ async def test_a_script_learns_all_consents_at_once_and_starts_one_step_at_a_tim
     async with after_death(tmp_path, case_with(tmp_path, ("qdevice: 192.0.2.3\n", ""))) as terminal:
         status, said = await terminal.run(RECOVER)
         consents = said.partition("To go on, add: ")[2]
-        assert (status, consents) == (3, f"{OFF} --lower-expected-votes --yes")
+        assert status == 3
+        assert consents == f"{OFF} --lower-expected-votes --yes"
         status, said = await terminal.run(f"{RECOVER} --dry-run")
-        assert (status, "2 guests can be rescued" in said, await kinds(terminal)) == (0, True, [])
+        assert status == 0
+        assert "2 guests can be rescued" in said
+        assert await kinds(terminal) == []
         assert (await terminal.run(f"{RECOVER} {consents}"))[0] == 0
         assert await kinds(terminal) == ["guests"]
         assert (await terminal.run(f"{RECOVER} {consents} --wait"))[0] == 0
@@ -99,10 +103,13 @@ async def test_a_no_starts_nothing_further(tmp_path):
 async def test_a_node_that_starts_again_is_not_replaced(tmp_path):
     async with after_death(tmp_path, CONTROL, loses_disk=False) as terminal:
         status, said = await terminal.converse(RECOVER, "y", "4")
-        assert (status, said.endswith("provd host recover pve1")) == (0, True)
+        assert status == 0
+        assert said.endswith("provd host recover pve1")
         await terminal.site.switch_on(terminal.site.machines["pve1"])
         status, said = await terminal.converse(RECOVER, "y")
-        assert (status, at_home(terminal), "provd host volumes pve1" in said) == (0, {100, 101}, True)
+        assert status == 0
+        assert at_home(terminal) == {100, 101}
+        assert "provd host volumes pve1" in said
         assert await kinds(terminal) == ["guests", "homecoming"]
 
 
@@ -111,12 +118,15 @@ async def test_a_script_locks_out_no_node_that_has_the_only_data_of_a_guest(tmp_
     async with after_death(tmp_path, case, loses_disk=False) as terminal:
         for options, expected in (("", 3), ("--dry-run", 0), (f"{OFF} {GO}", 3), ("--dry-run --yes", 0)):
             status, said = await terminal.run(f"{RECOVER} {options}")
-            assert (status, "locks the old pve1 out" in said) == (expected, True)
+            assert status == expected
+            assert "locks the old pve1 out" in said
             assert "in the old system: rootfs of CT 100 (wiki)." in said
         status, said = await terminal.converse(RECOVER, "", "y", "n")
-        assert (status, "If you can repair pve1, start it" in said) == (130, True)
+        assert status == 130
+        assert "If you can repair pve1, start it" in said
         await terminal.site.switch_on(terminal.site.machines["pve1"])
-        assert ((await terminal.converse(RECOVER, "y"))[0], at_home(terminal)) == (0, {100, 101})
+        assert (await terminal.converse(RECOVER, "y"))[0] == 0
+        assert at_home(terminal) == {100, 101}
         assert await kinds(terminal) == ["guests", "homecoming"]
 
 
@@ -144,9 +154,11 @@ async def test_a_script_stops_for_the_unsaved_part_of_a_guest(tmp_path, changes,
         await terminal.run("recovery check pve1")
         await site.world.power_off(site.machines["pve1"])
         status, said = await terminal.run(f"{RECOVER} {'--all-nodes-are-off' if is_standalone else OFF} {GO}")
-        assert (status, "replacement" in await kinds(terminal)) == (3, False)
+        assert status == 3
+        assert "replacement" not in await kinds(terminal)
         assert f"old system: {key} of CT 100 (wiki). The rest of CT 100 (wiki) comes back." in said
-        assert ["its cluster" in said, "rejoin" in said] == [not is_standalone] * 2
+        assert ("its cluster" in said) == (not is_standalone)
+        assert ("rejoin" in said) == (not is_standalone)
         assert "--yes stops" not in (await terminal.run(f"{RECOVER} --dry-run --accept-missing"))[1]
         await terminal.run("recovery check")
         await terminal.run(f"recovery expendable 100 {key}")
@@ -163,11 +175,15 @@ async def test_a_single_node_gets_its_guests_back_and_a_loss_has_exit_code_1(tmp
     changes = ("qdevice: 192.0.2.3\n", ""), ("  pve2: {}\n", others), ("all 1", "vmid 100,101,102")
     async with after_death(tmp_path, case_with(tmp_path, *changes)) as terminal:
         status, said = await terminal.run(f"{RECOVER} {GO}")
-        assert (status, said.endswith("add: --all-nodes-are-off")) == (3, True)
+        assert status == 3
+        assert said.endswith("add: --all-nodes-are-off")
         status, said = await terminal.run(f"{RECOVER} --all-nodes-are-off {GO}")
-        assert (status, said.endswith("add: --abandon-guest 103"), await kinds(terminal)) == (3, True, [])
+        assert status == 3
+        assert said.endswith("add: --abandon-guest 103")
+        assert await kinds(terminal) == []
         status, said = await terminal.run(f"{RECOVER} --all-nodes-are-off {GO} --abandon-guest 103")
-        assert (status, at_home(terminal)) == (1, {100, 101})
+        assert status == 1
+        assert at_home(terminal) == {100, 101}
         assert "Lost: CT 103 (scratch). To accept that: provd host guests pve1 --dismiss 103" in said
         assert "Error:" not in said
         assert said.count("CT 103 (scratch): ") == 1
@@ -186,9 +202,12 @@ async def test_it_waits_for_a_survivor_that_ha_has_reset(tmp_path):
         site = terminal.site
         await site.world.power_off(site.machines["pve2"])
         status, said = await terminal.run(f"{RECOVER} {GO}")
-        assert (status, "HA has probably reset them" in said) == (3, True)
+        assert status == 3
+        assert "HA has probably reset them" in said
         status, said = await terminal.converse(RECOVER, "n")
-        assert (status, "Waiting for another node" in said, await kinds(terminal)) == (1, True, [])
+        assert status == 1
+        assert "Waiting for another node" in said
+        assert await kinds(terminal) == []
         await site.switch_on(site.machines["pve2"])
         assert (await terminal.run(f"{RECOVER} {OFF} {GO}"))[0] == 0
 
@@ -202,7 +221,9 @@ async def test_the_node_comes_back_from_a_usb_stick(tmp_path):
         password.write_text(manual_install["password"])
         answers = "3", manual_install["address"], "y", "y", "y", "y"
         status, said = await terminal.converse(f"{RECOVER} --password-file {password}", *answers)
-        assert (status, at_home(terminal), manual_install["fingerprint"] in said) == (0, {100, 101}, True)
+        assert status == 0
+        assert at_home(terminal) == {100, 101}
+        assert manual_install["fingerprint"] in said
 
 
 async def test_a_guest_that_was_off_stays_off_also_if_the_rescue_has_left_it_out(tmp_path):
@@ -213,7 +234,9 @@ async def test_a_guest_that_was_off_stays_off_also_if_the_rescue_has_left_it_out
     spare += "        scsi0: nas:105/vm-105-disk-0.qcow2,size=8G\n  pve2: {}\n"
     async with after_death(tmp_path, case_with(tmp_path, ("  pve2: {}\n", spare))) as terminal:
         status, said = await terminal.converse(RECOVER, "n", "y", "", "y", "y")
-        assert (status, at_home(terminal), "without usb0" in said) == (0, {100, 101}, True)
+        assert status == 0
+        assert at_home(terminal) == {100, 101}
+        assert "without usb0" in said
         assert 105 not in terminal.site.world.cluster.read().starts
 
 
@@ -227,9 +250,11 @@ async def test_after_a_failed_rescue_the_same_command_does_what_is_left(tmp_path
     async with after_death(tmp_path, CONTROL) as terminal:
         set_damaged(terminal, True)
         status, said = await terminal.run(f"{RECOVER} {OFF} {GO}")
-        assert (status, f"run `provd {RECOVER}` again" in said) == (1, True)
+        assert status == 1
+        assert f"run `provd {RECOVER}` again" in said
         set_damaged(terminal, False)
-        assert ((await terminal.run(f"{RECOVER} {OFF} {GO}"))[0], at_home(terminal)) == (0, {100, 101})
+        assert (await terminal.run(f"{RECOVER} {OFF} {GO}"))[0] == 0
+        assert at_home(terminal) == {100, 101}
         assert await kinds(terminal) == ["guests", "guests", "replacement", "homecoming"]
 
 
@@ -239,7 +264,9 @@ async def test_a_guest_that_came_without_a_volume_stays_on_the_list_until_it_is_
     async with after_death(tmp_path, case_with(tmp_path, (rootfs, rootfs + cache))) as terminal:
         await terminal.run(f"host replace pve1 {OFF} --restore-guest 100 {GO}")
         status, said = await terminal.run(f"{RECOVER} {GO}")
-        assert (status, "without the data of mp0" in said, "add --dismiss VMID" in said) == (1, True, True)
+        assert status == 1
+        assert "without the data of mp0" in said
+        assert "add --dismiss VMID" in said
         await terminal.run("host guests pve1 --dismiss 100")
         assert (await terminal.run(f"{RECOVER} {GO}"))[0] == 0
         await Owner(terminal.site).type_at("pve1", "pct start 100")
@@ -253,17 +280,17 @@ async def test_the_plans_explain_a_limited_storage_and_a_mount_point_from_run(tm
         await terminal.connect()
         await site.kill()
         _, said = await terminal.run(f"host rescue pve1 {OFF} --dry-run")
-        assert ("edit nas, and add the other nodes" in said, "mount its disk" in said) == (True, False)
+        assert "edit nas, and add the other nodes" in said
+        assert "mount its disk" not in said
         with site.world.cluster.edit() as state:
             contents.storage_of(state, "nas").nodes.append("pve2")
         _, said = await terminal.run(f"host rescue pve1 {OFF} --dry-run")
-        assert ("CT 100 (wiki): to pve2" in said, "/run/agent was in the memory of pve1" in said) == (
-            True,
-            True,
-        )
+        assert "CT 100 (wiki): to pve2" in said
+        assert "/run/agent was in the memory of pve1" in said
         wiki, _ = (await terminal.read(f"host replace pve1 {OFF} --dry-run"))["guests"]
         assert "mp0 is in its node's memory" in wiki["message"]
-        assert ("lacks" in wiki["message"], wiki["only_on_old_system"]) == (False, [])
+        assert "lacks" not in wiki["message"]
+        assert wiki["only_on_old_system"] == []
 
 
 USB_DISK = """\

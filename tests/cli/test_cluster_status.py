@@ -82,7 +82,8 @@ def run(cluster: Json, nodes: list[Json], *words: str, attention: Sequence[Json]
 )
 def test_says_what_is_known(cluster: Json, nodes: list[Json], code: int, texts: list[str]) -> None:
     ended = run(cluster, nodes)
-    assert (ended.exit_code, [text for text in texts if text not in ended.output]) == (code, [])
+    assert ended.exit_code == code
+    assert [text for text in texts if text not in ended.output] == []
     assert json.loads(run(cluster, nodes, "-o", "json").output)["healthy"] is (code == 0)
 
 
@@ -90,7 +91,8 @@ def test_says_what_is_known(cluster: Json, nodes: list[Json], code: int, texts: 
 def test_what_the_watch_has_seen_since_the_last_check_counts(name: str, quorum: str) -> None:
     alert = {"name": name, "urgent": True, "message": "", "advice": "", "action": {"command": ""}}
     ended = run(READ, [WELL], attention=[alert])
-    assert (ended.exit_code, f"{quorum}: " in ended.output) == (3, True)
+    assert ended.exit_code == 3
+    assert f"{quorum}: " in ended.output
 
 
 def test_names_a_lost_quorum_once_and_before_the_warnings() -> None:
@@ -100,4 +102,5 @@ def test_names_a_lost_quorum_once_and_before_the_warnings() -> None:
     ]
     lost = READ | {"quorate": False, "checks": [BLOCK | {"name": "quorum"}]}
     said = run(lost, [WELL], attention=alerts).output
-    assert (said.count("Seen."), said.index("It is broken.") < said.index("Seen.")) == (1, True)
+    assert said.count("Seen.") == 1
+    assert said.index("It is broken.") < said.index("Seen.")

@@ -36,7 +36,8 @@ def run(monkeypatch, is_terminal, options, answer):
     def invoke(command, words, found):
         client = Mock(get=lambda *_, **__: found, host=lambda _: {"id": 3})
         result = testing.CliRunner().invoke(command, [*words, *options], input=answer, obj=client)
-        assert (result.exit_code == 0, bool(client.method_calls)) == (answer != "n",) * 2
+        assert (result.exit_code == 0) == (answer != "n")
+        assert bool(client.method_calls) == (answer != "n")
         return result.output
 
     return invoke

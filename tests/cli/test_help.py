@@ -56,7 +56,8 @@ def test_the_first_screen_has_only_the_front_doors_and_the_setup() -> None:
     doors = [path for lines in FRONT_DOORS.values() for path in lines]
     assert set(doors) <= every_command().keys()
     assert all(path in shown for path in (*doors, "--help-all"))
-    assert ("host rescue" in shown, len(shown.splitlines()) <= 32) == (False, True)
+    assert "host rescue" not in shown
+    assert len(shown.splitlines()) <= 32
     assert CliRunner().invoke(provd, [], prog_name="provd", terminal_width=78).output == shown
 
 
@@ -76,7 +77,8 @@ def completions(*words: str) -> list[str]:
 
 @pytest.mark.parametrize(("alias", "path"), ALIASES.items())
 def test_an_alias_is_the_same_command_but_is_not_listed(alias: str, path: str) -> None:
-    assert (find(alias).callback, find(alias).params) == (find(path).callback, find(path).params)
+    assert find(alias).callback == find(path).callback
+    assert find(alias).params == find(path).params
     assert alias.split()[-1] not in completions(*alias.split())
     assert path.split()[-1] in completions(*path.split())
     assert f".SS provd {alias} " not in render(provd)
@@ -130,7 +132,8 @@ def test_the_commands_that_look_import_little(words: str, tmp_path: Path) -> Non
 
 def test_a_command_without_its_group_names_the_groups() -> None:
     ended = CliRunner().invoke(provd, ["update"], prog_name="provd")
-    assert (ended.exit_code, "`provd cluster update` or `provd host update`" in ended.output) == (2, True)
+    assert ended.exit_code == 2
+    assert "`provd cluster update` or `provd host update`" in ended.output
 
 
 def test_each_command_that_can_wait_also_has_a_dry_run_and_yes() -> None:

@@ -23,7 +23,8 @@ def test_a_backup_job_of_another_user_can_read_only_the_encrypted_copy(tmp_path,
         CliRunner().invoke(command, [str(file)], obj=client, catch_exceptions=False)
     finally:
         os.umask(before)
-    assert (file.read_bytes(), file.stat().st_mode & 0o777) == (b"content", mode)
+    assert file.read_bytes() == b"content"
+    assert file.stat().st_mode & 0o777 == mode
 
 
 def test_a_login_is_private_and_leaves_no_draft_with_its_token(tmp_path, monkeypatch):
@@ -35,4 +36,5 @@ def test_a_login_is_private_and_leaves_no_draft_with_its_token(tmp_path, monkeyp
     assert list(tmp_path.iterdir()) == [file]
     file.rmdir()
     login.save({"token": "secret"})
-    assert (file.read_text(), file.stat().st_mode & 0o777) == ('{"token": "secret"}', 0o600)
+    assert file.read_text() == '{"token": "secret"}'
+    assert file.stat().st_mode & 0o777 == 0o600

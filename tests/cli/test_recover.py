@@ -76,7 +76,8 @@ def test_a_script_learns_of_a_failed_step_unless_it_tries_again(monkeypatch):
 def test_each_answer_of_the_node_counts_as_a_return(before, after, was_back):
     hosts = [{"health": {"since": since, "silent_since": silent}} for since, silent in (before, after)]
     run = recovery(Mock(get=Mock(side_effect=hosts)))
-    assert [run._was_back(), run._was_back()] == [False, was_back]
+    assert run._was_back() is False
+    assert run._was_back() == was_back
 
 
 @pytest.mark.parametrize(("outages", "is_confirmed"), [("AAA", True), ("ABB", False), ("AAB", True)])

@@ -66,7 +66,8 @@ def run(guests, *words, lowers_votes=False):
 )
 def test_a_script_accepts_only_what_it_names(guests, words, code, accepted):
     status, request = run(guests, *words)
-    assert (status, request and [one.without for one in request.guests]) == (code, accepted)
+    assert status == code
+    assert (request and [one.without for one in request.guests]) == accepted
 
 
 def test_the_votes_are_lowered_again_when_no_guest_is_left():
@@ -81,5 +82,8 @@ def test_one_question_names_each_consent_and_confirms_the_shown_plan(monkeypatch
     [question] = (one.args[0] for one in asked.call_args_list)
     assert all(one in question for one in ("Is pve2 off", "lowers the expected votes", "without usb0"))
     assert "101: to pve1, from a backup, 9 h old" in capsys.readouterr().err
-    assert (status, request.only_chosen, request.choice(102).without) == (0, True, ("usb0",))
-    assert (request.choice(101).target, request.choice(101).backup) == ("pve1", "nas:b")
+    assert status == 0
+    assert request.only_chosen is True
+    assert request.choice(102).without == ("usb0",)
+    assert request.choice(101).target == "pve1"
+    assert request.choice(101).backup == "nas:b"

@@ -18,4 +18,5 @@ class EndingDaemon:
 def test_a_host_that_ends_with_its_operation_is_no_error():
     shown = Steps(EndingDaemon(), RUNNING)
     shown.update(1)
-    assert (shown.steps, shown.notes) == (["last"], [])
+    assert shown.steps == ["last"]
+    assert shown.notes == []

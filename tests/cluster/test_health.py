@@ -89,7 +89,8 @@ def test_a_healthy_cluster_has_no_findings() -> None:
 def test_votes(lab: Cluster, result: Result, votes: str) -> None:
     """No spare vote is a warning. Without quorum the check is blocked."""
     found = only(said(survey(lab)), "quorum")
-    assert (found.result, votes in found.evidence) == (result, True)
+    assert found.result == result
+    assert votes in found.evidence
     assert found.advice
 
 
@@ -169,7 +170,8 @@ def test_the_configuration_names_a_former_member() -> None:
     [found] = [each for each in checks if each.name == "proxmox.join_fingerprint"]
     assert PIN in found.evidence
     assert OTHER in found.evidence
-    assert (found.result, found.advice) == (Result.OK, "")
+    assert found.result == Result.OK
+    assert found.advice == ""
     inside = tuple(evolve(node, address=None, links={0: f"192.168.9.{node.nodeid}"}) for node in nodes(3))
     assert Result.WARNING not in {each.result for each in said(survey(evolve(cluster(), nodes=inside)))}
 
@@ -202,7 +204,8 @@ def test_no_cluster_and_an_unreachable_cluster() -> None:
     assert alone.result is Result.OK
     assert "restart corosync" in only(said(survey(None)), "cluster").advice
     failed = only(said(None, failure="pve1: Connection refused"), "cluster")
-    assert (failed.result, "Connection refused" in failed.message) == (Result.BLOCKED, True)
+    assert failed.result == Result.BLOCKED
+    assert "Connection refused" in failed.message
 
 
 def test_events_for_the_activity_log() -> None:
@@ -214,4 +217,5 @@ def test_events_for_the_activity_log() -> None:
 def test_a_node_that_an_operation_keeps_offline_is_not_called_online():
     checks = said(survey(cluster(away=1)).with_back({"pve3"}))
     [nodes] = [check for check in checks if check.name == "members"]
-    assert (nodes.result, "pve3 offline" in nodes.message) == (Result.OK, True)
+    assert nodes.result == Result.OK
+    assert "pve3 offline" in nodes.message

@@ -86,7 +86,10 @@ async def test_a_healthy_cluster(tmp_path: Path) -> None:
         look = await lab.observe()
         view = cluster_report_view(look, ())
     assert Result.BLOCKED not in {each.result for each in look.checks}
-    assert (view["name"], view["votes"], view["spare_votes"], view["quorate"]) == ("lab", 3, 1, True)
+    assert view["name"] == "lab"
+    assert view["votes"] == 3
+    assert view["spare_votes"] == 1
+    assert view["quorate"] is True
     rows = view["members"]
     assert isinstance(rows, list)
     assert [row["name"] for row in rows] == ["pve1", "pve2", "pve3"]
@@ -256,14 +259,10 @@ async def test_tests_ssh_and_pins_host_keys(tmp_path: Path) -> None:
         async with open_sshd(tmp_path / "ssh", key) as port:
             watch = lab.open_watch(credentials, port)
             look = await watch.observe(check_ssh=True)
-            assert (of(look, "SSH")[-1].result, "pve1, pve2" in of(look, "SSH")[-1].message) == (
-                Result.OK,
-                True,
-            )
-            assert (of(look, "SSH")[0].result, "pve3" in of(look, "SSH")[0].message) == (
-                Result.WARNING,
-                True,
-            )
+            assert of(look, "SSH")[-1].result == Result.OK
+            assert "pve1, pve2" in of(look, "SSH")[-1].message
+            assert of(look, "SSH")[0].result == Result.WARNING
+            assert "pve3" in of(look, "SSH")[0].message
             assert any("host key SHA256:" in line for line in lab.told())
             pinned = {one.name: one.ssh_host_keys for one in lab.store.read(nodes.everyone)}
             assert len(pinned["pve1"]) == 1
@@ -279,4 +278,5 @@ async def test_tests_ssh_and_pins_host_keys(tmp_path: Path) -> None:
             assert advises_forget == [True, True, False], "pve3 is only unreachable"
             await lab.store.write(lambda db: nodes.forget(db, ["pve1"]))
             look = await lab.open_watch(credentials, port).observe(check_ssh=True)
-            assert (of(look, "SSH")[-1].result, "pve1" in of(look, "SSH")[-1].message) == (Result.OK, True)
+            assert of(look, "SSH")[-1].result == Result.OK
+            assert "pve1" in of(look, "SSH")[-1].message

@@ -95,7 +95,8 @@ async def test_provd_is_recovered_from_a_copy(world, release, tmp_path):
     settings = {one["key"]: one["value"] for one in (await world.call("GET", "/api/settings"))["settings"]}
     assert settings["install.country"] == "de"
     [inspection] = (await world.call("GET", "/api/operations"))["operations"]
-    assert (inspection["kind"], bool(inspection["paused"])) == ("inspection", True)
+    assert inspection["kind"] == "inspection"
+    assert inspection["paused"]
 
 
 @stopped("saved-files")

@@ -78,6 +78,7 @@ async def test_commands_change_the_state_while_the_daemon_is_stopped(world):
     kept, revoked = [
         await world.client.get("/api/images", headers={"Authorization": f"Bearer {one}"}) for one in tokens
     ]
-    assert (kept.json()["images"], revoked.status_code) == ([], 401)
+    assert kept.json()["images"] == []
+    assert revoked.status_code == 401
     await world.register(world.machine())
     assert "In provd 0.1 it was 1" in (await run("rehearse", "nuc1", status=3)).err

@@ -22,14 +22,17 @@ async def assert_returned(world):
     """The guests run at home with their devices, and their old volumes are intact and protected."""
     assert data(world, 102) == {"rootfs": f"data of {ROOT}", "mp0": "newer"}
     assert data(world, 103) == {"scsi0": f"data of {DISK}"}
-    assert ("usb0" in guest(world, 103).config, running(world)) == (True, {102, 103, 104})
+    assert "usb0" in guest(world, 103).config
+    assert running(world) == {102, 103, 104}
     plan = await world.call("POST", f"{RETURN}?dry_run=true", {})
     state = world.cluster.read()
     old_data = {volume["vmid"]: contents.read(state, "pve3", volume["volume"]) for volume in plan["volumes"]}
-    assert (plan["guests"], old_data) == ([], {102: "newer", 103: "newer"})
+    assert plan["guests"] == []
+    assert old_data == {102: "newer", 103: "newer"}
     assert [(job.target, job.disable) for job in state.replication] == [("pve2", False)]
     _, checks = await dry_run(world, "/api/hosts/1/rebuild")
-    assert (checks["set aside"]["result"], checks["set aside"]["overridable"]) == ("blocked", False)
+    assert checks["set aside"]["result"] == "blocked"
+    assert checks["set aside"]["overridable"] is False
 
 
 @stopped("rescue", "rescued")
@@ -103,4 +106,5 @@ async def test_a_node_moves_to_another_machine_with_its_guests(tmp_path, file):
         world.power_on(new)
         await finish(replay, replacement)
         assert data(world, 102) == {"scsi0": "last write"}
-        assert (guest(world, 100).node, old.wipes()) == ("pve3", 0)
+        assert guest(world, 100).node == "pve3"
+        assert old.wipes() == 0

@@ -48,7 +48,8 @@ async def finish(replay, operation=FIRST_ONE, *, can_erase=False):
         for machine in (await world.call("GET", "/api/machines"))["machines"]:
             await world.call("POST", "/api/hosts/1/machine", {"key": machine["key"]})
     over = await world.until_over(operation)
-    assert (over["outcome"], over["detail"]) == ("done", ""), await world.messages(operation)
+    assert over["outcome"] == "done", await world.messages(operation)
+    assert over["detail"] == "", await world.messages(operation)
     assert world.rows("SELECT * FROM locks") == []
 
 
@@ -172,7 +173,8 @@ async def test_a_maintenance_can_be_ended(tmp_path, file):
         assert (await world.call("GET", "/api/hosts/1/updates"))["maintenance"]
         await finish(replay, await world.call("DELETE", "/api/hosts/1/maintenance", expect=202))
         cluster = world.cluster.read()
-        assert ([guest.node for guest in cluster.guests], cluster.ha_maintenance) == (["pve3"], [])
+        assert [guest.node for guest in cluster.guests] == ["pve3"]
+        assert cluster.ha_maintenance == []
 
 
 @stopped("update")
@@ -259,7 +261,8 @@ async def test_a_maintenance_ends(tmp_path, file):
         await replay.update()
         await finish(replay, {"id": 2})
         cluster = world.cluster.read()
-        assert ([guest.node for guest in cluster.guests], cluster.ha_maintenance) == (["pve3"], [])
+        assert [guest.node for guest in cluster.guests] == ["pve3"]
+        assert cluster.ha_maintenance == []
 
 
 @stopped("addition", "replacement-onto")
@@ -283,7 +286,8 @@ async def test_a_test_installation_ends_and_removes_its_guest(tmp_path, file):
         world.hypervisor()
         await replay.update()
         await finish(replay)
-        assert (world.cluster.read().guests, replay.machine.wipes()) == ([], 0)
+        assert world.cluster.read().guests == []
+        assert replay.machine.wipes() == 0
         assert world.rows("SELECT hostname FROM hosts") == [("pve3",)]
 
 

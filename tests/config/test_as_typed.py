@@ -75,8 +75,11 @@ def test_text_is_taken_as_typed(text):
 def test_the_key_decides_the_type():
     more = "install: {country: no, keyboard: no}\nssh: {port: '2222'}\nproxmox: {drain: 'yes'}\nhttps: 'off'"
     config = document(CONFIG + more).parse(Config)
-    assert (config.install.country, config.install.keyboard, config.ssh.port) == ("no", "no", 2222)
-    assert (config.proxmox.drain, config.https.enabled) == (True, False)
+    assert config.install.country == "no"
+    assert config.install.keyboard == "no"
+    assert config.ssh.port == 2222
+    assert config.proxmox.drain is True
+    assert config.https.enabled is False
 
 
 def test_json_may_escape_an_emoji():

@@ -80,7 +80,8 @@ def test_a_minimal_file_gets_the_defaults(load: Load, tmp_path: Path) -> None:
     """Missing keys have the documented values."""
     config = load(MINIMAL)
     assert config.server.auth is True
-    assert (config.server.listen_host, config.server.listen_port) == ("0.0.0.0", 8080)
+    assert config.server.listen_host == "0.0.0.0"
+    assert config.server.listen_port == 8080
     assert config.pxe.subnet == IPv4Network("192.168.1.0/24")
     assert config.proxmox.existing_node == IPv4Address("192.168.1.10")
     assert config.proxmox.api_port == 8006
@@ -104,7 +105,8 @@ def test_https(load: Load, tmp_path: Path) -> None:
     assert config.dashboard_url == "https://provd.lan"
     files = "listen: 0.0.0.0:443\n  certificate_file: a.pem\n  key_file: /b.pem"
     https = load(with_line("https", files)).https
-    assert (https.certificate_file, https.key_file) == (tmp_path / "a.pem", Path("/b.pem"))
+    assert https.certificate_file == tmp_path / "a.pem"
+    assert https.key_file == Path("/b.pem")
 
 
 @pytest.mark.parametrize(
@@ -419,7 +421,8 @@ def test_accepts_ipv6_addresses(load: Load) -> None:
     """For every address."""
     content = with_line("server", "listen: '[::]:80'").replace("192.168.1.100:8080", "[fd00::5]:8080/")
     config = load(content.replace("existing_node: 192.168.1.10", "existing_node: fd00::10"))
-    assert (config.server.listen_host, config.server.listen_port) == ("::", 80)
+    assert config.server.listen_host == "::"
+    assert config.server.listen_port == 80
     assert config.server.public_url == "http://[fd00::5]:8080"
     assert config.proxmox.existing_node == IPv6Address("fd00::10")
 

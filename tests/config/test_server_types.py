@@ -44,7 +44,9 @@ def test_the_example_is_loadable_and_shows_every_key() -> None:
     assert list(types) == ["compute", "gpu"]
     assert types["compute"].management_nic is None
     gpu = types["gpu"]
-    assert (gpu.key, gpu.gpu, gpu.disks) == ("gpu", True, ("/dev/sda", "/dev/sdb"))
+    assert gpu.key == "gpu"
+    assert gpu.gpu is True
+    assert gpu.disks == ("/dev/sda", "/dev/sdb")
     assert gpu.deadlines == {State.PXE_READY: 2700, State.INSTALLING: 5400}
     for key in attrs.fields(ServerType):
         assert key.name == "key" or f"\n    {key.name}:" in EXAMPLE.read_text().replace("# ", "")
@@ -127,7 +129,8 @@ def test_an_invalid_change_keeps_the_old_types(file: Path) -> None:
     assert "cannot be read" in str(server_types.problem)
     file.write_text(types_file("big"))
     assert server_types.reload() is True
-    assert (list(server_types.current), server_types.problem) == (["big"], None)
+    assert list(server_types.current) == ["big"]
+    assert server_types.problem is None
 
 
 def test_the_first_load_needs_a_valid_file(file: Path) -> None:

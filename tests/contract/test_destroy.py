@@ -29,9 +29,11 @@ async def test_deleting_a_disk_detaches_it_and_deleting_it_again_frees_it(pve, s
     node = pve.nodes[0]
     disk = (await scratch.machine(f"--scsi0 {pve.local}:{SIZE}"))["scsi0"]
     await node.output(f"qm set {scratch.vmid} --delete scsi0")
-    assert (await scratch.disks(), await scratch.read(node, disk)) == ({"unused0": disk}, "")
+    assert await scratch.disks() == {"unused0": disk}
+    assert await scratch.read(node, disk) == ""
     await node.output(f"qm set {scratch.vmid} --delete unused0")
-    assert (await scratch.disks(), await scratch.read(node, disk)) == ({}, None)
+    assert await scratch.disks() == {}
+    assert await scratch.read(node, disk) is None
 
 
 async def test_a_machine_that_is_protected_locked_or_running_stays(pve, scratch):

@@ -34,8 +34,11 @@ async def test_storages_say_where_their_data_is(pve):
     pool = found[pve.pool]
     shared = found[pve.shared]
     assert [one.is_shared for one in (local, pool, shared)] == [False, False, True]
-    assert (local.is_directory, local.path.startswith("/")) == (True, True)
-    assert (pool.type, bool(pool.pool), pool.path) == ("zfspool", True, "")
+    assert local.is_directory is True
+    assert local.path.startswith("/")
+    assert pool.type == "zfspool"
+    assert pool.pool
+    assert pool.path == ""
 
 
 async def test_a_missing_directory_on_a_mounted_file_system_is_not_unmounted(pve):

@@ -34,7 +34,9 @@ async def through_a_backup(pve, scratch, erased):
     await commands.read_through(other.run, volume)
     *rest, listed = sorted(await read_backups(node.run, pve.shared, [guest.vmid]), key=lambda one: one.at)
     content = await read_content(node.run, listed)
-    assert (rest, listed.volume, content.holds) == (older, volume, erased)
+    assert rest == older
+    assert listed.volume == volume
+    assert content.holds == erased
     assert [one.volume for one in (*rest, listed) if one.is_final] == [volume]
 
     for key in erased:

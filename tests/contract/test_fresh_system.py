@@ -16,7 +16,9 @@ async def test_the_web_shell_runs_a_long_command_and_returns_all_that_it_says(pv
     await pve.api.status()
     text = "".join(f"{number}\t!ä\n" for number in range(3000))
     done = await read_as_root(pve.api, f"printf %s '{text}'; echo oops >&2; exit 3")
-    assert (done.stdout, done.stderr, done.exit_status) == (text, "oops\n", 3)
+    assert done.stdout == text
+    assert done.stderr == "oops\n"
+    assert done.exit_status == 3
 
 
 async def test_the_web_shell_adds_and_removes_the_temporary_key(pve, scratch):

@@ -15,11 +15,14 @@ async def test_local_disks_move_and_overwrite_no_volume_of_the_same_name(pve, sc
     await scratch.write(two, before["scsi0"], "left behind")
     guest = await scratch.guest()
     [plan] = (await read_migrations(pve.open_node, one.name, [guest])).each
-    assert (plan.obstacle, plan.nodes, plan.copied) == ("", {two.name, three.name}, {pve.pool: 64 << 20})
+    assert plan.obstacle == ""
+    assert plan.nodes == {two.name, three.name}
+    assert plan.copied == {pve.pool: 64 << 20}
 
     await one.output(migrate_command(guest, two.name, shutdown=None))
     after = await scratch.disks()
-    assert (after["scsi1"], await scratch.read(two, after["scsi0"])) == (before["scsi1"], "own")
+    assert after["scsi1"] == before["scsi1"]
+    assert await scratch.read(two, after["scsi0"]) == "own"
     assert [await scratch.read(node, before["scsi0"]) for node in (one, two)] == [None, "left behind"]
 
 

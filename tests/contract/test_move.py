@@ -17,7 +17,8 @@ async def test_a_guest_that_moves_for_a_restore_cannot_start_and_goes_back_whole
     before = await scratch.stored()
     await two.output(move_config.take_over_command(before, ["usb0"], home=one.name))
     moved = await scratch.stored()
-    assert (moved.node, "usb0" in moved.config.settings) == (two.name, False)
+    assert moved.node == two.name
+    assert "usb0" not in moved.config.settings
     assert "locked" in await two.refusal(f"qm start {scratch.vmid}")
 
     [move] = await move_config.read_unfinished(one.run, one.name)
@@ -27,7 +28,8 @@ async def test_a_guest_that_moves_for_a_restore_cannot_start_and_goes_back_whole
         if has_target_died
         else two.output(move_config.settle_command(move))
     )
-    assert (await scratch.stored(), await scratch.read(one, disk)) == (before, "only copy")
+    assert await scratch.stored() == before
+    assert await scratch.read(one, disk) == "only copy"
     assert await move_config.read_unfinished(one.run, one.name) == []
 
 

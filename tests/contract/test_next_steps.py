@@ -48,7 +48,9 @@ async def test_a_job_is_added_enabled_and_freed_from_its_node(pve, scratch):
 
     await follow(pve, Cause(GapReason.NO_JOB, "", pve.shared), guests)
     [job] = await jobs(pve, scratch)
-    assert (job["vmid"], job["storage"], job["enabled"]) == (f"{vmids[0]},{vmids[1]}", pve.shared, 1)
+    assert job["vmid"] == f"{vmids[0]},{vmids[1]}"
+    assert job["storage"] == pve.shared
+    assert job["enabled"] == 1
 
     await one.output(f"pvesh set /cluster/backup/{job['id']} --enabled 0 --node {two.name}")
     assert [(it["enabled"], it["node"]) for it in await jobs(pve, scratch)] == [(0, two.name)]
@@ -62,7 +64,8 @@ async def test_a_job_is_added_enabled_and_freed_from_its_node(pve, scratch):
 async def test_an_excluded_disk_gets_into_the_backup(pve, scratch):
     disks = await scratch.machine(f"--scsi0 {pve.local}:{SIZE} --scsi1 {pve.local}:{SIZE},backup=0,ssd=1")
     await follow(pve, Cause(GapReason.EXCLUDED, "", pve.shared), [await scratch.stored()], "scsi1")
-    assert (await scratch.disks(), await held(pve, scratch.vmid)) == (disks, [{"scsi0", "scsi1"}])
+    assert await scratch.disks() == disks
+    assert await held(pve, scratch.vmid) == [{"scsi0", "scsi1"}]
     assert (await scratch.stored()).config.options("scsi1")["ssd"] == "1"
 
 
@@ -80,7 +83,8 @@ async def test_a_mount_point_of_a_running_container_changes_with_its_restart(pve
     cause = Cause(GapReason.EXCLUDED, "", pve.shared)
     await follow(pve, cause, [await scratch.stored()], "mp0", runs=True, is_protected=True)
     assert "protection: 1" in await node.output(f"pct config {vmid} && pct set {vmid} --protection 0")
-    assert (await scratch.disks(), await held(pve, vmid)) == (disks, [{"rootfs", "mp0"}])
+    assert await scratch.disks() == disks
+    assert await held(pve, vmid) == [{"rootfs", "mp0"}]
 
 
 async def test_an_overdue_replication_job_copies_again(pve, scratch):

@@ -22,7 +22,8 @@ async def test_containers_have_preconditions_since_release_9(each_release, pve, 
     else:
         assert set(json.loads(said)["allowed-nodes"]) == {two.name, three.name}
     [found] = parse_migrations(answers, guests).each
-    assert (found.obstacle, found.refused) == ("", {})
+    assert found.obstacle == ""
+    assert found.refused == {}
 
 
 async def test_a_command_arms_ha_even_without_services(each_release, pve, scratch):

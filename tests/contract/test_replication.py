@@ -51,7 +51,8 @@ async def test_a_job_does_not_overwrite_a_replica_with_a_new_disk_of_its_name(pv
     assert "No common base snapshot" in await one.refusal(f"pvesr run --id {job}")
     assert "replication job" in await one.refusal(f"qm destroy {vmid}")
     await one.output(f"pvesr delete {job} --force")
-    assert (await jobs(pve, scratch), await scratch.read(two, disk)) == ([], "only copy")
+    assert await jobs(pve, scratch) == []
+    assert await scratch.read(two, disk) == "only copy"
 
 
 async def test_deleting_a_disabled_job_deletes_its_replica(pve, scratch):

@@ -37,7 +37,9 @@ async def data(pve, scratch):
 async def opened(pve, scratch, listed):
     guest = await scratch.stored()
     content = await read_content(pve.nodes[0].run, listed)
-    assert (listed.kind, listed.defect, why_unfit(content, guest)) == (guest.kind, "", "")
+    assert listed.kind == guest.kind
+    assert listed.defect == ""
+    assert why_unfit(content, guest) == ""
     return guest, backup_of(guest, listed, content)
 
 
@@ -99,11 +101,9 @@ async def test_provd_restores_a_machine_onto_several_storages_beside_its_survivo
     await lose_and_restore(pve, scratch, disks, {"scsi0": pve.local, "scsi2": pve.pool}, change)
     assert await data(pve, scratch) == {"scsi0": "scsi0", "scsi1": "new", "scsi2": "scsi2", "scsi3": "new"}
     config = (await scratch.stored()).config
-    assert (config.settings["cores"], config.settings["protection"], config.options("scsi0")["ssd"]) == (
-        "2",
-        "1",
-        "1",
-    )
+    assert config.settings["cores"] == "2"
+    assert config.settings["protection"] == "1"
+    assert config.options("scsi0")["ssd"] == "1"
 
 
 async def test_provd_restores_firmware_and_cloud_init_beside_a_disk_that_has_survived(pve, scratch):
@@ -149,7 +149,8 @@ async def test_a_restore_that_fails_leaves_the_guest_as_it_was(pve, scratch, cre
         await read_content(node.run, backup)
     with pytest.raises(ClusterFailed, match="its restore failed"):
         await restore(node.run, before, saved, storages=dict.fromkeys(saved.holds, pve.pool), is_home=True)
-    assert (await scratch.stored(), await data(pve, scratch)) == (before, dict.fromkeys(disks, "new"))
+    assert await scratch.stored() == before
+    assert await data(pve, scratch) == dict.fromkeys(disks, "new")
 
 
 async def test_a_local_backup_is_only_on_its_node_and_outlives_its_guest(pve, scratch):
@@ -166,5 +167,6 @@ async def test_a_local_backup_is_only_on_its_node_and_outlives_its_guest(pve, sc
 async def test_a_storage_shows_its_free_space_where_a_restore_reads_it(pve):
     row = (await pve.nodes[0].output(f"pvesm status --storage {pve.local}")).splitlines()[-1]
     name, _, status, total, used, free, _ = row.split()
-    assert (name, status) == (pve.local, "active")
+    assert name == pve.local
+    assert status == "active"
     assert 0 < int(free) <= int(total) - int(used)

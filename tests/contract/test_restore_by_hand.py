@@ -41,7 +41,8 @@ async def test_the_advised_restore_keeps_the_volume_that_is_left(pve, scratch, k
         await node.output(command)
 
     after = await scratch.disks()
-    assert (after[kept], "unused0" in after) == (disks[kept], bool(in_backup))
+    assert after[kept] == disks[kept]
+    assert ("unused0" in after) == bool(in_backup)
     assert [await scratch.read(node, after[key]) for key in (lost, kept)] == ["system", "only copy"]
 
 

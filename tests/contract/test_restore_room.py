@@ -53,4 +53,5 @@ async def test_a_subvolume_without_a_limit_becomes_an_image(pve, scratch):
     guest, backup = await opened(pve, scratch, await scratch.backup())
     await restore(pve.nodes[0].run, guest, backup, storages={"rootfs": pve.local}, is_home=False)
     [root] = (await scratch.stored()).disks
-    assert (root.name.endswith(".raw"), root.size >= backup.size > 0) == (True, True)
+    assert root.name.endswith(".raw")
+    assert root.size >= backup.size > 0

@@ -108,11 +108,13 @@ async def test_a_container_restarts_with_its_volume_and_not_with_a_line_that_sto
         commands.refit_command(await scratch.stored(), [line], ["mp0"], {"rootfs": pve.local}, 60)
     )
     good = await scratch.stored()
-    assert (good.config.settings["mp0"], await scratch.read(one, disks["mp0"])) == (line[1], "photos")
+    assert good.config.settings["mp0"] == line[1]
+    assert await scratch.read(one, disks["mp0"]) == "photos"
     assert good.config.settings["rootfs"].startswith(f"{pve.local}:")
 
     failed = await one.run(commands.refit_command(good, [("net0", "name=eth0,bridge=nowhere")], [], {}, 60))
-    assert (failed.exit_status, (await scratch.stored()).config) == (1, good.config)
+    assert failed.exit_status == 1
+    assert (await scratch.stored()).config == good.config
     assert await one.output(f"pct status {vmid}") == "status: running"
     await one.output(commands.shutdown_command(good, 60))
     await one.output(commands.wait_command(vmid))
@@ -166,4 +168,5 @@ async def test_a_bind_mount_is_marked_as_shared_only_for_its_migration(pve, scra
     await one.refusal(migrate_command(guest, two.name, shutdown=None))
     await one.output(migrate_command(guest, two.name, shutdown=None, shares=["mp0"]))
     after = await scratch.stored()
-    assert (after.node, after.config.settings["mp0"]) == (two.name, before.config.settings["mp0"])
+    assert after.node == two.name
+    assert after.config.settings["mp0"] == before.config.settings["mp0"]

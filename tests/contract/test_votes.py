@@ -36,9 +36,12 @@ async def until_spare(pve, spare):
 async def test_three_nodes_can_spare_one_vote(pve, each_release):
     found = await votes(pve.nodes[1])
     cluster = (await survey(pve.api)).cluster
-    assert (found.spare, found.qdevice) == (1, False)
+    assert found.spare == 1
+    assert found.qdevice is False
     assert parse_qdevice(await pve.nodes[1].run(pools.COMMAND)) is None
-    assert (cluster.quorate, cluster.spare_votes(), cluster.offline) == (True, 1, ())
+    assert cluster.quorate is True
+    assert cluster.spare_votes() == 1
+    assert cluster.offline == ()
 
 
 async def test_a_last_node_changes_nothing_until_its_votes_are_lowered(pve, scratch):
@@ -102,4 +105,5 @@ async def test_a_node_gets_more_votes_only_if_it_still_has_the_old_ones(pve, scr
     await until_spare(pve, 2)
     assert (await survey(pve.api)).cluster.version == before.version + 1
     refused = await one.run(change_votes_command("no-such-node", old=1, new=2))
-    assert (refused.exit_status != 0, "does not list no-such-node" in refused.stderr) == (True, True)
+    assert refused.exit_status != 0
+    assert "does not list no-such-node" in refused.stderr

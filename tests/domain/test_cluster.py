@@ -76,7 +76,9 @@ away = st.frozensets(st.sampled_from([*NAMES, "PVE2", "stranger"]))
 )
 def test_quorum_examples(lab: Cluster, expected: int, quorum: int, spare: int) -> None:
     """A quorum is more than half of all votes, including those of offline nodes."""
-    assert (lab.expected_votes, lab.quorum, lab.spare_votes()) == (expected, quorum, spare)
+    assert lab.expected_votes == expected
+    assert lab.quorum == quorum
+    assert lab.spare_votes() == spare
 
 
 @pytest.mark.parametrize(

@@ -49,7 +49,8 @@ def test_the_answer_file_waits_for_each_obstacle_to_be_decided_and_erased():
     selection = selection.decided(["TANK01"], erase_too=["OLD0b"])
     assert [one.disk for one in selection.obstacles] == old[1:]
     selection = selection.decided(["TANK01"], keep=["OLD0c"])
-    assert (selection.question, selection.pending) == ("", (old[0],))
+    assert selection.question == ""
+    assert selection.pending == (old[0],)
     with pytest.raises(UnclearDisk, match="has not erased"):
         disk_selector(selection)
     assert disk_selector(selection.after_list(DiskList((TANK, evolve(old[0], contents=()), old[1]), "boot")))

@@ -49,7 +49,9 @@ def test_a_job_whose_removal_was_interrupted_stays_in_the_record_when_it_turns_a
     paused = PausedReplication(vmid=100, settings={}, nodes=("pve2", "pve3"), jobs=(job,))
     turned = ReplicationJob(id="100-0", guest=100, source="pve3", target="pve2", disabled=True)
     [followed] = paused.following("pve3", [turned]).jobs
-    assert (followed.id, followed.target, followed.was_enabled) == ("100-0", "pve2", True)
+    assert followed.id == "100-0"
+    assert followed.target == "pve2"
+    assert followed.was_enabled is True
 
 
 @pytest.mark.parametrize("is_removed", [False, True])
@@ -61,7 +63,9 @@ def test_the_last_order_of_the_owner_decides_whether_a_job_comes_back(is_removed
     paused = PausedReplication(vmid=100, settings={}, nodes=("pve1", "pve2", "pve3"), jobs=(job,))
     now = ReplicationJob(id="100-0", guest=100, source="pve2", target="pve3", removing=is_marked)
     [followed] = paused.following("pve2", [now]).jobs
-    assert (followed.id, followed.target, followed.stays_removed) == ("100-0", "pve3", is_marked)
+    assert followed.id == "100-0"
+    assert followed.target == "pve3"
+    assert followed.stays_removed == is_marked
 
 
 @pytest.mark.parametrize(

@@ -78,7 +78,8 @@ def test_after_a_change_of_hardware_only_a_blank_disk_is_erased_without_a_questi
         Disk(device="/dev/nvme0n1", serial="S1234"),
     )
     selection = DiskSelection(names=(name,), only_blank=True).after_list(DiskList(disks, "boot"))
-    assert (bool(selection.question), selection.erased) == (asks, () if asks else disks[:1])
+    assert bool(selection.question) == asks
+    assert selection.erased == (() if asks else disks[:1])
     if asks:
         assert selection.decided(["S1234"]).erased == disks[1:]
 
@@ -111,7 +112,8 @@ def test_the_only_blank_disks_need_no_question_and_are_remembered(names, disks, 
     before = DiskSelection(names=tuple(names), only_blank=True, takes_blank=True, spared=("RAW1234",))
     found = DiskList(tuple(disks), "boot")
     after = before.after_list(found)
-    assert (bool(after.question), [one.serial for one in after.erased]) == (not erased, erased)
+    assert bool(after.question) == (not erased)
+    assert [one.serial for one in after.erased] == erased
     assert after.new_names == tuple(erased)
     assert evolve(before, spared=None).after_list(found).question
 

@@ -51,7 +51,8 @@ def test_follows_the_members_with_blank_disks_only(
     nodes: list[Layout], has: str, label: str, proposed: str
 ) -> None:
     proposal = propose(XFS, nodes, inspected(has))
-    assert (proposal.system.label, tuple(proposal.disks)) == (label, tuple(inspected(proposed).disks))
+    assert proposal.system.label == label
+    assert tuple(proposal.disks) == tuple(inspected(proposed).disks)
 
 
 def test_a_configured_mirror_gets_matching_disks_if_there_are_any() -> None:

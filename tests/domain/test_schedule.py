@@ -70,7 +70,8 @@ def test_an_hour_that_comes_twice_is_one_window(zone):
     schedule = schedule_of("every sunday 02:00-05:00")
     first = next_opening(schedule, datetime.fromisoformat("2027-10-31 02:00+02"), (), zone)
     again = next_opening(schedule, datetime.fromisoformat("2027-10-31 02:00+01"), {first.name}, zone)
-    assert (first.name, again.name) == ("2027-10-31 02:00", "2027-11-07 02:00")
+    assert first.name == "2027-10-31 02:00"
+    assert again.name == "2027-11-07 02:00"
 
 
 CLOSES = datetime(2027, 1, 10, 5, tzinfo=UTC)

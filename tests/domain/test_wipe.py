@@ -89,5 +89,7 @@ def test_rejects_other_decisions() -> None:
 def test_a_finished_disk_stays_finished() -> None:
     """Whatever the machine reports later."""
     erased = KNOWN.after(DiskState.ERASING, 10, "overwrite", AT).after(DiskState.ERASED, 100, "overwrite", AT)
-    assert (erased.started_at, erased.ended_at, erased.method) == (AT, AT, "overwrite")
+    assert erased.started_at == AT
+    assert erased.ended_at == AT
+    assert erased.method == "overwrite"
     assert erased.after(DiskState.FAILED, 0, "x", AT) == erased

@@ -104,7 +104,8 @@ def read(request: h11.Request, body: bytes) -> ReceivedServer:
     """Fails if the request does not match the contract."""
     fields = {name.decode(): value.decode() for name, value in request.headers}
     prefix, _, segment = request.target.decode().rpartition("/")
-    assert (request.method, prefix) == (b"PUT", "/api/v1/servers")
+    assert request.method == b"PUT"
+    assert prefix == "/api/v1/servers"
     assert fields["content-type"] == "application/json"
     server = json.loads(body)
     schema: dict[str, Any] = CONTRACT["components"]["schemas"]["Server"]

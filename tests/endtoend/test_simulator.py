@@ -44,6 +44,8 @@ async def test_a_killed_daemon_neither_writes_nor_sends(simulation, world):
     await world.register(world.machine())
     sent = len(simulation.trace)
     await world.kill()
-    assert (cleaned.is_set(), world.daemon.returncode) == (True, -signal.SIGKILL)
-    assert (simulation.trace[sent:], (state / "late").exists()) == ([], False)
+    assert cleaned.is_set() is True
+    assert world.daemon.returncode == -signal.SIGKILL
+    assert simulation.trace[sent:] == []
+    assert not (state / "late").exists()
     assert world.rows("SELECT count(*) FROM hosts") == [(1,)]

@@ -64,7 +64,8 @@ async def test_uefi_boots_from_provd(tmp_path: Path) -> None:
             said = log.read_text()
 
         (finding,) = [one for one in report["checks"] if f"{ROGUE} (" in one["message"]]
-        assert (finding["name"], finding["result"]) == ("DHCP", "blocked")
+        assert finding["name"] == "DHCP"
+        assert finding["result"] == "blocked"
         assert not report["healthy"]
         assert f"PXE({INTERFACE}) {pxe.mac} proxy" in said
         assert "sent /" not in said, "somebody read the other's boot file"

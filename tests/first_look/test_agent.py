@@ -47,13 +47,17 @@ async def test_it_answers_its_own_paths_and_refuses_those_of_another_node(login)
         "/broken": "no such storage",
     }.items():
         refused = await login.get("pve1", "", path)
-        assert (refused.exit_status, refused.stdout, error in refused.stderr) == (255, "", True)
+        assert refused.exit_status == 255
+        assert refused.stdout == ""
+        assert error in refused.stderr
 
 
 async def test_it_passes_on_status_and_long_output_also_from_a_peer(login):
     for node in ("pve1", "pve2"):
         done = await login.run(node, "192.0.2.2", "head -c 900000 /dev/zero | tr '\\0' x; echo Ö >&2; exit 7")
-        assert (done.exit_status, done.stdout, done.stderr) == (7, "x" * 900_000, "Ö\n")
+        assert done.exit_status == 7
+        assert done.stdout == "x" * 900_000
+        assert done.stderr == "Ö\n"
 
 
 CONFIGURATION = {
@@ -123,7 +127,8 @@ async def test_a_storage_that_pvestatd_does_not_list_is_used_only_if_it_is_mount
     node.put("auto/disk/dump/file", "")
     node.put("sys/block/dm-3/dm/name", "my--vg-data-tpool\n")
     done = await node.run(f"PROVD_ACTIVE_STORAGES=other\n{MAY_USE}may_use one")
-    assert (done.exit_status == 0, "as active" in done.stderr) == (may_use, not may_use)
+    assert (done.exit_status == 0) == may_use
+    assert ("as active" in done.stderr) == (not may_use)
 
 
 @pytest.mark.parametrize(

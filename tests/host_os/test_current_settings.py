@@ -37,12 +37,15 @@ async def test_a_rebuild_restores_the_present_settings(host: FakeRoot) -> None:
     assert problems == []
     assert options.discovery is Discovery.OFF
     assert options.address is not None
-    assert (str(options.address.cidr), str(options.address.dns)) == ("10.9.0.21/24", "10.9.0.53")
+    assert str(options.address.cidr) == "10.9.0.21/24"
+    assert str(options.address.dns) == "10.9.0.53"
     profile = options.profile
     assert profile is not None
     assert interfaces_file(profile.network or (), find_management(INTERFACES)) == INTERFACES
-    assert (profile.packages, profile.kernel_arguments) == (("htop",), ("nosmt",))
-    assert (profile.ntp, profile.repositories) == (("ntp.lab.example",), Repositories.NO_SUBSCRIPTION)
+    assert profile.packages == ("htop",)
+    assert profile.kernel_arguments == ("nosmt",)
+    assert profile.ntp == ("ntp.lab.example",)
+    assert profile.repositories == Repositories.NO_SUBSCRIPTION
 
 
 async def test_names_what_a_profile_cannot_have(host: FakeRoot) -> None:
@@ -89,7 +92,8 @@ async def test_adopts_no_network_that_would_lose_a_line(host, lines, named):
     host.put("etc/network/interfaces.d/mesh", "iface eno3 inet manual\n")
     options, problems = await read(host, HostOptions())
     assert named in " ".join(problems)
-    assert (str(options.address.cidr), options.profile.network) == ("10.9.0.21/24", None)
+    assert str(options.address.cidr) == "10.9.0.21/24"
+    assert options.profile.network is None
 
 
 @pytest.mark.parametrize(
@@ -102,4 +106,5 @@ async def test_the_installer_gets_a_name_server_that_needs_no_service(host, serv
     host.put("sys/class/net/wg0/type", "65534\n")
     host.program("ip", 'case "$*" in *10.6.0.1) echo "10.6.0.1 dev wg0 src 10.6.0.2";; esac')
     options, _ = await read(host, HostOptions())
-    assert (str(options.address.dns), options.profile.dns) == (first, None)
+    assert str(options.address.dns) == first
+    assert options.profile.dns is None

@@ -145,12 +145,14 @@ async def test_the_votes_are_counted_after_the_guests_have_shut_down(node, befor
     node.put("later", after)
     node.program("pvesh", 'cp "$PROVD_ROOT/later" "$PROVD_ROOT/members"')
     refusal, calls = await result_of(node, await begin_with_votes(node, before, int(before == PAIR), (2, 14)))
-    assert ("lost a vote" in refusal, calls) == (not restarts, ["stopall"] + ["startall"] * (not restarts))
+    assert ("lost a vote" in refusal) == (not restarts)
+    assert calls == ["stopall"] + ["startall"] * (not restarts)
 
 
 async def test_no_guest_shuts_down_if_a_vote_is_missing_already(node):
     refusal, calls = await result_of(node, await begin_with_votes(node, "1 1 pve1\n2 1 pve2\n"))
-    assert ("have 1 of the 2" in refusal, "stopall" in calls) == (True, False)
+    assert "have 1 of the 2" in refusal
+    assert "stopall" not in calls
 
 
 @pytest.mark.parametrize("goes_away", [True, False])

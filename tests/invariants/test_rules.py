@@ -60,7 +60,8 @@ async def test_a_disk_needs_an_operation_and_is_erased_once(tmp_path):
         for victim in (machine, outsider):
             world.judge.before_erasure(victim, victim.hardware.disks[0])
         twice, unordered = await world.verdict()
-        assert ("twice" in twice, "no operation" in unordered) == (True, True)
+        assert "twice" in twice
+        assert "no operation" in unordered
         world.expected_violations = ["I3", "I3"]
 
 

@@ -104,7 +104,9 @@ async def test_unauthenticated(tmp_path: Path, profile: str, headers: dict[str, 
     async with open_lab(tmp_path, profile=profile) as lab, lab.client() as client:
         add_tokens(lab)
         answer = await client.get("/version", headers=headers)
-        assert (answer.status_code, answer.reason_phrase, answer.content) == (401, reason, b"")
+        assert answer.status_code == 401
+        assert answer.reason_phrase == reason
+        assert answer.content == b""
 
 
 async def test_token_with_a_blank(lab: Lab) -> None:
@@ -120,7 +122,8 @@ async def test_ticket_and_csrf(lab: Lab) -> None:
         assert (await client.get("/cluster/status")).status_code == 200
         token = client.headers.pop("CSRFPreventionToken")
         answer = await client.delete("/cluster/config/nodes/pve9")
-        assert (answer.status_code, answer.reason_phrase) == (401, "Permission denied - invalid csrf token")
+        assert answer.status_code == 401
+        assert answer.reason_phrase == "Permission denied - invalid csrf token"
         client.headers["CSRFPreventionToken"] = token
         answer = await client.delete("/cluster/config/nodes/pve9")
         assert answer.reason_phrase == "Node/IP: pve9 is not a known host of the cluster."
@@ -150,11 +153,9 @@ async def test_rejected_logins(lab: Lab) -> None:
     """401 without details for wrong credentials, 400 for missing ones, and 403 for a token."""
     async with lab.client() as client:
         answer = await client.post("/access/ticket", data={"username": "root@pam", "password": "x"})
-        assert (answer.status_code, answer.reason_phrase, answer.content) == (
-            401,
-            "authentication failure",
-            b"",
-        )
+        assert answer.status_code == 401
+        assert answer.reason_phrase == "authentication failure"
+        assert answer.content == b""
         answer = await client.post("/access/ticket", data={"username": "root@pam"})
         assert answer.status_code == 400
         assert answer.json() == {
@@ -196,7 +197,8 @@ async def test_error_bodies(tmp_path: Path, profile: str, has_message: bool) -> 
     async with open_lab(tmp_path, profile=profile) as lab:
         add_tokens(lab)
         answer = await get(lab, "/foo")
-        assert (answer.status_code, answer.reason_phrase) == (501, "Method 'GET /foo' not implemented")
+        assert answer.status_code == 501
+        assert answer.reason_phrase == "Method 'GET /foo' not implemented"
         message = {"message": "Method 'GET /foo' not implemented\n"} if has_message else {}
         assert answer.json() == {"data": None, **message}
 
@@ -205,7 +207,8 @@ async def test_paths_outside_the_api(lab: Lab) -> None:
     """404 outside /api2/json."""
     async with lab.client() as client:
         answer = await client.get(f"https://{NODE}:{lab.cluster.read().api_port}/other")
-        assert (answer.status_code, answer.reason_phrase) == (501, "no such uri")
+        assert answer.status_code == 501
+        assert answer.reason_phrase == "no such uri"
 
 
 @given(
@@ -267,17 +270,16 @@ async def test_tokens_cannot_change_membership(lab: Lab, method: str, path: str)
     """Not even root's token with all privileges."""
     async with lab.client(token=f"root@pam!full={SECRET}") as client:
         answer = await client.request(method, path)
-        assert (answer.status_code, answer.reason_phrase) == (
-            403,
-            "Permission check failed (user != root@pam)",
-        )
+        assert answer.status_code == 403
+        assert answer.reason_phrase == "Permission check failed (user != root@pam)"
 
 
 async def test_privileges(lab: Lab) -> None:
     """Without Sys.Audit, the error names it. Some paths need no privilege."""
     for path in ("/cluster/status", "/cluster/config/join", "/cluster/ha/resources"):
         answer = await get(lab, path, "provd@pve!nobody")
-        assert (answer.status_code, answer.reason_phrase) == (403, "Permission check failed (/, Sys.Audit)")
+        assert answer.status_code == 403
+        assert answer.reason_phrase == "Permission check failed (/, Sys.Audit)"
     assert await data(lab, "/nodes", "provd@pve!nobody") == [
         {
             "node": "pve1",
@@ -386,13 +388,12 @@ async def test_join_information(lab: Lab) -> None:
     ]
     assert len(info["config_digest"]) == 40
     answer = await get(lab, "/cluster/config/join?node=x")
-    assert (answer.status_code, answer.reason_phrase) == (500, "unknown node 'x'")
+    assert answer.status_code == 500
+    assert answer.reason_phrase == "unknown node 'x'"
     assert (await lab.run(lab.cluster_node, "pvecm", "addnode", "pve5", "--link0", NEWCOMER)).status == 0
     answer = await get(lab, "/cluster/config/join")
-    assert (answer.status_code, answer.reason_phrase) == (
-        500,
-        "'/etc/pve/nodes/pve5/pve-ssl.pem' does not exist!",
-    )
+    assert answer.status_code == 500
+    assert answer.reason_phrase == "'/etc/pve/nodes/pve5/pve-ssl.pem' does not exist!"
 
 
 async def test_a_node_without_a_cluster(tmp_path: Path) -> None:
@@ -403,16 +404,16 @@ async def test_a_node_without_a_cluster(tmp_path: Path) -> None:
         assert await data(lab, "/cluster/status") == [{**alone, "nodeid": 0, "online": 1, "level": ""}]
         assert await data(lab, "/cluster/config/nodes") == []
         answer = await get(lab, "/cluster/config/join")
-        assert (answer.status_code, answer.reason_phrase) == (
-            424,
-            "node is not in a cluster, no join info available!",
-        )
+        assert answer.status_code == 424
+        assert answer.reason_phrase == "node is not in a cluster, no join info available!"
         status = await lab.run(lab.cluster_node, "pvecm", "status")
-        assert (status.out, status.status) == ("", 2)
+        assert status.out == ""
+        assert status.status == 2
         async with lab.root_session() as client:
             upid = (await client.post("/cluster/config", data={"clustername": "new"})).json()["data"]
             task = (await client.get(f"/nodes/pve1/tasks/{upid}/status")).json()["data"]
-            assert (task["type"], task["exitstatus"]) == ("clustercreate", "OK")
+            assert task["type"] == "clustercreate"
+            assert task["exitstatus"] == "OK"
             again = await client.post("/cluster/config", data={"clustername": "new"})
             assert again.reason_phrase == "cluster config '/etc/pve/corosync.conf' already exists"
         assert (await data(lab, "/cluster/status"))[0]["name"] == "new"
@@ -428,9 +429,12 @@ async def test_add_and_delete(lab: Lab) -> None:
         assert admission["warnings"] == []
         assert f"ring0_addr: {NEWCOMER}\n" in admission["corosync_conf"]
         [cluster, *_] = (await client.get("/cluster/status")).json()["data"]
-        assert (cluster["nodes"], cluster["version"], cluster["quorate"]) == (2, 2, 0)
+        assert cluster["nodes"] == 2
+        assert cluster["version"] == 2
+        assert cluster["quorate"] == 0
         answer = await client.delete(path)
-        assert (answer.status_code, answer.reason_phrase) == (500, "cluster not ready - no quorum?")
+        assert answer.status_code == 500
+        assert answer.reason_phrase == "cluster not ready - no quorum?"
         with lab.cluster.edit() as state:
             state.expected_votes = 1
         assert (await client.delete(path)).json() == {"data": None}
@@ -459,7 +463,8 @@ async def test_rejected_additions(lab: Lab, parameters: dict[str, Any], reason: 
     """With status 500 and the message of the member."""
     async with lab.root_session() as client:
         answer = await client.post("/cluster/config/nodes/pve5", json=parameters)
-        assert (answer.status_code, answer.reason_phrase) == (500, reason)
+        assert answer.status_code == 500
+        assert answer.reason_phrase == reason
 
 
 async def test_two_links_need_two_addresses(lab: Lab) -> None:

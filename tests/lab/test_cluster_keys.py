@@ -52,7 +52,8 @@ async def test_a_regular_file_leaks_at_the_next_updatecerts(lab: Lab, name: str)
     home(lab).with_name(name).unlink(missing_ok=True)
     home(lab).with_name(name).write_text(EPHEMERAL)
     ended = await lab.run(lab.newcomer, "pvecm", "updatecerts", "--silent")
-    assert (ended.out, ended.status) == ("", 0)
+    assert ended.out == ""
+    assert ended.status == 0
     assert home(lab).is_symlink()
     assert EPHEMERAL in lab.cluster.authorized_keys()
 

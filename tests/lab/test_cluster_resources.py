@@ -65,9 +65,12 @@ async def test_ha_groups_of_pve_8(tmp_path: Path, profile: str) -> None:
     async with open_lab(tmp_path, profile=profile) as lab:
         arrange(lab)
         status, reason = await get(lab, "/cluster/ha/rules")
-        assert (status, reason) == (501, "Method 'GET /cluster/ha/rules' not implemented")
+        assert status == 501
+        assert reason == "Method 'GET /cluster/ha/rules' not implemented"
         [group] = await get(lab, "/cluster/ha/groups")
-        assert (group["group"], group["nodes"], group["restricted"]) == ("dns", "pve1:2,pve2", 1)
+        assert group["group"] == "dns"
+        assert group["nodes"] == "pve1:2,pve2"
+        assert group["restricted"] == 1
         async with lab.root_session() as session:
             changed = await session.put("/cluster/ha/groups/dns", data={"nodes": "pve1"})
             assert changed.status_code == 200
@@ -85,15 +88,19 @@ async def test_changing_rules(lab: Lab) -> None:
         good = {"type": "node-affinity", "nodes": "pve2"}
         assert (await session.put("/cluster/ha/rules/dns", data=good)).status_code == 200
         rule = lab.cluster.read().ha_rules[0]
-        assert (rule.nodes, rule.resources, rule.strict) == (["pve2"], ["vm:100"], True)
+        assert rule.nodes == ["pve2"]
+        assert rule.resources == ["vm:100"]
+        assert rule.strict is True
         other = await session.put("/cluster/ha/rules/dns", data={"type": "resource-affinity"})
         assert other.status_code == 400
         missing = await session.put("/cluster/ha/rules/none", data=good)
-        assert (missing.status_code, missing.reason_phrase) == (500, "no such ha rule 'none'")
+        assert missing.status_code == 500
+        assert missing.reason_phrase == "no such ha rule 'none'"
         assert (await session.delete("/cluster/ha/rules/apart")).status_code == 200
     async with lab.client(token=f"a@pve!all={SECRET}") as client:
         refused = await client.delete("/cluster/ha/rules/dns")
-    assert (refused.status_code, refused.reason_phrase) == (403, "Permission check failed (/, Sys.Console)")
+    assert refused.status_code == 403
+    assert refused.reason_phrase == "Permission check failed (/, Sys.Console)"
     assert [rule.rule for rule in lab.cluster.read().ha_rules] == ["dns"]
 
 
@@ -115,8 +122,10 @@ async def test_storages(lab: Lab) -> None:
     """`nodes` and `shared` are optional. Inaccessible storages are omitted."""
     rows = {row["storage"]: row for row in await get(lab, "/storage")}
     assert list(rows) == ["local", "tank", "nas"]
-    assert (rows["tank"]["nodes"], "shared" in rows["tank"]) == ("pve1,pve2", False)
-    assert ("nodes" in rows["nas"], rows["nas"]["shared"]) == (False, 1)
+    assert rows["tank"]["nodes"] == "pve1,pve2"
+    assert "shared" not in rows["tank"]
+    assert "nodes" not in rows["nas"]
+    assert rows["nas"]["shared"] == 1
     assert await get(lab, "/storage", "a@pve!blind") == []
     assert [row["storage"] for row in await get(lab, "/storage", "a@pve!one")] == ["nas"]
 
@@ -176,7 +185,8 @@ async def test_history(lab: Lab) -> None:
         set(),
     ]
     assert [moment.config_version for moment in moments] == [1, 2, 3, 3, 3, 4]
-    assert (moments[-1].online_votes, moments[-1].quorum) == (2, 2)
+    assert moments[-1].online_votes == 2
+    assert moments[-1].quorum == 2
     assert [moment.time for moment in moments] == sorted(moment.time for moment in moments)
 
 

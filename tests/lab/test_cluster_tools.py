@@ -87,7 +87,9 @@ def test_any_command_line(words: list[str]) -> None:
 async def test_usage_errors_are_on_stderr_with_255(lab: Lab) -> None:
     """Only usage errors have a non-zero exit status."""
     ended = await lab.run(lab.newcomer, "pvecm", "addnode")
-    assert (ended.out, ended.err, ended.status) == ("", f"400 not enough arguments\n{ADD}", 255)
+    assert ended.out == ""
+    assert ended.err == f"400 not enough arguments\n{ADD}"
+    assert ended.status == 255
 
 
 async def test_wrapper_ignores_its_environment(
@@ -98,7 +100,9 @@ async def test_wrapper_ignores_its_environment(
     monkeypatch.setenv("PYTHONPATH", str(tmp_path))
     monkeypatch.setenv("PROVD_ROOT", "/nonexistent")
     ended = await lab.run(lab.newcomer, "pvecm", "apiver", cwd=tmp_path)
-    assert (ended.out, ended.err, ended.status) == ("1\n", "", 0)
+    assert ended.out == "1\n"
+    assert ended.err == ""
+    assert ended.status == 0
 
 
 @pytest.mark.parametrize("power_failure", [False, True])
@@ -146,10 +150,13 @@ async def test_an_ended_program_does_not_go_on_in_its_worker(lab, tmp_path, powe
 async def test_a_crash_is_printed_whole_and_does_not_affect_the_next_program(lab):
     words = ["", "ä" * 20_000, ""]
     ended = await lab.run(lab.cluster_node, "ceph-volume", *words)
-    assert (ended.status, ended.out) == (1, "")
+    assert ended.status == 1
+    assert ended.out == ""
     assert ended.err.endswith(f"not simulated: {words}\n")
     ended = await lab.run(lab.cluster_node, "pvecm", "apiver")
-    assert (ended.out, ended.err, ended.status) == ("1\n", "", 0)
+    assert ended.out == "1\n"
+    assert ended.err == ""
+    assert ended.status == 0
 
 
 async def test_program_of_a_lab_that_0_6_0_has_saved(lab):
@@ -158,7 +165,8 @@ async def test_program_of_a_lab_that_0_6_0_has_saved(lab):
     )
     (lab.cluster_node / "usr/local/bin/pvecm").write_text(f'#!/bin/sh\nexec {call} pvecm "$@"\n')
     ended = await lab.run(lab.cluster_node, "pvecm", "apiver")
-    assert (ended.out, ended.status) == ("1\n", 0)
+    assert ended.out == "1\n"
+    assert ended.status == 0
 
 
 async def test_program_of_an_old_lab(lab: Lab) -> None:
@@ -166,7 +174,9 @@ async def test_program_of_an_old_lab(lab: Lab) -> None:
     program = lab.cluster_node / "usr/local/bin/pvecm"
     program.write_text(program.read_text().replace(program_server().address, "ended"))
     ended = await lab.run(lab.cluster_node, "pvecm", "apiver")
-    assert (ended.out, ended.err, ended.status) == ("1\n", "", 0)
+    assert ended.out == "1\n"
+    assert ended.err == ""
+    assert ended.status == 0
     assert (await lab.run(lab.cluster_node, "pvecm", "addnode")).status == 255
 
 
@@ -211,7 +221,8 @@ async def test_status_of_a_member(lab: Lab) -> None:
     lab.cluster.add_cluster_node("pve3", "127.77.0.3")
     ended = await lab.run(lab.cluster_node, "pvecm", "status")
     assert re.sub(r"(Date: +).*", r"\1DATE", ended.out) == STATUS
-    assert (ended.err, ended.status) == ("", 0)
+    assert ended.err == ""
+    assert ended.status == 0
     ended = await lab.run(lab.cluster_node, "pvecm", "nodes")
     assert ended.out.endswith("         1          1 pve1 (local)\n         3          1 pve3\n")
     ended = await lab.run(lab.cluster_node, "corosync-cfgtool", "-s")
@@ -225,11 +236,11 @@ async def test_status_of_a_member(lab: Lab) -> None:
 async def test_status_without_cluster_and_without_quorum(lab: Lab) -> None:
     """Both exit with 2. Only the text differs."""
     alone = await lab.run(lab.newcomer, "pvecm", "status")
-    assert (alone.out, alone.err, alone.status) == (
-        "",
-        "Error: Corosync config '/etc/pve/corosync.conf' does not exist - is this node part of a cluster?\n",
-        2,
+    assert alone.out == ""
+    assert alone.err == (
+        "Error: Corosync config '/etc/pve/corosync.conf' does not exist - is this node part of a cluster?\n"
     )
+    assert alone.status == 2
     lab.cluster.add_cluster_node("pve2", "127.77.0.2", online=False)
     blocked = await lab.run(lab.cluster_node, "pvecm", "status")
     assert blocked.status == 2
@@ -255,7 +266,8 @@ async def test_corosync_stopped(lab: Lab) -> None:
     ended = await lab.run(lab.cluster_node, "pvecm", "status")
     assert ended.out.startswith("Cluster information\n")
     assert "Quorum information" not in ended.out
-    assert (ended.err, ended.status) == ("Cannot initialize CMAP service\n", 1)
+    assert ended.err == "Cannot initialize CMAP service\n"
+    assert ended.status == 1
     assert (await lab.run(lab.cluster_node, "corosync-quorumtool", "-l")).status == 1
 
 
@@ -266,7 +278,9 @@ async def test_systemctl(lab: Lab) -> None:
     assert ended.out == "inactive\nactive\nactive\nactive\n"
     assert (await lab.run(lab.newcomer, "systemctl", "is-active", "corosync")).status == 3
     ended = await lab.run(lab.newcomer, "systemctl", "reload-or-restart", "pveproxy")
-    assert (ended.out, ended.err, ended.status) == ("", "", 0)
+    assert ended.out == ""
+    assert ended.err == ""
+    assert ended.status == 0
     await lab.join()
     assert (await lab.run(lab.newcomer, "systemctl", "is-active", *units)).out == "active\n" * 4
 
@@ -284,7 +298,9 @@ async def test_systemctl(lab: Lab) -> None:
 async def test_delnode_errors(lab: Lab, victim: str, err: str) -> None:
     """A member deletes neither itself nor an unknown node."""
     ended = await lab.run(lab.cluster_node, "pvecm", "delnode", victim)
-    assert (ended.out, ended.err, ended.status) == ("", err, 255)
+    assert ended.out == ""
+    assert ended.err == err
+    assert ended.status == 255
 
 
 async def test_delnode(lab: Lab) -> None:
@@ -293,15 +309,20 @@ async def test_delnode(lab: Lab) -> None:
     lab.cluster.add_cluster_node("pve3", "127.77.0.3", online=False)
     lab.cluster.add_cluster_node("pve4", "127.77.0.4")
     offline = await lab.run(lab.cluster_node, "pvecm", "delnode", "pve3")
-    assert (offline.out, offline.status) == ("Killing node 3\n", 0)
+    assert offline.out == "Killing node 3\n"
+    assert offline.status == 0
     assert offline.err == "Could not kill node (error = CS_ERR_NOT_EXIST)\n"
     root = lab.cluster.machine_root("pve2")
     online = await lab.run(lab.cluster_node, "pvecm", "delnode", "127.77.0.2")
-    assert (online.out, online.err, online.status) == ("Killing node 2\n", "", 0)
+    assert online.out == "Killing node 2\n"
+    assert online.err == ""
+    assert online.status == 0
     assert root is not None
     assert not Machine(root).read().corosync
     state = lab.cluster.read()
-    assert (list(state.nodes), state.expected_votes, state.config_version) == (["pve1", "pve4"], 2, 6)
+    assert list(state.nodes) == ["pve1", "pve4"]
+    assert state.expected_votes == 2
+    assert state.config_version == 6
     assert (lab.cluster.pve / "nodes/pve2/pve-ssl.pem").exists()
 
 
@@ -314,11 +335,15 @@ async def test_delnode_without_quorum_and_expected(lab: Lab) -> None:
         state.timings.quorum_seen = 3600.0
     lab.cluster.add_cluster_node("pve2", "127.77.0.2", online=False)
     ended = await lab.run(lab.cluster_node, "pvecm", "delnode", "pve2")
-    assert (ended.err, ended.status) == ("cluster not ready - no quorum?\n", 255)
+    assert ended.err == "cluster not ready - no quorum?\n"
+    assert ended.status == 255
     ended = await lab.run(lab.cluster_node, "pvecm", "expected", "0")
-    assert (ended.err, ended.status) == ("Unable to set expected votes: CS_ERR_INVALID_PARAM\n", 1)
+    assert ended.err == "Unable to set expected votes: CS_ERR_INVALID_PARAM\n"
+    assert ended.status == 1
     ended = await lab.run(lab.cluster_node, "pvecm", "expected", "1")
-    assert (ended.out, ended.err, ended.status) == ("", "", 0)
+    assert ended.out == ""
+    assert ended.err == ""
+    assert ended.status == 0
     assert (
         await lab.run(lab.cluster_node, "pvecm", "delnode", "pve2")
     ).err == "cluster not ready - no quorum?\n"
@@ -331,14 +356,16 @@ async def test_delnode_of_the_other_one_while_it_runs(lab: Lab) -> None:
     """In a cluster of two this costs the quorum, fails, and leaves a lock until it expires."""
     lab.cluster.add_cluster_node("pve2", "127.77.0.2")
     ended = await lab.run(lab.cluster_node, "pvecm", "expected", "1")
-    assert (ended.err, ended.status) == ("Unable to set expected votes: CS_ERR_INVALID_PARAM\n", 1)
+    assert ended.err == "Unable to set expected votes: CS_ERR_INVALID_PARAM\n"
+    assert ended.status == 1
     ended = await lab.run(lab.cluster_node, "pvecm", "delnode", "pve2")
     assert ended.out == "Killing node 2\n"
     assert re.fullmatch(
         r"unable to open file '/etc/pve/corosync\.conf\.new\.tmp\.\d+' - Permission denied\n", ended.err
     )
     state = lab.cluster.read()
-    assert (state.quorate, list(state.nodes)) == (False, ["pve1", "pve2"])
+    assert state.quorate is False
+    assert list(state.nodes) == ["pve1", "pve2"]
     assert (await lab.run(lab.cluster_node, "pvecm", "expected", "1")).status == 0
     with lab.cluster.edit() as state:
         state.timings.quorum_seen = 0
@@ -366,7 +393,8 @@ async def test_an_unreachable_qdevice_stays_expected(lab: Lab) -> None:
         state.qdevice = {"State": "Connecting"}
         state.expected_votes = state.configured_votes
     assert (await lab.run(lab.cluster_node, "pvecm", "expected", "1")).status == 0
-    assert (lab.cluster.read().expected_votes, lab.cluster.read().quorate) == (2, False)
+    assert lab.cluster.read().expected_votes == 2
+    assert lab.cluster.read().quorate is False
 
 
 async def test_a_regained_quorum_is_seen_late(lab: Lab) -> None:
@@ -406,11 +434,14 @@ async def test_addnode(lab: Lab) -> None:
     """The member's side of a join by SSH prints only whether it reuses an old name."""
     words = ("pvecm", "addnode", "pve5", "--link0", NEWCOMER, "--apiversion", "1")
     ended = await lab.run(lab.cluster_node, *words)
-    assert (ended.out, ended.err, ended.status) == ("", "", 0)
+    assert ended.out == ""
+    assert ended.err == ""
+    assert ended.status == 0
     with lab.cluster.edit() as state:
         state.nodes["pve5"].online = True
     ended = await lab.run(lab.cluster_node, *words)
-    assert (ended.err, ended.status) == ("can't add existing node 'pve5'\n", 255)
+    assert ended.err == "can't add existing node 'pve5'\n"
+    assert ended.status == 255
     ended = await lab.run(lab.cluster_node, *words, "--force", "1")
     assert ended.out == "forcing overwrite of configured node 'pve5'\n"
 
@@ -478,4 +509,5 @@ async def test_startall_starts_a_service_of_ha_only_if_it_is_named(lab: Lab) -> 
         state.guests.append(Guest(vmid=100, node=node, status="stopped", config={"onboot": "1"}))
         state.ha_resources.append(HaResource(sid="vm:100", node=node))
     for vmids, status in ((None, "stopped"), (["100"], "running")):
-        assert (start_all(machine, vmids), lab.cluster.read().guests[-1].status) == ([], status)
+        assert start_all(machine, vmids) == []
+        assert lab.cluster.read().guests[-1].status == status

@@ -29,7 +29,8 @@ def failed_demo(directory, *arguments, **settings):
     done = subprocess.run(
         [DEPLOY / "try", *arguments], env=environ, capture_output=True, text=True, timeout=TIMEOUT
     )
-    assert (done.returncode, done.stdout) == (1, ""), done.stderr
+    assert done.returncode == 1, done.stderr
+    assert done.stdout == "", done.stderr
     assert done.stderr.startswith("checking this computer\n")
     assert "Traceback" not in done.stderr
     return done.stderr
@@ -78,7 +79,8 @@ def test_names_the_program_that_has_ended_and_keeps_the_log(tmp_path, program, s
     write_file(tmp_path / "bin/python", python, 0o755)
     arguments = ["--once"] if program == "deploy.lab install" else []
     messages = failed_demo(tmp_path, *arguments, PROVD_VENV=str(tmp_path))
-    assert (cause in messages, "its last message" in messages) == (True, True)
+    assert cause in messages
+    assert "its last message" in messages
     log = Path(messages.split()[-1])
     assert log.is_file()
     assert set(tmp_path.iterdir()) == {tmp_path / "bin", log}

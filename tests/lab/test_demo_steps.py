@@ -47,4 +47,5 @@ def after(*kinds, outcome="done", on="pve3"):
 )
 def test_the_next_step(facts, href, wish):
     step = next_step(Facts(**{"page": "/hosts/3"} | facts))
-    assert (step.href, step.wish) == (href, wish)
+    assert step.href == href
+    assert step.wish == wish

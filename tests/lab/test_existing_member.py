@@ -137,7 +137,8 @@ async def test_a_whole_rebuild_by_hand(scene: Scene, forced: bool) -> None:
     assert scene.machine.wipes() == 1
     assert (scene.machine.root / "etc/ssh/ssh_host_ed25519_key.pub").read_text() != old_key
     root = PveRoot(scene.machine.root)
-    assert (root.read().joined, root.read().corosync) == (False, False)
+    assert root.read().joined is False
+    assert root.read().corosync is False
     assert scene.nodes.online() == (PVE3_OFF if forced else {"pve1": True, "pve2": True})
     # Its system is a new one and in no cluster, though the cluster may list its name.
     alone = await scene.nodes.ssh(IP, "pvecm status")

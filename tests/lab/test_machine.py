@@ -141,7 +141,9 @@ async def test_the_report_is_complete(make: Callable[..., Machine]) -> None:
     assert report["fqdn"] == "nuc1.lab.example"
     assert report["machine-id"] == (machine.root / "etc/machine-id").read_text().strip()
     nic = report["network-interfaces"][0]
-    assert (nic["mac"], nic["address"], nic["is-management"]) == (MAC, f"{IP}/24", True)
+    assert nic["mac"] == MAC
+    assert nic["address"] == f"{IP}/24"
+    assert nic["is-management"] is True
     for kind, line in report["ssh-public-host-keys"].items():
         assert line == (machine.root / f"etc/ssh/ssh_host_{kind}_key.pub").read_text().strip()
 
@@ -463,6 +465,7 @@ async def test_the_replacement_for_sshd(make: Callable[..., Machine], key: Path,
             assert (await ssh(machine, key, "true")).returncode == 255
             (root / "root/.ssh/authorized_keys2").write_text(public(key))
             done = await ssh(machine, key, "cat; echo $PROVD_ROOT >&2; exit 3", b"x" * 300_000)
-            assert (done.returncode, len(done.stdout)) == (3, 300_000)
+            assert done.returncode == 3
+            assert len(done.stdout) == 300_000
             assert done.stderr.decode().strip() == str(root)
             nursery.cancel_scope.cancel()

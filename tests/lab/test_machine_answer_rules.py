@@ -80,11 +80,14 @@ ZFS: dict[str, Any] = {"filesystem": "zfs", "zfs": {"raid": "raid1"}, "disk-list
 def test_a_valid_answer() -> None:
     """All settings are read."""
     order = check(answer(network=STATIC))
-    assert (order.fqdn, order.hostname, order.filesystem_name) == ("nuc1.lab.example", "nuc1", "ext4")
+    assert order.fqdn == "nuc1.lab.example"
+    assert order.hostname == "nuc1"
+    assert order.filesystem_name == "ext4"
     assert [disk.device for disk in order.disks] == ["/dev/nvme0n1"]
     assert str(order.network.cidr) == "192.0.2.21/24"
     assert order.network.nic.name == "enp2s0"
-    assert (order.reboot_mode, order.reboot_on_error) == ("reboot", False)
+    assert order.reboot_mode == "reboot"
+    assert order.reboot_on_error is False
 
 
 @pytest.mark.parametrize(
@@ -425,7 +428,8 @@ def test_more_rules_of_disk_setup() -> None:
         "sdb",
     ]
     order = check(answer(disk_setup=ZFS | {"zfs": {"raid": "raid1", "hdsize": 7}}), machine=TOWER)
-    assert (order.filesystem_name, order.hdsize) == ("zfs (RAID1)", 7.0)
+    assert order.filesystem_name == "zfs (RAID1)"
+    assert order.hdsize == 7.0
 
 
 # --- globs, kernel words, anything at all --------------------------------------------------------

@@ -159,7 +159,8 @@ async def test_menus() -> None:
         ("choose choice", "two", "two", ()),
     ):
         ran = await run(*MENU, choose, "echo ${choice}", picks=picks)
-        assert (ran.echoed, ran.slept) == ((choice,), waited)
+        assert ran.echoed == (choice,)
+        assert ran.slept == waited
 
 
 async def test_invalid_menus() -> None:
@@ -198,7 +199,8 @@ async def test_chained_scripts() -> None:
         ),
     ):
         ran = await run(*lines)
-        assert (ran.echoed, ran.outcome) == (echoed, BootsLocalDisk(reason)), lines
+        assert ran.echoed == echoed, lines
+        assert ran.outcome == BootsLocalDisk(reason), lines
 
 
 WORDS = st.sampled_from(

@@ -93,7 +93,8 @@ async def test_corosync_by_systemctl(three: ClusterNodes) -> None:
             "pve3": 1,
         }
         refused = await session.delete("/cluster/config/nodes/pve1")
-        assert (refused.status_code, refused.reason_phrase) == (500, "cluster not ready - no quorum?")
+        assert refused.status_code == 500
+        assert refused.reason_phrase == "cluster not ready - no quorum?"
     assert (
         await three.ssh("pve3", "systemctl start corosync; test -e $PROVD_ROOT/etc/pve/local")
     ).status == 0
@@ -116,14 +117,16 @@ async def test_quorumtool(three: ClusterNodes) -> None:
 async def test_psmisc_is_missing(three: ClusterNodes) -> None:
     """Even if this computer has it."""
     missing = await three.ssh("pve1", "killall --version")
-    assert (missing.err, missing.status) == ("sh: killall: not found\n", 127)
+    assert missing.err == "sh: killall: not found\n"
+    assert missing.status == 127
 
 
 async def test_pmxcfs_stops_and_starts(three: ClusterNodes) -> None:
     """Without pve-cluster, /etc/pve is empty, and its tools and keys do not work."""
     both = "systemctl stop pve-cluster; ls $PROVD_ROOT/etc/pve; pvecm status"
     stopped = await three.ssh("pve2", both)
-    assert (stopped.out, stopped.status) == ("", 111)
+    assert stopped.out == ""
+    assert stopped.status == 111
     assert stopped.err.startswith("ipcc_send_rec[1] failed")
     assert (await three.ssh("pve2", "true")).status == 255
     assert three.online()["pve2"]  # corosync is another service
@@ -142,7 +145,8 @@ async def test_disarmed_member_does_not_come_back(three: ClusterNodes) -> None:
         " && systemctl is-enabled corosync pve-ha-lrm pveproxy"
     )
     ended = await three.ssh("pve3", disarm)
-    assert (ended.out, ended.status) == ("disabled\ndisabled\nenabled\n", 0)
+    assert ended.out == "disabled\ndisabled\nenabled\n"
+    assert ended.status == 0
     assert not three.online()["pve3"]
     await three.nodes["pve3"].power_off()
     await three.up("pve3")
@@ -183,7 +187,8 @@ async def test_removed_while_it_was_off(three: ClusterNodes) -> None:
 async def test_removed_while_it_runs(three: ClusterNodes) -> None:
     """The cluster ends its corosync. The node is reachable, but sees no other members."""
     ended = await three.ssh("pve1", "pvecm delnode pve3")
-    assert (ended.out, ended.err) == ("Killing node 3\n", "")
+    assert ended.out == "Killing node 3\n"
+    assert ended.err == ""
     assert (await three.ssh("pve3", "systemctl is-active corosync")).out == "inactive\n"
     client = Lab(three.cluster.directory, three.cluster, three.nursery, three.cluster.directory)
     async with client.root_session("127.77.0.3", PASSWORD) as session:
@@ -272,7 +277,8 @@ async def test_maintenance(three: ClusterNodes) -> None:
         state.timings.ha_move = 0.3
     assert (await three.ssh("pve1", "ha-manager crm-command node-maintenance enable pve3")).status == 0
     state = three.cluster.read()
-    assert (state.ha_resources[0].node, state.ha_maintenance) == ("pve3", ["pve3"])
+    assert state.ha_resources[0].node == "pve3"
+    assert state.ha_maintenance == ["pve3"]
     shown = (await three.ssh("pve2", "ha-manager status")).out
     assert "\nlrm pve3 (maintenance mode, " in shown
     await eventually(lambda: three.cluster.read().ha_resources[0].node == "pve1")
@@ -314,4 +320,5 @@ async def test_maintenance_needs_quorum_and_another_node(three: ClusterNodes) ->
     assert three.cluster.read().ha_resources[0].node == "pve1"
     await three.nodes["pve2"].power_off()
     ended = await three.ssh("pve1", "ha-manager crm-command node-maintenance disable pve1")
-    assert (ended.err, ended.status) == ("cfs-lock 'domain-ha' error: no quorum!\n", 255)
+    assert ended.err == "cfs-lock 'domain-ha' error: no quorum!\n"
+    assert ended.status == 255

@@ -75,7 +75,8 @@ def test_layout_fills_the_disk_and_leaves_room_for_grub() -> None:
     """Partitions use the whole disk. The boot record has GRUB's code and the signature."""
     layout = disk.Layout.of(2 << 30)
     (esp, esp_at, esp_size), (root, root_at, root_size) = layout.partitions
-    assert (esp, root) == (0xEF, 0x83)
+    assert esp == 0xEF
+    assert root == 0x83
     assert esp_at * 512 == 1 << 20
     assert root_at == esp_at + esp_size
     assert (root_at + root_size) * 512 == 2 << 30
@@ -119,7 +120,8 @@ def test_reads_the_hardware_from_sysfs(tmp_path: Path) -> None:
     assert [nic.name for nic in seen.nics] == ["ens9", "ens3"]
     assert seen.system == {"uuid": UUID}
     nvme, virtio = seen.disks
-    assert (nvme.device, nvme.size) == ("/dev/nvme0n1", 1 << 30)
+    assert nvme.device == "/dev/nvme0n1"
+    assert nvme.size == 1 << 30
     assert nvme.udev["ID_SERIAL"] == "QEMU_NVMe_Ctrl_N1"
     assert nvme.udev["ID_PATH"] == "pci-0000:00:05.0-nvme-1"
     assert virtio.udev == {
@@ -142,11 +144,14 @@ def test_the_lease_with_a_router_comes_first(tmp_path: Path) -> None:
     for name, said in {"ens3": alone, "ens4": whole, ".ens5": empty}.items():
         (tmp_path / name).write_text("".join(f"{key}={value}\n" for key, value in said.items()))
     first, second = read_leases(tmp_path)
-    assert (first.link, first.manifest_url) == ("ens4", "http://x/answer")
+    assert first.link == "ens4"
+    assert first.manifest_url == "http://x/answer"
     assert first.lease == evolve(
         lease_of("192.0.2.9"), cidr="192.0.2.9/25", dns="192.0.2.53", domain="lab.example"
     )
-    assert (second.link, second.lease.cidr, second.manifest_url) == ("ens3", "198.51.100.7/24", None)
+    assert second.link == "ens3"
+    assert second.lease.cidr == "198.51.100.7/24"
+    assert second.manifest_url is None
 
 
 def test_network_reads_what_the_installer_writes(tmp_path: Path) -> None:

@@ -17,7 +17,8 @@ async def test_a_container_is_ready_until_its_files_change():
         return parse_updates(await node.run(commands.read_command(refresh=False))).other_releases
 
     with new_node() as node:
-        assert (await results(), await other_releases()) == ([("next boot", "ok")], ())
+        assert await results() == [("next boot", "ok")]
+        assert await other_releases() == ()
         node.sh("sed -i s/192.0.2.3/192.0.2.4/ /etc/network/interfaces")
         source = "deb http://me:secret@download.proxmox.com/debian/pve bookworm pvetest"
         node.sh(f"echo {source} >/etc/apt/sources.list")

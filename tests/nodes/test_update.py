@@ -61,26 +61,29 @@ async def test_an_update_respects_holds_pins_and_settings_and_builds_drivers(nod
     assert {Package("pve-manager", RELEASE, NEWER_RELEASE), Package("ncdu", "1.0", "1.1")} <= {
         *found.packages
     }
-    assert (found.held_back, found.restart_due, blockers(found)) == (1, "", {})
+    assert found.held_back == 1
+    assert found.restart_due == ""
+    assert blockers(found) == {}
 
     node.sh("touch /etc/earlier.conf.dpkg-dist")
     first = await observe_node(node.run, "1")
     assert await install(node, found) == ("0", "Configuration file '/etc/ncdu.conf'\n")
     result = await changes(node, first)
-    assert (set(result.packages), result.kept_files, result.unfinished) == (
-        set(found.packages),
-        ("/etc/ncdu.conf",),
-        (),
-    )
+    assert set(result.packages) == set(found.packages)
+    assert result.kept_files == ("/etc/ncdu.conf",)
+    assert result.unfinished == ()
     assert node.sh("htop; iperf3; ncdu; tail -n 1 /etc/ncdu.conf").split() == ["1.0", "1.0", "1.1", "color"]
     assert "installed" in node.sh(f"dkms status r8168 -k {NEWER_KERNEL}")
     found = await read(node)
-    assert (found.packages, found.kernel, found.next_kernel) == ((), KERNEL, NEWER_KERNEL)
+    assert found.packages == ()
+    assert found.kernel == KERNEL
+    assert found.next_kernel == NEWER_KERNEL
 
     node.sh(f"dkms uninstall $(dkms status r8168 -k {NEWER_KERNEL} | cut -d , -f 1) -k {NEWER_KERNEL}")
     node.sh(f"proxmox-boot-tool kernel pin {KERNEL}")
     pin = (await read(node)).pin
-    assert (pin.newer, pin.missing_drivers) == (NEWER_KERNEL, ("r8168",))
+    assert pin.newer == NEWER_KERNEL
+    assert pin.missing_drivers == ("r8168",)
     node.sh(advise(pin, {}).split("`")[1])
     assert (await read(node)).pin.missing_drivers == ()
 

@@ -127,7 +127,9 @@ async def test_a_workflow_that_returns_succeeds(tmp_path: Path) -> None:
         async with world.operations(workflow) as runner:
             operation = await runner.start(world.host.id, Kind.REBUILD, "a test")
             assert (await over(world, operation)).outcome is Outcome.DONE
-        assert (world.state(), world.locks(), world.clean_up.runs) == (State.READY, 0, 0)
+        assert world.state() == State.READY
+        assert world.locks() == 0
+        assert world.clean_up.runs == 0
 
 
 @pytest.mark.parametrize(
@@ -152,8 +154,11 @@ async def test_a_workflow_that_raises_fails(tmp_path: Path, error: Exception, wo
         workflow = ScriptedWorkflow(fail)
         async with world.operations(workflow) as runner:
             result = await over(world, await runner.start(world.host.id, Kind.REBUILD, "a test"))
-        assert (result.outcome, result.detail) == (Outcome.FAILED, words)
-        assert (world.state(), world.locks(), world.clean_up.runs) == (State.FAILED, 0, 1)
+        assert result.outcome == Outcome.FAILED
+        assert result.detail == words
+        assert world.state() == State.FAILED
+        assert world.locks() == 0
+        assert world.clean_up.runs == 1
 
 
 async def test_cancel_waits_for_the_end(tmp_path: Path) -> None:
@@ -164,8 +169,11 @@ async def test_cancel_waits_for_the_end(tmp_path: Path) -> None:
             operation = await runner.start(world.host.id, Kind.REBUILD, "a test")
             await workflow.begun.wait()
             result = await runner.cancel(operation.id, "somebody")
-            assert (result.outcome, result.detail) == (Outcome.CANCELLED, "cancelled by somebody")
-            assert (world.state(), world.locks(), world.clean_up.runs) == (State.FAILED, 0, 1)
+            assert result.outcome == Outcome.CANCELLED
+            assert result.detail == "cancelled by somebody"
+            assert world.state() == State.FAILED
+            assert world.locks() == 0
+            assert world.clean_up.runs == 1
             await runner.start(world.host.id, Kind.REBUILD, "a test")
             with pytest.raises(Conflict, match="already ended: cancelled"):
                 await runner.cancel(operation.id, "somebody")
@@ -207,7 +215,8 @@ async def test_a_workflow_that_fails_while_it_is_cancelled_has_failed(tmp_path: 
             operation = await runner.start(world.host.id, Kind.REBUILD, "a test")
             await workflow.begun.wait()
             result = await runner.cancel(operation.id, "somebody")
-        assert (result.outcome, result.detail) == (Outcome.FAILED, "could not tidy up")
+        assert result.outcome == Outcome.FAILED
+        assert result.detail == "could not tidy up"
         assert world.locks() == 0
 
 
@@ -233,7 +242,9 @@ async def test_the_next_start_resumes_operations(tmp_path: Path) -> None:
             operation = await runner.start(world.host.id, Kind.REBUILD, "a test")
             await workflow.begun.wait()
         assert world.operation(operation).active
-        assert (world.state(), world.locks(), world.clean_up.runs) == (State.PXE_READY, 1, 0)
+        assert world.state() == State.PXE_READY
+        assert world.locks() == 1
+        assert world.clean_up.runs == 0
     async with open_world(tmp_path) as world:
         async with world.operations(ScriptedWorkflow(at_once)) as runner:
             runner.resume()
@@ -288,7 +299,9 @@ async def test_a_paused_operation_can_be_cancelled(tmp_path: Path) -> None:
         operation = await runner.start(world.host.id, Kind.REBUILD, "a test")
         await runner.pause("a reason")
         assert (await runner.cancel(operation.id, "somebody")).outcome is Outcome.CANCELLED
-        assert (world.state(), world.locks(), world.clean_up.runs) == (State.FAILED, 0, 1)
+        assert world.state() == State.FAILED
+        assert world.locks() == 0
+        assert world.clean_up.runs == 1
         with pytest.raises(Conflict, match="is not paused"):
             await runner.resume_paused(operation.id, "somebody")
 
@@ -334,7 +347,9 @@ async def test_an_operation_ends_when_its_result_is_saved(tmp_path: Path) -> Non
                 assert world.operation(operation).active
                 assert world.app_state.boots(world.app_state.host(world.host.id)) is Boots.LOCAL_DISK
             assert (await over(world, operation)).outcome is Outcome.CANCELLED
-            assert (world.state(), world.locks(), world.clean_up.runs) == (State.FAILED, 0, 1)
+            assert world.state() == State.FAILED
+            assert world.locks() == 0
+            assert world.clean_up.runs == 1
             await runner.start(world.host.id, Kind.REBUILD, "a test")
             assert world.app_state.boots(world.app_state.host(world.host.id)) is Boots.INSTALLER
 
@@ -430,8 +445,11 @@ async def test_a_cancellation_survives_a_restart(
         async with world.operations(workflow) as running:
             running.resume()
             ended = await over(world, operation)
-        assert (ended.outcome, ended.detail) == (Outcome.CANCELLED, "cancelled by somebody")
-        assert (workflow.begun.is_set(), world.clean_up.runs, world.state()) == (False, 1, State.FAILED)
+        assert ended.outcome == Outcome.CANCELLED
+        assert ended.detail == "cancelled by somebody"
+        assert workflow.begun.is_set() is False
+        assert world.clean_up.runs == 1
+        assert world.state() == State.FAILED
 
 
 async def test_an_operation_that_is_ready_cannot_fail(tmp_path: Path) -> None:
@@ -450,8 +468,10 @@ async def test_an_operation_that_is_ready_cannot_fail(tmp_path: Path) -> None:
             operation = await running.start(world.host.id, Kind.REBUILD, "a test")
             await ready.wait()
             ended = await running.cancel(operation.id, "somebody")
-        assert (ended.outcome, ended.detail) == (Outcome.DONE, "it works: cancelled by somebody")
-        assert (world.clean_up.runs, world.state()) == (0, State.READY)
+        assert ended.outcome == Outcome.DONE
+        assert ended.detail == "it works: cancelled by somebody"
+        assert world.clean_up.runs == 0
+        assert world.state() == State.READY
 
 
 @pytest.mark.usefixtures("short_delays")
@@ -471,7 +491,8 @@ async def test_a_workflow_runs_again_when_the_database_is_back(tmp_path: Path) -
         async with world.operations(workflow) as runner:
             operation = await runner.start(world.host.id, Kind.REBUILD, "a test")
             assert (await over(world, operation)).outcome is Outcome.DONE
-        assert (tries, world.clean_up.runs) == (3, 0)
+        assert tries == 3
+        assert world.clean_up.runs == 0
 
 
 async def test_a_delayed_activity_row_keeps_its_operation(tmp_path: Path) -> None:
@@ -508,7 +529,9 @@ async def test_only_one_of_many_parallel_starts_succeeds(tmp_path: Path) -> None
         async with trio.open_nursery() as nursery:
             for _ in range(20):
                 nursery.start_soon(start, runner, world.host.id)
-        assert (len(won), len(lost), world.locks()) == (1, 19, 1)
+        assert len(won) == 1
+        assert len(lost) == 19
+        assert world.locks() == 1
         assert all(f"rebuild {won[0].id}" in str(exc) for exc in lost)
 
 
@@ -561,5 +584,6 @@ async def test_a_bug_in_the_end_of_an_operation_does_not_end_the_daemon(
         workflow.on_failure = on_failure
         async with open_operations(world.app_state, workflow) as running:
             ended = await over(world, await running.start(world.host.id, Kind.REBUILD, "ann"))
-        assert (ended.outcome, world.locks()) == (Outcome.FAILED, 0)
+        assert ended.outcome == Outcome.FAILED
+        assert world.locks() == 0
         assert list(world.app_state.failed_tasks) == ["the clean-up of rebuild 1", "the end of rebuild 1"]

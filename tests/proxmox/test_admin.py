@@ -160,7 +160,8 @@ async def test_keeps_the_configurations_of_guests(lab: Lab) -> None:
     await lab.off("pve3")
     await lab.admin.remove_node("pve3", None)
     tidied = await lab.admin.clean_up("pve3", "17")
-    assert (tidied.guests, tidied.copy != "") == (("100",), True)
+    assert tidied.guests == ("100",)
+    assert tidied.copy != ""
     assert guest.read_text() == "a machine"
 
 

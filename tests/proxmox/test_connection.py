@@ -109,7 +109,8 @@ async def test_an_offline_member_comes_last_until_it_is_back(
             state.nodes["pve1"].online = False
         other = await lab.served_by()
         monkeypatch.setattr(ClusterConnection, "_ask", counted)
-        assert (await lab.served_by(), asked) == (other, [other])
+        assert await lab.served_by() == other
+        assert asked == [other]
         with lab.cluster.edit() as state:
             state.faults.peer_down = []
             state.nodes["pve1"].online = True
@@ -228,12 +229,14 @@ async def test_uses_the_token_where_the_password_is_refused(tmp_path: Path) -> N
         with lab.cluster.edit() as state:
             state.nodes["pve1"].root_password = "another"
         node = await both.api_client()
-        assert (node.node_name, node.is_root) == ("pve2", True)
+        assert node.node_name == "pve2"
+        assert node.is_root is True
         with lab.cluster.edit() as state:
             state.nodes["pve2"].root_password = "another"
         both = lab.open_link(token=TOKEN, password=PASSWORD)
         node = await both.api_client()
-        assert (node.node_name, node.is_root) == ("pve1", False)
+        assert node.node_name == "pve1"
+        assert node.is_root is False
 
 
 async def test_reads_with_the_token(tmp_path: Path) -> None:

@@ -31,7 +31,8 @@ async def test_one_request_confirms_the_quorum_and_lists_the_present_services(la
         state.ha_resources.append(HaResource(sid="vm:100", node="pve2"))
     with counting() as traffic:
         [service] = await read_ha_services(*await lab.connection.reader(PASSWORD))
-    assert (service.sid, traffic.requests) == ("vm:100", {HA_STATUS: 1})
+    assert service.sid == "vm:100"
+    assert traffic.requests == {HA_STATUS: 1}
 
 
 @pytest.mark.parametrize("down", [[], ["pve1"]], ids=["cut off", "dead"])
@@ -68,5 +69,6 @@ async def test_a_survey_without_details_has_the_present_nodes_and_guests(lab):
         state.nodes["pve3"].online = False
         state.guests.append(Guest(vmid=100, node="pve2"))
     survey = await lab.connection.survey(PASSWORD, node_details=False)
-    assert (list(survey.cluster.offline), [guest.vmid for guest in survey.guests]) == (["pve3"], [100])
+    assert list(survey.cluster.offline) == ["pve3"]
+    assert [guest.vmid for guest in survey.guests] == [100]
     assert not survey.processors

@@ -68,7 +68,8 @@ def pytest_collection_modifyitems(config, items):
 
 
 def _run(item, test, clock, instruments):
-    assert (clock, instruments) == (None, []), "a scenario has the clock of the simulator"
+    assert clock is None, "a scenario has the clock of the simulator"
+    assert instruments == [], "a scenario has the clock of the simulator"
     simulation = item.stash[_SIMULATION] = Simulation(SEED)
     try:
         simulation.run(test)

@@ -60,4 +60,5 @@ async def test_only_a_failure_before_the_first_start_is_raised(
             await nursery.start(keep_serving, app_state, "the server", serve)
         assert not app_state.failed_tasks
         assert await nursery.start(keep_serving, app_state, "the server", serve) == "fails later"
-    assert (list(attempts), list(app_state.failed_tasks)) == ([], ["the server"])
+    assert list(attempts) == []
+    assert list(app_state.failed_tasks) == ["the server"]

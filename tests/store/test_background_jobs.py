@@ -88,10 +88,8 @@ async def test_a_clock_that_is_set_back_during_an_attempt_makes_no_gap(store, cl
     await app_state.background_jobs.report(DAILY)
     nursery.start_soon(run_background_jobs, app_state)
     await clock.run(MINUTE / 2)
-    assert (await verdict(app_state), app_state.background_jobs.record(DAILY).failures) == (
-        JobVerdict.ON_TIME,
-        1,
-    )
+    assert await verdict(app_state) == JobVerdict.ON_TIME
+    assert app_state.background_jobs.record(DAILY).failures == 1
 
 
 async def test_an_excuse_renews_only_a_chance_that_was_not_used(store, clock):

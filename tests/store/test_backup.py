@@ -48,7 +48,8 @@ async def test_a_restored_database_arms_no_host(store: Store, tmp_path: Path) ->
     store.close()
 
     [paused] = restore(tmp_path / "backup", store.path)
-    assert (paused.hostname, paused.kind) == ("nuc1", Kind.REBUILD)
+    assert paused.hostname == "nuc1"
+    assert paused.kind == Kind.REBUILD
     with open_store(store.path) as restored:
         [found] = restored.read(hosts.everyone)
         assert not found.is_armed(now())

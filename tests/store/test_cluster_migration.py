@@ -123,7 +123,8 @@ def test_the_triggers_work_on_the_new_table(db: Db) -> None:
 def test_accepts_new_kinds_of_operations(db: Db, kind: Kind) -> None:
     """Each locks its host. Ids continue."""
     operation = operations.open_(db, hosts.get(db, HostId(5)), kind, "a test", NOW)
-    assert (operation.kind, operation.id) == (kind, 18)
+    assert operation.kind == kind
+    assert operation.id == 18
     assert operations.locks(db) == {"host/4": 17, "host/5": 18}
 
 

@@ -35,8 +35,11 @@ def add(db: Db, name: str, minutes: int = 0) -> Image:
 def test_reads_an_image_as_written(db: Db) -> None:
     """By id, by name and in the list."""
     image = images.add(db, new("proxmox-ve_9.2-1"), NOW)
-    assert (image.size, image.mode_offset) == (1_700_000_000, 1_700_000_768)
-    assert (image.imported_at, image.release, image.prepared_sha256) == (NOW, "9.2-1", "b" * 64)
+    assert image.size == 1_700_000_000
+    assert image.mode_offset == 1_700_000_768
+    assert image.imported_at == NOW
+    assert image.release == "9.2-1"
+    assert image.prepared_sha256 == "b" * 64
     assert images.get(db, image.id) == images.find(db, image.name) == images.named(db, image.name) == image
     assert images.everything(db) == [image]
 
@@ -54,7 +57,8 @@ def test_the_first_image_is_the_default(db: Db) -> None:
     """Until another one is set. The schema allows only one default."""
     first = add(db, "a")
     second = add(db, "b", 1)
-    assert (first.is_default, second.is_default) == (True, False)
+    assert first.is_default is True
+    assert second.is_default is False
     images.set_default(db, second.id)
     assert [image.name for image in images.everything(db) if image.is_default] == ["b"]
     assert [image.name for image in images.everything(db)] == ["b", "a"]

@@ -186,7 +186,9 @@ def test_an_ignored_machine_stays_ignored(db: Db) -> None:
         sighted(db, mac, "192.0.2.3", "dhcp", NOW + timedelta(minutes=1))
     sighted(db, A, "192.0.2.1", "http", NOW)
     [ignored] = [seen for seen in hosts.sightings(db) if seen.ignored]
-    assert (ignored.mac, ignored.firmware, ignored.times) == (A, "UEFI x64", 2)
+    assert ignored.mac == A
+    assert ignored.firmware == "UEFI x64"
+    assert ignored.times == 2
     assert len(hosts.sightings(db)) == hosts.SIGHTINGS_KEPT + 1
     assert hosts.ignore_sighting(db, A, False)
     assert not any(seen.ignored for seen in hosts.sightings(db))

@@ -34,7 +34,8 @@ def test_reads_its_own_format(seed: bytes, comment: str) -> None:
     pair = KeyPair(seed, comment)
     for text in (pair.private_openssh(), pair.private_openssh().replace("\n", "\r\n")):
         read = parse_private_key(Secret(text))
-        assert (read.seed, read.public) == (pair.seed, pair.public)
+        assert read.seed == pair.seed
+        assert read.public == pair.public
 
 
 @pytest.mark.parametrize(

@@ -25,4 +25,5 @@ async def test_remembers_a_limited_number_of_keys() -> None:
     assert all(limit.allows(number) for number in range(rate_limit.KEYS))
     assert not limit.allows(0)
     assert limit.allows("new")
-    assert [limit.allows(0), limit.allows(1)] == [False, True]
+    assert limit.allows(0) is False
+    assert limit.allows(1) is True

@@ -25,12 +25,14 @@ async def test_a_stuck_thread_gets_no_successor_and_takes_no_shared_place(tmp_pa
     for _ in range(50):
         with trio.move_on_after(0.001):
             await lane(pipe).run(read)
-    assert (attempts, lane(pipe).is_stuck) == ([True], True)
+    assert attempts == [True]
+    assert lane(pipe).is_stuck is True
     assert trio.to_thread.current_default_thread_limiter().borrowed_tokens == 0
     assert await lane("another").run(lambda: 1) == 1
 
     await trio.Path(pipe).write_bytes(b"")
-    assert (await lane(pipe).run(lambda: 2), lane(pipe).is_stuck) == (2, False)
+    assert await lane(pipe).run(lambda: 2) == 2
+    assert lane(pipe).is_stuck is False
 
 
 def test_only_one_module_abandons_threads():

@@ -42,7 +42,8 @@ async def test_a_pin_counts_as_soon_as_it_holds_a_kernel_back(node):
     pin.unlink()
     node.put("etc/default/grub", f'GRUB_DEFAULT="1>gnulinux-{OLD}-advanced"')
     found = await read(node)
-    assert (found.pin.can_unpin, check_unpin("pve3", found).blocks) == (False, True)
+    assert found.pin.can_unpin is False
+    assert check_unpin("pve3", found).blocks is True
     node.put("etc/default/grub", "GRUB_DEFAULT=0")
     assert (await read(node)).pin is None
 
@@ -72,7 +73,8 @@ async def test_a_pinned_node_is_not_up_to_date(parts):
     )
     await report(PINNED)
     pending = await (await get(parts, f"/api/hosts/{host.id}/updates")).get_json()
-    assert (pending["summary"], pending["pin"]["holds_back"]) == ("Kernel held back", NEW)
+    assert pending["summary"] == "Kernel held back"
+    assert pending["pin"]["holds_back"] == NEW
     health = await (await get(parts, "/api/health")).get_json()
     assert "pinned_kernel" in [one["name"] for one in health["attention"]]
     assert "No updates, kernel pinned" in await html(parts, "/")
@@ -98,4 +100,5 @@ def test_a_node_that_never_restarts_gets_early_advice(changes, count, is_alert):
     installed = tuple(Kernel(f"6.8.12-{number}-pve", ("package",)) for number in range(1, 9))
     found = Updates(kernel="6.8.12-1-pve", next_kernel="6.8.12-8-pve", kernels=installed)
     found = evolve(found, **{"space": (Space("/usr", "1", 8 << 30),), **changes})
-    assert (len(found.old_kernels), any(old_kernel_alerts(GOOD.host, found))) == (count, is_alert)
+    assert len(found.old_kernels) == count
+    assert any(old_kernel_alerts(GOOD.host, found)) == is_alert

@@ -188,7 +188,8 @@ async def test_runs_once_in_each_window(lab, autojump_clock):
     await lab.run_until(3 * HOUR)
     lab.clock_error = -2 * HOUR
     await lab.run_until(WEEK)
-    assert (lab.started, lab.result) == (BOTH, "done")
+    assert lab.started == BOTH
+    assert lab.result == "done"
     await lab.run_until(WEEK + DAY)
     assert lab.started == BOTH * 2
 
@@ -202,7 +203,8 @@ async def test_a_restart_that_fails_beside_a_run_ends_it(lab, autojump_clock):
         await trio.sleep_until(2 * HOUR + 60)
         await lab.app_state.change(fail)
         await trio.sleep_until(DAY)
-    assert (lab.started, lab.result) == ([("pve1", True)], "failed")
+    assert lab.started == [("pve1", True)]
+    assert lab.result == "failed"
     assert "reboot 2 of pve2 failed. Not updated: pve2" in lab.notified[-1]
 
 
@@ -283,7 +285,8 @@ async def test_a_schedule_keeps_its_times_on_another_machine(lab, autojump_clock
     move_to("UTC")
     await lab.scheduler.save(evolve(plain, restart_guests=True), "anna")
     await lab.run_until(10 * HOUR - 1)
-    assert (lab.started, lab.store.read(stored.get).timezone) == ([], "America/Los_Angeles")
+    assert lab.started == []
+    assert lab.store.read(stored.get).timezone == "America/Los_Angeles"
     await lab.run_until(11 * HOUR)
     assert lab.started == BOTH
 
@@ -314,7 +317,8 @@ async def test_does_not_start_if_it_is_turned_off_during_the_checks(lab, autojum
             lab.scheduler.turn_off("anna") if how == "turned off" else lab.app_state.change(forget_cluster)
         )
         await trio.sleep_until(2 * WEEK)
-    assert (lab.started, lab.notified) == ([], [])
+    assert lab.started == []
+    assert lab.notified == []
 
 
 @pytest.mark.parametrize(
@@ -338,7 +342,9 @@ async def test_ends_when_the_window_has_closed(lab, autojump_clock, update_secon
     lab.update_seconds = update_seconds
     lab.check_seconds = check_seconds
     await lab.run_until(2 * DAY)
-    assert (lab.started, lab.result, lab.rollout_runner.latest.active) == (BOTH[:1], "unfinished", False)
+    assert lab.started == BOTH[:1]
+    assert lab.result == "unfinished"
+    assert lab.rollout_runner.latest.active is False
     assert lab.notified == [
         "attention: the scheduled update has ended: its window has closed. Not updated: pve2"
     ]
@@ -364,11 +370,13 @@ async def test_leaves_another_renewal_alone(lab, autojump_clock):
 async def test_no_window_follows_a_failure_until_a_person_resumes(lab, autojump_clock, outcome):
     lab.outcome = outcome
     await lab.run_until(DAY)
-    assert (lab.result, lab.rollout_runner.latest.active) == ("failed", False)
+    assert lab.result == "failed"
+    assert lab.rollout_runner.latest.active is False
     lab.outcome = Outcome.DONE
     await lab.scheduler.save(evolve(SCHEDULE, restart_guests=True), "anna")
     await lab.run_until(WEEK + DAY)
-    assert (lab.started, lab.result) == (BOTH[:1], "not_started")
+    assert lab.started == BOTH[:1]
+    assert lab.result == "not_started"
     assert [(one.partition(":")[0], "schedule resume" in one) for one in lab.notified] == [
         ("failed", True),
         ("attention", True),
@@ -383,7 +391,8 @@ async def test_a_problem_that_changed_nothing_does_not_suspend(lab, autojump_clo
         await trio.sleep_until(2 * HOUR + 60)
         lab.checks = (impossible("quorum", "It is lost."),)
         await trio.sleep_until(DAY)
-        assert (lab.started, lab.result) == (BOTH[:1], "failed")
+        assert lab.started == BOTH[:1]
+        assert lab.result == "failed"
         lab.checks = ()
         await trio.sleep_until(WEEK + DAY)
     assert lab.result == "done"
@@ -396,7 +405,8 @@ async def test_a_pause_by_an_operator_stays_a_pause(lab, autojump_clock, resumed
         await lab.rollout_runner.pause("anna paused it", by_operator=True)
         await lab.rollout_runner.pause("the clock has jumped")
         await trio.sleep_until(resumed)
-        assert (lab.rollout_runner.latest.paused, lab.result) == ("anna paused it", "running")
+        assert lab.rollout_runner.latest.paused == "anna paused it"
+        assert lab.result == "running"
         await lab.rollout_runner.resume("anna")
         await trio.sleep(HOUR)
     assert lab.result == result
@@ -443,10 +453,12 @@ async def test_pending_updates_are_not_announced_during_an_update(lab, autojump_
 async def test_a_spare_node_that_stays_off_does_not_prevent_the_others(lab, autojump_clock):
     lab.offline = ("pve1", "pve9")
     await lab.run_until(DAY)
-    assert (lab.started, lab.result) == ([("pve2", True)], "done")
+    assert lab.started == [("pve2", True)]
+    assert lab.result == "done"
     assert any("get no updates: pve1" in line for line in lab.notified)
     [run] = lab.app_state.store.read(history.history).runs
-    assert (run.state, run.reason) == ("unfinished", "pve1 was offline")
+    assert run.state == "unfinished"
+    assert run.reason == "pve1 was offline"
 
 
 async def test_a_rollout_pauses_for_a_new_trouble_until_the_operator_accepts_it(lab, autojump_clock):
@@ -460,10 +472,9 @@ async def test_a_rollout_pauses_for_a_new_trouble_until_the_operator_accepts_it(
         lab.offline += ("pve9",)
         await lab.rollout_runner.resume("anna")
         await trio.sleep(HOUR)
-        assert (lab.started, lab.rollout_runner.latest.paused.partition(".")[0]) == (
-            BOTH[:1],
-            "pve9 is offline",
-        )
+        assert lab.started == BOTH[:1]
+        assert lab.rollout_runner.latest.paused.partition(".")[0] == "pve9 is offline"
         await lab.rollout_runner.resume("anna")
         await trio.sleep(HOUR)
-    assert (lab.started, lab.rollout_runner.latest.active) == (BOTH, False)
+    assert lab.started == BOTH
+    assert lab.rollout_runner.latest.active is False

@@ -132,14 +132,16 @@ async def test_a_member_with_guests_is_not_rebuilt(lab: World) -> None:
         state.guests.append(Guest(vmid=101, node="pve3"))
     host = await lab.register("pve3")
     view = await lab.observe(host)
-    assert (view["verdict"], view["overridable"]) == ("blocked", True)
+    assert view["verdict"] == "blocked"
+    assert view["overridable"] is True
     status, problem = await lab.rebuild(host)
     assert status == 409
     assert "guests" in problem["detail"]
     assert "force to 'pve3'" in problem["detail"]
     assert [check["name"] for check in problem["checks"]] == ["guests"]
     status, problem = await lab.rebuild(host, force="pve4")
-    assert (status, problem["field"]) == (422, "force")
+    assert status == 422
+    assert problem["field"] == "force"
     assert lab.untouched(host)
     shown = [check["name"] for check in (await lab.rebuild(host))[1]["checks"]]
     assert (await lab.rebuild(host, force="pve3", force_only=["ceph"]))[0] == 409
@@ -151,7 +153,9 @@ async def test_a_member_with_guests_is_not_rebuilt(lab: World) -> None:
     assert "guests" in line.message
     departure = lab.parts.store.read(lambda db: departures.of(db, started["id"]))
     assert departure is not None
-    assert (departure.node, departure.nodeid, departure.drain) == ("pve3", 3, False)
+    assert departure.node == "pve3"
+    assert departure.nodeid == 3
+    assert departure.drain is False
 
 
 async def test_some_checks_cannot_be_overridden(tmp_path: Path) -> None:
@@ -159,7 +163,8 @@ async def test_some_checks_cannot_be_overridden(tmp_path: Path) -> None:
     async with world(tmp_path, nodes=1) as lab:
         host = await lab.register("pve1")
         view = await lab.observe(host)
-        assert (view["verdict"], view["overridable"]) == ("blocked", False)
+        assert view["verdict"] == "blocked"
+        assert view["overridable"] is False
         status, problem = await lab.rebuild(host, force="pve1")
         assert status == 409
         assert [check["name"] for check in problem["checks"]] == ["quorum"]
@@ -172,7 +177,8 @@ async def test_an_inaccessible_cluster_is_unknown(lab: World) -> None:
     host = await lab.register("pve9")
     set_passwords(lab, pve1="new", pve2="new", pve3="new")
     view = await lab.observe(host)
-    assert (view["verdict"], of(view, "cluster")["result"]) == ("blocked", "unknown")
+    assert view["verdict"] == "blocked"
+    assert of(view, "cluster")["result"] == "unknown"
     assert "rejected the cluster's root password" in of(view, "cluster")["message"]
     status, problem = await lab.rebuild(host)
     assert status == 409
@@ -209,7 +215,8 @@ async def test_a_refused_password_is_an_error_at_its_field(
     client = create_app(lab.parts).test_client()
     response = await client.open(path, method=method, json={**body, "cluster_password": "wrong"})
     problem = await response.get_json()
-    assert (response.status_code, problem["field"]) == (422, "cluster_password")
+    assert response.status_code == 422
+    assert problem["field"] == "cluster_password"
     assert "rejected the cluster's root password" in problem["detail"]
     assert lab.untouched(host)
 
@@ -236,7 +243,8 @@ async def test_a_missing_password(tmp_path: Path) -> None:
             of(await lab.observe(host, cluster_password=PASSWORD.reveal()), "credentials")["result"] == "ok"
         )
         status, problem = await lab.rebuild(host)
-        assert (status, problem["field"]) == (422, "cluster_password")
+        assert status == 422
+        assert problem["field"] == "cluster_password"
         assert lab.untouched(host)
 
 
@@ -281,7 +289,8 @@ async def test_errors_name_the_field(lab: World, query: str, body: dict[str, Any
     """Before any request to the cluster."""
     host = await lab.register("pve9")
     status, problem = await lab.post(f"/api/hosts/{host.id}/rebuild{query}", body)
-    assert (status, problem["field"]) == (422, field)
+    assert status == 422
+    assert problem["field"] == field
 
 
 async def test_a_member_that_hangs_times_out(lab: World, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -332,7 +341,8 @@ async def test_quorum_lost_during_a_join_is_a_warning(tmp_path: Path) -> None:
         assert of(await lab.observe(host), "joining")["result"] == "blocked"
         assert await lab.parts.store.write(lambda db: departures.acquire_lock(db, started["id"], now()))
         joins = of(await lab.observe(host), "joining")
-        assert (joins["result"], "pve8" in joins["message"]) == ("warning", True)
+        assert joins["result"] == "warning"
+        assert "pve8" in joins["message"]
         assert (await lab.rebuild(host))[0] == 202
 
 

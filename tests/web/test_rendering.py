@@ -130,7 +130,8 @@ async def test_the_drawer_shows_the_newest_activity(parts: Parts) -> None:
     await note(parts, EVIL, await host_in(parts, State.INSTALLING), Level.WARNING)
     newest = str(parts.store.read(activity.bounds)[1])
     lines = Page(await (await get(parts, "/api/activity", **{"X-Fragment": "part"})).get_data(as_text=True))
-    assert (lines.all("data-line")[0], lines.all("data-level")[0]) == (newest, "warning")
+    assert lines.all("data-line")[0] == newest
+    assert lines.all("data-level")[0] == "warning"
     assert " ".join(EVIL.split()) in lines.text
     for path in PATHS:
         assert Page(await (await get(parts, path)).get_data(as_text=True)).all("data-after")[0] == newest
@@ -143,7 +144,8 @@ async def test_the_drawer_is_closed_by_default(parts: Parts) -> None:
         await note(parts, f"line {number}", host)
     page = Page(await html(parts, "/"))
     button = page.by_id("drawer-toggle")
-    assert (button["aria-expanded"], button["aria-controls"]) == ("false", "drawer-body")
+    assert button["aria-expanded"] == "false"
+    assert button["aria-controls"] == "drawer-body"
     assert "hidden" in page.by_id("drawer-body")
     assert {"tabindex", "aria-label"} <= page.by_id("drawer-scroll").keys()
     path = f"/api/activity?limit={page.by_id('drawer')['data-limit']}"

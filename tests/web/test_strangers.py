@@ -59,7 +59,8 @@ class Lan:
         token = await create_token(self.parts.app_state, "laptop", by="a test")
         header = f"Authorization: Bearer {token.reveal()}"
         status, host = await self.ask("GET", f"/api/hosts/{self.host.id}", b"", header)
-        assert (status, json.loads(host)["state"]) == (200, State.INSTALLING)
+        assert status == 200
+        assert json.loads(host)["state"] == State.INSTALLING
 
 
 def system(release: str) -> bytes:

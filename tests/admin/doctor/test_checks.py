@@ -212,7 +212,8 @@ def test_warns_about_an_address_of_another_machine() -> None:
     """provd cannot listen on it."""
     port = Port(transport=Transport.TCP, address="203.0.113.7", number=free_port(), purpose="a test")
     finding = port_checks.check_port(port, ())
-    assert (finding.result, "203.0.113.7" in finding.message) == (Result.BLOCKED, True)
+    assert finding.result == Result.BLOCKED
+    assert "203.0.113.7" in finding.message
 
 
 def test_a_port_used_by_an_unknown_process() -> None:

@@ -142,7 +142,8 @@ async def test_a_copy_that_hangs_only_delays_its_step(autojump_clock, kind, seco
     context = AsyncMock(host=Mock(is_test=False))
     context.app_state.authority.save_copy = trio.sleep_forever
     await copy_first.copy_first(context, "Join", is_urgent=KINDS[kind].is_urgent)
-    assert (trio.current_time(), context.report.call_args.args[0]) == (seconds, "operation.not_copied")
+    assert trio.current_time() == seconds
+    assert context.report.call_args.args[0] == "operation.not_copied"
 
 
 async def test_the_first_look_finds_newer_copies_although_a_member_hangs(parts, monkeypatch):

@@ -54,7 +54,8 @@ async def test_giving_up_copies_from_the_future_includes_their_predecessors(stor
     assert blocks_new_backups((await after(store, named(0), newer={"pve1": [named(400)]})).state)
     await store.write(discard_newer)
     known = await after(store)
-    assert (known.state.is_outdated, known.state.named_at) == (False, AT + timedelta(days=400))
+    assert known.state.is_outdated is False
+    assert known.state.named_at == AT + timedelta(days=400)
     assert [known.is_newer(named(day), "pve2") for day in (399, 401)] == [False, True]
 
 
@@ -67,7 +68,8 @@ async def test_names_do_not_pile_up_and_forgotten_ones_stay_its_own(store, monke
     monkeypatch.setattr(history, "REMEMBERED", 3)
     own = [f"provd-20251231T000000Z-{OWNER}.copy", *(named(day) for day in range(9))]
     known = await after(store, *own[1:])
-    assert (len(known.known), known.own(filter(is_backup_name, own), "pve1")) == (3, own)
+    assert len(known.known) == 3
+    assert known.own(filter(is_backup_name, own), "pve1") == own
     assert not is_backup_name(f"provd-20259931T000000Z-{OWNER}.copy")
 
 

@@ -45,7 +45,8 @@ async def test_an_added_node_may_have_joined(
     if is_paused:
         await parts.operations.pause("a test")
     left = await JOIN.undo.do(about_to_join)
-    assert (admin.remove_node.called, "pvecm delnode pve1" in left) == (not stays, stays)
+    assert admin.remove_node.called == (not stays)
+    assert ("pvecm delnode pve1" in left) == stays
 
 
 async def test_the_pause_by_a_restore_is_remembered(parts, about_to_join):

@@ -96,7 +96,8 @@ async def test_a_wrong_value_is_named_and_changes_nothing(opened):
         before = await api.settings()
         for wrong, path in WRONG:
             status, problem = await api.change({"install.country": "at", **wrong})
-            assert (status, ".".join(map(str, problem["errors"][0]["path"]))) == (422, path)
+            assert status == 422
+            assert ".".join(map(str, problem["errors"][0]["path"])) == path
         assert await api.settings() == before
     async with opened() as api:
         assert await api.settings() == before
@@ -178,7 +179,8 @@ async def test_hosts_and_running_rebuilds_keep_their_settings(opened):
         status, view = await api.change(
             {"server_types.x": TYPE, "server.allowed_hosts": ["provd.ts.example"]}
         )
-        assert (status, view["pending"]) == (200, ["server.allowed_hosts"])
+        assert status == 200
+        assert view["pending"] == ["server.allowed_hosts"]
         assert view["waiting_for"].startswith("the end of rebuild 1 of")
         assert not api.parts.config.server.allowed_hosts
 
@@ -224,7 +226,8 @@ async def test_the_export_is_read_back(opened, tmp_path):
         (tmp_path / name).write_text(text)
     async with opened("other state") as api:
         api.parts.config.paths = config.paths
-        assert (api.parts.config, api.parts.server_types.current) == (config, types)
+        assert api.parts.config == config
+        assert api.parts.server_types.current == types
         assert {(await api.settings())[key]["source"] for key in mine} == {"file"}
 
 
@@ -234,9 +237,12 @@ async def test_example_values_are_not_active(opened, tmp_path):
     async with opened() as api:
         config = api.parts.config
         gpu = api.parts.server_types.current["gpu"]
-        assert (config.server.public_url, config.pxe.enabled) == ("http://192.0.2.5:8080", False)
-        assert (config.credentials.root_password_hash, config.proxmox.existing_node) == (None, None)
-        assert (gpu.profile.ssh_keys, gpu.addresses) == (None, None)
+        assert config.server.public_url == "http://192.0.2.5:8080"
+        assert config.pxe.enabled is False
+        assert config.credentials.root_password_hash is None
+        assert config.proxmox.existing_node is None
+        assert gpu.profile.ssh_keys is None
+        assert gpu.addresses is None
         checks = json.loads((await api.call("GET", "/api/readiness"))[1])["checks"]
         assert {"Network", "Root password", "Example values"} <= {
             one["name"] for one in checks if one["result"] != "ok"
@@ -249,5 +255,6 @@ async def test_a_real_network_with_the_addresses_of_the_example_works(opened, tm
     (tmp_path / "provisioning.yaml").write_text(text)
     async with opened() as api:
         config = api.parts.config
-        assert (config.server.public_url, config.pxe.interface) == (examples.PUBLIC_URL, "eno1")
+        assert config.server.public_url == examples.PUBLIC_URL
+        assert config.pxe.interface == "eno1"
         assert str(config.proxmox.existing_node) == "192.168.1.10"

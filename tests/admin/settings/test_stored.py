@@ -31,7 +31,8 @@ async def test_network_boot_is_off_until_it_is_confirmed(started):
         wanted = await parts.admin.settings.wait_until_due(lambda: "")
     async with started() as parts:
         assert parts.config == wanted
-        assert (parts.config.pxe.interface, str(parts.config.pxe.subnet)) == ("eth7", "192.0.2.0/24")
+        assert parts.config.pxe.interface == "eth7"
+        assert str(parts.config.pxe.subnet) == "192.0.2.0/24"
         assert parts.config.pxe.enabled
         assert not parts.admin.settings.pending
 
@@ -85,7 +86,9 @@ async def test_files_win(started, tmp_path):
         found = {"install.domain": "c.example", "install.country": "de", "install.keyboard": "de"}
         await parts.admin.settings.propose(found, by="ann")
         install = parts.config.install
-        assert (install.domain, install.country, install.keyboard) == ("b.example", "at", "de")
+        assert install.domain == "b.example"
+        assert install.country == "at"
+        assert install.keyboard == "de"
 
 
 async def test_the_root_password_is_hashed_and_sealed(started, tmp_path):
@@ -149,7 +152,8 @@ async def test_provd_starts_without_an_invalid_stored_value(started, key, value)
         await parts.admin.settings.change({"install.country": "at"}, by="ann")
         await parts.store.write(lambda db: settings.put(db, settings.StoredSetting(key, value)))
     async with started() as parts:
-        assert (list(parts.admin.settings.invalid), parts.config.install.country) == ([key], "at")
+        assert list(parts.admin.settings.invalid) == [key]
+        assert parts.config.install.country == "at"
         await parts.admin.settings.change({key: None}, by="ann")
         assert not parts.admin.settings.invalid
         assert key not in [row.key for row in parts.store.read(settings.everything)]

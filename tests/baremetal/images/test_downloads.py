@@ -41,7 +41,10 @@ async def test_reports_a_complete_file_once() -> None:
     download.end()
     [told] = downloads.told
     assert told.complete
-    assert (told.host_id, told.operation_id, told.name, told.address) == (HOST, OPERATION, "iso", "192.0.2.9")
+    assert told.host_id == HOST
+    assert told.operation_id == OPERATION
+    assert told.name == "iso"
+    assert told.address == "192.0.2.9"
     assert downloads.current() == []
 
 
@@ -54,7 +57,8 @@ async def test_a_resumed_download_continues_the_interrupted_one() -> None:
     first.end()
     assert [(told.complete, told.sent) for told in downloads.told] == [(False, 40 * MIB)]
     second = downloads.open(start=40 * MIB)
-    assert (downloads.current()[0].sent, downloads.current()[0].since) == (40 * MIB, began)
+    assert downloads.current()[0].sent == 40 * MIB
+    assert downloads.current()[0].since == began
     second.advance(60 * MIB)
     second.end()
     assert [told.complete for told in downloads.told] == [False, True]

@@ -54,7 +54,8 @@ def test_needs_the_package_of_the_same_kernel(tmp_path: Path) -> None:
     """Another kernel refuses the modules. Drivers for sound cards do not help either."""
     other = iso_with(tmp_path / "other", package(CARD, b"a module"), "6.8.4-2-pve")
     sound = iso_with(tmp_path / "sound", package(CARD.replace("drivers/net/ethernet", "sound"), b"a module"))
-    assert (drivers_in(other), drivers_in(sound)) == (None, None)
+    assert drivers_in(other) is None
+    assert drivers_in(sound) is None
 
 
 def test_a_damaged_package(tmp_path: Path) -> None:

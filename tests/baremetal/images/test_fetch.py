@@ -171,7 +171,8 @@ async def test_downloads_the_release_of_the_cluster_once(api, mirror):
     api.release = "9.1.4"
     for _ in range(2):
         assert (await api.download()).image == "proxmox-ve_9.1-1"
-    assert (len(mirror.ranges), api.kept) == (1, [])
+    assert len(mirror.ranges) == 1
+    assert api.kept == []
     listed = (await api.ask("GET", "/api/images/mirror/isos"))["isos"]
     assert [(iso["release"], iso["recommended"], iso["image"]) for iso in listed] == [
         ("9.2-1", None, None),
@@ -180,7 +181,8 @@ async def test_downloads_the_release_of_the_cluster_once(api, mirror):
     ]
     api.release = None
     await api.download(default=True)
-    assert (api.jobs.library.default().name, api.jobs.library.default().sha256) == (FILE[:-4], SHA256)
+    assert api.jobs.library.default().name == FILE[:-4]
+    assert api.jobs.library.default().sha256 == SHA256
 
 
 async def recommended(api: Api) -> list[tuple[str, str]]:
@@ -229,7 +231,8 @@ async def test_continues_after_a_lost_connection(api, mirror, faults, starts):
 async def test_gives_up_without_progress_and_continues_from_another_url(api, mirror):
     mirror.faults = ["cut", "busy", "busy"]
     job = await api.download(url=f"{mirror.url}/{FILE}?token=secret", sha256=SHA256)
-    assert (job.state, api.kept) == ("failed", [5000])
+    assert job.state == "failed"
+    assert api.kept == [5000]
     assert "503" in job.detail
     assert "secret" not in job.detail + job.subject
     assert (await api.download()).state == "done"
@@ -274,8 +277,10 @@ async def test_a_wrong_file_is_not_imported(api, mirror, content, faults, words)
     mirror.files[FILE] = content
     mirror.faults = list(faults)
     job = await api.download()
-    assert (job.state, words in job.detail) == ("failed", True), job.detail
-    assert (api.jobs.library.everything(), sum(api.kept)) == ([], 0)
+    assert job.state == "failed", job.detail
+    assert words in job.detail, job.detail
+    assert api.jobs.library.everything() == []
+    assert sum(api.kept) == 0
 
 
 @pytest.mark.parametrize(
@@ -304,5 +309,7 @@ async def test_a_wrong_mirror_is_explained(api, mirror, sums):
 )
 async def test_a_wrong_request_starts_nothing(api, body, wrong):
     problem = await api.start(**body)
-    assert (problem["status"], problem["field"], api.jobs.everything()) == (422, wrong, ())
+    assert problem["status"] == 422
+    assert problem["field"] == wrong
+    assert api.jobs.everything() == ()
     assert "secret" not in str(problem)

@@ -131,7 +131,9 @@ def test_serves_the_four_files_of_the_image(house: World) -> None:
     for name in NAMES:
         served = house.find(operation, name)
         assert served is not None
-        assert (served.name, served.host_id, served.operation_id) == (name, host.id, operation.id)
+        assert served.name == name
+        assert served.host_id == host.id
+        assert served.operation_id == operation.id
         assert first_bytes(served).startswith(b"pve-9")
         made = any(part == mode_file_of("pve-9", house.answer_token(operation)) for part in served.file.parts)
         assert made == (name in ("proxmox.iso", "installer.img"))
@@ -319,7 +321,8 @@ async def test_a_cache_serves_the_iso_to_the_second_machine(house: World, tmp_pa
                     served = house.find(operation, name)
                     assert served is not None
                     response = await client.get(f"/{token}/{name}")
-                    assert (response.status_code, response.content) == (200, content_of(served))
+                    assert response.status_code == 200
+                    assert response.content == content_of(served)
                 slices = Counter(name for by, name in requests.seen if by == token)
                 assert {name: slices[name] for name in ("vmlinuz", "proxmox.iso") if slices[name]} == expected
             with pytest.raises(RemoteProtocolError, match="received 4096 bytes, expected 10000"):

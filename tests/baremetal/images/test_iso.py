@@ -72,7 +72,9 @@ def test_adds_one_file_and_changes_nothing_else(tmp_path: Path, maker: str) -> N
     data = MAKERS[maker](tmp_path)
     found = look(data)
     after = prepared(data, found)
-    assert (found.name, found.product, found.release) == ("proxmox-ve_9.2-1", "pve", "9.2-1")
+    assert found.name == "proxmox-ve_9.2-1"
+    assert found.product == "pve"
+    assert found.release == "9.2-1"
     assert found.mode_offset % SECTOR == 0
     assert after[found.mode_offset : found.mode_offset + MODE_FILE_SIZE] == PLACEHOLDER
     assert mode_file_offset(io.BytesIO(after)) == found.mode_offset
@@ -84,7 +86,8 @@ def test_adds_one_file_and_changes_nothing_else(tmp_path: Path, maker: str) -> N
         now = new.find(path)
         assert before is not None
         assert now is not None
-        assert (now.offset, now.size) == (before.offset, before.size)
+        assert now.offset == before.offset
+        assert now.size == before.size
         if path != "/boot/eltorito.img":  # xorriso writes the boot information table into it
             assert read(after, path) == read_elsewhere(after, path) == content
     changed = sum(1 for a, b in zip(data, after, strict=False) if a != b)

@@ -105,12 +105,10 @@ async def test_a_complete_import(library: ImageLibrary, iso: Path) -> None:
     progress = ImportProgress()
     digest = sha256(iso.read_bytes()).hexdigest()
     image = await library.import_iso(iso, by="anna", sha256=digest.upper(), progress=progress)
-    assert (image.name, image.release, image.sha256, image.size) == (
-        NAME,
-        "9.2-1",
-        digest,
-        iso.stat().st_size,
-    )
+    assert image.name == NAME
+    assert image.release == "9.2-1"
+    assert image.sha256 == digest
+    assert image.size == iso.stat().st_size
     assert image.is_default
     assert library.everything() == [image]
     assert there(library) == {"vmlinuz", "initrd.img", "proxmox.iso"}
@@ -390,10 +388,13 @@ async def test_sets_the_default_and_removes_images(library: ImageLibrary, iso: P
 async def test_jobs_import_and_verify_an_image(jobs: ImageJobs, iso: Path) -> None:
     """Both end with the image and full progress."""
     job = await over(jobs.start_import(iso, by="anna"))
-    assert (job.state, job.image, job.detail) == (JobState.DONE, NAME, "")
+    assert job.state == JobState.DONE
+    assert job.image == NAME
+    assert job.detail == ""
     assert job.progress.done == job.progress.total > 0
     job = await over(jobs.start_verify(NAME, "anna"))
-    assert (job.state, job.image) == (JobState.DONE, NAME)
+    assert job.state == JobState.DONE
+    assert job.image == NAME
     assert [one.id for one in jobs.everything()] == [2, 1]
 
 
@@ -411,7 +412,8 @@ async def test_a_job_is_cancelled(jobs: ImageJobs, iso: Path) -> None:
     """When `cancel` returns, the job has ended and there is no image."""
     job = jobs.start_import(iso, by="anna")
     await jobs.cancel(job, "bert")
-    assert (job.state, job.detail) == (JobState.CANCELLED, "cancelled by bert")
+    assert job.state == JobState.CANCELLED
+    assert job.detail == "cancelled by bert"
     assert jobs.library.everything() == []
     assert told(jobs.library) == ["image.import_cancelled"]
 
@@ -432,7 +434,8 @@ async def test_an_upload_becomes_an_image(jobs: ImageJobs, iso: Path) -> None:
     """Without a second copy, and without leftovers."""
     content = iso.read_bytes()
     job = await upload_all(jobs, content, sha256=sha256(content).hexdigest())
-    assert (job.state, job.image) == (JobState.DONE, NAME), job.detail
+    assert job.state == JobState.DONE, job.detail
+    assert job.image == NAME, job.detail
     await jobs.library.verify(NAME, "anna")
     assert jobs.library.named(NAME).sha256 == sha256(content).hexdigest()
     assert jobs.uploads.everything() == ()
@@ -472,7 +475,9 @@ async def test_an_upload_resumes_after_a_restart(tmp_path: Path, iso: Path) -> N
             await jobs.append(upload, start, content[start : start + LARGEST_CHUNK])
     async with open_jobs(tmp_path) as jobs:
         (again,) = jobs.uploads.everything()
-        assert (again.id, again.offset, again.size) == (upload.id, SYNC_BYTES, len(content))
+        assert again.id == upload.id
+        assert again.offset == SYNC_BYTES
+        assert again.size == len(content)
         for start in range(SYNC_BYTES, len(content), LARGEST_CHUNK):
             await jobs.uploads.append(again, start, content[start : start + LARGEST_CHUNK])
     async with open_jobs(tmp_path) as jobs:
@@ -485,10 +490,12 @@ async def test_a_failed_upload_import_can_be_retried(jobs: ImageJobs, iso: Path)
     """With another name if the name is in use. A damaged upload is deleted."""
     await jobs.library.import_iso(iso, by="anna")
     job = await upload_all(jobs, iso.read_bytes())
-    assert (job.state, "already" in job.detail) == (JobState.FAILED, True)
+    assert job.state == JobState.FAILED
+    assert "already" in job.detail
     (upload,) = jobs.uploads.everything()
     job = await over(jobs.import_upload(upload, "second"))
-    assert (job.state, job.image) == (JobState.DONE, "second"), job.detail
+    assert job.state == JobState.DONE, job.detail
+    assert job.image == "second", job.detail
     job = await upload_all(jobs, iso.read_bytes(), image_name="third", sha256="0" * 64)
     assert job.state is JobState.FAILED
     assert jobs.uploads.everything() == ()

@@ -89,18 +89,22 @@ def test_all_releases_accept_the_answer(name: str, release: str) -> None:
     assert order.reboot_on_error
     assert order.root_password_hashed == HASH
     assert order.root_ssh_keys == plan.root_ssh_keys
-    assert (order.filesystem, order.raid) == (plan.filesystem, plan.raid)
+    assert order.filesystem == plan.filesystem
+    assert order.raid == plan.raid
     if plan.disks[0].startswith("/dev/disk"):
         assert [disk.name for disk in order.disks] == ["sda"]
     else:
         assert tuple(disk.device for disk in order.disks) == plan.disks
     assert order.webhook is not None
     if release == "9.2":
-        assert (order.webhook.url, order.webhook.auth_token) == (WEBHOOK, "abc")
+        assert order.webhook.url == WEBHOOK
+        assert order.webhook.auth_token == "abc"
     else:
-        assert (order.webhook.url, order.webhook.auth_token) == (f"{WEBHOOK}?token=abc", None)
+        assert order.webhook.url == f"{WEBHOOK}?token=abc"
+        assert order.webhook.auth_token is None
     assert order.first_boot is not None
-    assert (order.first_boot.url, order.first_boot.ordering) == (FIRST_BOOT, "fully-up")
+    assert order.first_boot.url == FIRST_BOOT
+    assert order.first_boot.ordering == "fully-up"
 
 
 @pytest.mark.parametrize(
@@ -113,7 +117,8 @@ def test_every_file_system_is_accepted(filesystem: str, raid: str | None) -> Non
     disks = tuple(evolve(data, name=f"sd{letter}") for letter in "abcdefgh"[:count])
     plan = evolve(PLAN, filesystem=filesystem, raid=raid, disks=tuple(disk.device for disk in disks))
     order = accepted(plan, hardware=evolve(TOWER, disks=disks))
-    assert (order.raid, len(order.disks)) == (raid, count)
+    assert order.raid == raid
+    assert len(order.disks) == count
 
 
 @pytest.mark.parametrize("nic", [0, 1])

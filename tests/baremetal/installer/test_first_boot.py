@@ -218,12 +218,14 @@ async def test_adds_the_key_cleans_up_and_reports(node: Node, home: Home, shell:
     assert call.memory_mib == 15933
     assert call.firmware == "ANRPL357.0031.2023.1012.1141 10/12/2023"
     sent = json.loads(request.body)
-    assert (sent["hostname"], sent["reboot_needed"]) == ("nuc1", False)
+    assert sent["hostname"] == "nuc1"
+    assert sent["reboot_needed"] is False
     assert json.loads(request.body)["mac"] == "1c:69:7a:aa:bb:cc"
 
     keys = node.root / "root/.ssh/authorized_keys2"
     assert keys.read_text() == KEY_LINE
-    assert (keys.stat().st_mode & 0o777, keys.parent.stat().st_mode & 0o777) == (0o600, 0o700)
+    assert keys.stat().st_mode & 0o777 == 0o600
+    assert keys.parent.stat().st_mode & 0o777 == 0o700
     assert not (node.root / "root/.ssh/authorized_keys").exists()
     assert node.read("etc/kernel/cmdline") == "root=ZFS=rpool/ROOT/pve-1 boot=zfs \n"
     assert node.read("etc/default/grub.d/installer.cfg") == 'GRUB_CMDLINE_LINUX="$GRUB_CMDLINE_LINUX "\n'

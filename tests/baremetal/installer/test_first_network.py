@@ -63,7 +63,8 @@ async def test_it_finds_the_cards_and_reports(node, home, installed, vids, wante
     await node.boot()
     assert ways(node) == {(name, str(wanted.tag or ""), bool(wanted.bond)) for name in names}
     sent = json.loads(home.requests[0].body)
-    assert (sent["ip"], sent["mac"]) == ("192.0.2.21", CARDS["eno1"])
+    assert sent["ip"] == "192.0.2.21"
+    assert sent["mac"] == CARDS["eno1"]
     assert (node.root / MAIN).stat().st_mode & 0o777 == 0o644
 
 
@@ -96,4 +97,5 @@ async def test_a_correction_at_the_console_stays(node, home):
     await node.boot()
     node.write(MAIN, corrected := BRIDGED.replace("ports eno1", "ports eno1.50"))
     await node.boot()
-    assert (node.read(MAIN), len(home.requests)) == (corrected, 1)
+    assert node.read(MAIN) == corrected
+    assert len(home.requests) == 1

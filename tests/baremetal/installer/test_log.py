@@ -45,7 +45,8 @@ def test_a_long_log_keeps_its_start_and_its_error(tmp_path):
     text = clean_log(report)
     assert max(len(report), len(text)) <= LONGEST_LOG
     log = parse_log(text)
-    assert (log.percent, log.error) == (70, "full")
+    assert log.percent == 70
+    assert log.error == "full"
     assert log.files[MAIN].startswith(WORKING)
 
 
@@ -62,7 +63,9 @@ def test_a_long_log_keeps_its_start_and_its_error(tmp_path):
 )
 def test_what_a_log_proves(main, percent, error, wrote_nothing):
     log = parse_log(clean_log(f"==> {MAIN} <==\n{main}\n".encode()))
-    assert (log.percent, log.error, log.wrote_nothing) == (percent, error, wrote_nothing)
+    assert log.percent == percent
+    assert log.error == error
+    assert log.wrote_nothing == wrote_nothing
 
 
 @pytest.mark.parametrize(
@@ -91,4 +94,5 @@ ABORTING = "\nERROR: Aborting: Could not find any answer file!"
 )
 def test_only_the_final_failure_to_get_the_answer_file_is_an_error(fetch: str, error: str) -> None:
     log = parse_log(clean_log(f"==> {FETCH} <==\n{fetch}\n".encode()))
-    assert (log.error, log.lacks_answer) == (error, bool(error))
+    assert log.error == error
+    assert log.lacks_answer == bool(error)

@@ -38,14 +38,18 @@ def test_precedence_of_options() -> None:
     """For each field separately."""
     typed = evolve(PLAIN, timezone="Europe/Berlin", keyboard="de")
     plan = make_plan(CONFIG, typed, host(keyboard="fr"))
-    assert (plan.keyboard, plan.timezone, plan.country) == ("fr", "Europe/Berlin", CONFIG.install.country)
-    assert (plan.disks, plan.management_nic) == (("/dev/nvme0n1",), "enp2s0")
+    assert plan.keyboard == "fr"
+    assert plan.timezone == "Europe/Berlin"
+    assert plan.country == CONFIG.install.country
+    assert plan.disks == ("/dev/nvme0n1",)
+    assert plan.management_nic == "enp2s0"
 
 
 def test_ignores_an_inherited_raid_for_another_file_system() -> None:
     """A host with ext4 on one disk can have a server type with a mirror."""
     plan = make_plan(CONFIG, MIRROR, host(filesystem="ext4", disks=("/dev/nvme0n1",)))
-    assert (plan.filesystem, plan.raid) == ("ext4", None)
+    assert plan.filesystem == "ext4"
+    assert plan.raid is None
 
 
 @pytest.mark.parametrize(

@@ -165,7 +165,8 @@ def test_reads_the_disks_of_the_report() -> None:
         "/dev/disk/by-id/wwn-0x5000c500aabbcc00",
     ):
         assert [is_called(disk, name) for disk in (nvme, sda, sdb)] == [False, True, False]
-    assert (nvme.firmware, sda.firmware) == ("5B2QGXA7", "")
+    assert nvme.firmware == "5B2QGXA7"
+    assert sda.firmware == ""
     assert is_called(nvme, f"/dev/disk/by-id/nvme-{tower.disks[0].udev['ID_WWN']}")
     for nothing in (None, "x", [], {"a": 1}):
         assert parse_install_report(install_report(disks=nothing)).disks == ()

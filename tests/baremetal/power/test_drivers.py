@@ -43,7 +43,8 @@ async def assert_obeys(machine: Machine, orders: list[str]) -> None:
     assert await machine.state() is PowerState.ON
     await machine.act(PowerAction.RESET, PowerAction.OFF)
     assert await machine.state() is PowerState.OFF
-    assert (orders[0], orders[-1]) == ("power 1", "power 0")
+    assert orders[0] == "power 1"
+    assert orders[-1] == "power 0"
 
 
 async def test_redfish(control: Control, redfish: Bmc) -> None:

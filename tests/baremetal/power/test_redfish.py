@@ -43,7 +43,8 @@ async def test_a_redirect_to_another_server_is_shown_but_not_followed(control, t
         bmc.moved_to = target.format(own=bmc.server_port, other=other.server_port)
         with pytest.raises(PowerFailed, match=re.escape(f"another server: {bmc.moved_to}")):
             await control(bmc.settings).state()
-    assert (bmc.requests, other.requests) == (1, 0)
+    assert bmc.requests == 1
+    assert other.requests == 0
 
 
 @pytest.mark.parametrize(("fixed_mode", "order"), [(False, "Pxe Legacy"), (True, "Pxe")])

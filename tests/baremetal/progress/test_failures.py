@@ -40,7 +40,8 @@ def test_the_advice_has_the_state_of_the_host(state: State) -> None:
     """In every state in which an operation can fail."""
     reason = Reason("no quorum", evidence=["seen last: x"], advice=["Check the cluster."])
     failure = explained(an_operation(reason), state)
-    assert (failure.cause, failure.evidence) == ("no quorum", ("seen last: x",))
+    assert failure.cause == "no quorum"
+    assert failure.evidence == ("seen last: x",)
     left = [sentence.format(host="pve1") for sentence in MILESTONES[state].left]
     assert failure.advice == ["Check the cluster.", *left]
 

@@ -171,7 +171,10 @@ async def test_an_unregistered_machine_is_listed_once(world: World) -> None:
     world.contact(Hop.IPXE, mac=UNKNOWN_MACHINE)
     await world.written()
     [seen] = world.store.read(hosts.sightings)
-    assert (seen.mac, seen.address, seen.via, seen.times) == (UNKNOWN_MACHINE, "192.0.2.7", "was at ipxe", 3)
+    assert seen.mac == UNKNOWN_MACHINE
+    assert seen.address == "192.0.2.7"
+    assert seen.via == "was at ipxe"
+    assert seen.times == 3
     assert len(world.lines("machine.sighted")) == 1
     assert world.boot_tracker.contacts_of(UNKNOWN_MACHINE)[1].contact.message == r"read snponly.efi\nand more"
     assert [one.contact.hop for one in world.boot_tracker.contacts_of(UNKNOWN_MACHINE)] == [
@@ -283,12 +286,15 @@ async def test_warns_once_about_a_missing_step(world: World, clock: trio.testing
     clock.jump(2)
     await world.written()
     [line] = world.lines("boot.missing_hop")
-    assert (line.level, line.host_id, line.operation_id is not None) == (Level.WARNING, world.host.id, True)
+    assert line.level == Level.WARNING
+    assert line.host_id == world.host.id
+    assert line.operation_id is not None
     boot = world.boot_tracker.boot_of(MAC)
     assert boot is not None
     assert boot.missing is not None
     assert line.message == boot.missing.message
-    assert (boot.missing.after, boot.watch) == (hop, None)
+    assert boot.missing.after == hop
+    assert boot.watch is None
     for _ in range(3):
         world.contact(hop)
         clock.jump(250)
@@ -336,7 +342,8 @@ async def test_every_boot_has_its_own_warnings(world: World, clock: trio.testing
     world.contact(Hop.IPXE)
     boot = world.boot_tracker.boot_of(MAC)
     assert boot is not None
-    assert (boot.missing, boot.latest) == (None, Hop.IPXE)
+    assert boot.missing is None
+    assert boot.latest == Hop.IPXE
 
 
 async def test_no_warnings_outside_an_installation(world: World, clock: trio.testing.MockClock) -> None:

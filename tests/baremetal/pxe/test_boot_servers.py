@@ -134,11 +134,13 @@ async def test_reports_downloads_of_installer_files(tmp_path: Path) -> None:
         image = tell("installer.img", 1000)
         cut = tell("proxmox.iso", 430)
         assert kernel is not None
-        assert (kernel.mac, kernel.hop) == (MAC, Hop.KERNEL)
+        assert kernel.mac == MAC
+        assert kernel.hop == Hop.KERNEL
         assert image is not None
         assert image.hop is Hop.INITRD
         assert cut is not None
-        assert (cut.hop, cut.message) == (Hop.KERNEL, "lost the connection at 43% of proxmox.iso")
+        assert cut.hop == Hop.KERNEL
+        assert cut.message == "lost the connection at 43% of proxmox.iso"
         assert tell("initrd.img", 1000) is None
         assert tell("vmlinuz", 1000, HostId(99)) is None
 

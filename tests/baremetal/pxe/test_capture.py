@@ -97,7 +97,8 @@ def test_the_file_format_matches_that_of_scapy(tmp_path: Path) -> None:
     ours = flight.pcap(MAC)
     theirs = file.read_bytes()
     # Scapy announces another snapshot length (octets 16 to 19 of the file header).
-    assert (ours[:16], ours[20:]) == (theirs[:16], theirs[20:])
+    assert ours[:16] == theirs[:16]
+    assert ours[20:] == theirs[20:]
 
 
 @pytest.mark.skipif(shutil.which("tcpdump") is None, reason="tcpdump is not installed")
@@ -117,7 +118,8 @@ def test_a_machine_without_packets_has_an_empty_capture() -> None:
     """The file has a valid header and no packets."""
     flight = PacketRecorder()
     assert flight.pcap(MAC) == packet_capture.FILE_HEADER
-    assert (flight.macs(), flight.count(MAC)) == ([], 0)
+    assert flight.macs() == []
+    assert flight.count(MAC) == 0
 
 
 def test_drops_the_oldest_packets_above_the_packet_limit() -> None:

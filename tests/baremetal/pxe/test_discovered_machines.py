@@ -76,7 +76,8 @@ async def test_skips_machines_that_were_registered_in_the_meantime(store: Store)
     discovered_machines.sighted(mac(1), "192.0.2.7", "first")
     await store.write(lambda db: hosts.register(db, "pve1", mac(1), "nuc", HostOptions(), now()))
     assert await discovered_machines.write()
-    assert (store.read(hosts.sightings), told(store)) == ([], [])
+    assert store.read(hosts.sightings) == []
+    assert told(store) == []
 
 
 async def test_shutdown_writes_pending_contacts(tmp_path: Path) -> None:

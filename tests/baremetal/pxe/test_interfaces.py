@@ -17,7 +17,10 @@ from timeouts import TIMEOUT
 def test_finds_loopback_with_index_and_address() -> None:
     """Index, state and address match those of the kernel."""
     lo = find("lo")
-    assert (lo.name, lo.index, lo.up, lo.loopback) == ("lo", socket.if_nametoindex("lo"), True, True)
+    assert lo.name == "lo"
+    assert lo.index == socket.if_nametoindex("lo")
+    assert lo.up is True
+    assert lo.loopback is True
     assert IPv4Interface("127.0.0.1/8") in lo.addresses
 
 
@@ -58,7 +61,8 @@ def test_works_with_systemd_proc_subset_pid() -> None:
     command = ["unshare", "--mount", "sh", "-c", bare, "sh", sys.executable, "-c", LOOK]
     environ = os.environ | {"PYTHONPATH": str(Path(__file__).parents[3])}
     seen = subprocess.run(command, env=environ, capture_output=True, text=True, check=False, timeout=TIMEOUT)
-    assert (seen.stdout, seen.stderr) == ("seen\n", "")
+    assert seen.stdout == "seen\n"
+    assert seen.stderr == ""
 
 
 ETH0 = LocalInterface(

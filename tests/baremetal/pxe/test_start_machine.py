@@ -152,7 +152,8 @@ async def test_resets_a_machine_that_hangs(
         assert world.app_state.boots(world.app_state.host(host.id)) is Boots.INSTALLER
         await start.recover(host)
         await start.recover(host)
-        assert (chassis.orders, offered) == (["reset 1"], [Boots.LOCAL_DISK])
+        assert chassis.orders == ["reset 1"]
+        assert offered == [Boots.LOCAL_DISK]
         assert "was reset once through true" in world.messages()[-1]
 
         await world.app_state.change(lambda change: change.db.execute("DELETE FROM activity"))

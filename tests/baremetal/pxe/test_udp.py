@@ -28,9 +28,11 @@ async def test_a_datagram_has_its_local_address(client: trio.socket.SocketType) 
         for address in ("127.0.0.7", "127.9.9.9"):
             await client.sendto(b"hello", (address, port_of(server)))
             datagram = await receive(server, 100)
-            assert (datagram.data, datagram.whole) == (b"hello", True)
+            assert datagram.data == b"hello"
+            assert datagram.whole is True
             assert datagram.peer == client.getsockname()
-            assert (datagram.local, datagram.target) == (IPv4Address(address), IPv4Address(address))
+            assert datagram.local == IPv4Address(address)
+            assert datagram.target == IPv4Address(address)
             assert datagram.ifindex == socket.if_nametoindex("lo")
 
 

@@ -36,7 +36,8 @@ def test_the_confirmations_for_a_node_with_a_container(tmp_path, visit):
             expect(dialog.get_by_role("button", name=go)).to_be_enabled()
             assert guest in dialog.inner_text(), "it names the guest that reboots"
             words, scrolls = dialog.evaluate(MEASURE)
-            assert (words <= MOST_WORDS, scrolls) == (True, False), dialog.inner_text()
+            assert words <= MOST_WORDS, dialog.inner_text()
+            assert scrolls is False, dialog.inner_text()
             page.keyboard.press("Escape")
 
         open_page(page, f"/hosts/{host['id']}")

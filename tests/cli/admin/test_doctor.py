@@ -62,7 +62,8 @@ def test_prints_text_and_creates_no_files(config: Path, capsys: pytest.CaptureFi
     assert "✗ server.public_url" in printed
     assert "→ Set server.public_url" in printed
     assert "\x1b" not in printed
-    assert (dict(os.environ), set(config.parent.iterdir())) == (before, files)
+    assert dict(os.environ) == before
+    assert set(config.parent.iterdir()) == files
 
 
 def test_prints_router_settings(config: Path, capsys: pytest.CaptureFixture[str]) -> None:

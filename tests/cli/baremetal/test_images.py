@@ -43,10 +43,8 @@ def test_an_interrupted_import_continues(
     command = ["image", "import", str(iso)]
     words = [sys.executable, "-W", "error", "-c", INTERRUPTED, *command]
     done = subprocess.run(words, capture_output=True, text=True)
-    assert (done.returncode, done.stderr) == (
-        130,
-        "Interrupted. To continue, run the same command within a day\n",
-    )
+    assert done.returncode == 130
+    assert done.stderr == "Interrupted. To continue, run the same command within a day\n"
     partial = tmp_path / "state" / "images" / ".import-proxmox-ve_9.2-1" / "proxmox.iso"
     assert 0 < partial.stat().st_size < iso.stat().st_size
     assert main(command) == 0

@@ -78,7 +78,8 @@ async def test_values_arrive_as_typed(apply):
     - {{driver: fence, agent: fence_apc, plug: 3}}
 """)
     del host["options"]["address"]
-    assert (host["serial"], host["protected"]) == ("20240917331", "yes")
+    assert host["serial"] == "20240917331"
+    assert host["protected"] == "yes"
     assert host["options"] == {
         "country": "no",
         "discovery": "off",

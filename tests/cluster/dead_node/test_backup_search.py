@@ -42,10 +42,8 @@ async def test_another_node_only_answers_for_a_directory_that_is_really_shared(
     add_directory(site, shared=1)
     site.nodes["pve1"].program("findmnt", f"echo {file_system}")
     found = await site.recovery(VM)
-    assert (found.recovery_option, "when it is back" in found.message) == (
-        recovery_option,
-        recovery_option == "unknown",
-    )
+    assert found.recovery_option == recovery_option
+    assert ("when it is back" in found.message) == (recovery_option == "unknown")
 
 
 @pytest.mark.parametrize("was_mounted", [False, True])
@@ -55,7 +53,8 @@ async def test_a_backup_in_another_node_is_only_offered_if_that_serves_it(site, 
     mount = Service(role=InfrastructureRole.STORAGE, host="10.0.0.1", node="pve3", path="/mnt/data")
     site.view = evolve(site.view, infrastructure_guests=InfrastructureGuests(services=(mount,) * was_mounted))
     found = await site.recovery(VM)
-    assert (bool(found.backup), "Only pve1 has it" in found.message) == (was_mounted, not was_mounted)
+    assert bool(found.backup) == was_mounted
+    assert ("Only pve1 has it" in found.message) == (not was_mounted)
 
 
 @pytest.mark.parametrize(("status", "recovery_option"), [(0, "lost"), (32, "unknown")])
@@ -75,7 +74,8 @@ async def test_many_unfit_backups_do_not_hide_a_fit_one(site, unfit):
         site.backup(hours, unfit)
     own = site.backup(96, SAVED)
     found = await site.recovery(VM)
-    assert (found.backup.volume, "likewise 6 more" in found.message) == (own, True)
+    assert found.backup.volume == own
+    assert "likewise 6 more" in found.message
 
 
 async def test_a_failing_storage_does_not_hide_another_one(site):
@@ -92,10 +92,8 @@ async def test_a_search_that_gives_up_says_so(site, monkeypatch):
     site.backup(1, FOREIGN)
     own = site.backup(2, SAVED)
     found = await site.recovery(VM)
-    assert (found.recovery_option, f"{own}, because the search has stopped" in found.message) == (
-        "unknown",
-        True,
-    )
+    assert found.recovery_option == "unknown"
+    assert f"{own}, because the search has stopped" in found.message
 
 
 @pytest.mark.parametrize(
@@ -135,7 +133,8 @@ async def test_an_old_backup_does_not_hide_an_unmounted_disk(site, status, unsea
     site.put("etc/fstab", "UUID=1 /mnt/data ext4 nofail 0 2\n")
     site.nodes["pve3"].program("mountpoint", f"exit {status}")
     found = await site.recovery(VM)
-    assert (found.backup.volume, found.guest.unsearched) == (old, unsearched)
+    assert found.backup.volume == old
+    assert found.guest.unsearched == unsearched
 
 
 async def test_a_rescue_names_the_unmounted_disk_of_a_survivor(site):

@@ -150,7 +150,8 @@ async def test_a_shared_disk_counts_only_if_a_survivor_finds_it(lab, storage, ha
     for node, names in has.items():
         lab.has("it", *names, nodes=[node])
     found = await lab.recovery("scsi0: it:a\n")
-    assert (found.recovery_option, words in found.message) == (recovery_option, True), found.message
+    assert found.recovery_option == recovery_option, found.message
+    assert words in found.message, found.message
 
 
 @pytest.mark.parametrize(("file_system", "recovery_option"), [("nfs4", "shared"), ("fuse.mergerfs", "lost")])
@@ -195,7 +196,9 @@ async def test_a_replica_names_what_it_lacks_and_beats_an_older_backup(lab):
     lab.replicate("fast/data/vm-100-disk-0", "fast/data/vm-100-disk-1", "other/vm-100-disk-2")
     lab.backup(144, SAVED)
     found = await lab.recovery(config)
-    assert (found.recovery_option, found.replica.node, found.backup) == ("replica", "pve2", None)
+    assert found.recovery_option == "replica"
+    assert found.replica.node == "pve2"
+    assert found.backup is None
     assert "5 min old. The replica lacks scsi1, scsi2." in found.message
 
 
@@ -221,7 +224,8 @@ async def test_a_restore_is_doubtful_while_another_backup_storage_cannot_be_read
         lab.storages["pbs"] = {"type": "pbs", "shared": 1, "server": "10.0.0.51", "content": "backup"}
     found = await lab.recovery(VM)
     finding = finding_of(evolve(found, guest=evolve(found.guest, is_node_online=True)))
-    assert ("restore" in finding.actions, "restore" in finding.doubtful_actions) == (True, has_unread_storage)
+    assert "restore" in finding.actions
+    assert ("restore" in finding.doubtful_actions) == has_unread_storage
 
 
 def may_have_newer_data(guest, at):
@@ -326,7 +330,8 @@ def test_a_guessed_server_of_an_unread_storage_leaves_the_choice_to_the_owner(st
 async def test_a_guest_on_a_data_disk_can_start_from_its_replica(lab):
     lab.replicate("tank/vm-100-disk-0")
     found = await lab.recovery("scsi0: tank:vm-100-disk-0\n")
-    assert (found.recovery_option, finding_of(found).actions) == ("kept_disk", ("replica", "rescue"))
+    assert found.recovery_option == "kept_disk"
+    assert finding_of(found).actions == ("replica", "rescue")
 
 
 async def test_firmware_settings_alone_are_no_replica(lab):
@@ -340,7 +345,8 @@ async def test_a_target_that_cannot_be_asked_may_have_a_replica(lab):
     lab.replicate("fast/data/vm-100-disk-0")
     lab.refuses = "pve2"
     found = await lab.recovery("scsi0: fast:vm-100-disk-0\n")
-    assert (found.recovery_option, "or replica on pve2" in found.message) == ("unknown", True)
+    assert found.recovery_option == "unknown"
+    assert "or replica on pve2" in found.message
 
 
 @pytest.mark.parametrize(
@@ -358,10 +364,14 @@ async def test_a_target_that_cannot_be_asked_may_have_a_replica(lab):
 async def test_an_unfit_backup_is_passed_over(lab, config, row, words):
     lab.backup(1, config, **row)
     found = await lab.recovery(VM)
-    assert (found.recovery_option, found.backup, words in found.message) == ("unknown", None, True)
+    assert found.recovery_option == "unknown"
+    assert found.backup is None
+    assert words in found.message
     good = lab.backup(30, SAVED, verification={"state": "ok"})
     found = await lab.recovery(VM)
-    assert (found.recovery_option, found.backup.volume, words in found.message) == ("backup", good, True)
+    assert found.recovery_option == "backup"
+    assert found.backup.volume == good
+    assert words in found.message
 
 
 @pytest.mark.parametrize(("mac", "recovery_option"), [("01", "backup"), ("02", "unknown")])
@@ -384,7 +394,9 @@ async def test_a_container_is_known_by_its_cards_and_its_backup_lacks_mount_poin
 async def test_a_guest_with_a_disk_left_keeps_it(lab, disk):
     lab.backup(1, SAVED)
     found = await lab.recovery(f"{VM}scsi1: {disk}\n")
-    assert (found.recovery_option, found.backup.holds, found.guest.backup_lacks) == ("backup", {"scsi0"}, ())
+    assert found.recovery_option == "backup"
+    assert found.backup.holds == {"scsi0"}
+    assert found.guest.backup_lacks == ()
     assert "restores scsi0 and keeps scsi1" in found.message
     assert split_volumes(found.guest, elsewhere=True).lacking == (("scsi1",) if "tank" in disk else ())
 
@@ -404,7 +416,9 @@ async def test_a_volume_with_its_name_on_the_target_of_a_restore_is_not_its_own(
     lab.has("local-lvm", "vm-100-disk-0")
     found = await lab.recovery(f"lock: create\n{VM}scsi1: nas:vm-100-disk-0\n", node="pve1")
     split = split_volumes(found.guest, elsewhere=True)
-    assert (found.guest.is_whole, split.restored, split.kept) == (False, ("scsi0",), ("scsi1",))
+    assert found.guest.is_whole is False
+    assert split.restored == ("scsi0",)
+    assert split.kept == ("scsi1",)
 
 
 @pytest.mark.parametrize(
@@ -415,14 +429,16 @@ async def test_the_plan_says_if_next_id_refuses_a_restore(lab, option, refused):
     lab.backup(1, SAVED)
     lab.put("etc/pve/datacenter.cfg", f"keyboard: de\nnext-id: {option}\n")
     found = await lab.recovery(VM)
-    assert (found.backup is None, "next-id" in found.message) == (refused, refused)
+    assert (found.backup is None) == refused
+    assert ("next-id" in found.message) == refused
 
 
 async def test_backups_on_a_data_disk_of_the_dead_member_may_exist(lab):
     lab.storages["dump"] = {"type": "dir", "path": "/mnt/data/dump", "content": "backup"}
     lab.storages["local"] = {"type": "dir", "path": "/var/lib/vz", "content": "backup"}
     found = await lab.recovery(VM)
-    assert (found.recovery_option, found.guest.unsearched) == ("unknown", ["dump"])
+    assert found.recovery_option == "unknown"
+    assert found.guest.unsearched == ["dump"]
 
 
 @pytest.mark.parametrize(("storage", "recovery_option"), [("local-lvm", "lost"), ("tank", "kept_disk")])
@@ -430,7 +446,8 @@ async def test_ha_can_move_a_configuration_without_its_disk(lab, storage, recove
     lab.view = evolve(lab.view, services=[HaService(sid="vm:100", node="pve1", state="error")])
     lab.has(storage)
     found = await lab.recovery(f"scsi0: {storage}:a\n", node="pve1")
-    assert (found.recovery_option, "Only its configuration" in found.message) == (recovery_option, True)
+    assert found.recovery_option == recovery_option
+    assert "Only its configuration" in found.message
 
 
 @pytest.mark.parametrize("status", ["running", "stopped"])
@@ -457,7 +474,8 @@ async def test_the_new_node_can_be_the_only_one_to_look_from(lab):
         ("unknown", ()),
         ("unknown", ()),
     ]
-    assert (found[0].backup.volume, "/srv/empty is empty" in found[1].message) == (volume, True)
+    assert found[0].backup.volume == volume
+    assert "/srv/empty is empty" in found[1].message
     assert "not mounted" in found[3].message
 
 
@@ -470,7 +488,8 @@ async def test_the_new_node_can_be_the_only_one_to_look_from(lab):
 )
 async def test_what_keeps_an_intact_guest_from_starting_is_named(lab, setting, advice):
     found = await lab.recovery(f"{UUID}scsi0: nas:vm-100-disk-0\n{setting}\n")
-    assert (found.recovery_option, advice in found.message) == ("shared", True)
+    assert found.recovery_option == "shared"
+    assert advice in found.message
 
 
 @pytest.mark.parametrize("in_backup", ["", "mp0: /tank/photos,mp=/data\n"])
@@ -501,7 +520,8 @@ async def test_a_container_on_several_storages_can_be_restored(lab):
     lab.has("local-lvm")
     lab.has("tank")
     found = await lab.recovery(container, kind="lxc")
-    assert (found.recovery_option, found.backup.holds) == ("backup", {"rootfs", "mp0"})
+    assert found.recovery_option == "backup"
+    assert found.backup.holds == {"rootfs", "mp0"}
 
 
 async def test_a_backup_on_the_own_storage_of_a_survivor_serves_only_a_rescue(lab):
@@ -509,7 +529,9 @@ async def test_a_backup_on_the_own_storage_of_a_survivor_serves_only_a_rescue(la
     volume = lab.backup(1, SAVED, storage="local")
     lab.answer("storage/local/contentbackup", [], ["pve1"])
     found = await lab.recovery(VM)
-    assert (found.recovery_option, found.backup, finding_of(found).actions) == ("backup", None, ("rescue",))
+    assert found.recovery_option == "backup"
+    assert found.backup is None
+    assert finding_of(found).actions == ("rescue",)
     assert "Only pve2 has it" in found.message
     [guest], reader = await RecoveryReader.open(lab.run, lab.view, "pve3", (), dead=DeadNode(OLD))
     assert (await evolve(reader, is_rescue=True).recovery(guest, volume)).backup.volume == volume
@@ -532,7 +554,8 @@ async def test_a_final_backup_does_not_hide_one_that_has_more_of_the_lost_disks(
     assert (await lab.recovery(gone)).backup.volume == final
     whole = lab.backup(30, f"{SAVED}{second}#qmdump#map:scsi1:drive-scsi1:tank:raw:\n")
     found = await lab.recovery(gone)
-    assert (found.backup.volume, f"{final}, because it lacks scsi1" in found.message) == (whole, True)
+    assert found.backup.volume == whole
+    assert f"{final}, because it lacks scsi1" in found.message
     assert (await lab.recovery(VM + second)).backup.volume == final
 
 
@@ -554,9 +577,11 @@ async def test_a_volume_that_was_excluded_lately_is_found_in_an_older_backup(lab
     lab.backup(20, SAVED + second)
     older = lab.backup(30, f"{SAVED}{second}#qmdump#map:scsi1:drive-scsi1:tank:raw:\n")
     found = await lab.recovery(VM + second)
-    assert (found.backup.volume, f"{older} has scsi1" in found.message) == (newest, True)
+    assert found.backup.volume == newest
+    assert f"{older} has scsi1" in found.message
     only_the_second_is_lost = await lab.recovery(VM.replace("local-lvm", "nas") + second)
-    assert (only_the_second_is_lost.recovery_option, only_the_second_is_lost.backup) == ("unknown", None)
+    assert only_the_second_is_lost.recovery_option == "unknown"
+    assert only_the_second_is_lost.backup is None
     assert f"{older} has scsi1" in only_the_second_is_lost.message
 
 
@@ -565,10 +590,8 @@ async def test_an_older_backup_that_does_not_open_may_have_the_lost_volume(lab):
     lab.backup(1, SAVED + second)
     unread = lab.backup(20, "")
     found = await lab.recovery(VM.replace("local-lvm", "nas") + second)
-    assert (found.recovery_option, f"{unread}, because it cannot be read" in found.message) == (
-        "unknown",
-        True,
-    )
+    assert found.recovery_option == "unknown"
+    assert f"{unread}, because it cannot be read" in found.message
 
 
 async def test_an_older_backup_is_named_also_behind_a_final_backup(lab):
@@ -577,7 +600,8 @@ async def test_an_older_backup_is_named_also_behind_a_final_backup(lab):
     final = lab.backup(1, both + maps[0] + maps[1], notes="provd final backup of web.")
     older = lab.backup(30, both + maps[0] + maps[2])
     found = await lab.recovery(both)
-    assert (found.backup.volume, f"{older} has scsi2" in found.message) == (final, True)
+    assert found.backup.volume == final
+    assert f"{older} has scsi2" in found.message
 
 
 async def test_an_older_backup_does_not_beat_the_replica_with_a_disk_that_is_dropped(lab):

@@ -29,7 +29,9 @@ async def look(site, line):
 )
 async def test_only_a_lost_directory_is_created_again(lab, line, advice):  # noqa: F811
     found = await look(lab, line)
-    assert (found.actions, advice in found.message, "mkdir" in found.message) == ((), True, False)
+    assert found.actions == ()
+    assert advice in found.message
+    assert "mkdir" not in found.message
     assert found.accepts(GuestAction.START)
 
 

@@ -59,11 +59,9 @@ def test_a_guest_may_wait_where_it_cannot_start_but_does_not_return_there(one):
     assert targets(cluster(one)) == {100: "pve2"}
     [away] = plan(cluster(one), ["pve1"])
     [back] = plan_return(cluster(one), "pve1")
-    assert (away.way, back.way, back.reason) == (
-        MigrationMode.MOVES,
-        MigrationMode.STAYS,
-        f"pve1 lacks {away.missing}",
-    )
+    assert away.way == MigrationMode.MOVES
+    assert back.way == MigrationMode.STAYS
+    assert back.reason == f"pve1 lacks {away.missing}"
 
 
 @pytest.mark.parametrize(
@@ -82,10 +80,8 @@ def test_guests_share_the_free_memory(sizes, expected):
 def test_a_member_that_is_unknown_or_has_refused_takes_nothing():
     found = cluster(guest(), pve1=NoAnswer("no route"))
     [one] = plan(found, NODES, refusals={(100, "pve2"): "it does not start"})
-    assert (one.way, one.reason) == (
-        MigrationMode.STAYS,
-        "provd could not ask pve1 (no route), pve2: it does not start",
-    )
+    assert one.way == MigrationMode.STAYS
+    assert one.reason == "provd could not ask pve1 (no route), pve2: it does not start"
 
 
 @pytest.mark.parametrize(

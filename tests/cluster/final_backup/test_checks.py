@@ -43,19 +43,22 @@ async def test_the_refusal_names_the_option_that_lets_the_guest_sit_out(tied):
     service = HaService(sid="ct:100", node="pve3", state="started")
     facts = await tied(FILMS, guest(101), fixed=[100], ha_services=(service,))
     assert "`--back-up-guests`" in found(REBUILD, facts, "guests").advice
-    assert (blocked(CONSENT, facts), erased(facts)) == ({}, [(100, ("rootfs", "mp1"))])
+    assert blocked(CONSENT, facts) == {}
+    assert erased(facts) == [(100, ("rootfs", "mp1"))]
     assert erased(facts, evolve(CONSENT, guests=Guests.STAY)) == [(101, ()), (100, ("rootfs", "mp1"))]
     assert (101, ()) in erased(evolve(facts, away=Away(via_backup=frozenset([101]))))
 
 
 async def test_a_guest_that_loses_nothing_needs_no_storage(tied):
     facts = await tied(guest(100, disk("data")), backups=())
-    assert (blocked(CONSENT, facts), erased(facts)) == ({}, [(100, ())])
+    assert blocked(CONSENT, facts) == {}
+    assert erased(facts) == [(100, ())]
 
 
 async def test_the_client_of_a_server_sits_out_with_it_and_stops_first(tied):
     facts = await tied(guest(100, disk("vm-by-mac")), FILES, fixed=[160])
-    assert (blocked(CONSENT, facts), erased(facts)) == ({}, [(100, ()), (160, ("scsi0",))])
+    assert blocked(CONSENT, facts) == {}
+    assert erased(facts) == [(100, ()), (160, ("scsi0",))]
 
 
 async def test_only_a_storage_that_outlives_the_system_and_the_guests_is_fit(tied):
@@ -70,14 +73,17 @@ async def test_only_a_storage_that_outlives_the_system_and_the_guests_is_fit(tie
         )
     for name in (*unfit, "typo"):
         check = found(evolve(REBUILD, final_backup_plan=FinalBackupPlan(storage=name)), facts, NAME)
-        assert (check.final, "`--backup-storage nas`" in check.advice) == (True, True)
+        assert check.final is True
+        assert "`--backup-storage nas`" in check.advice
     assert not blocked(evolve(REBUILD, final_backup_plan=FinalBackupPlan(storage="nas")), facts)
 
 
 async def test_the_only_node_verifies_its_backups_itself(tied):
     alone = evolve(cluster(3), nodes=cluster(3).nodes[2:])
     decided = BackupPlan.of(CONSENT, await tied(FILMS, fixed=(), cluster=alone)).decided()
-    assert (decided.storage, decided.reader, len(decided.guests)) == ("nas", "pve3", 1)
+    assert decided.storage == "nas"
+    assert decided.reader == "pve3"
+    assert len(decided.guests) == 1
 
 
 @pytest.mark.parametrize(
@@ -92,7 +98,10 @@ async def test_the_only_node_verifies_its_backups_itself(tied):
 )
 async def test_what_no_backup_holds_is_named_and_gives_up_no_guest(tied, line, blocks):
     check = found(CONSENT, await tied(guest(100, ROOTFS, line)), LEFT_OUT)
-    assert (check.blocks, check.final, check.guests, "100" in check.message) == (blocks, False, (), True)
+    assert check.blocks == blocks
+    assert check.final is False
+    assert check.guests == ()
+    assert "100" in check.message
 
 
 async def test_no_override_lets_a_doubtful_backup_pass(tied):
@@ -144,4 +153,6 @@ async def test_a_volume_that_would_lose_its_mapped_owners_is_named(tied, volume,
     assert (LEFT_OUT in blocked(CONSENT, facts)) == blocks
     if blocks:
         check = found(CONSENT, facts, LEFT_OUT)
-        assert ("mp0 of 100" in check.message, "`idmap`" in check.message, check.final) == (True, True, False)
+        assert "mp0 of 100" in check.message
+        assert "`idmap`" in check.message
+        assert check.final is False

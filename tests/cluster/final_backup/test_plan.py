@@ -41,7 +41,9 @@ async def test_a_final_backup_that_is_gone_keeps_the_way_back_open(lab, final):
     facts = await after_move(lab, final)
     assert "final backup" not in guest_checks.guests(facts).message
     check = guest_checks.final_backups(facts)
-    assert (check.blocks, check.final, "move pve3 --back" in check.advice) == (True, False, True)
+    assert check.blocks is True
+    assert check.final is False
+    assert "move pve3 --back" in check.advice
     assert [one.backup for one in _restores(facts, ())] == [older]
 
 

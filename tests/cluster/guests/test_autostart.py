@@ -58,7 +58,8 @@ async def test_an_empty_mount_point_is_not_its_file_system(tmp_path, file, text,
     node.program("zfs", "cat datasets\n")
     node.program("mountpoint", "exit 32\n")
     done = await node.run(absent_command(paths))
-    assert (done.exit_status, done.stdout.splitlines()) == (0, paths if is_mount else [])
+    assert done.exit_status == 0
+    assert done.stdout.splitlines() == (paths if is_mount else [])
     node.program("mountpoint", 'case "$2" in */mnt/pve/a) ;; *) exit 32;; esac\n')
     assert (await node.run(absent_command(paths))).stdout == ""
 

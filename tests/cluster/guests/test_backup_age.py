@@ -74,4 +74,5 @@ async def test_the_list_of_guests_offers_the_backup_within_reach(lab):
     lab.has("local-lvm")
     older = lab.backup(30, SAVED)
     found = await lab.recovery(VM)
-    assert (found.backup.volume, "restore" in finding_of(found).actions) == (older, True)
+    assert found.backup.volume == older
+    assert "restore" in finding_of(found).actions

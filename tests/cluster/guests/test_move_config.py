@@ -39,7 +39,8 @@ async def test_only_a_harmless_lock_of_a_dead_node_is_removed(node, lock, is_dea
 async def test_a_guest_stays_if_its_node_has_just_returned(node, online, place):
     rows = f'  "pve3": {{ "id": 3, "online": {online}}},\n  "pve33": {{ "id": 4, "online": 1}}\n'
     node.put("etc/pve/.members", f'"nodelist": {{\n{rows}')
-    assert ((await move(node, is_dead=True)).exit_status, node.read(place)) == (online, TEXT)
+    assert (await move(node, is_dead=True)).exit_status == online
+    assert node.read(place) == TEXT
 
 
 @pytest.mark.parametrize("nodes", [None, "", '{\n"nodename": "pve1",\n"version": 0\n}\n'])
@@ -47,7 +48,8 @@ async def test_a_guest_stays_if_it_is_unknown_whether_its_node_has_returned(node
     if nodes is not None:
         node.put("etc/pve/.members", nodes)
     done = await move(node, is_dead=True)
-    assert (done.exit_status, node.read(OLD)) == (1, TEXT)
+    assert done.exit_status == 1
+    assert node.read(OLD) == TEXT
     assert "it is unknown whether pve3 is online again" in done.stderr
 
 
@@ -62,7 +64,8 @@ async def test_a_guest_goes_back_unless_it_was_restored(node, left):
     else:
         node.put(NEW, left)
     [found] = await move_config.read_unfinished(node.run, "pve3")
-    assert (found.target, found.has_ended) == ("pve2", "rootfs" in (left or ""))
+    assert found.target == "pve2"
+    assert found.has_ended == ("rootfs" in (left or ""))
     for _ in range(2):
         assert (await node.run(move_config.take_back_command(found))).exit_status == 0
         assert node.files("usr", "run", "var") == ({NEW: left} if found.has_ended else {OLD: TEXT})
@@ -73,7 +76,9 @@ async def test_a_guest_that_was_deleted_after_its_restore_does_not_come_back(nod
     (node.root / NEW).unlink()
     [found] = await move_config.read_unfinished(node.run, "pve3")
     done = await node.run(move_config.settle_command(found))
-    assert (found.has_ended, done.exit_status, done.stdout.strip()) == (True, 0, "")
+    assert found.has_ended is True
+    assert done.exit_status == 0
+    assert done.stdout.strip() == ""
     assert node.files("usr", "run", "var") == {f"{NEW}.before-deletion": TEXT}
 
 
@@ -86,7 +91,8 @@ async def test_a_restore_on_a_third_node_is_not_taken_back(node, suffix):
     node.put(NEW.replace("pve2", "pve1") + suffix, "lock: create\n")
     before = node.files("usr", "run", "var")
     done = await node.run(move_config.take_back_command(found))
-    assert (done.exit_status, node.files("usr", "run", "var")) == (1, before)
+    assert done.exit_status == 1
+    assert node.files("usr", "run", "var") == before
 
 
 @pytest.mark.parametrize("image", ["local:iso/a.iso", "none"])

@@ -100,7 +100,8 @@ async def test_a_server_that_had_to_wait_overtakes_the_queue(run, autojump_clock
 async def test_a_failure_stops_only_the_guests_that_need_that_one(run, autojump_clock):
     orders = order(1, "b", "nas", after=(NAS,)), order(2, "b"), order(NAS, "a"), order(DNS, "a")
     started, problems = await run(*orders, fails=(DNS, NAS))
-    assert (started, problems[2:]) == ({2: 0}, ["VM 1: it needs VM 9, which has not come up"])
+    assert started == {2: 0}
+    assert problems[2:] == ["VM 1: it needs VM 9, which has not come up"]
 
 
 async def test_a_silent_server_stops_only_its_clients(run, autojump_clock):

@@ -62,7 +62,8 @@ async def test_only_guests_that_did_not_start_and_were_not_given_up_stay_owed(co
         "VM 101 was not started, because pve1 lacks nas:vm-101-disk-0; VM 666 did not start: no such device"
     )
     assert context.unfinished() == {"start_guests": "These guests still have to start: guest 101, guest 666."}
-    assert (running(context), "VM 102 was not started" in context.log()) == ([100], True)
+    assert running(context) == [100]
+    assert "VM 102 was not started" in context.log()
 
 
 async def test_it_says_what_it_waits_for_and_starts_the_guest_when_that_is_there(context, monkeypatch):

@@ -321,7 +321,8 @@ async def test_the_guard_beside_a_leaving_host_with_quorum_alone_needs_its_coros
         state.nodes["pve50"].online = True
     await guard_quorum(scene.context, scene.lab.admin, await scene.lab.admin.cluster(None), votes=2)
     assert pid_file.exists()
-    assert (scene.nodes(), scene.lab.cluster.read().expected_votes) == ({"pve1": True, "pve50": True}, 3)
+    assert scene.nodes() == {"pve1": True, "pve50": True}
+    assert scene.lab.cluster.read().expected_votes == 3
 
     with scene.lab.cluster.edit() as state:  # The host leaves.
         state.nodes["pve50"].online = False

@@ -49,7 +49,8 @@ async def test_a_retry_refuses_unfinished_packages_and_then_prepares_the_restart
         await MATCH.do(context)
     node.program("dpkg")
     await MATCH.do(context)
-    assert (build.await_count, (node.root / "run/provd-restart-wanted").exists()) == (1, True)
+    assert build.await_count == 1
+    assert (node.root / "run/provd-restart-wanted").exists()
 
 
 async def test_a_failed_read_ends_the_operation_only_if_apt_may_have_run(context):

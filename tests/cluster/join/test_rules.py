@@ -118,7 +118,8 @@ def test_waits_for_the_operator(lab: Cluster, away: str, votes: int, expected: s
 def test_an_entry_that_stays_counts_with_the_votes_that_it_has():
     lab = cluster("a b", "new")
     votes = joining_votes(lab, "new", ClusterEntry(votes=3, keep_entry=True))
-    assert (votes, obstacle(lab, "new", (), votes=votes)) == (1, None)
+    assert votes == 1
+    assert obstacle(lab, "new", (), votes=votes) is None
 
 
 # --- whether it is a member -----------------------------------------------------------------------

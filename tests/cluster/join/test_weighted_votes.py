@@ -53,4 +53,5 @@ async def test_the_guard_does_not_start_without_the_ring(tmp_path):
     node = FakeRoot(tmp_path)
     node.program("corosync-quorumtool", "exit 1")
     done = await node.run(guard_command("pve2", remaining_votes=1, votes=2))
-    assert (done.exit_status, done.last_lines) == (1, "corosync does not answer")
+    assert done.exit_status == 1
+    assert done.last_lines == "corosync does not answer"

@@ -22,5 +22,6 @@ LAST = LastNode(
 def test_a_node_that_has_power_blocks_despite_the_word_of_the_operator():
     assert check_others_off(LAST, "pve1", is_confirmed=True).result is Result.WARNING
     check = check_others_off(evolve(LAST, powered=["pve2"]), "pve1", is_confirmed=True)
-    assert (check.result, check.final) == (Result.BLOCKED, False)
+    assert check.result == Result.BLOCKED
+    assert check.final is False
     assert check.message == "A power driver reports that pve2 is on."

@@ -256,10 +256,8 @@ async def test_one_part_on_an_erased_disk_keeps_a_guest_from_staying(read, lines
 )
 async def test_a_guest_stays_with(read, line, result):
     facts = await read(REBUILD, guest(100, disk("tank"), line, status="stopped"))
-    assert (recovery_option(REBUILD, facts), found(REBUILD, facts, "stopped guests").result) == (
-        "stays",
-        result,
-    )
+    assert recovery_option(REBUILD, facts) == "stays"
+    assert found(REBUILD, facts, "stopped guests").result == result
 
 
 async def test_a_mapped_directory_only_ties_a_guest_if_it_would_be_lost(read):
@@ -358,18 +356,17 @@ async def test_a_storage_in_a_guest_stops_with_it(read, storage):
 async def test_a_server_that_may_be_a_guest_is_named(read):
     guests = guest(60, kind="lxc"), guest(100, disk("routed"), on="pve1"), guest(101, disk("nas"), on="pve1")
     check = found(RESTART, await read(RESTART, *guests), "storage")
-    assert (check.result, "10.7.0.1" in check.message, "10.0.0.50" in check.message) == (
-        Result.WARNING,
-        True,
-        False,
-    )
+    assert check.result == Result.WARNING
+    assert "10.7.0.1" in check.message
+    assert "10.0.0.50" not in check.message
 
 
 async def test_a_backup_server_on_the_node(read):
     backup = (Task(node="pve1", kind="vzdump"),)
     assert blocked(REBUILD, await read(REBUILD, more={"pbs-system"})) == {"shares": set()}
     facts = await read(REBUILD, more={"pbs-tank"}, tasks=backup)
-    assert (blocked(REBUILD, facts), found(REBUILD, facts, "tasks").waits) == ({}, True)
+    assert blocked(REBUILD, facts) == {}
+    assert found(REBUILD, facts, "tasks").waits is True
     assert not found(REBUILD, await read(REBUILD, more={"nas"}, tasks=backup), "tasks").waits
 
 

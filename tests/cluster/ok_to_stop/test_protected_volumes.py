@@ -53,7 +53,8 @@ async def test_a_copy_is_only_lost_once_it_is_given_up(read, stop_request, stora
     assert (protected_volumes.NAME in blocked(stop_request, facts)) == bool(advice)
     if advice:
         check = found(stop_request, facts, protected_volumes.NAME)
-        assert (check.final, advice in check.advice) == (True, True)
+        assert check.final is True
+        assert advice in check.advice
 
 
 async def test_the_check_does_not_promise_to_complete_a_disabled_job(read):
@@ -123,7 +124,8 @@ async def test_a_guest_is_not_parked_where_that_could_delete_its_old_volume(read
     away = Away(old_volumes=frozenset({("pve1", 100, old)}))
     facts = evolve(await read(RESTART, guest(100, disk(storage))), away=away)
     [move] = plan_guests(RESTART, facts).moves
-    assert (move.target == "pve1", "`provd host return pve1`" in move.reason) == (is_parked, not is_parked)
+    assert (move.target == "pve1") == is_parked
+    assert ("`provd host return pve1`" in move.reason) == (not is_parked)
     services = [HaService(sid="vm:100", node="pve3", state="started")]
     by_ha = evolve(facts, survey=evolve(facts.survey, ha_services=services))
     assert (protected_volumes.moved_by_ha(evolve(REBUILD, discarded=None), by_ha) is None) == is_parked

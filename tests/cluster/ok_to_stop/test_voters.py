@@ -46,7 +46,8 @@ async def with_qdevice(read, stop_request, host, router="", nodes=TWO, **more):
 )
 async def test_a_qdevice_that_goes_away_with_the_node_has_no_vote(read, stop_request, host, router, needs):
     check = found(stop_request, await with_qdevice(read, stop_request, host, router, fixed=[100]), "quorum")
-    assert (check.final, f"on or behind {needs}" in check.message) == (bool(needs), bool(needs))
+    assert check.final == bool(needs)
+    assert (f"on or behind {needs}" in check.message) == bool(needs)
     assert check.evidence.startswith("1 of 3" if needs else "2 of 3")
 
 
@@ -71,7 +72,8 @@ async def test_a_node_in_a_guest_goes_away_with_it(read):
     one, two, three = cluster(3).nodes
     nested = evolve(cluster(3), nodes=(one, evolve(two, links={0: "10.0.0.60"}), three))
     check = found(SHUTS_DOWN, await read(SHUTS_DOWN, ROUTER, cluster=nested, fixed=[100]), "quorum")
-    assert (check.final, "pve2 is VM 100" in check.message) == (True, True)
+    assert check.final is True
+    assert "pve2 is VM 100" in check.message
 
 
 async def test_a_route_that_cannot_be_read_is_not_a_direct_one(read):

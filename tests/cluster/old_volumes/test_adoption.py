@@ -19,11 +19,13 @@ def test_a_record_without_jobs_waits_until_its_host_is_registered(db):
     assert records.adopt(PAUSED, ["pve3"], change)
     records.save(paused_replication.by_guest(db)[100].without_job(JOB.id), change)
     records.describe(100, (), (), change)
-    assert (list(paused_replication.by_guest(db)), records.unprotected(db)) == ([100], {})
+    assert list(paused_replication.by_guest(db)) == [100]
+    assert records.unprotected(db) == {}
 
     host = register(db, "pve3")
     records.list_adopted(db)
-    assert (records.listed_on(db, 100), records.unprotected(db)) == ([host], {100: {"pve3"}})
+    assert records.listed_on(db, 100) == [host]
+    assert records.unprotected(db) == {100: {"pve3"}}
     records.describe(100, (), ["pve3"], change)
     assert paused_replication.by_guest(db) == {}
 

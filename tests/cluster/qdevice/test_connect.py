@@ -43,7 +43,8 @@ async def test_gets_the_certificate_of_another_member_without_a_subscription(tmp
     assert parse_votes(await new.run(votes_command())).qdevice_voters == {1}
     await connect.connect(new.run, export)
     assert parse_votes(await new.run(votes_command())).qdevice_voters == {1, 2}
-    assert (new.read(KEY), (new.root / KEY).stat().st_mode & 0o777) == ("secret", 0o660)
+    assert new.read(KEY) == "secret"
+    assert (new.root / KEY).stat().st_mode & 0o777 == 0o660
     assert "systemctl -q enable corosync-qdevice" in new.calls()
 
     new.put("run/calls", "")

@@ -512,6 +512,8 @@ def turns(world: World) -> list[Turn]:
     )
     found: list[Turn] = []
     for begin, end in zip(rows[::2], rows[1::2], strict=True):
-        assert (begin[0], begin[3], end[3]) == (end[0], 1, 0), rows
+        assert begin[0] == end[0], rows
+        assert begin[3] == 1, rows
+        assert end[3] == 0, rows
         found.append(Turn(begin[0], begin[1], begin[2], end[2]))
     return found

@@ -16,7 +16,8 @@ from provd.domain.activity import Event
 
 async def run(world, method, path, body=None):
     over = await world.until_over(await world.call(method, path, body, expect=202))
-    assert (over["outcome"], over["detail"]) == ("done", ""), await world.messages(over)
+    assert over["outcome"] == "done", await world.messages(over)
+    assert over["detail"] == "", await world.messages(over)
     return over
 
 
@@ -53,8 +54,10 @@ async def test_an_override_gives_up_only_the_guest_that_cannot_move(tmp_path):
         world.judge.data.accept_loss(102)
         started = await provd(*command, "-y", "-o", "json", config=world.lab.configuration)
         over = await world.until_over(json.loads(started.out))
-        assert (over["outcome"], await moved(world, over)) == ("done", ["101", "101"])
-        assert (data_disks.read_data(machine, "sda"), data_disks.is_in_use(machine, "sda")) == (data, True)
+        assert over["outcome"] == "done"
+        assert await moved(world, over) == ["101", "101"]
+        assert data_disks.read_data(machine, "sda") == data
+        assert data_disks.is_in_use(machine, "sda") is True
         assert (world.cluster.pve / "nodes/pve3/qemu-server/100.conf").exists()
         assert world.rows("SELECT outcome FROM steps WHERE name = 'restore_guests'") == [("done",)]
         listed = (await world.call("GET", f"/api/hosts/{host['id']}/guests"))["guests"]
@@ -96,7 +99,8 @@ async def test_a_parked_guest_has_one_home(tmp_path):
         assert "pve3" in places(world).values()
         for method, path in (("POST", three), ("DELETE", two), ("DELETE", three)):
             await run(world, method, path)
-        assert (places(world), world.rows("SELECT * FROM leftovers")) == (before, [])
+        assert places(world) == before
+        assert world.rows("SELECT * FROM leftovers") == []
 
 
 async def test_a_restart_waits_for_the_backup_that_locks_a_guest(tmp_path):
@@ -126,7 +130,8 @@ async def test_a_restart_waits_for_the_backup_that_locks_a_guest(tmp_path):
             state.guests[0].config = {}
             state.tasks = []
         over = await world.until_over(operation)
-        assert (over["outcome"], await moved(world, over)) == ("done", ["100", "100"])
+        assert over["outcome"] == "done"
+        assert await moved(world, over) == ["100", "100"]
 
 
 async def test_a_container_moves_only_to_a_member_with_its_devices(tmp_path):
@@ -191,11 +196,13 @@ async def test_nobody_is_asked_to_give_up_a_guest_that_only_has_to_restart(tmp_p
         with world.cluster.edit() as state:
             state.guests.append(Guest(vmid=100, node="pve3", type="lxc"))
         said = await provd("host", "rebuild", "pve3", "--drain", "--force", config=world.lab.configuration)
-        assert (said.status, "To go on, add: --restart-guests" in " ".join(said.err.split())) == (3, True)
+        assert said.status == 3
+        assert "To go on, add: --restart-guests" in " ".join(said.err.split())
 
 
 async def test_the_page_of_a_maintenance_does_not_offer_to_forget_it(tmp_path):
     async with cluster_with(tmp_path, 3, nodes=2) as (world, _, [host]):
         over = await run(world, "POST", f"/api/hosts/{host['id']}/maintenance", {})
         page = (await world.client.get(f"/ops/{over['id']}")).text
-        assert ('id="end-maintenance-form"' in page, 'id="leftovers"' in page) == (True, False)
+        assert 'id="end-maintenance-form"' in page
+        assert 'id="leftovers"' not in page

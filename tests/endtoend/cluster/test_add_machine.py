@@ -36,7 +36,8 @@ async def test_the_proposed_command_installs_a_mirror_like_the_members(world: Wo
 
     done = await provd(*shlex.split(command), "--yes", "--wait", config=world.lab.configuration)
     assert done.status == 0, done
-    assert (wipes(machine), await system_options(world, host)) == ([0, 1, 1, 0], ("zfs", "raid1"))
+    assert wipes(machine) == [0, 1, 1, 0]
+    assert await system_options(world, host) == ("zfs", "raid1")
 
 
 async def test_the_proposal_changes_nothing_for_a_command_without_the_new_flags(world: World) -> None:
@@ -45,7 +46,8 @@ async def test_the_proposal_changes_nothing_for_a_command_without_the_new_flags(
     done = await provd("host", "install", "new", "--yes", "--wait", config=world.lab.configuration)
     assert done.status == 0, done
     assert "The other nodes use zfs on redundant disks" in done.err
-    assert (wipes(machine), await system_options(world, host)) == ([0, 1, 0, 0], (None, None))
+    assert wipes(machine) == [0, 1, 0, 0]
+    assert await system_options(world, host) == (None, None)
 
 
 async def test_wrong_choices_are_shown_before_the_start(world: World) -> None:
@@ -82,12 +84,15 @@ async def test_wrong_choices_are_shown_before_the_start(world: World) -> None:
     ):
         refused = await provd("host", "install", "new", *words, config=world.lab.configuration)
         said = " ".join(refused.err.lower().split())
-        assert (refused.status, reason in said, "continue?" in said) == (status, True, False), said
+        assert refused.status == status, said
+        assert reason in said, said
+        assert "continue?" not in said, said
     stripe = {"filesystem": "zfs", "disks": ["S6B0NX1", "S6B0NX2"]}
     twice = MIRROR | {"disks": ["S6B0NX1", "S6B0NX1"]}
     for wrong in (MIRROR, stripe, twice, {"raid": "raid1"}, {"filesystem": "ntfs"}):
         await world.call("POST", f"{path}/install", request | wrong, expect=422)
-    assert (wipes(machine), await system_options(world, host)) == ([0] * 4, (None, None))
+    assert wipes(machine) == [0] * 4
+    assert await system_options(world, host) == (None, None)
 
     # The configured file system is not saved with the host.
     await world.call("POST", f"{path}/install", request | {"filesystem": "ext4"}, expect=202)
@@ -99,7 +104,8 @@ async def test_a_configured_file_system_comes_before_that_of_the_members(world: 
     _, host = await inspect_beside_a_mirror(world)
     await world.call("PATCH", f"/api/hosts/{host['id']}", {"options": {"filesystem": "xfs"}})
     proposal = (await world.call("GET", f"/api/hosts/{host['id']}/inspection"))["proposal"]
-    assert (proposal["system"]["label"], proposal["disks"]) == ("xfs on one disk", ["S6B0NX1"])
+    assert proposal["system"]["label"] == "xfs on one disk"
+    assert proposal["disks"] == ["S6B0NX1"]
 
 
 async def test_a_fourth_node_beside_a_qdevice_needs_consent(tmp_path) -> None:
@@ -108,7 +114,8 @@ async def test_a_fourth_node_beside_a_qdevice_needs_consent(tmp_path) -> None:
         machine, _ = await inspect_beside_a_qdevice(world)
         command = ("host", "install", "new", "--yes", "--wait")
         refused = await provd(*command, config=world.lab.configuration)
-        assert (refused.status, "--accept-untested qdevice" in " ".join(refused.err.split())) == (3, True)
+        assert refused.status == 3
+        assert "--accept-untested qdevice" in " ".join(refused.err.split())
         assert machine.wipes() == 0
         forced = await provd(*command[:3], "--force", config=world.lab.configuration)
         assert "Continue?" in forced.err
@@ -128,7 +135,8 @@ async def test_the_checks_are_about_the_new_name(tmp_path) -> None:
         with world.cluster.edit() as state:
             state.guests.append(Guest(vmid=102, node="new"))
         asked = await provd("host", "install", "new", "--name", "pve9", config=world.lab.configuration)
-        assert ("This installs pve9" in asked.err, "102" in asked.err) == (True, False), asked.err
+        assert "This installs pve9" in asked.err, asked.err
+        assert "102" not in asked.err, asked.err
 
 
 async def test_a_node_with_another_file_system_gets_its_storage(world: World) -> None:
@@ -139,7 +147,8 @@ async def test_a_node_with_another_file_system_gets_its_storage(world: World) ->
     command = ("host", "install", "new", "--filesystem", "zfs", "--yes", "--wait")
     done = await provd(*command, config=world.lab.configuration)
     said = " ".join((done.err + done.out).split())
-    assert (done.status, "provd gives new the storage local-zfs" in said) == (0, True), said
+    assert done.status == 0, said
+    assert "provd gives new the storage local-zfs" in said, said
 
     def nodes() -> dict[str, list[str]]:
         return {storage.storage: storage.nodes for storage in world.cluster.read().storages}
@@ -166,7 +175,8 @@ async def test_a_storage_that_cannot_be_added_is_unfinished_until_a_repair(tmp_p
         assert f"`pvesm set local-lvm --nodes {name},pve1`" in step["message"]
 
         repair = await world.until_over(await world.call("POST", f"{path}/repair", expect=202))
-        assert (repair["outcome"], world.cluster.read().storages[-1].nodes) == ("done", [name, "pve1"])
+        assert repair["outcome"] == "done"
+        assert world.cluster.read().storages[-1].nodes == [name, "pve1"]
 
 
 async def test_the_advice_leads_a_small_machine_with_an_emmc_to_its_installation(world: World) -> None:
@@ -180,10 +190,14 @@ async def test_the_advice_leads_a_small_machine_with_an_emmc_to_its_installation
         return ended.status, " ".join((ended.out + ended.err).split())
 
     _, said = await run("host inspect new --show")
-    assert ("blank (the installer" in said, "needs an SSD" in said, "ext4" in said) == (True, True, False)
+    assert "blank (the installer" in said
+    assert "needs an SSD" in said
+    assert "ext4" not in said
     assert "needs an SSD" in (await world.client.get(f"/hosts/{host['id']}/add")).text
     status, said = await run("host install new --yes")
-    assert (status, "needs an SSD" in said, "--disk" in said) == (3, True, False)
+    assert status == 3
+    assert "needs an SSD" in said
+    assert "--disk" not in said
 
     await world.power_off(machine)
     ssd = Disk(name="sda", size=1 << 40, serial="SSD1", model="Lab SSD")
@@ -195,11 +209,11 @@ async def test_the_advice_leads_a_small_machine_with_an_emmc_to_its_installation
         world.power_on(machine)
 
     status, said = await run("host install new --yes --disk 0x1234")
-    assert (status, "another disk" in said, re.findall("boot_disk|host rebuild|force", said)) == (
-        3,
-        True,
-        [],
-    ), said
+    assert status == 3, said
+    assert "another disk" in said, said
+    assert re.findall("boot_disk|host rebuild|force", said) == [], said
     status, said = await run("host install new --yes")
-    assert (status, "To install it anyway, use --force." in said, "set force" in said) == (3, True, False)
+    assert status == 3
+    assert "To install it anyway, use --force." in said
+    assert "set force" not in said
     assert (await run("host install new --yes --force"))[0] == 0

@@ -38,7 +38,8 @@ async def test_a_boot_entry_or_one_network_boot_ends_the_warning(unconnected):  
         partial(world.call, "GET", "/api/activity"),
         lambda found: "host.script_fetched" in {one["event"] for one in found["activity"]},
     )
-    assert (await results(), machine.wipes()) == ([], 0)
+    assert await results() == []
+    assert machine.wipes() == 0
 
 
 @pytest.mark.simulated
@@ -85,7 +86,8 @@ async def test_a_node_that_needs_nomodeset_and_boots_from_another_card_comes_bac
     await world.when(discovered, lambda found: found["sightings"])
     await connect(world)
     host = (await hosts_of(world))["pve2"]
-    assert (host["mac"], (await discovered())["sightings"]) == (adapter.mac, [])
+    assert host["mac"] == adapter.mac
+    assert (await discovered())["sightings"] == []
 
     async def checks():
         plan = await world.call("POST", f"/api/hosts/{host['id']}/rebuild?dry_run=true", {})
@@ -94,7 +96,8 @@ async def test_a_node_that_needs_nomodeset_and_boots_from_another_card_comes_bac
     edit, rehearse = re.findall("`provd (.*?)`", (await checks())["boot entry"]["advice"])
     assert (await provd(*edit.split(), config=world.lab.configuration)).status == 0
     rehearsed = await provd(*rehearse.split(), "--yes", "--wait", config=world.lab.configuration)
-    assert (rehearsed.status, machine.wipes()) == (0, 0), rehearsed.err + rehearsed.out
+    assert rehearsed.status == 0, rehearsed.err + rehearsed.out
+    assert machine.wipes() == 0, rehearsed.err + rehearsed.out
     plan = await checks()
     assert "boot entry" not in plan
     assert "boots with nomodeset," in plan["kernel arguments"]["message"]

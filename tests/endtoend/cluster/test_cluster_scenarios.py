@@ -81,7 +81,8 @@ async def test_other_members_go_down_before_the_node_is_removed(tmp_path: Path) 
         await world.reported(operation, Event.CLUSTER_NODE_REMOVED)
         await done(world, operation)
         exactly(world, FIVE | {"pve1": False}, version=version + 2)
-        assert (machine.wipes(), never_below_quorum(world)) == (1, True)
+        assert machine.wipes() == 1
+        assert never_below_quorum(world) is True
 
 
 async def test_an_operator_removes_the_node_first(tmp_path: Path) -> None:
@@ -163,7 +164,8 @@ async def test_a_removed_node_boots_its_old_disk(tmp_path: Path) -> None:
         exactly(world, {"pve1": True, "pve2": True}, version=version + 1, kept=("pve3",))
         await world.reported(operation, Event.CLUSTER_LEFT, "provd host rebuild pve3")
         assert (await world.host(host))["state"] == "failed"
-        assert (machine.wipes(), never_below_quorum(world)) == (0, True)
+        assert machine.wipes() == 0
+        assert never_below_quorum(world) is True
         assert not PveRoot(machine.root).read().corosync
 
         refused = await world.call("POST", f"/api/hosts/{host['id']}/ready", expect=409)
@@ -173,9 +175,11 @@ async def test_a_removed_node_boots_its_old_disk(tmp_path: Path) -> None:
         world.power_on(machine)
         await done(world, again)
         exactly(world, WHOLE, version=version + 2)
-        assert ((await world.host(host))["state"], never_below_quorum(world)) == ("ready", True)
+        assert (await world.host(host))["state"] == "ready"
+        assert never_below_quorum(world) is True
         assert world.cluster.read().nodes["pve3"].nodeid == nodeid
-        assert (machine.wipes(), never_below_quorum(world)) == (1, True)
+        assert machine.wipes() == 1
+        assert never_below_quorum(world) is True
 
 
 # --- a member keeps its entry -------------------------------------------------------------------------

@@ -27,7 +27,8 @@ async def test_two_nodes_with_a_qdevice_and_replication_are_renewed(tmp_path):
         removal = await world.call("DELETE", f"/api/hosts/{host['id']}?cluster=remove", expect=409)
         assert "pvecm qdevice remove" in removal["detail"]
         [checked] = (await world.call("POST", f"{ROLLOUT}?dry_run=true", {}))["hosts"]
-        assert (checked["verdict"], checked["untested"]) == ("blocked", ["replication"])
+        assert checked["verdict"] == "blocked"
+        assert checked["untested"] == ["replication"]
         await world.call("POST", ROLLOUT, {"accept_untested": ["ceph"]}, expect=409)
         await world.call("POST", ROLLOUT, {"accept_untested": ["replication"]}, expect=202)
 
@@ -68,7 +69,8 @@ async def test_a_member_with_replicas_is_removed_only_if_it_is_offline(tmp_path)
         await world.power_off(machine)
         over = await world.until_over(await world.call("DELETE", path, expect=202))
         log = " ".join(await world.messages(over))
-        assert (over["outcome"], world.node_states()) == ("done", {"pve1": True})
+        assert over["outcome"] == "done"
+        assert world.node_states() == {"pve1": True}
         assert "`pvesr delete 100-0 --force`" in log
         assert "`pvecm qdevice remove`" in log
         assert never_below_quorum(world)

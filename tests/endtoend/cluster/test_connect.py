@@ -82,7 +82,9 @@ async def test_connects_with_a_second_factor_imports_members_and_leaves_nothing(
     )
     asked = await provd(*command, config=config)
     fingerprint = world.cluster.fingerprint("pve1")
-    assert (asked.status, fingerprint in asked.err, access_in(world)) == (2, True, before)
+    assert asked.status == 2
+    assert fingerprint in asked.err
+    assert access_in(world) == before
     done = await provd(
         *command, "--fingerprint", fingerprint, "--second-factor", "123 456", "-o", "json", config=config
     )
@@ -93,7 +95,9 @@ async def test_connects_with_a_second_factor_imports_members_and_leaves_nothing(
         assert world.password.encode() not in file.read_bytes()
 
     pve2 = (await hosts_of(world))["pve2"]
-    assert (pve2["state"], pve2["mac"], pve2["ip"]) == ("ready", node.mac, node.ip)
+    assert pve2["state"] == "ready"
+    assert pve2["mac"] == node.mac
+    assert pve2["ip"] == node.ip
     [hardware] = (await world.call("GET", f"/api/hosts/{pve2['id']}/hardware"))["hardware"]
     assert [disk["serial"] for disk in hardware["disks"]] == [disk.serial for disk in node.hardware.disks]
     assert hardware["memory_mib"]
@@ -108,12 +112,14 @@ async def test_connects_with_a_second_factor_imports_members_and_leaves_nothing(
     await world.power_on_node(late)
     await world.restart_killed()
     found = await world.when(lambda: hosts_of(world), lambda now: "pve3" in now)
-    assert (found["pve3"]["state"], "pve2" in found) == ("ready", False)
+    assert found["pve3"]["state"] == "ready"
+    assert "pve2" not in found
     assert (await provd("cluster", "import", config=config)).status == 0
     assert "pve2" in await hosts_of(world)
 
     ended = await provd("cluster", "disconnect", "--yes", config=config)
-    assert (ended.status, access_in(world)) == (0, before), ended
+    assert ended.status == 0, ended
+    assert access_in(world) == before, ended
     assert (await world.call("POST", f"/api/hosts/{found['pve3']['id']}/rebuild?dry_run=true"))[
         "verdict"
     ] == "blocked"
@@ -176,7 +182,8 @@ async def test_a_single_node_becomes_a_cluster_if_the_request_names_one(unconnec
     working = ip.read_text()
     ip.write_text(f"#!/bin/sh\necho '2: vmbr0 inet {CLUSTER_IP}0/24'\n")
     assert "Correct /etc/hosts" in (await connect(world, 502, create_cluster="home"))["detail"]
-    assert (world.cluster.read().name, access_in(world)) == (None, before)
+    assert world.cluster.read().name is None
+    assert access_in(world) == before
 
     ip.write_text(working)
     with world.cluster.edit() as state:
@@ -193,7 +200,8 @@ async def test_a_single_node_becomes_a_cluster_if_the_request_names_one(unconnec
     )
     assert done.status == 0, done
     state = world.cluster.read()
-    assert (state.name, state.nodes["pve1"].links) == ("home", {"0": CLUSTER_IP})
+    assert state.name == "home"
+    assert state.nodes["pve1"].links == {"0": CLUSTER_IP}
     assert [guest.status for guest in state.guests] == ["running"]
     assert (await world.call("GET", "/api/cluster"))["name"] == "home"
 
@@ -215,10 +223,13 @@ async def test_a_failed_creation_is_undone(unconnected, can_undo):
     said = (await connect(world, 502, create_cluster="home"))["detail"]
     assert (root / "etc/pve/nodes/pve1/qemu-server/100.conf").exists()
     if not can_undo:
-        assert ("could not be undone" in said, (root / "etc/corosync/authkey").exists()) == (True, True)
+        assert "could not be undone" in said
+        assert (root / "etc/corosync/authkey").exists()
         return
     assert "pve1 is a single node again" in said
-    assert (world.cluster.read().name, [*root.glob("etc/corosync/*")], access_in(world)) == (None, [], before)
+    assert world.cluster.read().name is None
+    assert [*root.glob("etc/corosync/*")] == []
+    assert access_in(world) == before
     world.set_faults(corosync_fails=False)
     await connect(world, create_cluster="home")
     assert [guest.status for guest in world.cluster.read().guests] == ["running"]
@@ -261,7 +272,8 @@ async def test_only_the_inspected_machine_and_the_selected_disk_are_erased(uncon
         "host", "install", found["hostname"], "--name", "new", "--yes", "--wait", config=config
     )
     assert done.status == 0, done
-    assert (machine.wipes("nvme0n1"), machine.wipes("nvme1n1")) == (0, 1)
+    assert machine.wipes("nvme0n1") == 0
+    assert machine.wipes("nvme1n1") == 1
     assert world.node_states() == {"pve1": True, "new": True}
     await world.call("POST", f"{path}/install", request | {"hostname": "again"}, expect=409)
 
@@ -293,8 +305,10 @@ async def test_an_inspected_machine_creates_a_cluster_and_its_twin_is_refused(tm
         await world.power_off(twin)
         world.power_on(machine)
         assert (await world.until_over(operation))["outcome"] == "done"
-        assert (twin.wipes(disk.slot), machine.wipes(disk.slot)) == (0, 1)
-        assert (world.cluster.read().name, world.node_states()) == ("lab", {"one": True})
+        assert twin.wipes(disk.slot) == 0
+        assert machine.wipes(disk.slot) == 1
+        assert world.cluster.read().name == "lab"
+        assert world.node_states() == {"one": True}
         assert await world.call("DELETE", CONNECTION) == {"left": []}
 
 
@@ -305,7 +319,8 @@ async def test_only_an_administrator_forgets_a_connected_cluster(unconnected):
     token = await provd("token", "create", "script", config=world.lab.configuration)
     path = f"/api/cluster/create?name={world.cluster.read().name}"
     refused = await world.client.delete(path, headers={"Authorization": f"Bearer {token.out.strip()}"})
-    assert (refused.status_code, "needs admin" in refused.json()["detail"]) == (403, True)
+    assert refused.status_code == 403
+    assert "needs admin" in refused.json()["detail"]
     assert world.rows("SELECT count(*) FROM created_cluster") == [(1,)]
 
     await world.call("DELETE", path, expect=204)

@@ -43,7 +43,8 @@ async def test_bare_machines_become_a_cluster(bare: World) -> None:
 
     # provd's own key and token are sufficient for everything that follows.
     cluster = await bare.call("POST", "/api/cluster")
-    assert (cluster["name"], cluster["quorate"]) == ("homelab", True)
+    assert cluster["name"] == "homelab"
+    assert cluster["quorate"] is True
     again = await bare.call("POST", "/api/cluster/create", request, expect=409)
     assert "already has a cluster" in again["detail"]
 

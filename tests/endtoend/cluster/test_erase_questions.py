@@ -37,9 +37,11 @@ async def test_a_renewal_of_all_members_needs_the_name_of_the_cluster(tmp_path):
         assert all(words in question for words in ("of pve2", "of pve3", f"To erase, type {name}"))
 
         status, said = await answered(world, "y\nn", "cluster", "renew", "pve2")
-        assert (status, "of pve2. Rebuild them in this order? [y/N]" in said) == (130, True)
+        assert status == 130
+        assert "of pve2. Rebuild them in this order? [y/N]" in said
         status, said = await answered(world, name, "cluster", "renew", terminal=False)
-        assert (status, "Confirm it with --yes" in said) == (2, True)
+        assert status == 2
+        assert "Confirm it with --yes" in said
         assert (await world.call("GET", ROLLOUT))["renewal"] is None
 
         assert (await answered(world, f"y\n{name}", "cluster", "renew"))[0] == 0
@@ -57,7 +59,8 @@ async def test_a_new_cluster_needs_its_name_or_yes(world):
     command = ("cluster", "create", "home", "nuc1")
     status, said = await answered(world, "n\ny", *command)
     assert "Do you have a Proxmox subscription?" in said
-    assert (status, "of nuc1. Create the cluster home? To erase, type home" in said) == (130, True)
+    assert status == 130
+    assert "of nuc1. Create the cluster home? To erase, type home" in said
     assert world.rows("SELECT * FROM operations") == []
     assert (await provd(*command, "--subscription", "--yes", config=world.lab.configuration)).status == 0
     assert world.rows("SELECT no_subscription FROM created_cluster") == [(0,)]

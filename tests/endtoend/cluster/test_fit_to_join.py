@@ -60,7 +60,8 @@ async def test_running_machines_stay_away_from_a_system_that_is_behind_until_a_r
         (machine.root / OFFER / "plan").unlink()
         versions.publish(world.cluster.directory, NEWER)
         assert (await repair(world, host))["outcome"] == "done"
-        assert (versions.installed(machine.root), await unfinished(world, host)) == (NEWER, {})
+        assert versions.installed(machine.root) == NEWER
+        assert await unfinished(world, host) == {}
         assert world.cluster.read().ha_maintenance == []
 
 
@@ -97,9 +98,11 @@ async def test_a_member_comes_back_updated_under_its_name_and_then_starts_its_gu
         assert (await world.until_over(await world.rebuild(host, force="pve3")))["outcome"] == "failed"
         world.set_faults(corosync_fails=False)
         over = await world.until_over(await world.call("POST", f"/api/hosts/{host['id']}/rejoin", expect=202))
-        assert (over["outcome"], over["hostname"]) == ("done", "pve3")
+        assert over["outcome"] == "done"
+        assert over["hostname"] == "pve3"
         assert world.node_states() == {"pve1": True, "pve2": True, "Pve3": True}
-        assert (versions.installed(machine.root), running_kernel(machine.root)) == (NEWER, NEW_KERNEL)
+        assert versions.installed(machine.root) == NEWER
+        assert running_kernel(machine.root) == NEW_KERNEL
         assert running(world) == [100]
         [(step, message)] = (await unfinished(world, host)).items()
         assert step == "start_guests"
@@ -132,4 +135,5 @@ async def test_guests_that_wait_hold_no_lock_and_start_in_a_repair_after_a_cance
         await world.call("POST", f"/api/hosts/{host['id']}/ready")
         (machine.root / "sys/class/net/vmbr7").mkdir()
         assert (await repair(world, host))["outcome"] == "done"
-        assert (running(world), await unfinished(world, host)) == ([100], {})
+        assert running(world) == [100]
+        assert await unfinished(world, host) == {}

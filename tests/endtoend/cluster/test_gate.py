@@ -145,7 +145,8 @@ async def test_a_restart_of_one_of_two_waits_while_ha_is_armed(tmp_path, hold):
             state.ha_disarmed = False
         hold.unlink()
         await world.reported(operation, Event.OPERATION_WAITS, "HA is still armed")
-        assert (three.boots, running(world)) == (boots, {100, 101})
+        assert three.boots == boots
+        assert running(world) == {100, 101}
         with world.cluster.edit() as state:
             state.ha_disarmed = True
         assert (await world.until_over(operation))["outcome"] == "done"
@@ -169,10 +170,14 @@ async def test_a_vote_that_is_lost_during_the_shutdown_stops_the_restart(tmp_pat
                 await reached()
                 await trouble.enter_async_context(DURING_THE_SHUTDOWN[cluster](lab))
             over = await world.until_over(operation)
-            assert (over["outcome"], lab.three.boots, running(world)) == ("failed", boots, {100, 101})
+            assert over["outcome"] == "failed"
+            assert lab.three.boots == boots
+            assert running(world) == {100, 101}
             assert "have 1 of the 2 that they need" in over["detail"]
         await run(world, path, SHUT_DOWN)
-        assert (lab.three.boots, running(world), never_below_quorum(world)) == (boots + 1, {100, 101}, True)
+        assert lab.three.boots == boots + 1
+        assert running(world) == {100, 101}
+        assert never_below_quorum(world) is True
 
 
 def column_of(kind):
@@ -219,10 +224,13 @@ async def test_at_the_last_look(tmp_path, hold, kind):
                 said = await lab.next_look(operation)
             assert (re.search(trouble.words, said) is not None) == (expected == WAITS), (title, said)
             assert expected == WAITS or re.fullmatch(r"[^.]*ended: vzdump[^.]*\.[^.]*\.", said), (title, said)
-        assert (lab.three.boots, lab.three.wipes(), world.node_states()["pve3"]) == (boots, 0, True)
+        assert lab.three.boots == boots
+        assert lab.three.wipes() == 0
+        assert world.node_states()["pve3"] is True
         lab.set_backup("")
         over = await world.until_over(operation)
-        assert (over["outcome"], over["detail"]) == ("done", "")
+        assert over["outcome"] == "done"
+        assert over["detail"] == ""
         assert never_below_quorum(world)
 
 

@@ -123,7 +123,8 @@ async def test_the_only_node_keeps_its_quorum_if_provd_dies_and_the_host_votes_l
     await world.reported(operation, Event.JOIN_STARTED)
     await world.kill()
     await trio.sleep(WATCHDOG_SECONDS)
-    assert (world.cluster.read().quorate, world.node_states()["nuc1"]) == (True, False)
+    assert world.cluster.read().quorate is True
+    assert world.node_states()["nuc1"] is False
     world.set_faults(udp_blocked=False)
     await world.start()
     assert (await world.until_over(operation))["outcome"] == "done", await world.messages(operation)
@@ -144,4 +145,5 @@ async def test_the_undo_of_a_join_that_has_voted_for_long_leaves_the_quorum(worl
     await trio.sleep(2 * STABLE_SECONDS)
     await world.call("POST", f"/api/operations/{operation['id']}/cancel")
     await trio.sleep(WATCHDOG_SECONDS)
-    assert (world.cluster.read().quorate, world.node_states()["nuc1"]) == (True, False)
+    assert world.cluster.read().quorate is True
+    assert world.node_states()["nuc1"] is False

@@ -66,7 +66,9 @@ async def test_a_member_is_rebuilt_with_ssh_key_and_token_only(tmp_path: Path) -
         assert "/etc/cron.d/backup" in json.dumps(shown["forecast"]["archived"])
         world.database.with_name("archives.db").write_bytes(b"damaged" * 999)
         over = await world.until_over(await world.rebuild(host, restore="clean"))
-        assert (over["outcome"], machine.wipes(), world.node_states()["pve3"]) == ("failed", 0, True)
+        assert over["outcome"] == "failed"
+        assert machine.wipes() == 0
+        assert world.node_states()["pve3"] is True
         assert "were not archived" in over["cause"]
         world.database.with_name("archives.db").unlink()
         over = await world.until_over(await world.rebuild(host))
@@ -97,7 +99,8 @@ async def test_a_host_joins_with_its_configured_node_id_and_links(tmp_path: Path
         machine.before_pveproxy = second_address
         await rebuilt(world, machine, links=["127.78.1.1"], nodeid="7")
         node = world.cluster.read().nodes["nuc1"]
-        assert (node.links, node.nodeid) == ({"0": machine.ip, "1": "127.78.1.1"}, 7)
+        assert node.links == {"0": machine.ip, "1": "127.78.1.1"}
+        assert node.nodeid == 7
 
 
 async def test_a_standalone_host_is_ready_without_a_join(tmp_path: Path) -> None:

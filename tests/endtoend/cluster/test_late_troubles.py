@@ -27,7 +27,8 @@ async def test_a_failed_read_gives_up_no_further_guest(tmp_path):
             state.tasks = []
             state.faults.broken_paths = ["/cluster/resources"]
         over = await world.until_over(operation)
-        assert (over["outcome"], machine.wipes()) == ("failed", 0)
+        assert over["outcome"] == "failed"
+        assert machine.wipes() == 0
         assert "could not read the guests" in over["detail"]
 
 
@@ -75,7 +76,8 @@ async def test_a_guest_that_arrives_after_the_gate_is_not_erased(tmp_path):
         await world.power_off(machine)
         world.power_on(machine)
         over = await world.until_over(operation)
-        assert (over["outcome"], machine.wipes()) == ("failed", 0)
+        assert over["outcome"] == "failed"
+        assert machine.wipes() == 0
         assert "after the checks: VM 101" in over["detail"]
 
 

@@ -52,7 +52,9 @@ async def test_a_member_is_removed_rebuilt_and_joins_again(tmp_path: Path) -> No
         assert over["outcome"] == "done", messages
         after = world.cluster.read().nodes["pve3"]
         assert world.node_states() == {"pve1": True, "pve2": True, "pve3": True}
-        assert (after.nodeid, after.votes, after.links) == (before.nodeid, before.votes, before.links)
+        assert after.nodeid == before.nodeid
+        assert after.votes == before.votes
+        assert after.links == before.links
         assert machine.wipes() == 1
         assert never_below_quorum(world)
         new_key = [line for line in world.cluster.authorized_keys() if line.endswith(" root@pve3")]
@@ -127,7 +129,9 @@ async def test_guests_move_away_and_come_back(tmp_path: Path) -> None:
         before = world.cluster.read().guests
         refused = await world.call("POST", f"/api/hosts/{host['id']}/rebuild", {"drain": True}, expect=409)
         [check] = refused["checks"]
-        assert (check["name"], "103" in check["message"], "105" in check["message"]) == ("guests", True, True)
+        assert check["name"] == "guests"
+        assert "103" in check["message"]
+        assert "105" in check["message"]
         over = await world.until_over(await world.rebuild(host, drain=True, restart_guests=True))
         messages = await world.messages(over)
         assert over["outcome"] == "done", messages
@@ -167,7 +171,8 @@ async def test_a_guest_is_never_stopped_hard(tmp_path: Path) -> None:
             state.guests.append(Guest(vmid=101, node="pve3", type="lxc", shuts_down=False))
         before = world.cluster.read().guests
         over = await world.until_over(await world.rebuild(host, drain=True, restart_guests=True))
-        assert (over["outcome"], "101" in over["cause"]) == ("failed", True)
+        assert over["outcome"] == "failed"
+        assert "101" in over["cause"]
         assert world.cluster.read().guests == before
         assert machine.wipes() == 0
 
@@ -268,7 +273,8 @@ async def test_a_member_is_decommissioned(tmp_path: Path, trusted: bool) -> None
         assert over["outcome"] == "done", await world.messages(operation)
         assert world.node_states() == {"pve1": True, "pve2": True}
         [guest] = world.cluster.read().guests
-        assert (guest.status, guest.node in world.node_states()) == ("running", True)
+        assert guest.status == "running"
+        assert guest.node in world.node_states()
         await world.call("GET", f"/api/hosts/{host['id']}", expect=404)
         assert machine.wipes() == 0
         assert never_below_quorum(world)

@@ -45,7 +45,8 @@ async def test_a_failed_join_is_cleaned_up_and_retried(tmp_path: Path, nodes: in
         assert "nuc1" not in world.node_states()
         assert world.cluster.read().quorate
         await assert_nothing_lingers(world, machine, retry=True)
-        assert (host["state"], host["retry_until"] is None) == ("failed", False)
+        assert host["state"] == "failed"
+        assert host["retry_until"] is not None
 
         version = world.cluster.read().config_version
         world.set_faults(udp_blocked=True, corosync_fails=False)
@@ -58,7 +59,8 @@ async def test_a_failed_join_is_cleaned_up_and_retried(tmp_path: Path, nodes: in
         over = await world.until_over(again)
         assert over["outcome"] == "done", await world.messages(again)
         host = await world.host(host)
-        assert (host["state"], host["retry_until"]) == ("ready", None)
+        assert host["state"] == "ready"
+        assert host["retry_until"] is None
         assert all(world.node_states().values())
         assert "nuc1" in world.node_states()
         assert world.cluster.read().config_version == version + 1

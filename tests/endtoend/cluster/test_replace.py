@@ -89,13 +89,17 @@ async def test_another_machine_takes_the_place_of_a_dead_member(tmp_path):
         await world.until(host, "pxe_ready")
         world.power_on(new)
         over = await world.until_over(json.loads(started.out))
-        assert (over["outcome"], over["detail"]) == ("done", "")
+        assert over["outcome"] == "done"
+        assert over["detail"] == ""
         assert any("/opt/app/data" in line for line in await world.messages(over))
 
         cluster = world.cluster.read()
         node = cluster.nodes["pve3"]
-        assert (node.online, node.nodeid, node.links) == (True, before.nodeid, before.links)
-        assert (node.root, (await world.host(host))["mac"]) == (str(new.root), new.mac)
+        assert node.online is True
+        assert node.nodeid == before.nodeid
+        assert node.links == before.links
+        assert node.root == str(new.root)
+        assert (await world.host(host))["mac"] == new.mac
         links = {name for name in files if name.endswith(".link")}
         assert changed(new, files) == links
         assert NICS[1].mac in (new.root / "usr/local/lib/systemd/network/50-pmx-nic1.link").read_text()
@@ -139,10 +143,12 @@ async def test_one_of_two_nodes_gets_a_new_disk_and_keeps_its_pool(tmp_path):
         await world.until(host, "pxe_ready")
         world.power_on(machine)
         over = await world.until_over(operation)
-        assert (over["outcome"], over["detail"]) == ("done", "")
+        assert over["outcome"] == "done"
+        assert over["detail"] == ""
         assert world.node_states() == {"pve1": True, "Pve2": True}
         assert world.cluster.read().guests[0].status == "stopped"
-        assert (data_disks.read_data(machine, "sda"), data_disks.is_in_use(machine, "sda")) == (data, True)
+        assert data_disks.read_data(machine, "sda") == data
+        assert data_disks.is_in_use(machine, "sda") is True
 
 
 async def test_a_member_that_was_offline_gets_the_new_key_in_a_repair(tmp_path):

@@ -59,7 +59,8 @@ async def test_nothing_changes_if_the_old_system_runs_again(tmp_path, release):
         await world.power_on_node(machine)
         release()
         over = await world.until_over(operation)
-        assert (over["outcome"], "is online in the cluster" in over["cause"]) == ("failed", True)
+        assert over["outcome"] == "failed"
+        assert "is online in the cluster" in over["cause"]
         assert (await world.host(host))["state"] == "registered"
         assert world.rows("SELECT * FROM leftovers") == []
 
@@ -76,10 +77,8 @@ async def test_an_old_system_that_returns_late_ends_the_replacement(tmp_path, mo
         path = f"/api/hosts/{host['id']}"
         assert (await world.host(host))["mac"] == spare
         undo = " ".join((await world.call("GET", f"/api/operations/{operation['id']}/progress"))["undo"])
-        assert ("until its old system is locked out" in undo, "stays locked out" in undo) == (
-            step == "renew_key",
-            step == "remove_dead",
-        )
+        assert ("until its old system is locked out" in undo) == (step == "renew_key")
+        assert ("stays locked out" in undo) == (step == "remove_dead")
         await world.power_on_node(machine)
         held.unlink()
         over = await world.until_over(operation)
@@ -90,7 +89,8 @@ async def test_an_old_system_that_returns_late_ends_the_replacement(tmp_path, mo
         if step == "remove_dead":
             assert now["mac"] == spare
             return
-        assert (now["mac"], now["options"].get("disks")) == (host["mac"], host["options"].get("disks"))
+        assert now["mac"] == host["mac"]
+        assert now["options"].get("disks") == host["options"].get("disks")
         assert world.rows("SELECT * FROM leftovers") == []
         await world.call("POST", f"{path}/ready")
         assert (await world.call("POST", f"{path}/snapshots"))["error"] is None

@@ -146,4 +146,5 @@ async def test_a_difference_pauses_the_renewal(tmp_path):
         assert f"the new system differs from the old one in files: /{SNIPPET}" in await world.messages(
             {"id": first["operation_id"]}
         )
-        assert (second["state"], machines[1].wipes()) == ("waiting", 0)
+        assert second["state"] == "waiting"
+        assert machines[1].wipes() == 0

@@ -32,7 +32,8 @@ async def test_a_member_stays_if_its_settings_cannot_be_saved(tmp_path):
             assert "No space left on device" in over["detail"]
         refused = await world.call("DELETE", f"/api/hosts/{host['id']}?cluster=remove", expect=409)
         assert "pve3 runs Ceph" in refused["detail"]
-        assert (machine.wipes(), world.node_states()["pve3"]) == (0, True)
+        assert machine.wipes() == 0
+        assert world.node_states()["pve3"] is True
 
 
 async def test_a_member_does_not_leave_with_a_guest_that_arrived_after_the_checks(tmp_path):

@@ -37,7 +37,8 @@ async def test_the_other_node_keeps_its_quorum_if_it_connects_and_drops_out_whil
                 await trio.sleep(1)
         await world.power_off(machine)
         await trio.sleep(WATCHDOG_SECONDS)
-        assert (world.cluster.read().quorate, world.node_states()["pve2"]) == (True, False)
+        assert world.cluster.read().quorate is True
+        assert world.node_states()["pve2"] is False
         await world.start()
         await world.call("POST", f"/api/operations/{operation['id']}/cancel")
         assert votes(world) == {"pve1": 1}
@@ -57,7 +58,8 @@ async def test_votes_that_did_not_come_back_are_listed_and_come_with_the_next_op
         world.set_faults(lock_busy=False)
         started = await world.call("POST", f"/api/hosts/{host['id']}/{next_operation}", {}, expect=202)
         assert (await world.until_over(started))["outcome"] == "done", await world.messages(started)
-        assert (votes(world), world.rows("SELECT step FROM leftovers")) == ({"pve1": 1, "pve2": 2}, [])
+        assert votes(world) == {"pve1": 1, "pve2": 2}
+        assert world.rows("SELECT step FROM leftovers") == []
 
 
 async def test_a_second_rebuild_that_ends_early_keeps_the_record_of_the_votes(tmp_path, monkeypatch):
@@ -70,7 +72,8 @@ async def test_a_second_rebuild_that_ends_early_keeps_the_record_of_the_votes(tm
         (faults / "snapshot").write_text("fail after")
         assert (await world.until_over(await world.rebuild(host)))["outcome"] == "failed"
         await world.until_over(await world.call("POST", f"/api/hosts/{host['id']}/repair", {}, expect=202))
-        assert (votes(world), world.rows("SELECT step FROM leftovers")) == ({"pve1": 1, "pve2": 2}, [])
+        assert votes(world) == {"pve1": 1, "pve2": 2}
+        assert world.rows("SELECT step FROM leftovers") == []
 
 
 async def test_a_repair_leaves_lowered_votes_alone(tmp_path):
@@ -83,7 +86,9 @@ async def test_a_repair_leaves_lowered_votes_alone(tmp_path):
             state.expected_votes = 1
         repair = await world.call("POST", f"/api/hosts/{host['id']}/repair", {}, expect=202)
         assert "the expected votes are lowered" in (await world.until_over(repair))["cause"]
-        assert (world.cluster.read().quorate, votes(world)["pve2"]) == (True, 1)
+        assert world.cluster.read().quorate is True
+        assert votes(world)["pve2"] == 1
         await world.node_up("pve1")
         await world.until_over(await world.call("POST", f"/api/hosts/{host['id']}/repair", {}, expect=202))
-        assert (votes(world)["pve2"], world.rows("SELECT * FROM locks")) == (2, [])
+        assert votes(world)["pve2"] == 2
+        assert world.rows("SELECT * FROM locks") == []

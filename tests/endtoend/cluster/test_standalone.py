@@ -57,15 +57,19 @@ async def standalone(unconnected):
     add_container(world, 101, "pve2")
     write(world, "marker")
     imported = await world.call("POST", CONNECTION, login(world, machine), expect=201)
-    assert (imported["cluster"], imported["problem"]) == ("", "")
+    assert imported["cluster"] == ""
+    assert imported["problem"] == ""
     return world, machine, (await hosts_of(world))["pve2"]
 
 
 async def check_standalone(world, machine, host, data="marker"):
     await check_whole(world, f"/api/hosts/{host['id']}", data)
-    assert (world.cluster.read().name, [*machine.root.glob("etc/corosync/*")]) == (None, [])
+    assert world.cluster.read().name is None
+    assert [*machine.root.glob("etc/corosync/*")] == []
     cluster = await world.call("POST", "/api/cluster")
-    assert (cluster["standalone"], cluster["name"], cluster["healthy"]) == (True, None, True)
+    assert cluster["standalone"] is True
+    assert cluster["name"] is None
+    assert cluster["healthy"] is True
     assert [check for check in cluster["checks"] if check["result"] != "ok"] == []
     assert (await world.host(host))["health"]["status"] == "well"
 
@@ -82,10 +86,12 @@ async def test_it_is_watched_saved_forecast_updated_and_rebooted_as_it_is(standa
     offer_updates(machine.root, KERNEL)
     for kind in ("update", "restart"):
         assert (await run(world, f"{path}/{kind}", SHUT_DOWN))["detail"] == ""
-    assert (running_kernel(machine.root), machine.boots) == (NEW_KERNEL, boots + 2)
+    assert running_kernel(machine.root) == NEW_KERNEL
+    assert machine.boots == boots + 2
     await check_standalone(world, machine, host)
     status = await follow(world, "cluster", "status")
-    assert ("standalone node" in status, "quorum" in status) == (True, False)
+    assert "standalone node" in status
+    assert "quorum" not in status
     assert await world.call("DELETE", CONNECTION) == {"left": []}
 
 
@@ -109,7 +115,8 @@ async def test_it_comes_back_standalone_with_its_configuration_and_guest(standal
         over = await install(
             world, host, machine, await world.call("POST", f"{path}/replace", body, expect=202)
         )
-        assert (over["outcome"], over["detail"]) == ("done", ""), await world.messages(over)
+        assert over["outcome"] == "done", await world.messages(over)
+        assert over["detail"] == "", await world.messages(over)
     else:
         await follow(world, "host", way, "pve2", "--back-up-guests", "-y", "--wait")
     if way == "move":
@@ -129,21 +136,24 @@ async def test_a_second_node_joins_after_the_advised_creation_of_a_cluster(stand
     second = world.machine(3)
     other = await world.register(second, server_type="default", hostname="pve3")
     report, checks = await dry_run(world, f"/api/hosts/{other['id']}/rebuild")
-    assert (checks["cluster"]["result"], report["overridable"]) == ("blocked", False)
+    assert checks["cluster"]["result"] == "blocked"
+    assert report["overridable"] is False
     assert "pve2 is a standalone node" in (await world.client.get("/add")).text
     assert (
         "its own provd" in (await world.call("POST", CONNECTION, login(world, machine), expect=409))["detail"]
     )
     create = re.search("`provd (.*?)`", checks["cluster"]["advice"])[1].replace("NAME", "home").split()
     unconfirmed = await provd(*create, config=world.lab.configuration)
-    assert (unconfirmed.status != 0, world.cluster.read().name) == (True, None)
+    assert unconfirmed.status != 0
+    assert world.cluster.read().name is None
 
     await follow(world, *create, "-y")
     await world.call("POST", f"{CONNECTION}/convert", {"name": "again"}, expect=409)
     operation = await world.rebuild(other)
     world.power_on(second)
     assert (await world.until_over(operation))["outcome"] == "done"
-    assert (world.cluster.read().name, running(world)) == ("home", {101})
+    assert world.cluster.read().name == "home"
+    assert running(world) == {101}
     assert world.node_states() == {"pve2": True, "pve3": True}
     assert "machine" not in (await dry_run(world, f"/api/hosts/{host['id']}/rebuild"))[1]
 
@@ -154,7 +164,8 @@ async def test_a_cluster_that_the_owner_has_created_is_noticed_and_comes_back(st
     await world.call("POST", f"{path}/snapshots")
     assert run_program(machine.root, "pvecm", "create", "mine") == 0
     cluster = await world.when(partial(world.call, "GET", "/api/cluster"), lambda found: found["name"])
-    assert (cluster["name"], cluster["standalone"]) == ("mine", False)
+    assert cluster["name"] == "mine"
+    assert cluster["standalone"] is False
     await destroy(world, machine)
     operation = await world.call("POST", f"{path}/replace", {"old_system_is_off": True}, expect=202)
     assert (await install(world, host, machine, operation))["outcome"] == "done"
@@ -242,7 +253,8 @@ async def test_a_node_that_has_left_a_larger_cluster_is_not_taken_for_all_of_it(
         del state.nodes["pve2"]
     dissolve(world, "pve1")
     cluster = await world.call("POST", "/api/cluster")
-    assert (cluster["standalone"], cluster["healthy"]) == (False, False)
+    assert cluster["standalone"] is False
+    assert cluster["healthy"] is False
     assert [node["name"] for node in cluster["remembered"]] == ["pve1", "pve2"]
     [advice] = (check["advice"] for check in cluster["checks"] if check["name"] == "cluster")
     await follow(world, *re.search("`provd (.*?)`", advice)[1].replace("NAME", "pve2").split())

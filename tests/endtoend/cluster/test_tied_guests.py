@@ -85,7 +85,9 @@ async def test_the_guests_run_again_after_a_cancellation_and_after_a_useless_bac
 
         async def assert_fails(operation, cause):
             over = await world.until_over(operation)
-            assert (over["outcome"], machine.wipes(), cause in over["cause"]) == ("failed", 0, True)
+            assert over["outcome"] == "failed"
+            assert machine.wipes() == 0
+            assert cause in over["cause"]
             assert_is_whole(world)
 
         for root, fault, cause in (
@@ -112,7 +114,8 @@ async def test_a_replacement_brings_them_back_after_a_kill_and_a_failed_rebuild(
             operation = await world.rebuild(host, **CONSENT)
             await reached()
             await world.restart_killed()
-        assert ((await world.until_over(operation))["outcome"], machine.wipes()) == ("failed", 1)
+        assert (await world.until_over(operation))["outcome"] == "failed"
+        assert machine.wipes() == 1
         world.set_faults(corosync_fails=False)
         await world.power_off(machine)
         refused = await world.call("POST", f"/api/hosts/{host['id']}/ready", expect=409)
@@ -122,7 +125,8 @@ async def test_a_replacement_brings_them_back_after_a_kill_and_a_failed_rebuild(
 
         assert_is_whole(world)
         state = world.cluster.read()
-        assert (state.starts, len(state.storages[-1].backups)) == ([153, 140], 3)
+        assert state.starts == [153, 140]
+        assert len(state.storages[-1].backups) == 3
 
 
 @pytest.mark.simulated
@@ -135,7 +139,8 @@ async def test_a_backup_without_progress_is_reported_and_can_still_finish(tmp_pa
             async with skipping_waits(world):
                 await world.reported(operation, Event.OPERATION_STALLED, "the backup of CT 140")
             assert machine.wipes() == 0
-        assert ((await world.until_over(operation))["outcome"], machine.wipes()) == ("done", 1)
+        assert (await world.until_over(operation))["outcome"] == "done"
+        assert machine.wipes() == 1
         assert (await world.events(operation)).count(Event.OPERATION_STALLED) == 1
         assert_is_whole(world)
 
@@ -147,7 +152,8 @@ async def test_a_backup_that_has_skipped_files_erases_nothing(tmp_path):
             contents.find(state, "pve3", volumes(state)["mp1"]).has_foreign_files = True
         over = await world.until_over(await world.rebuild(host, **CONSENT))
         assert await world.verdict() == []
-        assert (over["outcome"], "its backup lacks files" in over["cause"]) == ("failed", True)
+        assert over["outcome"] == "failed"
+        assert "its backup lacks files" in over["cause"]
         assert machine.wipes() == 0
         assert_is_whole(world)
 

@@ -43,7 +43,8 @@ async def test_connects_with_the_longest_lifetime_that_the_policy_allows(unconne
     [token] = world.cluster.read().tokens.values()
     assert round(max(token.expire - true_time(), 0) / 86400) == days
     assert await failure(world) == ""
-    assert (await world.call("DELETE", CONNECTION), access_in(world)) == ({"left": []}, before)
+    assert await world.call("DELETE", CONNECTION) == {"left": []}
+    assert access_in(world) == before
 
 
 async def test_renews_a_token_while_the_one_before_is_still_valid(unconnected):
@@ -56,7 +57,9 @@ async def test_renews_a_token_while_the_one_before_is_still_valid(unconnected):
     set_policy(world, "max-lifetime=864000")
     await world.when(partial(rollout_count, world), lambda found: len(found) == 2)
     tokens = world.cluster.read().tokens
-    assert (first in tokens, len(tokens), await failure(world)) == (False, 2, "")
+    assert first not in tokens
+    assert len(tokens) == 2
+    assert await failure(world) == ""
 
 
 async def test_renews_the_token_of_a_file_that_expired_while_provd_was_off(tmp_path):
@@ -76,7 +79,8 @@ async def test_renews_the_token_of_a_file_that_expired_while_provd_was_off(tmp_p
         [(message,)] = await world.when(partial(rollout_count, world), bool)
         assert "provd@pve!container-100-" in message
         await world.restart_killed()
-        assert (await failure(world), len(await rollout_count(world))) == ("", 1)
+        assert await failure(world) == ""
+        assert len(await rollout_count(world)) == 1
 
 
 async def test_one_of_two_nodes_is_replaced_although_the_token_has_expired(tmp_path):
@@ -95,7 +99,8 @@ async def test_one_of_two_nodes_is_replaced_although_the_token_has_expired(tmp_p
 
         await world.start()
         await world.when(partial(failure, world), lambda found: not found)
-        assert (world.cluster.read().quorate, await rollout_count(world)) == (False, [])
+        assert world.cluster.read().quorate is False
+        assert await rollout_count(world) == []
         request = {"old_system_is_off": True, "lower_expected_votes": True}
         operation = await world.call("POST", f"{path}/replace", request, expect=202)
         assert (await install(world, host, machine, operation))["outcome"] == "done"

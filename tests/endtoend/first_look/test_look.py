@@ -63,7 +63,8 @@ async def test_it_changes_nothing_and_agrees_with_the_daemon(tmp_path, monkeypat
         before = LabDigest(world, simulation.lockstep).take()
         found = await look()
         changed = LabDigest(world, simulation.lockstep).take() ^ before
-        assert ([one for one in changed if not BY_THE_LAB.search(one[0])], [*temporary.iterdir()]) == ([], [])
+        assert [one for one in changed if not BY_THE_LAB.search(one[0])] == []
+        assert [*temporary.iterdir()] == []
 
         await world.start()
         await owner.connect()
@@ -135,7 +136,8 @@ async def test_a_storage_that_is_not_active_is_not_used(site):
         faulty(third, "pvesh", "*usb*", f"touch {used}"),
     ):
         found = await look()
-    assert (set(outcomes(found).values()), used.exists()) == ({"unknown"}, False)
+    assert set(outcomes(found).values()) == {"unknown"}
+    assert not used.exists()
 
 
 @pytest.mark.simulated
@@ -151,18 +153,17 @@ async def test_a_storage_that_hangs_leaves_its_guests_unknown_and_no_process(sit
     ):
         found = await look()
     assert set(outcomes(found).values()) == {"unknown"}
-    assert (simulation.lockstep.describe(), trio.current_time() - began < 300) == (before, True)
+    assert simulation.lockstep.describe() == before
+    assert trio.current_time() - began < 300
 
 
 @pytest.mark.simulated
 async def test_a_node_that_is_off_or_refuses_ssh_is_named_and_the_others_are_checked(site, monkeypatch):
     install_ssh(site.world, monkeypatch, refusing=["pve3"])
     problems = {forecast.node: forecast.problem for forecast in (await look("root@pve2")).forecasts}
-    assert (problems["pve1"], "from pve2 to pve3" in problems["pve3"], "denied" in problems["pve3"]) == (
-        "",
-        True,
-        True,
-    )
+    assert problems["pve1"] == ""
+    assert "from pve2 to pve3" in problems["pve3"]
+    assert "denied" in problems["pve3"]
     await site.world.power_off(site.machines["pve3"])
     found = await look()
     assert [forecast.problem for forecast in found.forecasts] == ["", "", "it is not online"]
@@ -194,7 +195,8 @@ async def test_a_cancelled_look_ends_its_commands_on_all_nodes(site, simulation,
             nursery.start_soon(look)
             await reached()
             nursery.cancel_scope.cancel()
-        assert (simulation.lockstep.describe(), [*temporary.iterdir()]) == (before, [])
+        assert simulation.lockstep.describe() == before
+        assert [*temporary.iterdir()] == []
 
 
 @pytest.mark.real
@@ -229,15 +231,14 @@ async def test_the_command_uses_the_owners_openssh_and_writes_json_and_a_page(tm
         check = partial(provd, "recovery", "check", "--ssh", PATH=f"{tmp_path}/bin:{os.environ['PATH']}")
 
         done = await check("home", "-o", "json", "--html", str(page), "--verbose")
-        assert (done.status, json.loads(done.out)["risk"]) == (3, "loss"), done.err
+        assert done.status == 3, done.err
+        assert json.loads(done.out)["risk"] == "loss", done.err
         assert "pve1: GET /cluster/status" in done.err
         assert "101" in page.read_text()
         assert re.findall(r'<(?:script|link|img|button|b)\b| href="[^#]', page.read_text()) == []
         text = await check("home", "pve1")
-        assert ("1 guest is lost" in text.out, "An installed provd" in text.out.splitlines()[-1]) == (
-            True,
-            True,
-        )
+        assert "1 guest is lost" in text.out
+        assert "An installed provd" in text.out.splitlines()[-1]
         for words in (["home", "pve7"], ["home", "--last"], ["-oProxyCommand=false"]):
             assert (await check(*words)).status == 2
         assert (await check("home", "--html", str(tmp_path / "missing/page.html"))).status == 1

@@ -79,7 +79,9 @@ async def test_a_timeout_names_what_was_missing_and_what_to_check(world: World) 
     machine = world.machine()
     machine.faults.never_powers_on = True
     host, operation = await world.whole_rebuild(machine)
-    assert (host["state"], operation["outcome"]) == ("failed", "failed")
+    assert host["state"] == "failed"
+    assert operation["outcome"] == "failed"
     assert operation["cause"].startswith("Timed out")
     check, rehearse = operation["advice"]
-    assert (check, "--rehearse" in rehearse) == (MILESTONES[State.PXE_READY].check, True)
+    assert check == MILESTONES[State.PXE_READY].check
+    assert "--rehearse" in rehearse

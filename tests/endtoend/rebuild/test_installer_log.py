@@ -17,7 +17,8 @@ async def test_a_failed_installation_fails_the_rebuild(world: World, direct_boot
     assert "unable to partition harddisk" in over["cause"]
     assert Event.INSTALLER_PROGRESS in await world.events(over)
     log = await world.call("GET", f"/api/operations/{over['id']}/installer-log")
-    assert (log["percent"], log["step"]) == (2, "create partitions")
+    assert log["percent"] == 2
+    assert log["step"] == "create partitions"
     page = (await world.client.get(f"/ops/{over['id']}")).text
     assert "Calling low-level installer" in page
     assert "after it began to erase" in page

@@ -52,7 +52,8 @@ async def test_a_host_that_is_marked_as_ready_after_its_join_is_registered(world
     async with inventory.up():
         await world.start()
         host, operation = await world.whole_rebuild(world.machine())
-        assert (host["state"], inventory.received) == ("failed", [])
+        assert host["state"] == "failed"
+        assert inventory.received == []
         await world.call("POST", f"/api/hosts/{host['id']}/ready")
         await world.reported(operation, Event.INVENTORY_TOLD)
     assert [request.server["hostname"] for request in inventory.received] == ["nuc1"]
@@ -65,7 +66,8 @@ async def test_registers_the_host_when_the_inventory_is_back(world: World) -> No
     use_inventory(world, inventory, nuc=TYPE_ID)
     await world.start()
     host, operation = await world.whole_rebuild(world.machine())
-    assert (host["state"], operation["outcome"]) == ("ready", "done"), await world.messages(operation)
+    assert host["state"] == "ready", await world.messages(operation)
+    assert operation["outcome"] == "done", await world.messages(operation)
     await world.reported(operation, Event.INVENTORY_PENDING, f"{FIRST_DELAY:.0f} s")
     assert (await world.host(host))["inventory_pending"] is True
     page = await world.client.get(f"/hosts/{host['id']}")
@@ -151,7 +153,8 @@ async def test_no_registration_without_inventory_or_mapped_type(world: World, ba
     async with inventory.up():
         await world.start()
         host, operation = await world.whole_rebuild(world.machine())
-        assert (host["state"], operation["outcome"]) == ("ready", "done"), await world.messages(operation)
+        assert host["state"] == "ready", await world.messages(operation)
+        assert operation["outcome"] == "done", await world.messages(operation)
         assert host["inventory_pending"] is False
         lines = await world.call("GET", f"/api/activity?operation_id={operation['id']}")
         spoken = [line for line in lines["activity"] if line["event"].startswith("inventory.")]

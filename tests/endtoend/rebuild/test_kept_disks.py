@@ -36,7 +36,8 @@ async def test_a_mirror_beside_the_rest_of_a_raidz_boots_after_the_answer(world)
     write_old_raidz(machine, *SLOTS)
     data = write_data(machine, "nvme3n1", Kind.ZFS, "tank")
     operation, view = await asked(world, machine, **MIRROR)
-    assert (view["in_the_way"], view["planned"]) == ([THIRD], MIRROR["disks"])
+    assert view["in_the_way"] == [THIRD]
+    assert view["planned"] == MIRROR["disks"]
     await select(world, operation, *MIRROR["disks"], expect=422)
     assert (await answer(world, operation, "--erase-too", "S6B0NX0003", "--yes")).status != 0
     unconfirmed = await answer(world, operation, "--erase-too", THIRD)
@@ -56,7 +57,8 @@ async def test_warns_at_once_if_the_installer_cannot_read_the_new_system(world):
     write_old_raidz(machine, *SLOTS)
     operation, _ = await asked(world, machine, **MIRROR)
     kept = await answer(world, operation, "--keep", THIRD, "--yes")
-    assert (kept.status, "may not boot" in kept.err) == (0, True)
+    assert kept.status == 0
+    assert "may not boot" in kept.err
     await world.reported(operation, Event.DISKS_UNREADABLE)
     assert THIRD not in erased(machine)
 
@@ -121,7 +123,8 @@ async def test_a_member_that_would_not_boot_stays_in_its_cluster(tmp_path):
         host = await world.register_node(machine, options=MIRROR)
         refused = await world.call("POST", f"/api/hosts/{host['id']}/rebuild", {}, expect=409)
         [check] = (one for one in refused["checks"] if one["name"] == "boot")
-        assert (check["result"], THIRD in check["message"]) == ("blocked", True)
+        assert check["result"] == "blocked"
+        assert THIRD in check["message"]
 
 
 async def test_the_question_names_the_guests_that_have_stayed(tmp_path):

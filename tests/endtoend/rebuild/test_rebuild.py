@@ -102,7 +102,8 @@ async def test_a_profile_can_be_applied_again(tmp_path: Path) -> None:
         )
         assert [step["detail"] for step in steps[:2]] == ["no change needed"] * 2
         assert "reboot nuc1" in (await world.messages(again))[-2]
-        assert (machine.boots, machine.wipes()) == (boots, 1)
+        assert machine.boots == boots
+        assert machine.wipes() == 1
         assert (await world.host(host))["state"] == "ready"
 
 
@@ -138,7 +139,8 @@ async def test_a_lost_webhook_does_not_matter(world: World) -> None:
     machine = world.machine()
     machine.faults.webhook_lost = True
     host, operation = await world.whole_rebuild(machine)
-    assert (host["state"], operation["outcome"]) == ("ready", "done"), await world.messages(operation)
+    assert host["state"] == "ready", await world.messages(operation)
+    assert operation["outcome"] == "done", await world.messages(operation)
     assert Event.HOST_INSTALL_REPORTED not in await world.events(operation)
 
 
@@ -153,7 +155,8 @@ async def test_repeated_requests_change_nothing(world: World) -> None:
     machine.faults.duplicate_webhook = machine.faults.duplicate_phone_home = True
     machine.faults.unreadable_host_key = True
     host, operation = await world.whole_rebuild(machine)
-    assert (host["state"], operation["outcome"]) == ("ready", "done"), await world.messages(operation)
+    assert host["state"] == "ready", await world.messages(operation)
+    assert operation["outcome"] == "done", await world.messages(operation)
     assert machine.wipes() == 1
     messages = " ".join(await world.messages(operation))
     assert "the same answer sent once more" in messages
@@ -167,6 +170,7 @@ async def test_another_machine_at_the_address_does_not_join(world: World) -> Non
     machine = world.machine()
     machine.faults.wrong_host_keys_in_webhook = True
     host, operation = await world.whole_rebuild(machine)
-    assert (host["state"], operation["outcome"]) == ("failed", "failed")
+    assert host["state"] == "failed"
+    assert operation["outcome"] == "failed"
     assert "host key" in operation["detail"]
     assert world.node_states() == {"pve1": True}

@@ -62,7 +62,9 @@ async def test_an_installed_host_is_erased(world: World) -> None:
     assert listed == await certificate(world, operation)
     assert machine.serial in listed["machine"]["serials"]
     [disk] = listed["disks"]
-    assert (disk["state"], disk["method"], disk["device"]) == ("erased", "overwrite", "/dev/nvme0n1")
+    assert disk["state"] == "erased"
+    assert disk["method"] == "overwrite"
+    assert disk["device"] == "/dev/nvme0n1"
 
 
 async def test_unknown_disks_need_a_decision(world: World) -> None:
@@ -89,8 +91,10 @@ async def test_unknown_disks_need_a_decision(world: World) -> None:
     assert "1 of 2 disks were not erased." in ended.err
     states = {disk["serial"]: disk["state"] for disk in (await certificate(world, operation))["disks"]}
     assert states == {nvme: "erased", broken: "failed", other: "kept"}
-    assert (machine.wipes("nvme0n1"), machine.wipes("sdb")) == (1, 0)
-    assert (read_data(machine, "nvme0n1"), read_data(machine, "sdb")) == (b"", kept)
+    assert machine.wipes("nvme0n1") == 1
+    assert machine.wipes("sdb") == 0
+    assert read_data(machine, "nvme0n1") == b""
+    assert read_data(machine, "sdb") == kept
     shown = await run("operation", "certificate", "nuc1")
     assert "3 write errors" in shown.out
 
@@ -158,6 +162,7 @@ async def test_a_cluster_member_is_erased_only_after_it_has_left(tmp_path: Path)
         body = {"hostname": host["hostname"], "disks": keys}
         await world.call("POST", f"/api/operations/{operation['id']}/disks", body)
         over = await world.until_over(operation)
-        assert (over["outcome"], over["host_id"]) == ("done", None), over
+        assert over["outcome"] == "done", over
+        assert over["host_id"] is None, over
         assert machine.wipes() == 1
         assert host["hostname"] not in world.node_states()

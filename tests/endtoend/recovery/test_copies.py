@@ -98,7 +98,8 @@ async def test_gets_provd_and_its_node_back_with_the_root_password_and_the_key(t
         assert len((await world.call("POST", f"{path}/snapshots"))["snapshots"]) == 1
         write_file(old.root / "var/lib/provd-other/data", "text")
         forecast = json.dumps((await world.call("POST", f"{path}/rebuild?dry_run=true"))["forecast"])
-        assert ("provd-other" in forecast, "provd-copies" in forecast) == (True, False)
+        assert "provd-other" in forecast
+        assert "provd-copies" not in forecast
         before = provd_access(world)
 
         def forget(document):
@@ -122,7 +123,9 @@ async def test_gets_provd_and_its_node_back_with_the_root_password_and_the_key(t
         )
         assert done.status == 0, done
         await until(world, lambda now: not now["handover_owed"])
-        assert (len(before), len(provd_access(world)), before & provd_access(world)) == (2, 3, set())
+        assert len(before) == 2
+        assert len(provd_access(world)) == 3
+        assert before & provd_access(world) == set()
         key = key_file.read_text().split()[3]
         for file in (world.log, *world.database.parent.glob("provd.db*")):
             assert key.encode() not in file.read_bytes()
@@ -134,7 +137,8 @@ async def test_gets_provd_and_its_node_back_with_the_root_password_and_the_key(t
         await world.until(host, "pxe_ready")
         world.power_on(new)
         over = await world.until_over(operation)
-        assert (over["outcome"], over["detail"]) == ("done", "")
+        assert over["outcome"] == "done"
+        assert over["detail"] == ""
         assert changed(new, files) == {name for name in files if name.endswith(".link")}
         await until(world, lambda now: [one["problem"] or "" for one in now["places"]] == [""] * 3)
         assert copies_on(world, "pve3")[0].is_relative_to(new.root)
@@ -150,13 +154,15 @@ async def test_skips_damaged_copies_and_locks_the_former_provd_out(protected):
     newest[1].write_bytes(newest[1].read_bytes()[:999] + b"damage" + newest[1].read_bytes()[1005:])
 
     found = await connect(world)
-    assert (found["other_copies"], len(found["other_access"])) == (["pve1", "pve2"], 2)
+    assert found["other_copies"] == ["pve1", "pve2"]
+    assert len(found["other_access"]) == 2
     assert "another recovery key" in (await restore(world, new_recovery_key().reveal(), 422))["detail"]
     assert "typo" in (await restore(world, key[:-2], 422))["detail"]
     body = {"mac": "02:00:00:00:01:08", "server_type": "default", "hostname": "mine"}
     await world.call("POST", "/api/hosts", body, expect=201)
     refused = await restore(world, key, 409)
-    assert (refused["field"], "the hosts mine" in refused["detail"]) == ("replace", True)
+    assert refused["field"] == "replace"
+    assert "the hosts mine" in refused["detail"]
     assert "spare" not in await hosts_of(world)
 
     done = await restore(world, key.lower().replace("-", " \r\n"), replace=True)
@@ -190,7 +196,8 @@ async def test_recovers_without_quorum_and_exchanges_the_credentials_later(prote
 
     await world.node_up("pve2")
     await until(world, lambda now: not now["handover_owed"])
-    assert (len(provd_access(world)), before & provd_access(world)) == (3, set())
+    assert len(provd_access(world)) == 3
+    assert before & provd_access(world) == set()
     assert (await world.call("POST", "/api/cluster"))["failure"] == ""
 
 
@@ -212,7 +219,8 @@ async def test_recovers_from_a_file_when_no_node_is_left_and_arms_no_host(protec
     (tmp_path / "cut").write_bytes(file.read_bytes()[:-30])
     assert "incomplete" in (await provd(*command, str(tmp_path / "cut"), config=config)).err
     done = await provd(*command, str(file), config=config)
-    assert (done.status, f"Paused inspection {operation['id']}" in done.err) == (0, True), done
+    assert done.status == 0, done
+    assert f"Paused inspection {operation['id']}" in done.err, done
     assert (await world.operation(operation))["paused"]
     assert "kernel" not in (await world.request_script(spare["mac"])).text
     assert world.rows("SELECT key FROM settings WHERE key = 'server.allowed_hosts'") == []
@@ -242,7 +250,8 @@ async def test_keeps_few_copies_and_says_where_it_cannot_write(protected, tmp_pa
     for _ in range(3):
         await world.call("POST", f"{PATH}/copies")
     kept = copies_on(world, "pve2")
-    assert (len(kept), len(list(nas.glob("*.copy")))) == (3, 3)
+    assert len(kept) == 3
+    assert len(list(nas.glob("*.copy"))) == 3
 
     write_file(stat, "#!/bin/sh\necho 1000 4096\n")
     stat.chmod(0o755)
@@ -250,9 +259,12 @@ async def test_keeps_few_copies_and_says_where_it_cannot_write(protected, tmp_pa
     nas.mkdir()
     found = await world.call("POST", f"{PATH}/copies")
     problems = {one["name"]: one["problem"] for one in found["places"]}
-    assert (problems["pve1"], "free, but needs" in problems["pve2"]) == ("", True)
-    assert ("not mounted" in problems[str(nas)], list(nas.iterdir())) == (True, [])
-    assert (copies_on(world, "pve2"), found["check"]["result"]) == (kept, "warning")
+    assert problems["pve1"] == ""
+    assert "free, but needs" in problems["pve2"]
+    assert "not mounted" in problems[str(nas)]
+    assert list(nas.iterdir()) == []
+    assert copies_on(world, "pve2") == kept
+    assert found["check"]["result"] == "warning"
 
     stat.unlink()
     await world.call("PUT", PATH, {"recovery_key": new_recovery_key().reveal()})
@@ -274,9 +286,11 @@ async def test_without_a_key_it_removes_only_what_the_owner_names(protected):
         "Another provd" in (await world.call("PUT", PATH, {"recovery_key": key["file"]}))["check"]["message"]
     )
     assert await world.call("DELETE", f"{PATH}/others") == {"left": []}
-    assert (len(provd_access(world)), before & provd_access(world)) == (3, set())
+    assert len(provd_access(world)) == 3
+    assert before & provd_access(world) == set()
     assert await world.call("DELETE", PATH) == {"left": []}
-    assert (copies_on(world, "pve1"), (await world.call("GET", PATH))["check"]) == (former, None)
+    assert copies_on(world, "pve1") == former
+    assert (await world.call("GET", PATH))["check"] is None
     await world.call("DELETE", f"{PATH}/others?with_copies=true")
     assert copies_on(world, "pve1") == []
 
@@ -385,4 +399,5 @@ async def test_connect_names_the_commands_for_a_former_provd(protected, tmp_path
     (tmp_path / "password").write_text(world.password)
     options = ["--fingerprint", login(world)["fingerprint"], "--password-file", str(tmp_path / "password")]
     done = await provd("cluster", "connect", CLUSTER_IP, *options, config=world.lab.configuration)
-    assert (done.status, "`provd recovery others --remove`" in done.err) == (0, True)
+    assert done.status == 0
+    assert "`provd recovery others --remove`" in done.err

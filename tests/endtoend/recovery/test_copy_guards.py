@@ -22,7 +22,8 @@ async def test_a_node_does_not_keep_a_copy_that_its_disk_has_damaged(protected):
     with faulty(world.nodes["pve2"].root, "cat", '""', "printf damage"):
         places = (await world.call("POST", f"{PATH}/copies"))["places"]
     problems = {one["name"]: one["problem"] for one in places}
-    assert (problems["pve1"], "differs when it is read back" in problems["pve2"]) == ("", True)
+    assert problems["pve1"] == ""
+    assert "differs when it is read back" in problems["pve2"]
     assert copies_on(world, "pve2") == before
 
 

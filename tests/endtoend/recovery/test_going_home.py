@@ -63,7 +63,8 @@ def add_guests(state):
 def data(world, vmid):
     one = guest(world, vmid)
     state = world.cluster.read()
-    assert (one.node, one.status) == ("pve3", "running")
+    assert one.node == "pve3"
+    assert one.status == "running"
     return {key: contents.read(state, "pve3", volume) for key, volume in contents.named(one).items()}
 
 
@@ -115,14 +116,18 @@ async def test_guests_return_and_both_copies_stay_until_the_owner_chooses(tmp_pa
             await world.kill()
         await world.start()
         over = await world.until_over(operation)
-        assert (over["outcome"], "provd host volumes pve3" in over["detail"]) == ("done", True), over
+        assert over["outcome"] == "done", over
+        assert "provd host volumes pve3" in over["detail"], over
         assert data(world, 102) == {"rootfs": f"data of {ROOT}", "mp0": "newer"}
         assert data(world, 103) == {"scsi0": f"data of {DISK}"}
         assert guest(world, 102).config["rootfs"].startswith("fast:")
-        assert ("usb0" in guest(world, 103).config, guest(world, 103).comments) == (True, [])
-        assert (guest(world, 105).node, guest(world, 105).config["mp0"]) == ("pve3", FILMS)
+        assert "usb0" in guest(world, 103).config
+        assert guest(world, 103).comments == []
+        assert guest(world, 105).node == "pve3"
+        assert guest(world, 105).config["mp0"] == FILMS
         state = world.cluster.read()
-        assert (guest(world, 104).status, state.ha_resources[0].state) == ("running", "started")
+        assert guest(world, 104).status == "running"
+        assert state.ha_resources[0].state == "started"
         assert [(job.id, job.target, job.disable) for job in state.replication] == [("103-0", "pve2", False)]
 
         dialog = await world.client.post(f"{HOST}/return?dry_run=true", json={}, headers={"X-Fragment": "1"})
@@ -132,7 +137,8 @@ async def test_guests_return_and_both_copies_stay_until_the_owner_chooses(tmp_pa
         assert data(world, 103) == {"scsi0": "newer", "unused0": f"data of {DISK}"}
         checks = (await world.call("POST", f"{HOST}/rebuild?dry_run=true", {}))["checks"]
         [kept] = (one for one in checks if one["name"] == "set aside")
-        assert (kept["result"], kept["overridable"]) == ("blocked", False)
+        assert kept["result"] == "blocked"
+        assert kept["overridable"] is False
         discard = re.search("`(.*?)`", kept["advice"])[1]
         assert (await provd(*shlex.split(discard)[1:], config=world.lab.configuration)).status == 2
         await follow(f"{discard} -y")
@@ -170,8 +176,10 @@ async def test_the_advice_of_a_failed_return_works(tmp_path):
             unfinished_steps.put(db, 1, "replication_100", "An older step is left.")
 
         failed = await world.until_over(await world.call("POST", f"{HOST}/return", {}, expect=202))
-        assert (failed["outcome"], "An older step" in str(failed)) == ("failed", False)
-        assert (guest(world, 108).node, "lock" in guest(world, 108).config) == ("pve3", False), failed
+        assert failed["outcome"] == "failed"
+        assert "An older step" not in str(failed)
+        assert guest(world, 108).node == "pve3", failed
+        assert "lock" not in guest(world, 108).config, failed
         assert not list(world.cluster.pve.glob("nodes/*/*/*.rescued-from-*"))
         assert (await run(re.search("`(pct set 106 .*?)` on pve1", str(failed))[1])).exit_status == 0
         stay = re.search("`provd (host return pve3 --stay) ID`", str(failed))[1].split()

@@ -84,7 +84,8 @@ async def test_a_replica_starts_before_the_replacement_only_if_that_is_safe(tmp_
         assert lost["message"] in refusal["detail"]
         await world.call("POST", "/api/cluster")
         page = (await world.client.get("/hosts/1")).text
-        assert ('id="open-rescue"' in page, "from DHCP" in page) == (True, False)
+        assert 'id="open-rescue"' in page
+        assert "from DHCP" not in page
         for words in ((), ("--restore", "102", "-y"), ("--restore-guest", "102", "-y")):
             said = await provd("host", "guests", "pve3", *words, config=world.lab.configuration)
             assert "provd host rescue pve3" in " ".join(said.err.split())
@@ -111,13 +112,17 @@ async def test_a_replica_starts_before_the_replacement_only_if_that_is_safe(tmp_
         offers = await provd("host", "guests", "pve3", config=world.lab.configuration)
         assert f"provd {' '.join(command)}\n" in offers.out
         refused = await provd(*command, config=world.lab.configuration)
-        assert (refused.status, "--accept-missing" in refused.err) == (1, True)
+        assert refused.status == 1
+        assert "--accept-missing" in refused.err
         done = await at_terminal(
             *command, "--accept-missing", "--wait", answers=["y", "y"], config=world.lab.configuration
         )
-        assert (done.status, "Is the old system off" in done.out) == (0, True), done.out
+        assert done.status == 0, done.out
+        assert "Is the old system off" in done.out, done.out
         moved = guest(world, 101)
-        assert (moved.node, moved.status, list(moved.config)) == ("pve2", "running", ["scsi0"])
+        assert moved.node == "pve2"
+        assert moved.status == "running"
+        assert list(moved.config) == ["scsi0"]
         assert (world.cluster.pve / "nodes/pve2/qemu-server/101.conf.before-replica").read_text() == before
         # The pool may have survived with newer data.
         assert [(job.id, job.disable) for job in world.cluster.read().replication] == [("103-0", False)]
@@ -201,7 +206,8 @@ async def test_a_removal_is_checked_first_and_names_what_provd_forgets(tmp_path)
         await world.call("POST", "/api/cluster")
         await actions(world)
         unclear = await provd("host", "remove", "pve3", config=world.lab.configuration)
-        assert (unclear.status, "--cluster keep" in unclear.err) == (1, True)
+        assert unclear.status == 1
+        assert "--cluster keep" in unclear.err
         assert 'id="remove-dead" required' in (await world.client.get("/hosts/1")).text
         done = await provd(
             "host", "remove", "pve3", "--cluster", "keep", "-y", config=world.lab.configuration
@@ -222,7 +228,8 @@ async def test_a_half_restored_guest_does_not_start(tmp_path):
         file = world.cluster.pve / "nodes/pve3/lxc/102.conf"
         file.rename(file.with_name("102.conf.before-restore"))
         file.write_text("lock: create\n")
-        assert (guest(world, 102).status, (await actions(world))[102]) == ("stopped", ["restore"])
+        assert guest(world, 102).status == "stopped"
+        assert (await actions(world))[102] == ["restore"]
 
         assert (await order(world, 102, "restore", start=True, without=["mp0"]))["outcome"] == "done"
         config = guest(world, 102).config

@@ -66,7 +66,8 @@ async def test_a_dead_node_is_noticed_and_notified_once_and_so_is_its_return(tmp
         nodes, attention = await health(world)
         assert {one["status"] for one in nodes.values()} == {"well"}
         assert nodes["pve3"]["settings_saved_at"]
-        assert (nodes["pve2"]["settings_saved_at"], nodes["pve1"]["host_id"]) == (None, None)
+        assert nodes["pve2"]["settings_saved_at"] is None
+        assert nodes["pve1"]["host_id"] is None
         assert "offline" not in attention
 
         await world.power_off(machine)
@@ -74,9 +75,11 @@ async def test_a_dead_node_is_noticed_and_notified_once_and_so_is_its_return(tmp
         await world.restart_killed()
         nodes, attention = await health(world)
         after = await world.host(host)
-        assert (after["state"], after["attention"]) == (before["state"], None)
+        assert after["state"] == before["state"]
+        assert after["attention"] is None
         assert after["health"] == nodes["pve3"]
-        assert (nodes["pve3"]["status"], nodes["pve3"]["online"]) == ("offline", False)
+        assert nodes["pve3"]["status"] == "offline"
+        assert nodes["pve3"]["online"] is False
         assert next(iter(attention.values()))["action"]["command"] == "provd host recover pve3"
         [(told,)] = world.rows("SELECT message FROM activity WHERE event = 'node.offline' ORDER BY id")[-1:]
         assert all("102 (photos)" in one for one in (told, attention["offline"]["message"]))
@@ -90,11 +93,13 @@ async def test_a_dead_node_is_noticed_and_notified_once_and_so_is_its_return(tmp
         assert 'provd_node_health{node="pve3",status="offline"} 1.0' in metrics
         assert 'provd_node_health{node="pve3",status="well"} 0.0' in metrics
         status = await provd("status", config=config)
-        assert (status.status, "provd host recover pve3" in " ".join(status.out.split())) == (0, True)
+        assert status.status == 0
+        assert "provd host recover pve3" in " ".join(status.out.split())
         assert "; 1 of them offline" in status.out
         assert "offline for" in (await provd("host", "list", config=config)).out
         checked = json.dumps(await world.call("GET", "/api/cluster"))
-        assert ("provd host replace pve3" in checked, "delnode" in checked) == (True, False)
+        assert "provd host replace pve3" in checked
+        assert "delnode" not in checked
 
         await world.power_on_node(machine)
         await until_notified(world, Event.NODE_OFFLINE, Event.NODE_BACK)
@@ -118,11 +123,13 @@ async def test_a_restart_and_a_maintenance_are_normal(tmp_path):
         [newest, *_] = (await world.call("POST", f"{path}/snapshots"))["snapshots"]
         assert not any("guests" in line for line in newest["changes"])
         page = (await world.client.get(f"/ops/{over['id']}")).text
-        assert ("End maintenance" in page, "Dismiss" in page) == (True, False)
+        assert "End maintenance" in page
+        assert "Dismiss" not in page
         await world.power_off(machine)
         await trio.sleep(watch.GRACE.total_seconds() + 2 * watch.EVERY)
         nodes, attention = await health(world)
-        assert (nodes["pve3"]["status"], nodes["pve3"]["online"]) == ("maintenance", False)
+        assert nodes["pve3"]["status"] == "maintenance"
+        assert nodes["pve3"]["online"] is False
         assert not attention.keys() & {"offline", "leftovers"}
         assert 'data-group="maintenance">\n' in (await world.client.get("/")).text
         assert notified(world) == []
@@ -143,7 +150,8 @@ async def test_a_degraded_pool_counts_and_one_that_cannot_be_read_is_not_well(tm
         (machine.root / STATE).mkdir()
         for _ in range(2):
             nodes, attention = await health(world)
-        assert (nodes["pve3"]["status"], "unknown" in attention) == ("unknown", True)
+        assert nodes["pve3"]["status"] == "unknown"
+        assert "unknown" in attention
         command = partial(provd, config=world.lab.configuration)
         assert (await command("attention", "accept", "unknown:pve3")).status == 0
         assert "unknown:pve3 (accepted by" in (await command("attention", "list")).out
@@ -187,7 +195,8 @@ async def test_a_lost_vote_and_a_refusing_repository_need_attention_until_they_a
         assert not attention.keys() & {"qdevice", "no_updates"}
 
         [pending] = (await world.call("GET", "/api/cluster/updates"))["hosts"]
-        assert ("support" in attention, bool(nodes["pve3"]["support_ended"])) == (True, True)
+        assert "support" in attention
+        assert nodes["pve3"]["support_ended"]
         assert pending["summary"] == "Support ended"
 
 
@@ -204,7 +213,8 @@ async def test_nodes_that_refuse_provd_are_unknown_and_silent_ones_are_offline(t
             await world.power_off(machine)
         await until_notified(world, *[Event.NODE_UNCHECKED] * 2, *[Event.NODE_OFFLINE] * 2)
         names = [one["name"] for one in (await world.call("GET", "/api/health"))["attention"]]
-        assert (names.count("offline"), names[0]) == (1, "offline")
+        assert names.count("offline") == 1
+        assert names[0] == "offline"
 
 
 async def test_a_single_node_confirms_its_new_certificate_over_ssh(tmp_path):
@@ -264,7 +274,8 @@ async def test_a_maintenance_does_not_excuse_a_lost_quorum(tmp_path):
         await run(world, "/api/hosts/1/maintenance")
         await world.power_off(machine)
         nodes, attention = await health(world)
-        assert (nodes["pve3"]["status"], "quorum" in attention) == ("maintenance", True)
+        assert nodes["pve3"]["status"] == "maintenance"
+        assert "quorum" in attention
 
 
 async def test_a_node_without_corosync_does_not_vouch_for_a_dead_one(tmp_path):
@@ -273,7 +284,8 @@ async def test_a_node_without_corosync_does_not_vouch_for_a_dead_one(tmp_path):
             state.stop_corosync("pve1")
         await world.power_off(machine)
         nodes, attention = await health(world)
-        assert (nodes["pve3"]["status"], "quorum" in attention) == ("unknown", True)
+        assert nodes["pve3"]["status"] == "unknown"
+        assert "quorum" in attention
         assert nodes["pve1"]["status"] == "offline"
         await world.call("POST", "/api/cluster")
         assert "<dt>Cluster</dt><dd>Unknown" in (await world.client.get("/hosts/1")).text

@@ -21,7 +21,8 @@ async def test_a_guest_does_not_return_while_its_old_volume_keeps_its_name(tmp_p
         await world.power_on_node(machine)
         with faulty(machine.root, "perl", "*rename_volume*", "exit 0"):
             ended = await world.until_over(await world.call("POST", "/api/hosts/1/return", {}, expect=202))
-        assert (ended["outcome"], guest(world, 100).node) == ("failed", "pve1")
+        assert ended["outcome"] == "failed"
+        assert guest(world, 100).node == "pve1"
         assert contents.read(world.cluster.read(), "pve3", volume) == "newer"
         assert f"does not list its old volume {volume}" in ended["cause"]
 
@@ -38,5 +39,6 @@ async def test_a_node_stays_on_if_a_guest_has_arrived_while_provd_was_stopped(tm
             state.guests.append(Guest(vmid=100, node="pve3"))
         await world.start()
         ended = await world.until_over(move)
-        assert (ended["outcome"], world.node_states()["pve3"]) == ("failed", True)
+        assert ended["outcome"] == "failed"
+        assert world.node_states()["pve3"] is True
         assert "started or arrived since the last check" in ended["cause"]

@@ -70,12 +70,14 @@ async def test_the_container_of_a_single_node_runs_again_on_a_blank_machine(unco
 
     world.set_faults(peer_down=["pve2"])
     plan = await world.call("POST", f"{path}/replace?dry_run=true", WORD)
-    assert (blockers(plan), plan["overridable"]) == ({"old system"}, False)
+    assert blockers(plan) == {"old system"}
+    assert plan["overridable"] is False
     world.set_faults(peer_down=[])
 
     await destroy(world, old)
     typo = await provd("host", "replace", "pve2", "--restore-guest", "110", "--dry-run", config=config)
-    assert (typo.status, "no guest 110" in typo.err) == (2, True)
+    assert typo.status == 2
+    assert "no guest 110" in typo.err
     cancelled = await world.call("POST", f"{path}/replace", WORD, expect=202)
     await world.until(host, "pxe_ready")
     await world.call("POST", f"/api/operations/{cancelled['id']}/cancel")
@@ -83,7 +85,9 @@ async def test_the_container_of_a_single_node_runs_again_on_a_blank_machine(unco
     first, *_ = (await world.call("GET", "/api/health"))["attention"]
     assert first["action"]["command"] == "provd host recover pve2"
     plan = await world.call("POST", f"{path}/replace?dry_run=true", {"force": ["last node"]})
-    assert (plan["last_node"], blockers(plan), plan["overridable"]) == (True, {"last node"}, False)
+    assert plan["last_node"] is True
+    assert blockers(plan) == {"last node"}
+    assert plan["overridable"] is False
     assert [(one["vmid"], one["fate"], one["restorable"]) for one in plan["guests"]] == [
         (101, "unknown", True)
     ]
@@ -95,10 +99,13 @@ async def test_the_container_of_a_single_node_runs_again_on_a_blank_machine(unco
     )
     assert started.status == 0, started.err
     over = await install(world, host, new, json.loads(started.out))
-    assert (over["outcome"], over["detail"]) == ("done", ""), await world.messages(over)
+    assert over["outcome"] == "done", await world.messages(over)
+    assert over["detail"] == "", await world.messages(over)
 
     state = world.cluster.read()
-    assert (state.name, world.node_states(), running(world)) == ("home", {"pve2": True}, {101})
+    assert state.name == "home"
+    assert world.node_states() == {"pve2": True}
+    assert running(world) == {101}
     assert (world.cluster.pve / "priv/storage/nas.pw").read_text() == "the password of the share"
     assert (world.cluster.directory / "authkey").read_bytes() != old_corosync_key
     assert (world.cluster.pve / "cluster-id").read_text() != old_id
@@ -124,16 +131,20 @@ async def test_the_other_nodes_are_replaced_as_usual_afterwards(tmp_path):
 
         # The word for one node is not that for all. The newest configuration is that of pve3.
         plan = await world.call("POST", f"{paths[0]}/replace?dry_run=true", {"old_system_is_off": True})
-        assert (blockers(plan), [one["vmid"] for one in plan["guests"]]) == ({"last node"}, [102])
+        assert blockers(plan) == {"last node"}
+        assert [one["vmid"] for one in plan["guests"]] == [102]
         first = await world.call("POST", f"{paths[0]}/replace", WORD, expect=202)
         await world.until(hosts[0], "pxe_ready")
         second = await world.call("POST", f"{paths[1]}/replace", WORD, expect=202)
         over = await install(world, hosts[0], machines[0], first)
-        assert (over["outcome"], running(world)) == ("done", set()), await world.messages(over)
+        assert over["outcome"] == "done", await world.messages(over)
+        assert running(world) == set(), await world.messages(over)
         [task] = (await world.call("GET", f"{paths[0]}/guests"))["guests"]
-        assert (task["vmid"], task["actions"]) == (102, ["restore"])
+        assert task["vmid"] == 102
+        assert task["actions"] == ["restore"]
         refused = await world.until_over(second)
-        assert (refused["outcome"], "still answer: pve2" in refused["detail"]) == ("failed", True)
+        assert refused["outcome"] == "failed"
+        assert "still answer: pve2" in refused["detail"]
 
         await world.call("POST", "/api/cluster")
         attention = (await world.call("GET", "/api/health"))["attention"]
@@ -143,7 +154,8 @@ async def test_the_other_nodes_are_replaced_as_usual_afterwards(tmp_path):
         request = {"old_system_is_off": True, "restore_guests": [103]}
         operation = await world.call("POST", f"{paths[1]}/replace", request, expect=202)
         over = await install(world, hosts[1], machines[1], operation)
-        assert (over["outcome"], over["detail"]) == ("done", ""), await world.messages(over)
+        assert over["outcome"] == "done", await world.messages(over)
+        assert over["detail"] == "", await world.messages(over)
         state = world.cluster.read()
         assert {name: node.nodeid for name, node in state.nodes.items() if node.online} == ids
         assert [one.vmid for one in state.guests if one.lost] == [102]
@@ -179,7 +191,8 @@ async def test_a_node_that_answers_keeps_the_configuration_from_being_written(tm
         await world.until(host, "pxe_ready")
         await world.node_up("pve1")
         over = await install(world, host, machine, operation)
-        assert (over["outcome"], "still answer: pve1" in over["detail"]) == ("failed", True)
+        assert over["outcome"] == "failed"
+        assert "still answer: pve1" in over["detail"]
         assert not (machine.root / "etc/pve/corosync.conf").exists()
 
 
@@ -194,13 +207,15 @@ async def test_an_old_machine_that_returns_ends_the_replacement_and_can_stay(tmp
         await world.until(host, "pxe_ready")
         world.power_on(old)
         over = await world.until_over(operation)
-        assert (over["outcome"], "old system of pve2 runs again" in over["cause"]) == ("failed", True)
+        assert over["outcome"] == "failed"
+        assert "old system of pve2 runs again" in over["cause"]
         assert (await world.request_script(new.mac)).status_code == 404
         stopped = await provd("host", "recover", "pve2", "--yes", "--wait", config=world.lab.configuration)
         for command in re.findall(r"`provd ([^`]+)`", stopped.err):
             assert (await provd(*command.split(), config=world.lab.configuration)).status == 0
         kept = await world.host(host)
-        assert (kept["state"], kept["mac"]) == ("ready", old.mac)
+        assert kept["state"] == "ready"
+        assert kept["mac"] == old.mac
         await world.call("POST", f"{path}/snapshots")
 
 
@@ -218,7 +233,10 @@ async def test_older_saved_settings_drop_no_guest_unnamed(tmp_path):
         await destroy(world, machine)
 
         plan = await world.call("POST", f"{path}/replace?dry_run=true", {**WORD, "snapshot": older})
-        assert (blockers(plan), plan["overridable"]) == ({"cluster configuration"}, True)
+        assert blockers(plan) == {"cluster configuration"}
+        assert plan["overridable"] is True
         [message] = (check["message"] for check in plan["checks"] if check["result"] == "blocked")
-        assert ("101" in message, "vm-102-disk-5" in message, "CT 103" in message) == (False, True, True)
+        assert "101" not in message
+        assert "vm-102-disk-5" in message
+        assert "CT 103" in message
         assert not blockers(await world.call("POST", f"{path}/replace?dry_run=true", WORD))

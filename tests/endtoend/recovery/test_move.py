@@ -29,14 +29,16 @@ async def test_one_of_two_nodes_moves_to_another_machine(tmp_path):
         await follow(world, *move, "-y", "--wait")
 
         assert world.node_states() == {"pve1": True, "pve2": False}
-        assert (places(world), world.cluster.history()[-1].quorate) == ({"pve1"}, True)
+        assert places(world) == {"pve1"}
+        assert world.cluster.history()[-1].quorate is True
         assert (await world.host(host))["attention"] == "maintenance"
         assert "`provd host move pve2`" in (await world.host(host))["health"]["message"]
         assert "--back" in (await provd(*move, config=config)).err
         await world.call("DELETE", f"{path}/move", expect=409)
         await world.call("POST", f"{path}/rebuild", {"force": "pve2"}, expect=409)
         report, checks = await dry_run(world, f"{path}/replace", {"disks": [old.hardware.disks[0].serial]})
-        assert (report["overridable"], checks["move"]["result"]) == (False, "blocked")
+        assert report["overridable"] is False
+        assert checks["move"]["result"] == "blocked"
 
         new = world.machine(4)
         options = ["--mac", new.mac, "--serial", new.serial, "-y", "-o", "json"]
@@ -45,9 +47,12 @@ async def test_one_of_two_nodes_moves_to_another_machine(tmp_path):
         assert not (await world.call("GET", f"{path}/move"))["can_go_back"]
         over = await install(world, host, new, started)
 
-        assert (over["outcome"], over["detail"]) == ("done", ""), await world.messages(over)
+        assert over["outcome"] == "done", await world.messages(over)
+        assert over["detail"] == "", await world.messages(over)
         with trio.fail_after(TIMEOUT):
             while world.cluster.read().ha_moves_at:
                 await trio.sleep(0.05)
-        assert (places(world), running(world), old.wipes()) == ({"pve2"}, {100, 101}, 0)
+        assert places(world) == {"pve2"}
+        assert running(world) == {100, 101}
+        assert old.wipes() == 0
         assert (await world.call("GET", f"{path}/leftovers"))["leftovers"] == []

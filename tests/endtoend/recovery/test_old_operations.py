@@ -114,14 +114,16 @@ async def test_each_old_state_of_a_rebuild_is_compared_with_the_cluster(tmp_path
         assert "has left the cluster" in advice
         checks = (await world.call("POST", f"{path}/rebuild?dry_run=true"))["checks"]
         [settings] = [one for one in checks if one["name"] == "settings"]
-        assert (settings["result"], "101" in settings["message"]) == ("warning", True)
+        assert settings["result"] == "warning"
+        assert "101" in settings["message"]
         await follow(world, advice, "cancel", "--yes")
         instead = await world.call("POST", f"{path}/replace?dry_run=true", {"old_system_is_off": True})
         assert [one for one in instead["checks"] if one["result"] not in ("ok", "warning")] == []
         operation = await world.rebuild(host)
         world.power_on(machine)
         over = await world.until_over(operation)
-        assert (over["outcome"], over["detail"]) == ("done", "")
+        assert over["outcome"] == "done"
+        assert over["detail"] == ""
         assert (machine.root / SNIPPET).read_text() == "mine"
         assert [one.node for one in world.cluster.read().guests] == ["pve3"]
         assert world.rows("SELECT step FROM leftovers") == []
@@ -142,7 +144,8 @@ async def test_each_old_state_of_a_rebuild_is_compared_with_the_cluster(tmp_path
         await follow(world, advice, "--leave-out")
         await until_rollout(world, "ended_at")
         await world.call("POST", f"{path}/snapshots")
-        assert (machine.wipes(), world.node_states()["pve3"]) == (1, True)
+        assert machine.wipes() == 1
+        assert world.node_states()["pve3"] is True
 
 
 async def test_the_recovered_provd_knows_each_step_and_the_former_one_changes_nothing(unconnected, faults):

@@ -118,7 +118,8 @@ class Replicated:
 
     async def use_old(self):
         await self.provd("host volumes pve3 --use-old 100 -y --wait")
-        assert (self.data, self.guest.status) == ("newest", "running")
+        assert self.data == "newest"
+        assert self.guest.status == "running"
         self.migrate("pve1")
         assert self.data == "newest"
 
@@ -172,7 +173,8 @@ async def test_an_old_volume_outlives_the_return_and_the_next_reboot(tmp_path, s
         await run(lab.world, f"{HOST}/restart")
         for node in ("pve1", "pve2", "pve3"):
             lab.migrate(node)
-        assert (lab.data, lab.targets) == ("after the rescue", {"pve1": True, "pve2": True})
+        assert lab.data == "after the rescue"
+        assert lab.targets == {"pve1": True, "pve2": True}
         await lab.use_old()
 
 
@@ -286,7 +288,8 @@ async def test_the_old_volume_is_offered_if_the_second_node_dies_too(tmp_path):
         await lab.world.node_down("pve2")
         await lab.world.power_on_node(lab.machine)
         await lab.provd("host rescue pve2 --old-system-is-off -y --wait")
-        assert (lab.guest.node, lab.data) == ("pve3", "newest")
+        assert lab.guest.node == "pve3"
+        assert lab.data == "newest"
         await lab.world.node_up("pve2")
         await lab.until_targets(pve2=True)
         lab.run_jobs()
@@ -346,7 +349,8 @@ async def test_the_replica_of_a_guest_that_was_not_rescued_stays_protected(tmp_p
             assert run_program(lab.world.cluster.machine_root("pve1"), "pvesr", "delete", "100-1") == 0
         with faulty(lab.world.nodes["pve2"].root, "mv", "*100.conf*", "exit 1"):
             await lab.provd("host rescue pve3 --old-system-is-off -y --wait", status=1)
-        assert (lab.guest.node, lab.targets) == ("pve3", {})
+        assert lab.guest.node == "pve3"
+        assert lab.targets == {}
         await lab.provd("host unfinished pve3 --dismiss replication_100")
         assert "may have the only copy of these guests" in await lab.provd("preflight pve2", status=3)
 
@@ -360,7 +364,8 @@ async def test_after_a_failed_restore_the_jobs_come_back_with_the_node(tmp_path)
         assert lab.targets == {}
         await lab.world.power_on_node(lab.machine)
         await lab.until_nothing_is_left()
-        assert (lab.data, lab.targets) == ("newest", {"pve1": True, "pve2": True})
+        assert lab.data == "newest"
+        assert lab.targets == {"pve1": True, "pve2": True}
 
 
 async def test_an_idle_disk_is_kept_with_the_others_and_a_cloud_init_drive_stops_no_job(tmp_path):

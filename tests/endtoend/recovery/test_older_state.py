@@ -61,9 +61,11 @@ async def test_an_older_state_writes_nothing_and_recovers_the_newer_one_from_the
     await world.start()
     assert (await until(world, lambda now: now["outdated"]))["newer_copies"] == [str(nas)]
     await world.call("POST", f"{PATH}/copies", expect=409)
-    assert (set(nas.iterdir()), copies_on(world, "pve1")) == (newer, [])
+    assert set(nas.iterdir()) == newer
+    assert copies_on(world, "pve1") == []
     status = await provd("status", config=world.lab.configuration)
-    assert (status.status, status.out.count("older state")) == (3, 1)
+    assert status.status == 3
+    assert status.out.count("older state") == 1
     assert "Recovery" in (await world.call("GET", "/api/readiness"))["message"]
 
     (tmp_path / "key").write_text(key)

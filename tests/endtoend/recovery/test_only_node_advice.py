@@ -41,7 +41,8 @@ def write(world, data):
 
 
 async def check_whole(world, path, data):
-    assert (world.node_states(), running(world)) == ({"pve2": True}, {101})
+    assert world.node_states() == {"pve2": True}
+    assert running(world) == {101}
     assert contents.read(world.cluster.read(), "pve2", VOLUME) == data
     assert (await world.call("GET", f"{path}/leftovers"))["leftovers"] == []
 
@@ -84,7 +85,8 @@ async def test_it_goes_back_and_moves_with_its_guest_even_with_the_option_cluste
             await world.call("POST", f"{path}/replace", {"onto": manual_install}, expect=202)
         )
 
-        assert (over["outcome"], over["detail"]) == ("done", ""), await world.messages(over)
+        assert over["outcome"] == "done", await world.messages(over)
+        assert over["detail"] == "", await world.messages(over)
         await check_whole(world, path, "newer than the backup")
         assert (await world.host(host))["options"].get("cluster") is None
 
@@ -107,7 +109,8 @@ async def test_it_is_rebuilt_with_its_guest_after_a_failed_network_boot(tmp_path
         await until(lambda: world.rows("SELECT 1 FROM activity WHERE event = 'host.old_system_booted'"))
         await follow(world, "operation", "cancel", str(started["id"]), "--yes")
         await until(lambda: world.rows("SELECT 1 FROM operations WHERE kind = 'repair' AND outcome NOTNULL"))
-        assert ((await world.host(host))["state"], machine.wipes()) == ("failed", 0)
+        assert (await world.host(host))["state"] == "failed"
+        assert machine.wipes() == 0
         await world.call("POST", f"{path}/ready")
         await check_whole(world, path, "first")
 
@@ -116,7 +119,8 @@ async def test_it_is_rebuilt_with_its_guest_after_a_failed_network_boot(tmp_path
             state.ha_resources.append(HaResource(sid="ct:101", node="pve2"))
         write_file(broken.with_name("restart_only_node"), "fail before")
         over = await world.until_over(json.loads(await follow(world, *rebuild, "-y", "-o", "json")))
-        assert (faults.CAUSE in over["cause"], machine.wipes()) == (True, 0), await world.messages(over)
+        assert faults.CAUSE in over["cause"], await world.messages(over)
+        assert machine.wipes() == 0, await world.messages(over)
         await check_whole(world, path, "first")
         assert [one.state for one in world.cluster.read().ha_resources] == ["started"]
 
@@ -129,9 +133,9 @@ async def test_it_is_rebuilt_with_its_guest_after_a_failed_network_boot(tmp_path
         await world.start()
         over = await world.until_over(started)
 
-        assert (over["outcome"], over["detail"], machine.wipes()) == ("done", "", 1), await world.messages(
-            over
-        )
+        assert over["outcome"] == "done", await world.messages(over)
+        assert over["detail"] == "", await world.messages(over)
+        assert machine.wipes() == 1, await world.messages(over)
         await check_whole(world, path, "second")
         assert (world.cluster.pve / "priv/storage/nas.pw").read_text() == "a new password"
 
@@ -174,7 +178,8 @@ async def test_the_advised_commands_allow_its_erasure(unconnected):
     disconnect, forget, erase = commands(await check())
     removal = "host remove pve2 --cluster remove --erase -y"
     said = " ".join((await provd(*removal.split(), config=world.lab.configuration)).err.split())
-    assert ((await check())["advice"] in said, "lose its quorum" in said) == (True, False), said
+    assert (await check())["advice"] in said, said
+    assert "lose its quorum" not in said, said
     await follow(world, *disconnect, "-y")
     await follow(world, *forget)
     assert (await check())["result"] == "ok"
@@ -188,10 +193,8 @@ async def test_maintenance_and_schedule_speak_of_guests_and_not_of_quorum(tmp_pa
 
         line = "cluster schedule set every sunday --between 02:00-05:00 --restart-guests"
         saved = await provd(*line.split(), config=world.lab.configuration)
-        assert (saved.status, "guests cannot migrate" in (await world.client.get("/updates")).text) == (
-            0,
-            True,
-        )
+        assert saved.status == 0
+        assert "guests cannot migrate" in (await world.client.get("/updates")).text
         shut_down, no_restart = commands({"advice": saved.err})
         for command in (shut_down, no_restart):
             assert json.loads(await follow(world, *command, "-o", "json"))["warning"] is None

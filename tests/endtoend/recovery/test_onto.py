@@ -63,7 +63,8 @@ async def test_a_node_of_three_gets_its_guest_at_once_and_its_packages_later(tmp
         await world.restart_killed()
         over = await world.until_over(operation)
         assert over["outcome"] == "done", over["detail"]
-        assert (running(world), set(world.node_states().values())) == ({101}, {True})
+        assert running(world) == {101}
+        assert set(world.node_states().values()) == {True}
         taken = [name for (name,) in world.rows("SELECT name FROM steps WHERE planned ORDER BY position")]
         assert taken.index("restore_guests") < taken.index("restore_packages")
         assert set(world.rows("SELECT step FROM leftovers")) == {("match_versions",), ("await_internet",)}
@@ -79,7 +80,8 @@ async def test_a_node_of_three_gets_its_guest_at_once_and_its_packages_later(tmp
             lambda: world.call("GET", "/api/operations"), lambda it: len(it["operations"]) == 2
         )
         assert (await world.until_over(listed["operations"][0]))["outcome"] == "done"
-        assert (versions.installed(machine.root), world.rows("SELECT step FROM leftovers")) == (NEWER, [])
+        assert versions.installed(machine.root) == NEWER
+        assert world.rows("SELECT step FROM leftovers") == []
         for file in (world.log, *world.database.parent.glob(f"{world.database.name}*")):
             assert manual_install["password"].encode() not in file.read_bytes()
 
@@ -127,7 +129,9 @@ async def test_a_spare_provd_brings_back_the_only_node_and_its_name_server(uncon
     assert done.status == 0, done
     over = await world.until_over(json.loads(done.out))
     assert over["outcome"] == "done", over["detail"]
-    assert (world.node_states(), running(world), world.hostname(new)) == ({"pve2": True}, {153}, "pve2")
+    assert world.node_states() == {"pve2": True}
+    assert running(world) == {153}
+    assert world.hostname(new) == "pve2"
     assert world.rows("SELECT mac, ip FROM hosts") == [(new.mac, old.ip)]
     assert not (new.root / FAILED_FETCHES).exists()
 
@@ -176,5 +180,7 @@ async def test_a_broken_attempt_is_no_dead_end(tmp_path, monkeypatch):
         assert await attempt("adapt_name", "cancel after") == (False, False)
         assert await attempt("adapt_cards", "fail before") == (True, True)
         over = await world.until_over(await post(world, host, "rejoin"))
-        assert (over["outcome"], over["detail"]) == ("done", "")
-        assert (world.node_states(), new.wipes()) == ({"pve1": True, "pve2": True}, 1)
+        assert over["outcome"] == "done"
+        assert over["detail"] == ""
+        assert world.node_states() == {"pve1": True, "pve2": True}
+        assert new.wipes() == 1

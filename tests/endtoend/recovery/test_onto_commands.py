@@ -55,7 +55,9 @@ async def test_the_sheets_lead_to_a_new_node_and_to_a_replacement(tmp_path, monk
 
         await world.call("POST", f"/api/hosts/{host['id']}/snapshots")
         running = await run("replace", "pve2", "--dry-run")
-        assert (running.status, running.out, "online" in running.err) == (3, "", True)
+        assert running.status == 3
+        assert running.out == ""
+        assert "online" in running.err
         await destroy(world, machine)
         mistyped = await run(
             "replace", "pve2", "--onto", new.ip, *login(await world.with_fingerprint(manual_install))
@@ -65,11 +67,13 @@ async def test_the_sheets_lead_to_a_new_node_and_to_a_replacement(tmp_path, monk
         plan = await run("replace", "pve2", "--dry-run")
         assert " ".join(command) in plan.out
         too_early = await run(*command)
-        assert (too_early.status, "`provd host sheet pve2`" in too_early.err) == (2, True)
+        assert too_early.status == 2
+        assert "`provd host sheet pve2`" in too_early.err
 
         manual_install = await world.install_by_hand(machine, "pve2")
         unconfirmed = await run(*command, "--old-system-is-off", *login(manual_install)[:-2])
-        assert (unconfirmed.status, manual_install["fingerprint"] in unconfirmed.err) == (2, True)
+        assert unconfirmed.status == 2
+        assert manual_install["fingerprint"] in unconfirmed.err
         started = await run(*command, "--old-system-is-off", *login(manual_install), "-o", "json")
         assert started.status == 0, started.err
         assert json.loads(started.out)["kind"] == "replacement"

@@ -111,7 +111,8 @@ async def test_an_outdated_record_changes_no_job_that_is_back(tmp_path, disabled
         await start_replica()
         await world.when(partial(checks_of_jobs, world), partial(ne, await checks_of_jobs(world)))
         assert not knows_it or (await world.call("GET", "/api/recovery"))["outdated"]
-        assert (lab.targets, world.rows(REMOVALS)) == (before, [(1,)])
+        assert lab.targets == before
+        assert world.rows(REMOVALS) == [(1,)]
 
 
 async def test_a_restart_after_the_return_of_the_node_removes_no_job_again(tmp_path):
@@ -125,7 +126,8 @@ async def test_a_restart_after_the_return_of_the_node_removes_no_job_again(tmp_p
         await world.start()
         await world.when(partial(checks_of_jobs, world), partial(ne, await checks_of_jobs(world)))
         await lab.until_nothing_is_left()
-        assert (lab.targets, world.rows(REMOVALS)) == ({"pve1": True, "pve3": True}, [(1,)])
+        assert lab.targets == {"pve1": True, "pve3": True}
+        assert world.rows(REMOVALS) == [(1,)]
         assert undo_files(lab) == []
 
 
@@ -230,7 +232,8 @@ async def test_the_printed_commands_start_the_replica_of_provd_and_keep_its_newe
                 await trio.run_process(["sh", "-c", command])
             else:
                 assert lab.type(command, "pve2") == 0
-        assert (lab.guest.node, lab.guest.status) == ("pve2", "running")
+        assert lab.guest.node == "pve2"
+        assert lab.guest.status == "running"
         await lab.world.power_on_node(lab.machine)
         assert [lab.type(line) for line in ("pct shutdown 100", "pct migrate 100 pve3")] == [0, 0]
         assert contents.read(cluster.read(), "pve3", volume) == "newest"

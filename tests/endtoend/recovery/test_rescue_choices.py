@@ -21,7 +21,9 @@ async def test_a_guest_comes_from_a_backup_that_only_one_survivor_has(tmp_path):
         with faulty(world.nodes["pve2"].root, "pvesh", "*extractconfig*", "exit 1"):
             plan = await world.call("POST", "/api/hosts/1/rescue?dry_run=true", {})
         [row] = (one for one in plan["guests"] if one["vmid"] == 120)
-        assert (row["verdict"], row["backup"], row["targets"]) == ("needs_consent", BACKUP, ["pve2"])
+        assert row["verdict"] == "needs_consent"
+        assert row["backup"] == BACKUP
+        assert row["targets"] == ["pve2"]
         body = {"guests": [{"vmid": 120, "action": "rescue"}], "old_system_is_off": True}
         assert "without dev0" in (await world.call("POST", PATH, body, expect=409))["detail"]
         with faulty(world.nodes["pve2"].root, "flock", "'-w 30 9'", "exit 1"):
@@ -31,5 +33,7 @@ async def test_a_guest_comes_from_a_backup_that_only_one_survivor_has(tmp_path):
             ended = await order(world, 120, "rescue", without=["dev0"])
         assert ended["outcome"] == "done", ended["cause"]
         moved = guest(world, 120)
-        assert (moved.node, moved.status, "dev0" in moved.config) == ("pve2", "running", False)
+        assert moved.node == "pve2"
+        assert moved.status == "running"
+        assert "dev0" not in moved.config
         assert guest(world, 100).node == "pve3"

@@ -25,7 +25,8 @@ async def test_the_votes_are_lowered_again_after_a_restart_and_for_the_replaceme
         for only in consents:
             assert await rescue(only) == (3, False)
         assert await rescue(*consents) == (0, True)
-        assert (guest(world, 100).node, guest(world, 100).status) == ("pve1", "running")
+        assert guest(world, 100).node == "pve1"
+        assert guest(world, 100).status == "running"
         assert await rescue("--old-system-is-off") == (0, True)
 
         await world.node_down("pve1")
@@ -36,4 +37,5 @@ async def test_the_votes_are_lowered_again_after_a_restart_and_for_the_replaceme
         machine.replace_disk("nvme0n1", serial="NEWDISK1")
         operation = await world.call("POST", "/api/hosts/1/replace", {"old_system_is_off": True}, expect=202)
         assert (await install(world, host, machine, operation))["outcome"] == "done"
-        assert (world.node_states(), guest(world, 100).node) == ({"pve1": True, "pve2": True}, "pve1")
+        assert world.node_states() == {"pve1": True, "pve2": True}
+        assert guest(world, 100).node == "pve1"

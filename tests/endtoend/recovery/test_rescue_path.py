@@ -131,7 +131,8 @@ async def test_a_failed_restore_says_how_to_enable_ha_again(tmp_path):
             assert run_program(world.nodes["pve1"].root, *command.split()) == 0
         state = world.cluster.read()
         assert state.ha_resources[0].state == "started"
-        assert (running(world), guest(world, 100).node) == ({100}, "pve3")
+        assert running(world) == {100}
+        assert guest(world, 100).node == "pve3"
 
 
 async def test_a_rescue_that_resumes_much_later_needs_the_word_again(tmp_path):
@@ -146,7 +147,8 @@ async def test_a_rescue_that_resumes_much_later_needs_the_word_again(tmp_path):
         assert (await world.until_over(first))["outcome"] == "failed"
         assert [guest(world, vmid).node for vmid in (100, 101)] == ["pve1", "pve3"]
         assert (await world.until_over(await rescue(world, {101: "pve2"})))["outcome"] == "done"
-        assert (running(world), guest(world, 101).node) == ({100, 101}, "pve2")
+        assert running(world) == {100, 101}
+        assert guest(world, 101).node == "pve2"
 
 
 async def test_a_bind_mount_is_kept_as_soon_as_the_target_mounts_its_share(tmp_path):
@@ -177,4 +179,6 @@ async def test_a_bind_mount_is_kept_as_soon_as_the_target_mounts_its_share(tmp_p
         assert await losses() == []
         assert (await world.until_over(await rescue(world, {100: "pve2"})))["outcome"] == "done"
         rescued = guest(world, 100)
-        assert (rescued.node, rescued.status, rescued.config["mp0"]) == ("pve2", "running", films)
+        assert rescued.node == "pve2"
+        assert rescued.status == "running"
+        assert rescued.config["mp0"] == films

@@ -61,7 +61,8 @@ async def test_a_rescue_ends_when_its_target_dies_and_can_be_continued(tmp_path,
             await at_console(world, (await advised(world))[0])
         ended = await world.until_over(await rescue(world, {100: "pve1"}))
         assert ended["outcome"] == "done", ended["cause"]
-        assert (running(world), guest(world, 100).node) == ({100}, "pve1")
+        assert running(world) == {100}
+        assert guest(world, 100).node == "pve1"
         assert unfinished.SETTLE_RESCUE.name not in await unfinished_work(world)
         assert not list(world.cluster.pve.glob("nodes/*/*/*.restoring"))
 
@@ -86,6 +87,8 @@ async def test_the_advice_leads_to_a_rescue_if_the_qdevice_has_died_with_the_nod
         with faulty(world.nodes["pve1"].root, "bash", "*/dev/tcp/*", "exit 0"):
             ended = await world.until_over(await world.call("POST", "/api/hosts/1/rescue", body, expect=202))
         assert ended["outcome"] == "done", ended["cause"]
-        assert (guest(world, 100).node, world.cluster.read().online_votes) == ("pve1", 3)
+        assert guest(world, 100).node == "pve1"
+        assert world.cluster.read().online_votes == 3
         await at_console(world, afterwards)
-        assert (world.cluster.read().quorate, world.cluster.read().online_votes) == (True, 2)
+        assert world.cluster.read().quorate is True
+        assert world.cluster.read().online_votes == 2

@@ -81,4 +81,5 @@ async def test_the_stub_of_a_failed_restore_does_not_pass_for_the_vm_on_93(tmp_p
         await order(world, 120, "rescue")
         assert await world.verdict() == []
         rescued = guest(world, 120)
-        assert (rescued.status, sorted(contents.named(rescued))) == ("running", ["scsi0", "scsi1"])
+        assert rescued.status == "running"
+        assert sorted(contents.named(rescued)) == ["scsi0", "scsi1"]

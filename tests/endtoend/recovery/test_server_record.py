@@ -54,6 +54,7 @@ async def test_a_backup_server_is_recorded_warned_of_and_corrected(tmp_path):
 
         for field, body in (("storage", {}), ("storage", {"storage": "x"}), ("address", {"address": "-f"})):
             refused = await world.client.post(f"{PATH}/139", json={"role": "storage", **body})
-            assert (refused.is_client_error, refused.json()["field"]) == (True, field)
+            assert refused.is_client_error is True
+            assert refused.json()["field"] == field
         assert (await world.client.post(f"{PATH}/999", json={"role": "gateway"})).status_code == 404
         assert (await world.client.delete(f"{PATH}/139")).status_code == 404

@@ -70,7 +70,8 @@ async def test_the_newer_data_of_a_node_that_was_dead_outlives_each_operation(tm
             partial(world.call, "GET", f"{THREE}/leftovers"), lambda found: not found["leftovers"]
         )
         await run(world, f"{TWO}/maintenance")
-        assert (guest(world, 103).node, data_on(world, "pve3")) == ("pve3", f"data of {DISK}")
+        assert guest(world, 103).node == "pve3"
+        assert data_on(world, "pve3") == f"data of {DISK}"
         assert "newer" in [volume.data for volume in world.cluster.read().volumes.values()]
 
 
@@ -88,13 +89,15 @@ async def test_the_replica_of_a_job_that_the_owner_has_disabled_outlives_each_op
         forced = await world.call("POST", f"{THREE}/rebuild", {"force": "pve3", "drain": True}, expect=409)
         assert "if HA migrated the guest there" in forced["detail"]
         await run(world, f"{THREE}/update", SHUT_DOWN)
-        assert (data_on(world, "pve2"), guest(world, 103).status) == ("kept", "running")
+        assert data_on(world, "pve2") == "kept"
+        assert guest(world, 103).status == "running"
 
         with world.cluster.edit() as state:
             state.ha_resources.clear()
         discard(world, three, refusal["detail"])
         await run(world, f"{THREE}/maintenance")
-        assert (guest(world, 103).node, data_on(world, "pve2")) == ("pve2", f"data of {DISK}")
+        assert guest(world, 103).node == "pve2"
+        assert data_on(world, "pve2") == f"data of {DISK}"
 
 
 async def test_ha_does_not_move_a_guest_along_a_job_that_is_disabled_after_the_checks(tmp_path):
@@ -113,7 +116,8 @@ async def test_ha_does_not_move_a_guest_along_a_job_that_is_disabled_after_the_c
             state.replication[0].disable = True
             state.tasks = []
         over = await world.until_over(operation)
-        assert (over["outcome"], data_on(world, "pve1")) == ("failed", "kept")
+        assert over["outcome"] == "failed"
+        assert data_on(world, "pve1") == "kept"
 
         discard(world, three, " ".join(over["advice"]))
         async with held(
@@ -126,8 +130,10 @@ async def test_ha_does_not_move_a_guest_along_a_job_that_is_disabled_after_the_c
         assert (await world.until_over(operation))["outcome"] == "done"
         write(world, "pve3", "kept")
         over = await world.until_over(await world.call("DELETE", f"{THREE}/maintenance", expect=202))
-        assert (over["outcome"], world.cluster.read().ha_maintenance) == ("failed", ["pve3"])
-        assert (guest(world, 103).node, data_on(world, "pve3")) == ("pve1", "kept")
+        assert over["outcome"] == "failed"
+        assert world.cluster.read().ha_maintenance == ["pve3"]
+        assert guest(world, 103).node == "pve1"
+        assert data_on(world, "pve3") == "kept"
         discard(world, three, over["detail"])
         await world.until_over(await world.call("DELETE", f"{THREE}/maintenance", expect=202))
         assert guest(world, 103).node == "pve3"
@@ -149,7 +155,8 @@ async def test_ha_may_prefer_the_dead_node_because_no_job_points_there(tmp_path)
         prefer_pve3(world, "disabled", failback=True)
         await actions(world)
         assert (await order(world, 103, "replica"))["outcome"] == "done"
-        assert (guest(world, 103).status, world.cluster.read().replication) == ("running", [])
+        assert guest(world, 103).status == "running"
+        assert world.cluster.read().replication == []
         operation = await world.call("POST", f"{THREE}/replace", {"old_system_is_off": True}, expect=202)
         assert (await install(world, host, three, operation))["outcome"] == "done"
         assert [(job.target, job.disable) for job in world.cluster.read().replication] == [("pve3", False)]

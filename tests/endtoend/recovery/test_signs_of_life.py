@@ -45,7 +45,8 @@ async def test_a_rescue_takes_no_guest_from_a_node_that_has_run_again(tmp_path, 
             if browser_errors != "provd":
                 await world.start()
         ended = await world.until_over(operation)
-        assert (world.cluster.read().left_running, guest(world, 101).node) == ([], "pve3")
+        assert world.cluster.read().left_running == []
+        assert guest(world, 101).node == "pve3"
         assert "pve3 has run since this operation began" in ended["cause"]
 
         await reconnect(machine)
@@ -53,7 +54,9 @@ async def test_a_rescue_takes_no_guest_from_a_node_that_has_run_again(tmp_path, 
         await world.power_off(machine)
         _, again = re.findall(r"`provd (.*?)`", " ".join(ended["advice"]))
         asked = await at_terminal(*again.split(), "--wait", answers=["y"], config=world.lab.configuration)
-        assert (asked.status, "Is pve3 off" in asked.out, running(world)) == (0, True, {100, 101})
+        assert asked.status == 0
+        assert "Is pve3 off" in asked.out
+        assert running(world) == {100, 101}
 
 
 @pytest.mark.parametrize("keeps", ["the backup", "the old disk"])
@@ -71,7 +74,8 @@ async def test_a_guest_stays_off_if_its_node_returns_during_the_restore(tmp_path
             await restoring()
             await world.power_on_node(machine)
         ended = await world.until_over(operation)
-        assert (ended["outcome"], running(world)) == ("failed", {101})
+        assert ended["outcome"] == "failed"
+        assert running(world) == {101}
         progress = await world.call("GET", f"/api/operations/{operation['id']}/progress")
         assert [row["stage"] for row in progress["guests"]] == ["failed", "stays"]
         assert "are done" not in ended["cause"]

@@ -13,10 +13,12 @@ async def test_starting_a_guest_that_runs_is_a_success(tmp_path):
         await run(world, "/api/hosts/1/guests", {"guests": orders, "old_system_is_off": True})
         guests = partial(provd, "host", "guests", "pve3", "--wait", config=world.lab.configuration)
         assert (await guests("--start", "153")).status == 0
-        assert (153 in running(world), world.cluster.read().starts) == (True, [153])
+        assert 153 in running(world)
+        assert world.cluster.read().starts == [153]
 
         with world.cluster.edit() as state:
             state.guests[1].status = "stopped"
         for unlisted in ("153", "999"):
             refused = await guests("--start", unlisted)
-            assert (refused.status, "not on the list" in refused.err) == (1, True)
+            assert refused.status == 1
+            assert "not on the list" in refused.err

@@ -117,7 +117,8 @@ async def test_a_job_that_has_turned_is_found_without_quorum(tmp_path):
         await lab.world.node_down("pve1")
         await lab.world.start()
         advice = await until_health(lab, lambda text: "Leave pve3 off if VM 100" in text)
-        assert ("Start pve3" in advice, "Otherwise you can start pve1" in advice) == (False, True)
+        assert "Start pve3" not in advice
+        assert "Otherwise you can start pve1" in advice
         refused = await provd("host", "rescue", "pve3", "--dry-run", config=lab.world.lab.configuration)
         assert MAY_STAY_OFF in refused.err
         assert "Leave pve3 off" in await lab.provd("status", status=3)
@@ -152,7 +153,8 @@ async def test_jobs_that_provd_cannot_check_are_left_to_the_owner(tmp_path, monk
         await lab.world.start()
         notification = await lab.until_notified()
         for text in (notification, await lab.provd("status")):
-            assert ("not checked the replication to pve3" in text, "Start pve3" in text) == (True, False)
+            assert "not checked the replication to pve3" in text
+            assert "Start pve3" not in text
         [job] = [job for job in lab.world.cluster.read().replication if job.target == "pve3"]
         assert lab.type(re.search("`(pvesr delete .*?)`", notification)[1].replace("JOBID", job.id)) == 0
         await until_health(lab, lambda text: "not checked the replication" not in text)

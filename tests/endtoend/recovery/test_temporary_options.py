@@ -98,8 +98,10 @@ async def test_a_bind_mount_does_not_stay_shared_if_the_source_of_a_return_dies(
             assert guest(world, 100).config["mp0"] == f"{films},shared=1"
             await world.node_down("pve2")
         over = await world.until_over(operation)
-        assert (over["outcome"], "Try again when pve2 answers" in over["detail"]) == ("failed", True)
+        assert over["outcome"] == "failed"
+        assert "Try again when pve2 answers" in over["detail"]
         await world.node_up("pve2")
         await run(world, f"{HOST}/return")
-        assert (guest(world, 100).node, guest(world, 100).config["mp0"]) == ("pve3", films)
+        assert guest(world, 100).node == "pve3"
+        assert guest(world, 100).config["mp0"] == films
         assert await unfinished_work(world) == []

@@ -31,7 +31,8 @@ async def test_the_command_proves_a_mirror_and_leaves_nothing(bench):
     nodes = bench.world.node_states()
     assert "provd selftest pve3" in (await first_use(bench))["advice"]
     unconfirmed = await bench.command("selftest", "pve3")
-    assert (unconfirmed.status, bench.hypervisor.started) == (2, [])
+    assert unconfirmed.status == 2
+    assert bench.hypervisor.started == []
 
     ended = await bench.command("selftest", "pve3", "--yes")
 
@@ -42,11 +43,15 @@ async def test_the_command_proves_a_mirror_and_leaves_nothing(bench):
     assert "inspection" in proven
     # The simulated firmware asks for its script directly.
     for part in ("proxy DHCP", "real firmware", "drivers", "power control", "the join"):
-        assert (part in proven, part in unproven) == (False, True)
-    assert (bench.guests, bench.world.node_states(), bench.node.wipes()) == ([], nodes, 0)
+        assert part not in proven
+        assert part in unproven
+    assert bench.guests == []
+    assert bench.world.node_states() == nodes
+    assert bench.node.wipes() == 0
     assert bench.world.rows("SELECT hostname FROM hosts UNION ALL SELECT mac FROM sightings") == [("pve3",)]
     assert not list(bench.node.root.glob("run/provd*"))
-    assert ((await bench.image())["proven_by"], await first_use(bench)) == (1, None)
+    assert (await bench.image())["proven_by"] == 1
+    assert await first_use(bench) is None
 
 
 @pytest.mark.parametrize(
@@ -101,13 +106,15 @@ async def test_the_machine_gets_nothing_of_a_real_host(bench):
         assert host["hostname"] not in (await world.client.get(path)).raise_for_status().text
     for method, action in (("PATCH", ""), ("POST", "/power"), ("PUT", "/protection"), ("DELETE", "")):
         refused = await world.client.request(method, f"/api/hosts/{host['id']}{action}", json={})
-        assert (refused.status_code, "test installation 1" in refused.text) == (409, True)
+        assert refused.status_code == 409
+        assert "test installation 1" in refused.text
     assert (await world.client.get(f"/hosts/{host['id']}")).headers["location"] == "/ops/1"
     assert (await bench.check())["other test"]["result"] == "blocked"
 
     await world.call("POST", "/api/operations/1/cancel")
     assert "host.power" not in await world.events(operation)
-    assert (bench.guests, world.rows("SELECT * FROM registrations")) == ([], [])
+    assert bench.guests == []
+    assert world.rows("SELECT * FROM registrations") == []
 
 
 async def test_a_broken_installer_fails_with_step_and_cause(bench):
@@ -117,14 +124,17 @@ async def test_a_broken_installer_fails_with_step_and_cause(bench):
     ended = await bench.command("selftest", "--yes", "--output", "json")
 
     over = json.loads(ended.out)
-    assert (ended.status, over["selftest"]["proven"], bench.guests) == (1, [], [])
+    assert ended.status == 1
+    assert over["selftest"]["proven"] == []
+    assert bench.guests == []
     assert "unable to partition harddisk" in over["cause"]
     assert "Install the system" in over["evidence"][0]
     assert over["advice"][0].startswith("Usual causes")
     assert "rebuild" not in over["detail"].lower()
     assert (await bench.image())["proven_by"] is None
     report = (await bench.command("report", over["hostname"], "--output", "-")).out
-    assert ("Missing" in report, over["selftest"]["mac"] in report) == (False, True)
+    assert "Missing" not in report
+    assert over["selftest"]["mac"] in report
 
 
 async def test_a_machine_that_never_boots_names_the_network(bench):
@@ -132,7 +142,8 @@ async def test_a_machine_that_never_boots_names_the_network(bench):
     await bench.start()
     bench.with_fault(never_powers_on=True)
     over, _ = await bench.run()
-    assert (over["outcome"], bench.guests) == ("failed", [])
+    assert over["outcome"] == "failed"
+    assert bench.guests == []
     assert "VLAN" in over["advice"][0]
 
 
@@ -146,7 +157,8 @@ async def test_a_changed_data_disk_blocks_the_image_until_a_test_passes(bench):
     assert (await bench.run())[0]["outcome"] == "done"
     bench.hypervisor.prepare = damage
     over, result = await bench.run()
-    assert (over["cause"], result["proven"]) == ("The installation has changed the data disk.", [])
+    assert over["cause"] == "The installation has changed the data disk."
+    assert result["proven"] == []
     assert (await bench.image())["proven_by"] is None
     assert "Retry" not in over["detail"]
     new = await bench.world.register(machine := bench.world.machine(5))
@@ -164,10 +176,8 @@ async def test_a_data_disk_that_cannot_be_read_is_no_success(bench):
     await bench.start()
     bench.hypervisor.prepare = lambda machine: setattr(machine, "before_pveproxy", trio.lowlevel.checkpoint)
     over, _ = await bench.run()
-    assert (over["outcome"], over["cause"]) == (
-        "failed",
-        "provd could not read from the new system: the data disk.",
-    )
+    assert over["outcome"] == "failed"
+    assert over["cause"] == "provd could not read from the new system: the data disk."
     assert (await bench.image())["proven_by"] is None
 
 
@@ -190,7 +200,8 @@ async def test_another_machine_with_its_mac_gets_no_answer_file(bench):
     await bench.start()
     bench.hypervisor.prepare = impersonate
     over, _ = await bench.run()
-    assert (over["outcome"], "another machine" in over["cause"]) == ("failed", True)
+    assert over["outcome"] == "failed"
+    assert "another machine" in over["cause"]
     assert bench.world.rows("SELECT answered_at FROM operations") == [(None,)]
 
 
@@ -204,14 +215,16 @@ async def test_a_dead_node_can_be_the_model(bench):
     await bench.start()
     await bench.world.register(bench.world.machine(4), hostname="pve4", options=MIRROR)
     checks = await bench.check(like="pve4")
-    assert (checks["layout"]["result"], "zfs raid1" in checks["layout"]["message"]) == ("warning", True)
+    assert checks["layout"]["result"] == "warning"
+    assert "zfs raid1" in checks["layout"]["message"]
     assert checks["node"]["message"].startswith("pve3 can")
 
 
 async def test_blocked_and_wrong_requests_start_nothing(bench):
     await bench.start(memory=6 << 30)
     blocked = await bench.command("selftest", "--yes")
-    assert (blocked.status, "of memory" in blocked.err) == (3, True)
+    assert blocked.status == 3
+    assert "of memory" in blocked.err
     refused = await bench.world.call("POST", "/api/selftests", {}, expect=409)
     assert [check["name"] for check in refused["checks"]] == ["memory"]
     for request, status in (
@@ -228,7 +241,8 @@ async def test_blocked_and_wrong_requests_start_nothing(bench):
     assert (await bench.check(node="pve3"))["node"]["message"] == "pve3 is in maintenance."
     bench.world.set_faults(peer_no_quorum=True)
     assert list(await bench.check()) == ["cluster"]
-    assert (bench.guests, bench.world.rows("SELECT * FROM selftests")) == ([], [])
+    assert bench.guests == []
+    assert bench.world.rows("SELECT * FROM selftests") == []
 
 
 @pytest.mark.parametrize(("state", "cause"), [("stopped", "was stopped"), ("io-error", "may be full")])
@@ -241,7 +255,9 @@ async def test_a_machine_that_ends_fails_the_test_at_once(bench, state, cause):
     await bench.start()
     bench.hypervisor.prepare = end
     over, _ = await bench.run()
-    assert (cause in over["cause"], "Usual causes" in over["detail"], bench.guests) == (True, False, [])
+    assert cause in over["cause"]
+    assert "Usual causes" not in over["detail"]
+    assert bench.guests == []
 
 
 @pytest.mark.parametrize(("secure_boot", "loader"), [(True, SHIM), (False, None)])

@@ -16,7 +16,9 @@ async def kept(bench):
     await bench.start()
     bench.with_fault(write_error=True)
     over, result = await bench.run(keep_minutes=60)
-    assert (over["outcome"], result["machine_exists"], bool(result["keep_until"])) == ("failed", True, True)
+    assert over["outcome"] == "failed"
+    assert result["machine_exists"] is True
+    assert result["keep_until"]
     assert result["machine"] in over["evidence"]
     return result
 
@@ -42,7 +44,8 @@ async def test_the_command_destroys_a_machine_that_has_moved(bench, kept):
         state.guests.append(Guest(vmid=100, node="pve1"))
     assert (await bench.check())["other test"]["result"] == "warning"
     ended = await bench.command("selftest", "--destroy")
-    assert (ended.status, "on pve1" in ended.out) == (0, True), ended.err
+    assert ended.status == 0, ended.err
+    assert "on pve1" in ended.out, ended.err
     assert [guest.vmid for guest in bench.guests] == [100]
 
 
@@ -83,7 +86,9 @@ async def test_disks_that_stay_are_named(bench):
     await bench.start()
     bench.world.set_faults(volumes_busy=True)
     over, result = await bench.run(keep_minutes=60)
-    assert (over["outcome"], result["machine_exists"], result["keep_until"]) == ("done", True, None)
+    assert over["outcome"] == "done"
+    assert result["machine_exists"] is True
+    assert result["keep_until"] is None
     assert f"local-lvm:vm-{result['vmid']}-disk-0" in over["detail"]
 
 
@@ -94,7 +99,8 @@ async def test_a_cancelled_test_keeps_nothing(bench):
     await bench.world.when(lambda: bench.world.call("GET", "/api/operations/1/progress"), boots)
     await destroy(bench, 409)
     await bench.world.call("POST", "/api/operations/1/cancel")
-    assert ((await bench.result(operation))["machine_exists"], bench.guests) == (False, [])
+    assert (await bench.result(operation))["machine_exists"] is False
+    assert bench.guests == []
 
 
 def boots(progress):
@@ -113,7 +119,8 @@ async def test_a_machine_that_somebody_has_destroyed_is_not_called_kept(bench):
     await bench.start()
     bench.hypervisor.prepare = destroy_by_hand
     over, result = await bench.run(keep_minutes=60)
-    assert ("was destroyed" in over["cause"], result["machine_exists"]) == (True, False)
+    assert "was destroyed" in over["cause"]
+    assert result["machine_exists"] is False
 
 
 async def test_of_two_simultaneous_tests_one_starts(bench):
@@ -126,7 +133,8 @@ async def test_of_two_simultaneous_tests_one_starts(bench):
     async with trio.open_nursery() as nursery:
         nursery.start_soon(begin)
         nursery.start_soon(begin)
-    assert (sorted(statuses), len(bench.world.rows("SELECT * FROM hosts"))) == ([202, 409], 2)
+    assert sorted(statuses) == [202, 409]
+    assert len(bench.world.rows("SELECT * FROM hosts")) == 2
 
 
 async def test_a_restored_database_pauses_its_test_and_names_machines_that_it_does_not_know(bench):
@@ -161,6 +169,8 @@ async def test_a_disconnection_does_not_forget_a_kept_machine(tmp_path):
         bench.with_fault(write_error=True)
         _, result = await bench.run(keep_minutes=60, like="pve3")
         refused = await bench.command("cluster", "disconnect", "--yes")
-        assert (refused.status, "selftest --destroy" in refused.err) == (1, True)
+        assert refused.status == 1
+        assert "selftest --destroy" in refused.err
         forced = await bench.command("cluster", "disconnect", "--yes", "--force")
-        assert (forced.status, str(result["vmid"]) in forced.out + forced.err) == (0, True)
+        assert forced.status == 0
+        assert str(result["vmid"]) in forced.out + forced.err

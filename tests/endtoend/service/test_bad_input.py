@@ -404,7 +404,8 @@ async def test_bad_requests_get_an_error_and_change_nothing(world: World, table:
             assert contents(world, "sightings") == before, bad.what
             assert (await anybody.get("/healthz")).json() == {"status": "ok", "problems": []}
         assert world.daemon is not None
-        assert (world.daemon.pid, world.daemon.poll()) == (target.pid, None)
+        assert world.daemon.pid == target.pid
+        assert world.daemon.poll() is None
         said = world.log.read_text()
         assert target.live not in said
         assert target.cookie not in said
@@ -460,7 +461,8 @@ async def test_hardware_names_are_escaped(world: World) -> None:
     machine = world.machine()
     machine.faults.hostile_strings = True
     host, over = await world.whole_rebuild(machine)
-    assert (host["state"], over["outcome"]) == ("ready", "done"), await world.messages(over)
+    assert host["state"] == "ready", await world.messages(over)
+    assert over["outcome"] == "done", await world.messages(over)
     assert machine.wipes() == 1
     link = re.search(r"/sign-in\?token=(\S+)", world.log.read_text())
     assert link is not None

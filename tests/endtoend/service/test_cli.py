@@ -44,14 +44,16 @@ async def test_version_and_help() -> None:
     for command in ("serve", "check-config", "sign-in", "token"):
         assert command in usage.out
     ended = await provd("token", "create")
-    assert (ended.status, ended.out) == (2, "")
+    assert ended.status == 2
+    assert ended.out == ""
     assert "Missing argument 'NAME'" in ended.err
 
 
 async def test_a_good_configuration_is_shown_without_its_secrets(lab: Lab) -> None:
     """check-config also prints the defaults."""
     shown = await provd("check-config", config=lab.configuration)
-    assert (shown.status, shown.err) == (0, "")
+    assert shown.status == 0
+    assert shown.err == ""
     assert "2 server types: gpu-node, nuc" in shown.out
     assert "join_fingerprint" in shown.out
     assert "timezone: UTC" in shown.out
@@ -78,7 +80,8 @@ async def test_an_invalid_configuration_is_reported(
 
     async def check(command: str) -> None:
         ended = await provd(command, config=lab.configuration)
-        assert (ended.status, ended.out) == (2, ""), command
+        assert ended.status == 2, command
+        assert ended.out == "", command
         assert all(word in ended.err for word in words), ended.err
         assert "Traceback" not in ended.err
 
@@ -129,7 +132,8 @@ async def test_tokens_are_created_and_revoked_without_a_restart(world: World) ->
     headers = {"Authorization": f"Bearer {token}"}
 
     again = await provd("token", "create", "laptop", config=config)
-    assert (again.status, again.out) == (1, "")
+    assert again.status == 1
+    assert again.out == ""
     assert again.err == "Error: The token 'laptop' already exists. Revoke it first or use another name\n"
 
     assert (await world.client.get("/api/hosts", headers=headers)).status_code == 200
@@ -142,7 +146,8 @@ async def test_tokens_are_created_and_revoked_without_a_restart(world: World) ->
     assert (await provd("token", "revoke", "laptop", config=config)).status == 0
     assert (await world.client.get("/api/hosts", headers=headers)).status_code == 401
     gone = await provd("token", "revoke", "laptop", config=config)
-    assert (gone.status, "There is no valid token laptop" in gone.err) == (1, True)
+    assert gone.status == 1
+    assert "There is no valid token laptop" in gone.err
     assert (await provd("token", "revoke", "environment", config=config)).status == 0
     await world.restart_killed()
     assert (await world.client.get("/api/hosts")).status_code == 401
@@ -173,7 +178,8 @@ async def test_sign_in_over_https(world: World) -> None:
         assert "Secure" in signed_in.headers["Set-Cookie"]
         await world.restart_killed()
         page = await browser.get(f"https://127.0.0.1:{port}/")
-        assert (page.status_code, "anna" in page.text) == (200, True)
+        assert page.status_code == 200
+        assert "anna" in page.text
 
 
 async def test_each_start_logs_a_sign_in_link_until_one_was_used(world: World) -> None:
@@ -215,7 +221,8 @@ async def test_files_created_by_root_belong_to_the_daemon(open_lab: Lab) -> None
     state = lab.directory / "state"
     os.chown(state, nobody.pw_uid, nobody.pw_gid)
     refused = await provd("serve", config=lab.configuration)
-    assert (refused.status, refused.out) == (1, "")
+    assert refused.status == 1
+    assert refused.out == ""
     assert "runuser -u nobody -- provd serve" in refused.err
     assert list(state.iterdir()) == []
     private = lab.directory / "of root"
@@ -227,5 +234,6 @@ async def test_files_created_by_root_belong_to_the_daemon(open_lab: Lab) -> None
     assert [file.name for file in private.iterdir()] == ["provd.db"]
     for unreadable in ("provisioning.yaml", "cluster-password"):
         checked = await provd_as(0, "check-config", PROVD_CONFIG=str(lab.configuration))
-        assert (checked.status, unreadable in checked.err) == (2, True), checked.err
+        assert checked.status == 2, checked.err
+        assert unreadable in checked.err, checked.err
         lab.configuration.chmod(0o644)

@@ -34,7 +34,8 @@ async def test_rebuild_a_host_and_wait(world: World) -> None:
     added = await run("host", "add", machine.mac, "--type", "nuc", "--serial", machine.serial, "-o", "json")
     assert json.loads(added.out)["hostname"] == "nuc1"
     unsure = await run("host", "rebuild", "nuc1")
-    assert (unsure.status, "Confirm it with --yes" in unsure.err) == (2, True)
+    assert unsure.status == 2
+    assert "Confirm it with --yes" in unsure.err
 
     leader, follower = pty.openpty()
     result = world.lab.directory / "out"
@@ -87,14 +88,17 @@ async def test_exit_codes(world: World) -> None:
     """Each kind of error has its own."""
     run = partial(provd, config=world.lab.configuration)
     down = await run("host", "list")
-    assert (down.status, "provd is not running" in down.err) == (4, True)
+    assert down.status == 4
+    assert "provd is not running" in down.err
     await world.start()
     await world.register(world.machine())
     wrong = await run("host", "show", "nuc7")
-    assert (wrong.status, wrong.err) == (1, "Error: Host nuc7 not found. Did you mean nuc1?\n")
+    assert wrong.status == 1
+    assert wrong.err == "Error: Host nuc7 not found. Did you mean nuc1?\n"
     assert (await run("host", "protect", "nuc1", "it has the photos")).status == 0
     blocked = await run("host", "rebuild", "nuc1", "--yes")
-    assert (blocked.status, "it has the photos" in blocked.err) == (3, True)
+    assert blocked.status == 3
+    assert "it has the photos" in blocked.err
     assert (await run("preflight", "nuc1")).status == 3
     assert (await run("host", "unprotect", "nuc1")).status == 0
     assert (await run("preflight", "nuc1")).status == 0
@@ -115,18 +119,17 @@ async def test_hosts_are_defined_in_a_file(world: World) -> None:
     # YAML 1.1 has a number that looks like this MAC address.
     one = "hosts:\n- mac: 52:54:00:12:34:56\n  server_type: nuc\n  options:\n    timezone: Asia/Tokyo\n"
     plan = await apply(one, "--dry-run")
-    assert (plan.status, plan.out.splitlines()) == (
-        5,
-        [
-            "HOST    SETTING           NOW  NEW",
-            "+ nuc1  hostname          -    nuc1",
-            "        mac               -    52:54:00:12:34:56",
-            "        server_type       -    nuc",
-            "        options.timezone  -    Asia/Tokyo",
-        ],
-    )
+    assert plan.status == 5
+    assert plan.out.splitlines() == [
+        "HOST    SETTING           NOW  NEW",
+        "+ nuc1  hostname          -    nuc1",
+        "        mac               -    52:54:00:12:34:56",
+        "        server_type       -    nuc",
+        "        options.timezone  -    Asia/Tokyo",
+    ]
     unsure = await apply(one)
-    assert (unsure.status, "Confirm it with --yes" in unsure.err) == (2, True)
+    assert unsure.status == 2
+    assert "Confirm it with --yes" in unsure.err
     assert "No hosts yet" in (await run("host", "list")).err
     assert (await apply(one, "--yes")).status == 0
     assert (await apply(one, "--dry-run")).status == 0
@@ -140,7 +143,8 @@ async def test_hosts_are_defined_in_a_file(world: World) -> None:
         ["7", "hosts[1].server_type"],
     ]
     impossible = await apply(one.replace("nuc", "tower"), "--yes")
-    assert (impossible.status, "server type 'tower' not found" in impossible.err) == (3, True)
+    assert impossible.status == 3
+    assert "server type 'tower' not found" in impossible.err
 
     assert (await run("export", str(file), "--yes")).status == 0
     exported = file.read_text()
@@ -156,7 +160,8 @@ async def test_other_users_are_told_how_to_get_access(world: World) -> None:
     await world.start()
     nobody = pwd.getpwnam("nobody").pw_uid
     refused = await provd_as(nobody, "status", PROVD_SERVER=str(world.lab.directory / "run" / NAME))
-    assert (refused.status, refused.out) == (4, "")
+    assert refused.status == 4
+    assert refused.out == ""
     assert "Use sudo, or join the group provd" in refused.err
 
 
@@ -168,9 +173,11 @@ async def test_images_are_uploaded(world: World) -> None:
     iso = make_iso(world.lab.directory / "a.iso")
     digest = sha256(iso.read_bytes()).hexdigest()
     wrong = await run("image", "import", str(iso), "--sha256", "0" * 64)
-    assert (wrong.status, "was expected" in wrong.err) == (1, True)
+    assert wrong.status == 1
+    assert "was expected" in wrong.err
     imported = await run("image", "import", str(iso), "--sha256", digest, "--name", "new", "--default")
-    assert (imported.status, imported.out) == (0, "Imported new as the default\n"), imported.err
+    assert imported.status == 0, imported.err
+    assert imported.out == "Imported new as the default\n", imported.err
     assert re.search(r"new +9\.2-1 .* default", (await run("image", "list")).out)
     assert (await run("image", "verify", "new")).out == "new is valid\n"
     assert (await run("image", "remove", "new", "--yes")).status == 0
@@ -190,13 +197,15 @@ async def test_boots_a_tool_once(world: World) -> None:
     assert re.search(r"memtest.bin +program", (await run("image", "list")).out)
 
     boot = await run("host", "boot-once", host["hostname"], "memtest.bin", "--arguments", "nosmp")
-    assert (boot.status, "boots memtest.bin at its next PXE boot" in boot.err) == (0, True), boot.err
+    assert boot.status == 0, boot.err
+    assert "boots memtest.bin at its next PXE boot" in boot.err, boot.err
     script = (await world.client.get(f"/ipxe/{machine.mac}")).text
     [base] = re.findall("(?m)^set base (.+)$", script)
     assert (await world.client.get(f"{base}/program")).content == kernel
     assert "set base" not in (await world.client.get(f"/ipxe/{machine.mac}")).text
     late = await run("host", "boot-once", host["hostname"], "--cancel")
-    assert (late.status, "tool is set for the next PXE boot" in late.err) == (1, True)
+    assert late.status == 1
+    assert "tool is set for the next PXE boot" in late.err
     assert (await run("image", "remove-tool", "memtest.bin", "--yes")).status == 0
 
 
@@ -209,7 +218,8 @@ async def test_login_from_another_machine(world: World) -> None:
     fingerprint = (await provd("sign-in", config=world.lab.configuration)).err.splitlines()[-1]
     elsewhere = partial(provd, XDG_CONFIG_HOME=str(world.lab.directory / "home"))
     refused = await elsewhere("login", url, "--fingerprint", "AA" * 32)
-    assert (refused.status, "does not match --fingerprint" in refused.err) == (1, True)
+    assert refused.status == 1
+    assert "does not match --fingerprint" in refused.err
 
     logins: list[Ended] = []
 
@@ -229,7 +239,8 @@ async def test_login_from_another_machine(world: World) -> None:
     assert codes[0] in logins[0].err
     assert (await elsewhere("host", "list")).status == 0
     forbidden = await elsewhere("token", "list")
-    assert (forbidden.status, "has the role view" in forbidden.err) == (1, True)
+    assert forbidden.status == 1
+    assert "has the role view" in forbidden.err
     assert (await elsewhere("logout")).status == 0
     tokens = (await world.call("GET", "/api/tokens"))["tokens"]
     assert [one["state"] for one in tokens if "@" in one["name"]] == ["revoked"]

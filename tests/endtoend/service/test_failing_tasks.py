@@ -54,7 +54,8 @@ async def test_failing_tasks_are_shown_and_the_rest_works(world, monkeypatch):
     job = await world.call("POST", "/api/images/downloads", download, expect=202)
     path = f"/api/images/jobs/{job['id']}"
     job = await world.when(partial(world.call, "GET", path), lambda now: now["state"] != "running")
-    assert (job["state"], job["detail"]) == ("failed", "internal error (RuntimeError)")
+    assert job["state"] == "failed"
+    assert job["detail"] == "internal error (RuntimeError)"
     assert not list((world.lab.directory / "state/images").glob(".fetched/*/source.json"))
 
     await world.register(world.machine(1))

@@ -43,9 +43,11 @@ async def test_a_restored_copy_does_not_erase_a_finished_host(world: World) -> N
     assert "No disk was touched" in cancelled.err
     assert (await world.operation(operation))["outcome"] == "cancelled"
     again = await provd("operation", "resume", str(operation["id"]), "--yes", config=config)
-    assert (again.status, again.err) == (1, f"Error: Operation {operation['id']} is not paused\n")
+    assert again.status == 1
+    assert again.err == f"Error: Operation {operation['id']} is not paused\n"
     again = await provd("operation", "cancel", str(operation["id"]), config=config)
-    assert (again.status, "has already ended" in again.err) == (1, True), "without a question"
+    assert again.status == 1, "without a question"
+    assert "has already ended" in again.err, "without a question"
 
 
 async def test_backup_and_restore(world: World) -> None:

@@ -165,7 +165,8 @@ async def test_the_report_of_a_failed_rebuild_has_no_secret(
         assert "Model: NUC13ANHi5\n" in ended.out
         assert found_in(ended.out, secrets) == set()
         assert [value for value in private if value in ended.out] == []
-    assert (unknown.status, unknown.err) == (1, "Error: Operation 9 not found\n")
+    assert unknown.status == 1
+    assert unknown.err == "Error: Operation 9 not found\n"
     assert not (tmp_path / "unknown.txt").exists()
     for ended, file in ((online, tmp_path / "online.txt"), (offline, tmp_path / "offline.txt")):
         assert ended.status == 0, ended.err

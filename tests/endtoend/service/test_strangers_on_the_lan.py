@@ -63,5 +63,6 @@ async def test_a_request_from_another_network_card_gets_no_answer(tmp_path: Path
             history = send(provd, f"{local}/api/activity", None, *operator)[1]
             assert re.search("10.78.0.66 requested an answer file and was rejected: .* network card", history)
             status, answer = send(machine, f"{URL}/api/boot/answer", request)
-            assert (status, "root-password-hashed" in answer) == (200, True)
+            assert status == 200
+            assert "root-password-hashed" in answer
             assert '"installing"' in send(provd, f"{local}/api/hosts/1", None, *operator)[1]

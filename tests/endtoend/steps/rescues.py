@@ -50,7 +50,9 @@ class Rescue(Scenario):
         await Rescue.start(self)
         await self.wait()
         for guest in self.world.cluster.read().guests:
-            assert (guest.node != NAME, guest.status, guest.lost) == (True, "running", [])
+            assert guest.node != NAME
+            assert guest.status == "running"
+            assert guest.lost == []
 
 
 class ReturnWithVolumes(Rescue):

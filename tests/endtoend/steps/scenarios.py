@@ -167,8 +167,10 @@ class Rebuild(Scenario):
             await self.post("repair")
         await self.wait()
         cluster = await self.after_ha()
-        assert ((await self.host())["state"], await self.unfinished()) == ("ready", {})
-        assert (cluster.nodes[NAME].online, cluster.nodes[NAME].nodeid) == (True, NODEID)
+        assert (await self.host())["state"] == "ready"
+        assert await self.unfinished() == {}
+        assert cluster.nodes[NAME].online is True
+        assert cluster.nodes[NAME].nodeid == NODEID
         assert {guest.node for guest in cluster.guests} == {NAME}
         assert cluster.replication == [ReplicationJob(id="101-0", guest=101, source=NAME, target="pve2")]
         assert cluster.nodes[NAME].qdevice
@@ -362,7 +364,8 @@ class Guests(Scenario):
             await self.post("guests", {"guests": [task]})
             await self.wait()
         guest = self.world.cluster.read().guests[-1]
-        assert (guest.status, guest.lost) == ("running", [])
+        assert guest.status == "running"
+        assert guest.lost == []
 
 
 class Failback(Scenario):
@@ -385,7 +388,9 @@ class Failback(Scenario):
             await self.start()
             await self.wait()
         guest = self.world.cluster.read().guests[1]
-        assert (guest.node, guest.status, list(guest.config)) == (NAME, "running", ["usb0"])
+        assert guest.node == NAME
+        assert guest.status == "running"
+        assert list(guest.config) == ["usb0"]
 
 
 class Profile(Repair):
@@ -444,8 +449,11 @@ class Update(Rebuild):
         cluster = await self.after_ha()
         assert await self.unfinished() == {}
         assert {guest.node for guest in cluster.guests} == {NAME}
-        assert (cluster.ha_maintenance, cluster.ceph_noout, self.machine.wipes()) == ([], [], 0)
-        assert ({one.status for one in cluster.guests}, cluster.ha_disarmed) == ({"running"}, False)
+        assert cluster.ha_maintenance == []
+        assert cluster.ceph_noout == []
+        assert self.machine.wipes() == 0
+        assert {one.status for one in cluster.guests} == {"running"}
+        assert cluster.ha_disarmed is False
         assert {one.state for one in cluster.ha_resources} == {"started"}
 
 
@@ -625,7 +633,8 @@ class Selftest(Scenario):
         if self.world.rows(last) != [("done",)]:
             await self.start()
             await self.wait()
-        assert (self.world.rows(last), self.machine.wipes()) == ([("done",)], 0)
+        assert self.world.rows(last) == [("done",)]
+        assert self.machine.wipes() == 0
 
 
 class Rehearsal(Restart):

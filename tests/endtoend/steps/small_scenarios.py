@@ -43,7 +43,8 @@ class Addition(Scenario):
         if await self.unfinished():
             await self.post("repair")
             await self.wait()
-        assert ((await self.host())["state"], await self.unfinished()) == ("ready", {})
+        assert (await self.host())["state"] == "ready"
+        assert await self.unfinished() == {}
         assert self.world.node_states() == {"pve1": True, NAME: True}
         assert self.world.rows("SELECT 1 FROM steps WHERE name = 'finish_profile' AND outcome = 'done'")
 

@@ -23,7 +23,9 @@ async def test_a_retry_keeps_node_id_and_votes(tmp_path):
         world.set_faults(corosync_fails=False)
         await world.until_over(await world.call("POST", "/api/hosts/1/rejoin", expect=202))
         node = world.cluster.read().nodes["pve4"]
-        assert (node.nodeid, node.votes, machine.wipes()) == (9, 2, 1)
+        assert node.nodeid == 9
+        assert node.votes == 2
+        assert machine.wipes() == 1
 
 
 async def test_a_repair_brings_back_the_guests_of_a_failed_rebuild(tmp_path):
@@ -42,6 +44,7 @@ async def test_a_repair_brings_back_the_guests_of_a_failed_rebuild(tmp_path):
         assert left in (await run("leftovers", "pve3")).out
         assert "It has: return_guests" in (await run("leftovers", "pve3", "--dismiss", "guests")).err
         assert (await run("repair", "pve3", "--wait")).status == 0
-        assert (world.cluster.read().guests, machine.wipes()) == (before, 0)
+        assert world.cluster.read().guests == before
+        assert machine.wipes() == 0
         assert (await world.host(host))["attention"] is None
         assert "no unfinished step" in (await run("repair", "pve3")).err

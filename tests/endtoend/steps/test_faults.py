@@ -110,7 +110,8 @@ async def check_result(scenario, step, fault):
     progress = await scenario.world.call("GET", f"/api/operations/{operation['id']}/progress")
     started = [row for phase in progress["steps"] for row in phase["steps"] if row["since"]]
     outcome, cause = ("failed", CAUSE) if fault == "fail" else ("cancelled", "cancelled by")
-    assert (started[-1]["name"], started[-1]["outcome"]) == (step, outcome)
+    assert started[-1]["name"] == step
+    assert started[-1]["outcome"] == outcome
     assert cause in operation["cause"]
     assert "could not be undone" not in operation["detail"]
     committed = any(KINDS[operation["kind"]].steps[row["name"]].commits for row in started[:-1])
@@ -141,7 +142,8 @@ async def check_promises(scenario):
     assert machine.wipes("nvme0n1") <= orders + scenario.own_installations
     assert {disk: read_data(machine, disk) for disk in scenario.data} == scenario.data
     for state, armed_until in world.rows("SELECT state, armed_until FROM hosts"):
-        assert (state in SETTLED, armed_until) == (True, None)
+        assert state in SETTLED
+        assert armed_until is None
         cluster = world.cluster.read()
         left = await scenario.unfinished()
         assert not cluster.ha_maintenance or "end_maintenance" in left

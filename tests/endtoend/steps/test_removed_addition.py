@@ -28,4 +28,5 @@ async def test_it_can_be_installed_and_added_again_as_advised(tmp_path, monkeypa
         addition.manual_install = await world.install_by_hand(addition.machine, NAME)
         await addition.start()
         await addition.wait()
-        assert (world.rows("SELECT state FROM hosts"), world.node_states()[NAME]) == ([("ready",)], True)
+        assert world.rows("SELECT state FROM hosts") == [("ready",)]
+        assert world.node_states()[NAME] is True

@@ -130,7 +130,8 @@ class Rollout:
 
     async def until_complete(self):
         rollout = await until(self.world, "ended_at", "paused")
-        assert (rollout["paused"], [one["state"] for one in rollout["hosts"]]) == (None, ["done"])
+        assert rollout["paused"] is None
+        assert [one["state"] for one in rollout["hosts"]] == ["done"]
         assert await self.scenario.unfinished() == {}
         await self.scenario.recover()
         await check_promises(self.scenario)

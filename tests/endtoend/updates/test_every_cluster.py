@@ -39,7 +39,8 @@ async def test_exactly_the_guests_that_ran_start_again_in_their_order(tmp_path):
         over = await run(world, path, SHUT_DOWN)
         state = world.cluster.read()
         said = await world.messages(over)
-        assert (places(world), running(world)) == (before, {100, 101, 103, 104})
+        assert places(world) == before
+        assert running(world) == {100, 101, 103, 104}
         assert [vmid for vmid in state.starts if vmid != 104] == [101, 100]
         assert {one.state for one in state.ha_resources} == {"started"}
         assert running_kernel(machine.root) == NEW_KERNEL
@@ -67,8 +68,11 @@ async def test_a_guest_that_does_not_shut_down_keeps_its_member_on(tmp_path):
         over = await run(world, f"/api/hosts/{host['id']}/restart", SHUT_DOWN, outcome="failed")
         assert "was not rebooted, because these guests did not shut down: 101" in over["cause"]
         state = world.cluster.read()
-        assert (machine.boots, running(world), state.starts) == (boots, {100, 101}, [100])
-        assert (state.ha_maintenance, state.ha_resources[0].state) == ([], "started")
+        assert machine.boots == boots
+        assert running(world) == {100, 101}
+        assert state.starts == [100]
+        assert state.ha_maintenance == []
+        assert state.ha_resources[0].state == "started"
         assert world.rows("SELECT step FROM leftovers") == [("wait_for_boot",)]
 
 
@@ -85,7 +89,8 @@ async def test_a_guest_that_does_not_start_is_no_success(tmp_path):
             state.guests[0].status = "stopped"
             state.guests[1].starts_on = []
         await run(world, f"/api/hosts/{host['id']}/repair")
-        assert (running(world), world.rows("SELECT * FROM leftovers")) == ({101}, [])
+        assert running(world) == {101}
+        assert world.rows("SELECT * FROM leftovers") == []
 
 
 async def test_two_members_are_updated_while_no_watchdog_is_active(tmp_path):
@@ -116,7 +121,9 @@ async def test_two_members_are_updated_while_no_watchdog_is_active(tmp_path):
         assert {moment.expected_votes for moment in moments(world)} == {2}
         assert {running_kernel(machine.root) for machine in machines} == {NEW_KERNEL}
         state = world.cluster.read()
-        assert (places(world), running(world), state.ha_disarmed) == (before, set(before), False)
+        assert places(world) == before
+        assert running(world) == set(before)
+        assert state.ha_disarmed is False
         assert {one.state for one in state.ha_resources} == {"started"}
         assert world.rows("SELECT * FROM leftovers") == []
 
@@ -146,7 +153,8 @@ async def test_two_members_that_cannot_disarm_ha_are_updated_once_it_has_no_serv
 
         assert {running_kernel(machine.root) for machine in machines} == {NEW_KERNEL}
         assert {moment.watched for moment in moments(world) if not moment.quorate} == {()}
-        assert (places(world), world.cluster.read().ha_idle_at) == (before, idle_since)
+        assert places(world) == before
+        assert world.cluster.read().ha_idle_at == idle_since
         assert world.rows("SELECT * FROM leftovers") == []
 
 
@@ -170,16 +178,19 @@ async def test_the_only_member_is_updated_and_restarted(tmp_path):
         boots = machine.boots
         config = world.lab.configuration
         refused = await provd("host", "update", "pve2", "-y", config=config)
-        assert (refused.status, "--shut-down-guests" in refused.err) == (3, True)
+        assert refused.status == 3
+        assert "--shut-down-guests" in refused.err
         await run(world, f"/api/hosts/{host['id']}/update", SHUT_DOWN)
-        assert (running_kernel(machine.root), running(world)) == (NEW_KERNEL, {100, 101})
+        assert running_kernel(machine.root) == NEW_KERNEL
+        assert running(world) == {100, 101}
 
         started = await provd(
             "host", "restart", "pve2", "--shut-down-guests", "-y", "-o", "json", config=config
         )
         assert "pve2: It reboots. Off meanwhile: VM 100 (guest100), CT 101 (guest101)." in started.err
         assert (await world.until_over(json.loads(started.out)))["outcome"] == "done"
-        assert (machine.boots, running(world)) == (boots + 2, {100, 101})
+        assert machine.boots == boots + 2
+        assert running(world) == {100, 101}
 
 
 async def test_a_cluster_is_restarted_one_member_at_a_time(tmp_path):
@@ -192,7 +203,8 @@ async def test_a_cluster_is_restarted_one_member_at_a_time(tmp_path):
         started = await provd("cluster", "restart", "-y", config=world.lab.configuration)
         assert started.status == 0, started.err
         ended = await until(world, "ended_at")
-        assert (ended["kind"], [one["state"] for one in ended["hosts"]]) == ("restart", ["done", "done"])
+        assert ended["kind"] == "restart"
+        assert [one["state"] for one in ended["hosts"]] == ["done", "done"]
         await returned(world, before)
         assert [machine.boots for machine in machines] == boots
         assert running_kernel(machines[0].root) != NEW_KERNEL, "a reboot installs nothing"

@@ -55,7 +55,8 @@ async def finish(world, operation, *, needs_operator):
         await world.when(partial(world.operation, operation), lambda now: now["paused"])
         await world.call("POST", f"/api/operations/{operation['id']}/resume")
     over = await world.until_over(operation)
-    assert (over["outcome"], over["detail"]) == ("done", ""), await world.messages(over)
+    assert over["outcome"] == "done", await world.messages(over)
+    assert over["detail"] == "", await world.messages(over)
     assert world.rows("SELECT * FROM leftovers") == []
 
 
@@ -85,9 +86,11 @@ async def test_the_member_comes_back_with_its_guests_while_provd_is_off(tmp_path
             while machine.boots == boots:
                 await trio.sleep(0.05)
             await machine.wait_phase(Phase.IDLE)
-        assert (running_kernel(machine.root), running(world)) == (NEW_KERNEL, set(before))
+        assert running_kernel(machine.root) == NEW_KERNEL
+        assert running(world) == set(before)
         await finish(world, operation, needs_operator=where != "lxc")
-        assert (places(world), machine.boots) == (before, boots + 1)
+        assert places(world) == before
+        assert machine.boots == boots + 1
 
 
 @pytest.mark.parametrize("kind", ["qemu", "lxc"])
@@ -110,6 +113,7 @@ async def test_the_guest_of_provd_moves_away_and_back(tmp_path, monkeypatch, kin
         else:
             over = await world.until_over(await world.call("POST", path, body, expect=202))
             assert over["outcome"] == "done"
-        assert (places(world), running(world)) == ({100: "pve3"}, {100})
+        assert places(world) == {100: "pve3"}
+        assert running(world) == {100}
         assert running_kernel(machine.root) == NEW_KERNEL
         assert not any(moment.down for moment in world.cluster.history()[world.begun :])

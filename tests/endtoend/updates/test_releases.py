@@ -33,7 +33,8 @@ async def test_a_newer_node_restarts_after_the_update_of_the_other_and_despite_o
         done = await provd(*commands[0].split(), "-y", "--wait", config=world.lab.configuration)
         assert done.status == 0, done.err
         said = await world.messages(await run(world, path, body))
-        assert (places(world), running(world)) == (before, {100, 101})
+        assert places(world) == before
+        assert running(world) == {100, 101}
         assert [line for line in said if "AUTH_INSECURE" in line] == [
             "Ceph has recovered: HEALTH_ERR; AUTH_INSECURE_SERVICE_KEY_TYPE"
         ]
@@ -46,9 +47,8 @@ async def test_a_new_node_of_release_8_gets_the_free_repository(world):
     operation = await world.rebuild(host)
     world.power_on(machine)
     over = await world.until_over(operation)
-    assert (over["outcome"], world.rows("SELECT * FROM leftovers")) == ("done", []), await world.messages(
-        over
-    )
+    assert over["outcome"] == "done", await world.messages(over)
+    assert world.rows("SELECT * FROM leftovers") == [], await world.messages(over)
     sources = machine.root / "etc/apt/sources.list.d"
     assert (sources / "pve-enterprise.list").read_text().startswith("# deb ")
     assert (

@@ -70,7 +70,9 @@ async def test_a_window_updates_the_cluster_and_leaves_provd_running(tmp_path, m
         assert status["last_run"]["result"] == "done"
         assert "pve3 was not rebooted" in status["last_run"]["message"]
         assert datetime.fromisoformat(status["next_run"]["opens_at"]) > clock.now().astimezone()
-        assert ([two.boots, three.boots], running_kernel(two.root)) == ([boots[0] + 1, boots[1]], NEW_KERNEL)
+        assert two.boots == boots[0] + 1
+        assert three.boots == boots[1]
+        assert running_kernel(two.root) == NEW_KERNEL
         assert calls(three, "--force-confold")
         assert places(world) == {100: "pve2"}
         assert never_below_quorum(world)
@@ -94,7 +96,8 @@ async def test_a_problem_ends_the_run_and_suspends_the_schedule(tmp_path):
         assert status["last_run"]["message"].endswith(
             "pve2 did not come back within 30 min. Not updated: pve3."
         )
-        assert (status["next_run"], status["suspended"]["reason"]) == (None, "Update 1 of pve2 failed.")
+        assert status["next_run"] is None
+        assert status["suspended"]["reason"] == "Update 1 of pve2 failed."
         assert (await until(world, "ended_at"))["paused"] is None
 
         await world.power_on_node(two)

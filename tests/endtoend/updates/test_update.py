@@ -95,7 +95,8 @@ async def test_a_cluster_is_updated_one_member_at_a_time(tmp_path):
             "cancelled; 2 packages updated; no reboot; no guest interrupted",
             "no package changed; no reboot; no guest interrupted",
         ]
-        assert (run["state"], world.rows("SELECT count(looks) FROM update_results")) == ("done", [(0,)])
+        assert run["state"] == "done"
+        assert world.rows("SELECT count(looks) FROM update_results") == [(0,)]
 
         said = await world.messages(first)
         assert [line for line in said if line.startswith("Setting up")] == [
@@ -103,7 +104,9 @@ async def test_a_cluster_is_updated_one_member_at_a_time(tmp_path):
         ]
         assert [line.split()[2] for line in said if line.startswith("migrating")] == ["101", "101"]
         assert [len(calls(one, "--force-confold dist-upgrade")) for one in (two, three)] == [1, 1]
-        assert ([two.boots, three.boots], running_kernel(two.root)) == ([boots[0] + 1, boots[1]], NEW_KERNEL)
+        assert two.boots == boots[0] + 1
+        assert three.boots == boots[1]
+        assert running_kernel(two.root) == NEW_KERNEL
         listed = (await world.call("GET", "/api/cluster/updates"))["hosts"]
         assert {(one["summary"], one["restart_due"]) for one in listed} == {("Up to date", False)}
         assert places(world) == before
@@ -139,7 +142,9 @@ async def test_a_member_that_does_not_come_back_pauses_the_rest(tmp_path):
         failed = await world.operation({"id": paused["hosts"][0]["operation_id"]})
         assert "pve2 did not come back" in failed["cause"]
         result = await result_of(world, failed)
-        assert (result["packages"], result["restarted"], result["partial"]) == ([], None, True)
+        assert result["packages"] == []
+        assert result["restarted"] is None
+        assert result["partial"] is True
         assert ("end_maintenance",) in world.rows("SELECT step FROM leftovers")
         assert not calls(three, "--force-confold")
 
@@ -169,7 +174,8 @@ async def test_a_member_in_maintenance_takes_no_guests_and_counts_as_off(tmp_pat
 
         async def run(method, path):
             over = await world.until_over(await world.call(method, path, expect=202))
-            assert (over["outcome"], over["detail"]) == ("done", ""), await world.messages(over)
+            assert over["outcome"] == "done", await world.messages(over)
+            assert over["detail"] == "", await world.messages(over)
 
         await world.call("DELETE", f"{own}/maintenance", expect=409)
         await run("POST", f"{own}/maintenance")
@@ -192,4 +198,5 @@ async def test_a_member_in_maintenance_takes_no_guests_and_counts_as_off(tmp_pat
         await world.call("DELETE", f"{own}/maintenance", expect=409)
         await world.power_on_node(two)
         await run("DELETE", f"{own}/maintenance")
-        assert (places(world), world.rows("SELECT * FROM leftovers")) == (before, [])
+        assert places(world) == before
+        assert world.rows("SELECT * FROM leftovers") == []

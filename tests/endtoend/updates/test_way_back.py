@@ -31,7 +31,8 @@ echo "san zfs $state 100 10 90 10%"
 async def failed_update(world):
     """The first member of a rolling update, which has paused."""
     first, second = (await until(world, "paused"))["hosts"]
-    assert (first["state"], second["state"]) == ("failed", "waiting")
+    assert first["state"] == "failed"
+    assert second["state"] == "waiting"
     return await world.operation({"id": first["operation_id"]})
 
 
@@ -60,8 +61,10 @@ async def test_a_kernel_without_network_is_given_up(tmp_path, monkeypatch):
         assert f"kernel {NEW_KERNEL} did not work, so pve2 has returned to {FIRST_KERNEL}" in over["cause"]
         assert "bridge port does not exist" in (await until(world, "paused"))["paused"]
         assert Event.UPDATE_FELL_BACK in await world.events(over)
-        assert (two.boots, running_kernel(two.root)) == (boots + 2, FIRST_KERNEL)
-        assert (places(world), running(world)) == (before, {100, 101})
+        assert two.boots == boots + 2
+        assert running_kernel(two.root) == FIRST_KERNEL
+        assert places(world) == before
+        assert running(world) == {100, 101}
 
         # A new schedule accepts earlier failures, but not their kernel.
         await world.call("DELETE", ROLLOUT, expect=204)
@@ -82,7 +85,9 @@ async def test_a_kernel_without_network_is_given_up(tmp_path, monkeypatch):
             install_kernel(two.root, release)
         await run(world, f"{path}/restart", SHUT_DOWN | {"unpin_kernel": True})
         pending = await world.call("GET", f"{path}/updates")
-        assert (pending["summary"], pending["kernel"], pending["pin"]) == ("Up to date", newer[-1], None)
+        assert pending["summary"] == "Up to date"
+        assert pending["kernel"] == newer[-1]
+        assert pending["pin"] is None
         assert {one.name for one in two.root.glob("usr/lib/modules/*")} == {FIRST_KERNEL, *newer}
 
 
@@ -108,7 +113,8 @@ async def test_a_member_that_hangs_is_reset_into_the_old_kernel(tmp_path):
             await world.call("PATCH", path, {"options": {"power": [bmc.settings]}})
             async with skipping_waits(world):
                 over = await run(world, f"{path}/update", outcome="failed")
-        assert (bmc.orders, running_kernel(machine.root)) == (["reset 1"], FIRST_KERNEL)
+        assert bmc.orders == ["reset 1"]
+        assert running_kernel(machine.root) == FIRST_KERNEL
         assert f"kernel {NEW_KERNEL} did not work" in over["cause"]
 
 
@@ -138,7 +144,8 @@ async def test_all_members_download_at_once_and_a_failure_moves_no_guest(tmp_pat
         over = await failed_update(world)
         assert "Hash Sum mismatch" in over["cause"]
         assert not [line for line in await world.messages(over) if line.startswith("migrating")]
-        assert (len(calls(three, "--download-only")), calls(three, "--force-confold")) == (1, [])
+        assert len(calls(three, "--download-only")) == 1
+        assert calls(three, "--force-confold") == []
 
 
 async def test_a_wait_shows_its_reason_at_once(tmp_path):

@@ -62,13 +62,16 @@ async def test_no_command_runs_a_program_from_outside_the_root(node, program):
         commands.idle_command(),
     ):
         done = await node.run(f'PATH="$PROVD_ROOT/usr/local/bin:{outside}:$PATH"; {command}')
-        assert (done.exit_status, f"{program} was not found" in done.stderr) == (1, True)
+        assert done.exit_status == 1
+        assert f"{program} was not found" in done.stderr
     assert node.calls() == []
 
 
 async def test_installs_once_and_keeps_configuration_files(node):
     found = await read(node)
-    assert (blockers(found), found.restart_due, bool(found.restart_expected)) == ({}, "", True)
+    assert blockers(found) == {}
+    assert found.restart_due == ""
+    assert found.restart_expected
     (node.root / OFFER / "hold").touch()
     start = commands.start_command("1", found.digest, needs_restart=False)
     for _ in range(2):
@@ -77,13 +80,15 @@ async def test_installs_once_and_keeps_configuration_files(node):
     assert "still runs" in (await node.run(commands.restart_command(boot))).stderr
     (node.root / OFFER / "hold").unlink()
     state, lines = await follow(node)
-    assert (state, "Setting up pve-firewall ..." in lines) == ("0", True)
+    assert state == "0"
+    assert "Setting up pve-firewall ..." in lines
     await node.run(start)
     assert sum("--force-confold dist-upgrade" in call for call in node.calls()) == 1
     assert NEW_KERNEL in (await read(node)).restart_due
     packages.boot_kernel(node.root)
     assert (await node.run(commands.restart_command(boot))).exit_status == 0
-    assert ((await read(node)).restart_due, "systemctl reboot" in node.calls()) == ("", False)
+    assert (await read(node)).restart_due == ""
+    assert "systemctl reboot" not in node.calls()
 
 
 async def test_installs_no_other_plan_than_the_checked_one(node):
@@ -91,7 +96,8 @@ async def test_installs_no_other_plan_than_the_checked_one(node):
     offer_updates(node.root, [*TOOLS, ("proxmox-ve", "9.1.0", "")])
     await node.run(commands.start_command("1", found.digest, needs_restart=True))
     state, lines = await follow(node)
-    assert (state, "have changed" in lines[0]) == ("1", True)
+    assert state == "1"
+    assert "have changed" in lines[0]
     assert not any("--force-confold" in call for call in node.calls())
     assert not (await read(node)).restart_requested
 
@@ -141,7 +147,8 @@ async def test_refuses_a_repository_that_fails_and_an_unfinished_dpkg(node):
     packages.lose_subscription(node.root)
     node.program("dpkg", "printf 'The following packages are only half configured:\\n libc6:amd64  GNU C\\n'")
     found = blockers(await read(node))
-    assert ("401" in found["repositories"], "libc6" in found["packages"]) == (True, True)
+    assert "401" in found["repositories"]
+    assert "libc6" in found["packages"]
 
 
 def test_a_kernel_needs_room_in_a_boot_partition():

@@ -151,9 +151,11 @@ async def test_trees_and_single_files_are_archived(cluster_node, monkeypatch):
         "srv/one",
         "home",
     }
-    assert (found["opt/same"].content, found["opt/link"].link) == (LARGE, "/etc")
+    assert found["opt/same"].content == LARGE
+    assert found["opt/link"].link == "/etc"
     assert found["srv/one"].modified == int((cluster_node.root / "srv/one").stat().st_mtime)
-    assert (taken.files, taken.size) == (5, 2 * len(LARGE) + 8)
+    assert taken.files == 5
+    assert taken.size == 2 * len(LARGE) + 8
     assert cluster_node.on_disk() < len(LARGE) + EMPTY
     assert cluster_node.reports[-1].startswith("archiving: 1")
 
@@ -222,7 +224,8 @@ async def test_a_failed_archive_leaves_nothing(cluster_node, name, error):
     with pytest.raises(ProfileFailed, match=error):
         await cluster_node.take("a", "link", name)
     await cluster_node.archives.clean(cluster_node.parts.store, now())
-    assert (cluster_node.archives.of(cluster_node.host), cluster_node.on_disk() < EMPTY) == ([], True)
+    assert cluster_node.archives.of(cluster_node.host) == []
+    assert cluster_node.on_disk() < EMPTY
 
 
 async def test_the_reserve_of_the_disk_is_neither_offered_nor_used(cluster_node, monkeypatch):
@@ -247,7 +250,8 @@ async def test_each_archive_is_kept_for_30_days_and_then_frees_its_space(cluster
     await cluster_node.archives.clean(cluster_node.parts.store, first.taken_at + timedelta(days=29))
     assert (await cluster_node.entries(first))["a"].content == LARGE
     await cluster_node.archives.clean(cluster_node.parts.store, first.taken_at + timedelta(days=30))
-    assert (cluster_node.archives.of(cluster_node.host), cluster_node.on_disk() < EMPTY) == ([second], True)
+    assert cluster_node.archives.of(cluster_node.host) == [second]
+    assert cluster_node.on_disk() < EMPTY
 
 
 @pytest.mark.parametrize(

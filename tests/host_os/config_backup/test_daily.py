@@ -141,7 +141,8 @@ async def test_the_loss_of_essential_files_is_a_warning_and_holds_the_snapshot_b
     lossy, good = cluster_node.history()
     assert lossy.lost == ("/etc/fstab",)
     [line] = cluster_node.parts.store.read(lambda db: activity.latest(db, 1))
-    assert (line.event, line.level) == (Event.CONFIG_BACKUP_LOST_FILES, "warning")
+    assert line.event == Event.CONFIG_BACKUP_LOST_FILES
+    assert line.level == "warning"
     assert "essential files are gone" in await html(cluster_node.parts, f"/hosts/{cluster_node.host.id}")
     for number in range(config_backup.KEPT):
         cluster_node.files["root/status"] = str(number)
@@ -178,7 +179,8 @@ async def test_a_replacement_passes_over_a_damaged_snapshot(cluster_node):
     facts = await parts.recovery.replace_starter.reader.collect(cluster_node.host.id, ReplaceRequest())
     assert facts.old.read("etc/hosts") == "one"
     check = checks.configuration_backup(facts)
-    assert (check.result, "in configuration backup 2, " in check.message) == (Result.WARNING, True)
+    assert check.result == Result.WARNING
+    assert "in configuration backup 2, " in check.message
     assert [one.damaged for one in cluster_node.history()] == [True, False]
 
 
@@ -195,10 +197,8 @@ async def test_a_damaged_addition_costs_only_itself(cluster_node, path, is_used)
     largest = "DELETE FROM chunks WHERE length(sealed) = (SELECT max(length(sealed)) FROM chunks)"
     await parts.store.write(lambda db: db.execute(largest))
     facts = await parts.recovery.replace_starter.reader.collect(cluster_node.host.id, ReplaceRequest())
-    assert (checks.configuration_backup(facts).blocks, cluster_node.history()[0].damaged) == (
-        not is_used,
-        True,
-    )
+    assert checks.configuration_backup(facts).blocks == (not is_used)
+    assert cluster_node.history()[0].damaged is True
     assert not is_used or "damaged (/root/notes; 5 MiB)" in checks.settings(facts).message
 
 
@@ -249,7 +249,9 @@ async def test_a_half_restored_system_never_replaces_a_good_snapshot(cluster_nod
         cluster_node.files["etc/cron.d/new"] = str(number)
         await cluster_node.take()
     newest = cluster_node.history()[0]
-    assert (newest.facts.half_restored, newest.lost, cluster_node.is_due()) == (True, (), False)
+    assert newest.facts.half_restored is True
+    assert newest.lost == ()
+    assert cluster_node.is_due() is False
     assert "only half restored" in await html(cluster_node.parts, f"/hosts/{cluster_node.host.id}")
     chosen = await cluster_node.replacement(config_backup_id=newest.id)
     assert chosen.old.read("etc/cron.d/new") == str(config_backup.KEPT)

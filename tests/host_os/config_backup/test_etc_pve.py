@@ -84,12 +84,14 @@ def test_a_rebuild_sees_only_the_files_of_its_own_node():
     assert line.endswith(": /etc/pve/user.cfg")
 
     damaged = SystemFiles({path: one for path, one in stored.entries.items() if path != f"etc/pve/{STORAGE}"})
-    assert (cluster_part(system), cluster_part(damaged)) == (None, None)
+    assert cluster_part(system) is None
+    assert cluster_part(damaged) is None
 
 
 def test_nothing_starts_by_itself_and_no_old_system_gets_in():
     saved = ClusterFiles(entries(SAVED))
-    assert (saved.name, saved.nodes) == ("home", ["Pve1", "pve2"])
+    assert saved.name == "home"
+    assert saved.nodes == ["Pve1", "pve2"]
     assert [(one.node, one.vmid, one.name) for one in saved.guests] == [
         ("Pve1", 101, "wiki"),
         ("pve2", 9000, "base"),
@@ -124,7 +126,9 @@ async def test_is_never_written_to_a_system_that_is_in_use_or_has_another_name(t
     root.put("etc/hostname", "pve1\n")
     root.put(present, "other\n")
     done = await root.run(shell(WRITE, "pve1", "ssh-ed25519 AAAA", "home"))
-    assert (done.exit_status, root.calls(), (tmp_path / "etc/pve/user.cfg").exists()) == (1, [], False)
+    assert done.exit_status == 1
+    assert root.calls() == []
+    assert not (tmp_path / "etc/pve/user.cfg").exists()
 
 
 def new_system(directory, *paths):
@@ -157,11 +161,14 @@ async def test_an_essential_file_ends_the_attempt(tmp_path, path):
     command = shell(WRITE, "pve1", "ssh-ed25519 AAAA", "home")
     root.program("cmp", "exit 1")
     done = await root.run(command)
-    assert (done.exit_status, f"did not take {path}" in done.stderr) == (1, True)
+    assert done.exit_status == 1
+    assert f"did not take {path}" in done.stderr
     assert not (tmp_path / "etc/pve/corosync.conf").exists()
     root.program("cmp")
     done = await root.run(command)
-    assert (done.exit_status, done.stdout, root.read(f"etc/pve/{path}")) == (0, "", "saved")
+    assert done.exit_status == 0
+    assert done.stdout == ""
+    assert root.read(f"etc/pve/{path}") == "saved"
 
 
 @pytest.mark.parametrize(
@@ -179,7 +186,8 @@ def test_a_mount_point_from_run_is_on_no_disk():
     saved = ClusterFiles(entries({"nodes/pve1/lxc/100.conf": "mp0: /run/agent,mp=/agent\n"}))
     dead = DeadNode(SystemFiles({"provd/mounts": Entry.of("/ /dev/mapper/pve-root\n")}))
     [found] = saved_recoveries(saved, "pve1", dead, datetime.now(UTC), InfrastructureGuests())
-    assert ("system disk" in found.message, found.guest.backup_lacks) == (False, ())
+    assert "system disk" not in found.message
+    assert found.guest.backup_lacks == ()
 
 
 @pytest.mark.parametrize("name", ["web", "later"])

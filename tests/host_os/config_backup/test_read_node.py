@@ -66,7 +66,8 @@ async def test_saves_what_belongs_to_no_package(host: FakeRoot) -> None:
         "etc/nut/ups.conf",
         "etc/cron.d/backup",
     }
-    assert (old.names("zfs-pools"), old.names("volume-groups")) == ({"tank"}, {"data"})
+    assert old.names("zfs-pools") == {"tank"}
+    assert old.names("volume-groups") == {"data"}
     assert old.read("etc/nut/ups.conf") == "[ups]\n"
     assert old.defaults["etc/nut/ups.conf"] == md5(b"none\n", usedforsecurity=False).hexdigest()
     assert old.names("installed") == {"nut"}

@@ -117,7 +117,8 @@ async def test_only_the_kernels_that_nothing_needs_are_removed(parts, node):
     context = await operation_on(parts, node, Updates(kernel=release(7)), NoAnswer("no response"))
 
     assert await REMOVE_KERNELS.do(context) == f"{release(1)}, {release(11)}"
-    assert (node.packages(), own.exists()) == (before - {image(1), headers(1), image(11)}, True)
+    assert node.packages() == before - {image(1), headers(1), image(11)}
+    assert own.exists()
     assert await REMOVE_KERNELS.do(context) == "there are none"
     node.debian.run("apt-get check")
 
@@ -127,7 +128,8 @@ async def test_a_failure_is_a_warning_whose_advice_works(parts, node):
     node.install()
     hook = node.put("hook-fails", "")
     said = await REMOVE_KERNELS.do(await operation_on(parts, node))
-    assert ("could not remove" in said, image(1) in said) == (True, True)
+    assert "could not remove" in said
+    assert image(1) in said
 
     assert remove.FINISH_REMOVAL in check_obstacle("pve1", await node.report()).advice
 
@@ -135,7 +137,8 @@ async def test_a_failure_is_a_warning_whose_advice_works(parts, node):
     audit, purge = re.findall(r"`(.+?)`", remove.FINISH_REMOVAL)
     assert image(1) in node.debian.run(audit)
     node.debian.run(purge.replace("PACKAGE", image(1)))
-    assert (node.packages(), (await node.report()).apt_errors) == ({*map(image, (2, 3, 4))}, ())
+    assert node.packages() == {*map(image, (2, 3, 4))}
+    assert (await node.report()).apt_errors == ()
 
 
 async def test_nothing_is_removed_in_doubt(parts, node):
@@ -152,7 +155,8 @@ async def test_nothing_is_removed_in_doubt(parts, node):
     with pytest.raises(ClusterFailed, match="another kernel"):
         await remove.wait(node.run, "before-a-boot")
     node.program("dpkg-query", "exit 2")
-    assert ((await node.report()).old_kernels, node.packages()) == ([], before)
+    assert (await node.report()).old_kernels == []
+    assert node.packages() == before
 
 
 async def test_the_advice_for_a_full_disk_works(parts, node):

@@ -122,7 +122,8 @@ async def test_a_kernel_needs_room_on_each_boot_partition(node):
     assert not any(check.blocks for check in check_updates("pve1", found))
     full = evolve(found, boot_partitions=(*found.boot_partitions, Space("AAAA-0002", "", 10)))
     [check] = (check for check in check_updates("pve1", full) if check.blocks)
-    assert (check.name, "AAAA-0002" in check.message) == ("disk space", True)
+    assert check.name == "disk space"
+    assert "AAAA-0002" in check.message
 
 
 async def test_warns_of_a_repository_for_another_release(node):

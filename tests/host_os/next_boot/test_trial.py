@@ -56,7 +56,8 @@ async def test_a_good_kernel_stays_without_a_pin_and_without_provd(node, one_sho
         expected = Trial(state=TrialState.ARMED, new_kernel=NEW, old_kernel=OLD, reset_helps=one_shot)
         assert await arm(node.run, PEERS) == expected
     assert await boot(node) == NEW
-    assert (await choice(node), restarts(node)) == ((NEW, False), 0)
+    assert await choice(node) == (NEW, False)
+    assert restarts(node) == 0
     assert (await read_trial(node.run)).state is TrialState.PASSED
     for _ in range(2):
         await end(node.run)
@@ -71,17 +72,21 @@ async def test_a_kernel_without_a_network_gives_way_to_the_old_one(node, one_sho
     await arm(node.run, PEERS)
     assert [await boot(node, network=False) for _ in range(2)] == [NEW, OLD]
     found = await read_trial(node.run)
-    assert (found.state, restarts(node)) == (TrialState.FELL_BACK, 1)
-    assert (PEERS[0] in found.journal[0], found.journal[-1]) == (True, "vmbr0: bridge port does not exist")
+    assert found.state == TrialState.FELL_BACK
+    assert restarts(node) == 1
+    assert PEERS[0] in found.journal[0]
+    assert found.journal[-1] == "vmbr0: bridge port does not exist"
     await end(node.run)
-    assert (await choice(node), unfinished(node)) == ((OLD, True), [])
+    assert await choice(node) == (OLD, True)
+    assert unfinished(node) == []
 
 
 async def test_never_restarts_twice(node):
     await arm(node.run, PEERS)
     await boot(node, network=False)
     node.put(kernels.NEXT_BOOT_PIN, NEW)
-    assert (await boot(node, network=False), restarts(node)) == (NEW, 1)
+    assert await boot(node, network=False) == NEW
+    assert restarts(node) == 1
 
 
 @pytest.mark.parametrize(
@@ -96,7 +101,8 @@ async def test_never_restarts_a_node_that_runs_guests(node, files):
     for name, text in files.items():
         node.put(name, text)
     await boot(node, network=False)
-    assert (restarts(node), await choice(node)) == (0, (OLD, True))
+    assert restarts(node) == 0
+    assert await choice(node) == (OLD, True)
 
 
 @pytest.mark.parametrize(("nodes", "restarted"), [(1, 1), (2, 0)])
@@ -164,7 +170,8 @@ async def test_the_pin_of_the_owner_stays(node, one_shot, pin):
     await end(node.run)
     assert {name: text for name, text in node.files("run", "var").items() if "OneShot" not in name} == before
     await arm(node.run, PEERS)
-    assert (await boot(node), await choice(node)) == (NEW, (NEW, pin == PIN))
+    assert await boot(node) == NEW
+    assert await choice(node) == (NEW, pin == PIN)
 
 
 @pytest.mark.parametrize("call", [1, 2])
@@ -204,13 +211,15 @@ async def test_provd_may_come_before_the_unit(node):
     await boot(node, watch=False)
     assert (await read_trial(node.run)).state is TrialState.TRYING
     await end(node.run)
-    assert (await choice(node), unfinished(node)) == ((NEW, False), [])
+    assert await choice(node) == (NEW, False)
+    assert unfinished(node) == []
 
 
 async def test_says_when_the_boot_loader_ignores_the_pin(node):
     node.put("boot/grub/grub.cfg", f"menuentry 'Mine' {{\nlinux /vmlinuz-{NEW}\n}}\n")
     assert (await arm(node.run, PEERS)).is_unprotected
-    assert (unfinished(node), (node.root / PIN).exists()) == ([], False)
+    assert unfinished(node) == []
+    assert not (node.root / PIN).exists()
 
 
 @pytest.mark.parametrize("defect", kernels.Defect)
@@ -251,10 +260,12 @@ async def test_a_pin_ends_only_when_the_kernel_behind_it_has_passed(node, one_sh
         assert (await arm(node.run, PEERS, NEW)).state is TrialState.ARMED
         assert [await boot(node, network=one) for one in networks] == [NEW, OLD][: len(networks)]
         await end(node.run)
-        assert (await choice(node), unfinished(node)) == (expected, [])
+        assert await choice(node) == expected
+        assert unfinished(node) == []
 
 
 async def test_the_running_kernel_needs_no_trial_to_end_a_pin(node):
     await boot(node, watch=False)
     node.put(PIN, f"{OLD}\n")
-    assert ((await arm(node.run, PEERS, NEW)).state, await choice(node)) == (TrialState.NONE, (NEW, False))
+    assert (await arm(node.run, PEERS, NEW)).state == TrialState.NONE
+    assert await choice(node) == (NEW, False)

@@ -124,7 +124,8 @@ async def test_acls_and_capabilities_come_back_and_a_mask_never_becomes_the_grou
         assert not entry.matches(evolve(entry, **change))
 
     await transfer.upload(new.run, {"key": evolve(entry, acl=entry.acl.replace("daemon", "no-such-user"))})
-    assert (entry.mode, (new.root / "key").stat().st_mode & 0o777) == (0o660, 0o600)
+    assert entry.mode == 0o660
+    assert (new.root / "key").stat().st_mode & 0o777 == 0o600
 
 
 async def test_additions_never_crowd_out_essential_files(old, monkeypatch):

@@ -125,7 +125,8 @@ async def test_a_copy_of_a_root_file_system_is_imported_but_not_mounted(host: Fa
     put_pools(host, "copy pve3")
     result = await import_data_disks(host.run, (), {"copy"})
     assert result == "copy; copy/b is not mounted, because it would hide /"
-    assert (imported(host), host.read("run/mounted")) == ([1], "copy/c\n")
+    assert imported(host) == [1]
+    assert host.read("run/mounted") == "copy/c\n"
 
 
 async def test_fails_until_the_key_of_a_dataset_is_loaded(host: FakeRoot) -> None:

@@ -29,7 +29,8 @@ async def test_empty_fields_of_packages_and_mounts(old):
     old.program("findmnt", r"printf '/a \n/b /dev/sdb\n'")
     found = await read_settings(old.run)
     assert mounted(found) == {"/a": "", "/b": "/dev/sdb"}
-    assert (installed(found)["nut"].version, installed(found)["nut"].needs) == ("1", {"udev"})
+    assert installed(found)["nut"].version == "1"
+    assert installed(found)["nut"].needs == {"udev"}
 
 
 @pytest.mark.parametrize(("body", "is_unread"), [("exit 1", False), ("echo Failed >&2; exit 1", True)])
@@ -46,4 +47,5 @@ async def test_odd_names_of_packaged_files_stay_intact(old):
     (old.root / deleted).unlink()
     found = await read_settings(old.run)
     assert {kept, changed} & set(found.lines("provd/packaged")) == {kept}
-    assert (found.read(changed), found.lines("provd/deleted")) == ("default\nown\n", [deleted])
+    assert found.read(changed) == "default\nown\n"
+    assert found.lines("provd/deleted") == [deleted]

@@ -41,7 +41,8 @@ async def test_what_does_not_fit_into_the_archive_is_lost(old):
     }
     assert names(found.lost) == {f"{coverage.DATA}, {NO_ROOM}": ("/srv/film",)}
     wanted = coverage.to_archive(await old.plan(**choices))
-    assert (wanted.promised, wanted.unarchived) == (["etc/own.conf", "opt/app/config"], {"srv/film"})
+    assert wanted.promised == ["etc/own.conf", "opt/app/config"]
+    assert wanted.unarchived == {"srv/film"}
 
 
 async def test_what_the_saved_settings_have_is_not_lost(old):
@@ -59,11 +60,10 @@ async def test_one_large_file_does_not_cost_its_directory(old):
     old.add("var/tmp/thesis", "x")
     plan = await old.plan(archive_room=1 << 20)
     wanted = coverage.to_archive(plan)
-    assert (wanted.promised[0], wanted.unarchived) == ("opt/app/", {"opt/app/image"})
-    assert (unpackaged_files.separately_listed_paths(plan.old), "var/tmp/thesis" in wanted.usual) == (
-        ["opt/app/image"],
-        True,
-    )
+    assert wanted.promised[0] == "opt/app/"
+    assert wanted.unarchived == {"opt/app/image"}
+    assert unpackaged_files.separately_listed_paths(plan.old) == ["opt/app/image"]
+    assert "var/tmp/thesis" in wanted.usual
 
 
 async def test_a_file_that_changes_while_it_is_saved_is_read_again(old):

@@ -121,6 +121,7 @@ async def test_page_status_and_metrics_agree_on_an_acceptance(lab: Lab, mock_clo
         page, metrics = [await (await client.get(one)).get_data(True) for one in ("/", "/metrics")]
         assert ("unknown" in [one["name"] for one in status["problems"]]) is is_open
         assert body["id"] in [one["id"] for one in status["health"]["attention" if is_open else "accepted"]]
-        assert ('data-concern="unknown"' in page, 'id="accepted"' in page) == (is_open, not is_open)
+        assert ('data-concern="unknown"' in page) == is_open
+        assert ('id="accepted"' in page) == (not is_open)
         assert "<b>mute" not in page
         assert f'provd_concern{{name="unknown",subject="pve1"}} {is_open:.1f}' in metrics

@@ -59,7 +59,8 @@ def test_a_release_without_support_names_the_date_and_the_guide():
     reports = [report("pve1", release="8.4.14"), report("pve2", release="9.2.1"), report("pve3")]
     assert kinds(support_alerts(reports, datetime(2026, 8, 31, 23, tzinfo=UTC))) == [Unseen]
     [alert] = support_alerts(reports, datetime(2026, 9, 1, tzinfo=UTC))
-    assert (alert.facts, "August 2026" in alert.message) == ({"pve1"}, True)
+    assert alert.facts == {"pve1"}
+    assert "August 2026" in alert.message
     assert "https://pve.proxmox.com/wiki/Upgrade_from_8_to_9 " in alert.action.advice
 
 

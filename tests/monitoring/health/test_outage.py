@@ -68,7 +68,8 @@ def test_the_alarm_opens_no_dialog_that_erases_while_guests_are_down(was_rescued
 @pytest.mark.parametrize("contact", [Contact.CUT_OFF, Contact.SILENT, Contact.UNKNOWN])
 def test_guests_that_may_run_are_not_called_down(contact):
     alert = next(of_nodes([report("pve2", contact=contact, guests=BEFORE)]))
-    assert ("dns" in alert.message, "rescue" in alert.remedy) == (False, False)
+    assert "dns" not in alert.message
+    assert "rescue" not in alert.remedy
 
 
 def test_lost_quorum_leads_to_a_rescue_only_if_that_can_lower_the_votes():

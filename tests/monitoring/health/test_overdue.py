@@ -118,7 +118,8 @@ async def test_each_gap_reaches_the_owner_within_three_days(parts, registered, c
             await background_jobs.report(job, "pve1")
             await parts.monitoring.alerting.evaluate(partial(findings_of, parts))
         [last] = parts.store.read(lambda db: activity.latest(db, 1))
-        assert (last.event, last.alert_id) == (Event.ALERT_ENDED, f"{name}:pve1")
+        assert last.event == Event.ALERT_ENDED
+        assert last.alert_id == f"{name}:pve1"
 
 
 async def test_each_duty_has_time_to_succeed(registered, clock):

@@ -149,7 +149,8 @@ async def test_one_failure_after_a_long_stop_is_no_alarm(parts, told, clock, nur
     clock.start += 7 * DAY
     nursery.start_soon(run_background_job, parts.app_state, scheduled_job)
     await clock.run(UPDATES.catch_up, 30)
-    assert (errors, await told()) == ([], [])
+    assert errors == []
+    assert await told() == []
 
 
 def test_an_answer_from_outside_the_cluster_ends_a_silence_but_no_absence():
@@ -161,4 +162,5 @@ def test_an_answer_from_outside_the_cluster_ends_a_silence_but_no_absence():
             "pve3", reading, Mock(best=None, contact=Mock(return_value=contact)), start + hours * HOUR
         )
         silences.append(reading.silent_since)
-    assert (silences, reading.away_since) == ([start, start, None, start + 3 * HOUR], start)
+    assert silences == [start, start, None, start + 3 * HOUR]
+    assert reading.away_since == start

@@ -143,7 +143,8 @@ async def test_a_storage_that_has_died_with_its_guest_is_not_asked(lab):
     )
     assert [awaited_servers(one.guest) for one in (saved, stored, server)] == [(102,), (102,), ()]
     assert [len(one.guest.disks_wait_for) for one in (saved, stored)] == [0, 1]
-    assert (saved.guest.holds_own_backup, server.guest.holds_own_backup) == (False, True)
+    assert saved.guest.holds_own_backup is False
+    assert server.guest.holds_own_backup is True
     assert "CT 102" in saved.message
     assert "mp0 (tank:d) is on a data disk" in server.message
     assert not [one for node in lab.nodes.values() for one in node.calls() if "/its/" in one]

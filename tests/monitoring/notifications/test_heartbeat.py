@@ -64,7 +64,8 @@ async def test_it_is_secret_and_stops_when_provd_cannot_raise_an_alarm(
 
             for path in ("/settings", "/api/settings", "/api/settings/export?file=provisioning.yaml"):
                 text = await (await client.get(path)).get_data(True)
-                assert ("heartbeat" in text, "t0ken" in text) == (True, False)
+                assert "heartbeat" in text
+                assert "t0ken" not in text
             assert "t0ken" not in f"{describe(parts.config)} {parts.store.read(settings.everything)}"
             assert Secret(origin + PUSH) in list(known_secrets.configured(parts.config, None))
 

@@ -86,7 +86,8 @@ def news(event: Event, of: Operation | None = None, number: int = 1) -> News:
 def test_one_event(one: News, title: str, text: str, path: str) -> None:
     """It has the page where the operator can act."""
     message = message_of([one], 0, URL)
-    assert (message.title, message.text) == (title, f"{text}\n{URL}{path}")
+    assert message.title == title
+    assert message.text == f"{text}\n{URL}{path}"
 
 
 @pytest.mark.parametrize(
@@ -112,13 +113,17 @@ def test_one_event(one: News, title: str, text: str, path: str) -> None:
 )
 def test_events_of_updates_lead_to_their_page(event: Event, message: str, topic: str, title: str) -> None:
     one = news_of(Activity(id=1, at=NOW, event=event, message=message), None, URL)
-    assert (one.topic, one.title, one.url) == (topic, title, f"{URL}/updates")
+    assert one.topic == topic
+    assert one.title == title
+    assert one.url == f"{URL}/updates"
     assert message_of([one, one], 0, URL).title.startswith("provd: 2 ")
 
 
 def test_a_kernel_that_fell_back_needs_attention() -> None:
     one = news(Event.UPDATE_FELL_BACK, operation(Kind.UPDATE))
-    assert (one.topic, one.title, one.url) == ("attention", "pve3 is back on its old kernel", f"{URL}/ops/7")
+    assert one.topic == "attention"
+    assert one.title == "pve3 is back on its old kernel"
+    assert one.url == f"{URL}/ops/7"
 
 
 def test_many_events_are_one_short_message() -> None:
@@ -180,7 +185,8 @@ def test_reports_certificates_that_were_not_renewed_in_time() -> None:
 )
 def test_a_renewal_has_its_own_titles(event, title):
     one = news_of(Activity(id=1, at=NOW, event=event, message="text"), None, URL)
-    assert (one.title, one.url) == (title, f"{URL}/cluster")
+    assert one.title == title
+    assert one.url == f"{URL}/cluster"
 
 
 def test_a_success_names_its_failed_steps():
@@ -193,6 +199,7 @@ def test_a_success_names_its_failed_steps():
 def test_says_what_has_become_of_nodes():
     offline = news(Event.NODE_OFFLINE)
     back = news(Event.NODE_BACK, number=2)
-    assert (offline.title, offline.url) == ("pve3 is offline", f"{URL}/hosts/3")
+    assert offline.title == "pve3 is offline"
+    assert offline.url == f"{URL}/hosts/3"
     assert [message_of([one], 0, URL).kind for one in (offline, back)] == ["failure", "success"]
     assert message_of([offline, back], 0, URL).title == "provd: 1 offline, 1 online again"

@@ -170,7 +170,8 @@ async def test_only_one_of_two_machines_with_the_same_mac_gets_an_answer(parts: 
     async with trio.open_nursery() as nursery:
         for number in range(1, 11):
             nursery.start_soon(ask, "x" * number)
-    assert (len(answers), len(refused)) == (1, 9)
+    assert len(answers) == 1
+    assert len(refused) == 9
 
 
 async def test_repeats_the_answer_a_few_times(parts: Parts) -> None:
@@ -231,7 +232,9 @@ async def test_an_unregistered_machine_gets_no_answer(parts: Parts) -> None:
         await parts.provisioning.callbacks.installer_requests.answer(posted(MAC), "192.0.2.78")
     await parts.baremetal.boot_tracker.discovered_machines.write()
     (seen,) = parts.store.read(hosts.sightings)
-    assert (seen.mac, seen.address, seen.times) == (MAC, "192.0.2.78", 2)
+    assert seen.mac == MAC
+    assert seen.address == "192.0.2.78"
+    assert seen.times == 2
 
 
 async def test_other_hardware_gets_no_answer_until_an_operator_accepts_it(parts: Parts) -> None:
@@ -558,7 +561,8 @@ async def test_stores_the_reported_hardware(parts: Parts) -> None:
     token = token_in(await parts.provisioning.callbacks.installer_requests.answer(posted(MAC), "192.0.2.9"))
     asked = parts.store.read(lambda db: hardware.get(db, host.id))
     assert asked is not None
-    assert (asked.hardware.product, asked.hardware.links) == ("NUC", (Link("enp2s0", MAC),))
+    assert asked.hardware.product == "NUC"
+    assert asked.hardware.links == (Link("enp2s0", MAC),)
     assert asked.hardware.disks is None
     await parts.provisioning.callbacks.installer_requests.reports.installed(
         host.id, token, installed_report("/dev/nvme0n1")

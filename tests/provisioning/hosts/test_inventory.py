@@ -120,7 +120,8 @@ async def test_success(status: int) -> None:
     async with inventory(status) as server:
         assert await send_server(server.base_url) is None
     [request] = server.requests
-    assert (request.method, request.target) == ("PUT", f"/api/servers/{PVE4.hardware_id}")
+    assert request.method == "PUT"
+    assert request.target == f"/api/servers/{PVE4.hardware_id}"
     assert request.headers["authorization"] == f"Bearer {TOKEN.reveal()}"
     assert request.headers["content-type"] == "application/json"
     assert request.document == attrs.asdict(PVE4, filter=lambda field, _: field.name != "hardware_id")
@@ -302,7 +303,8 @@ async def test_removes_an_entry(status: int) -> None:
     async with inventory(status) as server:
         assert await delete_server(server.base_url) is None
     [request] = server.requests
-    assert (request.method, request.target) == ("DELETE", f"/api/servers/{PVE4.hardware_id}")
+    assert request.method == "DELETE"
+    assert request.target == f"/api/servers/{PVE4.hardware_id}"
     assert request.headers["authorization"] == f"Bearer {TOKEN.reveal()}"
     assert "content-type" not in request.headers
     assert request.body == b""

@@ -41,7 +41,8 @@ async def test_new_options_replace_all_old_ones(parts: Parts) -> None:
     changed = await parts.provisioning.registry.configure(host.id, wishes, "somebody")
     assert changed.options == parts.app_state.host(host.id).options == wishes
     [line] = parts.store.read(lambda db: activity.latest(db, 1))
-    assert (line.event, line.message) == ("host.configured", "options changed by somebody")
+    assert line.event == "host.configured"
+    assert line.message == "options changed by somebody"
 
 
 async def test_rejects_invalid_options(parts: Parts) -> None:

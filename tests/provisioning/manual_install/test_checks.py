@@ -109,8 +109,11 @@ def test_its_switch_port_has_to_carry_the_address(old, address, result):
 def test_later_rebuilds_take_its_disk_and_keep_the_domain():
     options = evolve(GOOD.host.options, disks=("DEAD1", "DEAD2"), filesystem="zfs", raid="raid1")
     host = target().system.given_to(evolve(GOOD.host, options=options, layout=Layout(domain="home.arpa")))
-    assert (host.options.disks, host.options.filesystem, host.options.raid) == (("NEW",), None, None)
-    assert (host.layout.filesystem, host.layout.domain) == ("ext4", "home.arpa")
+    assert host.options.disks == ("NEW",)
+    assert host.options.filesystem is None
+    assert host.options.raid is None
+    assert host.layout.filesystem == "ext4"
+    assert host.layout.domain == "home.arpa"
 
 
 @pytest.mark.parametrize("said", ["", "name pve\n", "provd-next-part\n" * 2])
@@ -186,7 +189,8 @@ def test_a_node_that_has_died_after_its_upgrade_gets_its_new_release():
 @pytest.mark.parametrize("facts", [upgrading("8.4.1", "8.4.1", "9.1.1"), upgrading("9.1.1", "8.4.1")])
 def test_no_update_to_another_major_release_is_promised(facts):
     check = checks.release(facts, target(release=(8, 4)))
-    assert (verdict(check), "provd updates" in check.advice) == ("warning", False)
+    assert verdict(check) == "warning"
+    assert "provd updates" not in check.advice
 
 
 @pytest.mark.parametrize("releases", list(product(("8.4.1", "9.0.3", "9.1.1"), repeat=3)))
@@ -295,7 +299,8 @@ async def test_each_sign_of_use_is_found(tmp_path, monkeypatch, files, lvs, use)
         node.put(path, text)
     found = await read_system(node.run)
     assert [use in one for one in found.uses] == [True] * bool(use)
-    assert (found.release, found.versions["pve-qemu-kvm"]) == ((9, 0), "10.0.2-4")
+    assert found.release == (9, 0)
+    assert found.versions["pve-qemu-kvm"] == "10.0.2-4"
 
 
 @pytest.mark.parametrize(

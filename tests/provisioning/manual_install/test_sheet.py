@@ -68,22 +68,26 @@ async def test_the_saved_settings_give_the_sheets_of_the_node_and_of_a_new_one(c
     for text in ("WX1", *values.values(), *console_commands("20", lacp=True), "pve1 --onto 10.0.20.3"):
         assert text in said
     page = await (await get(cluster_node.parts, PATH, **{"X-Fragment": "part"})).get_data(as_text=True)
-    assert ("&lt;evil" in page, "<evil" in page) == (True, False)
+    assert "&lt;evil" in page
+    assert "<evil" not in page
 
     new, values = await read(cluster_node, "/api/fresh-system/installer-sheet")
     assert values == shared | {"filesystem": "zfs"}
-    assert (new["disks"], new["console_commands"]) == ([], console_commands("20", lacp=False))
+    assert new["disks"] == []
+    assert new["console_commands"] == console_commands("20", lacp=False)
 
 
 async def test_it_invents_nothing_and_lists_the_newest_disks_with_older_settings(cluster_node):
     await cluster_node.take()
     sheet, values = await read(cluster_node)
-    assert (sheet["disks"], list(values)) == ([], ["fqdn"])
+    assert sheet["disks"] == []
+    assert list(values) == ["fqdn"]
     assert "does not know the disks" in sheet["disk_advice"][0]
     cluster_node.files = FILES
     await cluster_node.take()
     sheet, values = await read(cluster_node, f"{PATH}?snapshot={cluster_node.history()[-1].id}")
-    assert (len(sheet["disks"]), "address" in values) == (3, False)
+    assert len(sheet["disks"]) == 3
+    assert "address" not in values
     assert (await get(cluster_node.parts, f"{PATH}?snapshot=99")).status_code == 422
 
 
@@ -94,7 +98,9 @@ async def test_the_console_commands_put_tag_and_bond_below_the_bridge(tmp_path, 
     edits = "\n".join(console_commands(tag, lacp=lacp)).replace("ifreload -a", "")
     await trio.run_process(["sh", "-ec", edits.replace(FILE, str(file))])
     [way] = network.uplinks_to(SystemFiles({FILE[1:]: Entry.of(file.read_text())}), ip_address("10.0.20.3"))
-    assert (way.card, way.tag, way.lacp) == ("enx001122334455", tag, lacp)
+    assert way.card == "enx001122334455"
+    assert way.tag == tag
+    assert way.lacp == lacp
 
 
 def test_only_a_numeric_tag_gets_into_a_command():
@@ -110,4 +116,5 @@ def test_a_refused_network_boot_leads_to_the_sheet(lack):
 
 def test_the_sheet_warns_against_setting_up_the_network_twice():
     advice = network_advice("20", lacp=True)
-    assert ("Before Proxmox VE 9.3" in advice, "never both" in advice) == (True, True)
+    assert "Before Proxmox VE 9.3" in advice
+    assert "never both" in advice

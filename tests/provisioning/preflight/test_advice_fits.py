@@ -48,4 +48,5 @@ def test_a_removal_does_not_advise_to_delete_the_only_copy_of_a_guest(offline, d
 def test_only_a_repository_that_answers_is_to_be_disabled(error, is_at_fault):
     errors = (f"Failed to fetch http://mirror.example/InRelease  {error}", "Some index files failed")
     check, *_ = check_updates("pve3", Updates(repository_errors=errors))
-    assert ("disable" in check.advice, "gateway" in check.advice) == (is_at_fault, not is_at_fault)
+    assert ("disable" in check.advice) == is_at_fault
+    assert ("gateway" in check.advice) == (not is_at_fault)

@@ -98,10 +98,12 @@ def remove_dead(lab, said):
         elif command == "-v":
             lab = evolve(lab, lowered=int(value) >= lab.cluster.quorum)
         elif command == "qdevice":
-            assert (value, lab.cluster.offline) == ("remove", ())
+            assert value == "remove"
+            assert lab.cluster.offline == ()
             lab = written(lab, qdevice="", lowered=False)
         else:
-            assert (command, value in lab.cluster.offline) == ("delnode", True)
+            assert command == "delnode"
+            assert value in lab.cluster.offline
             lab = written(lab, removed=lab.removed | {value}, lowered=False)
     assert lab.cluster.quorate
     return lab

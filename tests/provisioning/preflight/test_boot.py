@@ -57,7 +57,8 @@ def cluster_node(*held, filesystem="zfs", **state):
     ],
 )
 def test_a_member_that_would_not_come_back_is_blocked(facts, words):
-    assert (boot(facts).result, words in boot(facts).message) == (Result.BLOCKED, True)
+    assert boot(facts).result == Result.BLOCKED
+    assert words in boot(facts).message
     assert "renames" not in disks(facts).message or words == "BIOS"
     alone = evolve(facts, survey=None)
     assert boot(alone).result is Result.WARNING
@@ -89,7 +90,8 @@ def test_only_disks_that_were_read_are_ok():
 @pytest.mark.parametrize("name", ["/dev/mmcblk0", "/dev/disk/by-id/mmc-DA4064_0x1234abcd"])
 def test_an_emmc_cannot_get_the_system(name):
     check = disks(evolve(GOOD, hardware=None, plan=evolve(PLAN, disks=(name,))))
-    assert (check.final, "eMMC" in check.message) == (True, True)
+    assert check.final is True
+    assert "eMMC" in check.message
 
 
 @pytest.mark.parametrize(
@@ -102,7 +104,8 @@ def test_an_emmc_cannot_get_the_system(name):
 )
 def test_the_state_of_the_system_disks_blocks_whichever_file_system_is_chosen(facts, words):
     chosen = evolve(facts, host=evolve(facts.host, options=evolve(facts.host.options, filesystem="zfs")))
-    assert (layout(chosen).result, words in layout(chosen).message) == (Result.BLOCKED, True)
+    assert layout(chosen).result == Result.BLOCKED
+    assert words in layout(chosen).message
 
 
 def test_an_unhealthy_disk_that_is_left_out_does_not_block():

@@ -55,7 +55,8 @@ def server(offer, source=OTHER):
 async def test_warns_of_another_server_and_of_a_failed_search(ask, reply, words):
     ask.side_effect = [reply]
     check = found(with_facts(GOOD, other_boot_servers=await search().find()), "boot servers")
-    assert (check.result, words in check.message) == (WARNING, True)
+    assert check.result == WARNING
+    assert words in check.message
 
 
 async def test_provd_and_a_router_that_names_no_other_file_are_no_finding(ask):

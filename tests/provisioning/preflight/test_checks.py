@@ -741,7 +741,9 @@ def test_a_member_of_a_healthy_cluster_passes() -> None:
     """Every check has its evidence."""
     report = run_checks(GOOD)
     assert report.verdict is OK, [check for check in report.checks if check.result is not OK]
-    assert (report.host_id, report.hostname, report.at) == (3, "pve3", NOW)
+    assert report.host_id == 3
+    assert report.hostname == "pve3"
+    assert report.at == NOW
     assert len(report.checks) > 20
 
 

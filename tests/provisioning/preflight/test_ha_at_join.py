@@ -32,7 +32,8 @@ def test_a_rebuild_a_new_machine_and_a_replacement_warn(changes, reason):
     reports = map(run_checks, (node, with_facts(node, drain=True), newcomer))
     for report in (*reports, run_replacement_checks(evolve(dead(), newcomer=newcomer))):
         [check] = [one for one in report.checks if one.name == NAME]
-        assert (check.result, reason in check.message) == ("warning", True)
+        assert check.result == "warning"
+        assert reason in check.message
 
 
 @pytest.mark.parametrize(

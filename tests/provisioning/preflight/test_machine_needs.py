@@ -55,12 +55,15 @@ def test_the_plan_says_which_arguments_are_passed(runs, restore):
     facts = booted_with("nomodeset vfio-pci.ids=10de:2684", runs=runs, restore=restore)
     check = kernel_arguments(facts)
     assert facts.needs.kernel_arguments == ("nomodeset",)
-    assert (check.is_note, "nomodeset" in check.message, "vfio" in check.evidence) == (True, True, True)
+    assert check.is_note is True
+    assert "nomodeset" in check.message
+    assert "vfio" in check.evidence
 
 
 def test_a_workaround_with_quotes_is_a_warning():
     check = kernel_arguments(booted_with('acpi_osi="Windows 2015"'))
-    assert (check.result, "cannot pass acpi_osi" in check.message) == (WARNING, True)
+    assert check.result == WARNING
+    assert "cannot pass acpi_osi" in check.message
 
 
 def test_rebuilds_do_not_multiply_a_workaround():
@@ -99,7 +102,8 @@ def test_the_address_stays_on_its_card(short, mac):
 def test_a_former_lease_on_another_card_becomes_a_static_address():
     facts = evolve(facts_of(system(ON_SAN), None), install_facts=InstallFacts(cards=CARDS, address=STATIC))
     assert facts.host.ip == STATIC.cidr.ip
-    assert (kept_address(facts), str(SAN) in nic(facts).message) == (STATIC, True)
+    assert kept_address(facts) == STATIC
+    assert str(SAN) in nic(facts).message
 
 
 @pytest.mark.parametrize(
@@ -115,7 +119,8 @@ def test_a_card_that_has_booted_is_advised_before_those_with_an_entry(entries, b
 @pytest.mark.parametrize("node", [InstallFacts(lacks_boot_entry=True), InstallFacts(unread="timeout")])
 def test_a_doubt_about_uefi_entries_needs_no_consent(node):
     facts = evolve(GOOD, install_facts=node)
-    assert (boot_entry(facts).result, boot_evidence(facts)) == (WARNING, None)
+    assert boot_entry(facts).result == WARNING
+    assert boot_evidence(facts) is None
     assert "`provd host rebuild pve3 --rehearse`" in boot_entry(facts).advice
     assert boot_entry(with_facts(facts, has_network_booted=True)) is None
 
@@ -148,5 +153,6 @@ def test_a_second_attempt_on_another_machine_gets_nothing_of_the_old_one():
 def test_a_card_that_has_booted_is_named_although_the_registered_one_has_an_entry():
     facts = evolve(GOOD, install_facts=InstallFacts(cards=CARDS))
     check = boot_entry(with_facts(facts, booted_nics=frozenset({SAN})))
-    assert (f"--mac {SAN}`" in check.advice, "no UEFI entry" in check.message) == (True, False)
+    assert f"--mac {SAN}`" in check.advice
+    assert "no UEFI entry" not in check.message
     assert boot_entry(facts) is None

@@ -110,7 +110,8 @@ def facts_of(old, address=STATIC, *, runs=True, restore=Restore.ESSENTIALS):
 def test_the_first_boot_gets_the_tag_however_it_is_written(short):
     for address in (STATIC, at("10.0.0.9/24"), at("172.16.0.9/24")):
         facts = facts_of(system(short), address)
-        assert (facts.first_network.tag, facts.first_network.cards[0]) == (40, str(MAC))
+        assert facts.first_network.tag == 40
+        assert facts.first_network.cards[0] == str(MAC)
         assert not reachability.vlan(facts).blocks
 
 
@@ -118,7 +119,8 @@ def test_a_tag_needs_a_static_address():
     facts = facts_of(system(TAGGED[0]), None)
     assert reachability.vlan(facts).final
     facts = evolve(facts, install_facts=InstallFacts(address=STATIC))
-    assert (kept_address(facts), reachability.vlan(facts).blocks) == (STATIC, False)
+    assert kept_address(facts) == STATIC
+    assert reachability.vlan(facts).blocks is False
 
 
 @pytest.mark.parametrize(
@@ -151,7 +153,8 @@ def test_a_bridge_that_would_lead_guests_elsewhere_is_named(ports):
 
 def test_an_untagged_service_port_does_not_hide_the_tag_of_the_boot_card():
     facts = facts_of(system(SERVICE_PORT))
-    assert (facts.first_network.tag, reachability.uplink(facts)) == (40, None)
+    assert facts.first_network.tag == 40
+    assert reachability.uplink(facts) is None
     assert evolve(facts, plan=evolve(facts.plan, management_nic="san")).first_network is None
 
 
@@ -159,14 +162,17 @@ def test_an_address_in_another_vlan_gets_that_tag():
     old = system(f"{TAGGED[0]}; vmbr0.50: address 10.7.0.2/24")
     restored = facts_of(old, FAR)
     clean = facts_of(old, FAR, restore=Restore.CLEAN)
-    assert (restored.first_network.tag, clean.first_network.tag) == (50, 50)
+    assert restored.first_network.tag == 50
+    assert clean.first_network.tag == 50
     assert "other vlan" in {one.name for one in run_checks(restored).blockers}
-    assert (reachability.other_vlan(clean), reachability.other_vlan(facts_of(old, B))) == (None, None)
+    assert reachability.other_vlan(clean) is None
+    assert reachability.other_vlan(facts_of(old, B)) is None
 
 
 def test_a_tagged_port_stays_one_with_an_address_in_an_unknown_network():
     facts = facts_of(system(TAGGED[0]), FAR, restore=Restore.CLEAN)
-    assert (facts.first_network.tag, boot_evidence(facts).blocks) == (40, True)
+    assert facts.first_network.tag == 40
+    assert boot_evidence(facts).blocks is True
     assert "needs another tag" in reachability.vlan(facts).message
 
 
@@ -182,7 +188,9 @@ def test_a_failed_read_is_no_evidence_of_network_boot():
     one, two = (
         evolve(unread, install_facts=InstallFacts(management_ports=frozenset(it))) for it in ("a", "ab")
     )
-    assert (reachability.vlan(one), boot_evidence(one), boot_evidence(two).blocks) == (None, None, True)
+    assert reachability.vlan(one) is None
+    assert boot_evidence(one) is None
+    assert boot_evidence(two).blocks is True
     assert reachability.vlan(evolve(unread, survey=None)).result == "warning"
 
 
@@ -222,28 +230,36 @@ def test_an_unread_network_is_not_taken_for_untagged():
 def test_a_running_node_needs_the_word_about_its_port_and_a_dead_one_a_warning(short, mode, need):
     facts = with_facts(facts_of(system(short)), has_network_booted=True)
     assert facts.first_network.bond_mode == mode
-    assert (boot_evidence(facts).blocks, need in boot_evidence(facts).message) == (True, True)
+    assert boot_evidence(facts).blocks is True
+    assert need in boot_evidence(facts).message
     assert not boot_evidence(with_facts(facts, accept_untested=(Untested.NETWORK_BOOT,))).blocks
     answered = with_facts(facts, accepted_boot_doubts=frozenset({boot_evidence(facts).message}))
     assert not boot_evidence(answered).blocks
     assert boot_evidence(with_facts(facts, accepted_boot_doubts=frozenset({"Another doubt."}))).blocks
     dead = evolve(facts, survey=None)
     advice = (reachability.vlan(dead) or reachability.bond(dead)).advice
-    assert (boot_evidence(dead), need in advice, "--onto" in advice) == (None, True, True)
+    assert boot_evidence(dead) is None
+    assert need in advice
+    assert "--onto" in advice
 
 
 @pytest.mark.parametrize("short", ["san.40: @", "bond0: @, bond-slaves lan san, bond-mode balance-alb"])
 def test_a_boot_card_on_an_ordinary_port_needs_no_word(short):
     facts = facts_of(system(short))
     assert "02:00:00:00:00:0b" in facts.first_network.cards
-    assert (boot_evidence(facts), reachability.uplink(facts)) == (None, None)
+    assert boot_evidence(facts) is None
+    assert reachability.uplink(facts) is None
 
 
 def test_a_new_node_takes_the_tag_of_another_node_in_that_network():
     peer = Peer("pve1", system("bond0: bond-slaves lan san; bond0.40: @", at("10.0.0.1/24")))
     near, far, leased = (evolve(options(address=one), peer=peer) for one in (STATIC, FAR, None))
-    assert (near.first_network.tag, near.first_network.bond, near.first_network.cards) == (40, "", ())
-    assert (far.first_network, reachability.vlan(far), leased.first_network) == (None, None, None)
+    assert near.first_network.tag == 40
+    assert near.first_network.bond == ""
+    assert near.first_network.cards == ()
+    assert far.first_network is None
+    assert reachability.vlan(far) is None
+    assert leased.first_network is None
     assert "static address in VLAN 40" in reachability.vlan(leased).advice
 
 
@@ -251,7 +267,9 @@ def test_a_new_node_takes_the_tag_of_another_node_in_that_network():
 def test_an_address_that_the_switch_sees_untagged_passes(short):
     facts = facts_of(system(short))
     assert "lan" in {one.card for one in facts.uplinks}
-    assert (reachability.vlan(facts), reachability.uplink(facts), boot_evidence(facts)) == (None, None, None)
+    assert reachability.vlan(facts) is None
+    assert reachability.uplink(facts) is None
+    assert boot_evidence(facts) is None
     assert reachability.cable(facts) is None
 
 
@@ -291,7 +309,8 @@ async def test_only_an_answer_at_its_newest_address_is_a_sign_of_life(store, mon
 
 def test_a_tag_in_the_profile_of_a_new_machine_counts():
     first = options(with_network("enp2s0.40"), address=STATIC).first_network
-    assert (first.tag, first.cards) == (40, ("enp2s0",))
+    assert first.tag == 40
+    assert first.cards == ("enp2s0",)
     assert reachability.vlan(options(with_network("enp2s0"), address=STATIC)) is None
 
 

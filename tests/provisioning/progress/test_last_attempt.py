@@ -23,13 +23,16 @@ def test_only_steps_count() -> None:
         lines("operation.started", "boot.missing_hop", "boot.flood", "host.rebuild_started", "boot.loader")
     )
     assert list(found) == [Hop.LOADER]
-    assert (found[Hop.LOADER].message, found[Hop.LOADER].last) == ("line 4", START + timedelta(minutes=4))
+    assert found[Hop.LOADER].message == "line 4"
+    assert found[Hop.LOADER].last == START + timedelta(minutes=4)
 
 
 def test_counts_repeated_steps() -> None:
     """With the first and the last time."""
     station = passed(lines("boot.discover", "boot.discover", "boot.discover"))[Hop.DISCOVER]
-    assert (station.times, station.first, station.last) == (3, START, START + timedelta(minutes=2))
+    assert station.times == 3
+    assert station.first == START
+    assert station.last == START + timedelta(minutes=2)
 
 
 def test_a_restart_resets_the_steps() -> None:

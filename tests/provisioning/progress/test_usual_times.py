@@ -45,7 +45,8 @@ def test_only_the_newest_count() -> None:
     )
     found = usual(history, REBUILD_STATES[:-1], State.PXE_READY)
     assert found is not None
-    assert (found.state_seconds, found.samples) == (100, SAMPLES)
+    assert found.state_seconds == 100
+    assert found.samples == SAMPLES
 
 
 @pytest.mark.parametrize("state", [State.READY, State.FAILED, State.REGISTERED, State.JOINING])
@@ -115,7 +116,9 @@ async def test_updates_after_each_rebuild(store: Store) -> None:
     second = await store.write(lambda db: rebuilt(db, host, 30, None))
     found = usual_times.usual(present, second)
     assert found is not None
-    assert (found.state_seconds, found.before_seconds, found.total_seconds) == (30, 60, 180)
+    assert found.state_seconds == 30
+    assert found.before_seconds == 60
+    assert found.total_seconds == 180
     assert usual_times.usual(present, None) is None
 
 

@@ -150,7 +150,8 @@ async def test_a_join_that_the_record_lacks_is_not_undone(about_to_join, admin, 
     monkeypatch.setattr("provd.cluster.join.join.remove_node", admin.remove_node)
     admin.cluster.return_value = cluster
     assert "pve1 stays in the cluster" in await JOIN.undo.do(about_to_join)
-    assert (admin.remove_node.called, about_to_join.ssh.open.called) == (False, False)
+    assert admin.remove_node.called is False
+    assert about_to_join.ssh.open.called is False
 
 
 async def test_a_join_that_the_record_lacks_lists_the_votes(about_to_join, admin, monkeypatch):

@@ -140,6 +140,7 @@ def test_the_best_node_has_no_objection_and_the_most_memory(node):
     }
     for name, candidates in unfit.items():
         for one in candidates:
-            assert (outcome(one)[0], list(outcome(one)[1])) == (None, [name])
+            assert outcome(one)[0] is None
+            assert list(outcome(one)[1]) == [name]
     others = [one for candidates in unfit.values() for one in candidates]
     assert best_placement([*others, good, evolve(good, name="pve2", memory=30 * GIB)], NEEDS).node == "pve2"

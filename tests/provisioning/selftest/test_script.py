@@ -70,7 +70,8 @@ def test_a_destruction_waits_for_a_creation_that_still_runs(run, tmp_path):
         error, calls = run(destroy_command, COMPLETE, flock='exec /usr/bin/flock -n "$3"')
     finally:
         os.close(lock)
-    assert ("has not ended" in error, calls) == (True, [])
+    assert "has not ended" in error
+    assert calls == []
 
 
 def listing(tmp_path):

@@ -36,7 +36,8 @@ RIGHT = Installed(firmware=FirmwareState.SECURE_BOOT, data_digest="same", layout
 )
 def test_each_difference_and_each_gap_counts(change, wrong, unknown):
     found = evolve(RIGHT, **change)
-    assert (len(list(faults(TEST, found, "same"))), len(list(unread(found)))) == (wrong, unknown)
+    assert len(list(faults(TEST, found, "same"))) == wrong
+    assert len(list(unread(found))) == unknown
 
 
 def test_only_what_the_log_has_is_proven():
@@ -47,7 +48,8 @@ def test_only_what_the_log_has_is_proven():
 
 def test_a_card_with_its_own_ipxe_proves_dhcp_but_no_loader():
     proven = " ".join(proof_of(TEST, [Event.BOOT_IPXE]).proven)
-    assert ("proxy DHCP" in proven, "boot loader" in proven) == (True, False)
+    assert "proxy DHCP" in proven
+    assert "boot loader" not in proven
 
 
 def test_the_names_fit_proxmox():

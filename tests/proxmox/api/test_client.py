@@ -82,7 +82,9 @@ async def test_status_of_a_cluster(tmp_path: Path) -> None:
             state.nodes["pve3"].seen = False
         status = await lab.status()
         version = lab.cluster.read().config_version
-    assert (status.name, status.quorate, status.version) == ("lab", True, version)
+    assert status.name == "lab"
+    assert status.quorate is True
+    assert status.version == version
     assert sorted(status.nodes, key=lambda node: node.name) == [
         NodeStatus(name="pve1", nodeid=1, ip=ip_address("127.0.0.1"), online=True, local=True),
         NodeStatus(name="pve2", nodeid=2, ip=ip_address("127.0.0.2"), online=True),
@@ -250,7 +252,8 @@ def test_accepts_numbers_as_strings() -> None:
     whole = {**WHOLE, "version": "7", "quorate": "1", "new": {}}
     node = {**NODE, "nodeid": "1", "online": "0", "new": []}
     status = status_of(enveloped([node, whole]))
-    assert (status.version, status.quorate) == (7, True)
+    assert status.version == 7
+    assert status.quorate is True
     assert status.nodes == (NodeStatus(name="pve1", nodeid=1, ip=ip_address("10.0.0.1"), online=False),)
 
 

@@ -190,7 +190,8 @@ async def test_removes_the_files_of_a_node_after_a_backup(node: FakeRoot) -> Non
     """Its directory and its key only. The backup has both and is readable by root only."""
     removed_node(node)
     done = await node.run(leave_commands.clean_up_command("pve3", "17"))
-    assert (done.stdout, done.exit_status) == ("copy /var/lib/pve-cluster/backup/provd-pve3-17.tar.gz\n", 0)
+    assert done.stdout == "copy /var/lib/pve-cluster/backup/provd-pve3-17.tar.gz\n"
+    assert done.exit_status == 0
     assert node.read(KEYS) == OTHERS
     assert sorted(path.name for path in (node.root / NODES).iterdir()) == ["pve1", "pve33"]
     assert node.read(f"{NODES}/pve1/qemu-server/100.conf") == "pve1's guest"
@@ -273,7 +274,8 @@ async def test_runs_the_proxmox_tools(node: FakeRoot) -> None:
         assert (await node.run(command)).exit_status == 0
     for command in (leave_commands.expected_command(1), leave_commands.delnode_command("pve3")):
         done = await node.run(command)
-        assert (done.stderr, done.exit_status) == ("no quorum\n", 255)
+        assert done.stderr == "no quorum\n"
+        assert done.exit_status == 255
     assert node.calls() == [
         "ha-manager crm-command node-maintenance enable pve3",
         "ha-manager crm-command node-maintenance disable pve3",

@@ -30,7 +30,9 @@ def credential(file: Path, text: str) -> Path:
 def test_without_credentials(tmp_path: Path) -> None:
     """This is not an error."""
     found = read_cluster_credentials(section(), tmp_path)
-    assert (found.password, found.token, found.key) == (None, None, None)
+    assert found.password is None
+    assert found.token is None
+    assert found.key is None
 
 
 def test_files_and_systemds_credentials(tmp_path: Path) -> None:

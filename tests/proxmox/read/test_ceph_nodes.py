@@ -16,7 +16,8 @@ async def test_another_member_lists_the_nodes():
     lists = {"mon": [{"host": "b"}], "mgr": [], "mds": [], "osd": {"root": {"children": hosts}}}
     answers = BOTH_ONLINE | {f"/nodes/b/ceph/{kind}": data for kind, data in lists.items()}
     found = await survey(answering(answers, {METADATA: NOT_INSTALLED}))
-    assert (found.ceph_nodes, found.ceph_unread) == ({"b", "c"}, {})
+    assert found.ceph_nodes == {"b", "c"}
+    assert found.ceph_unread == {}
 
 
 async def test_a_member_that_cannot_be_asked_is_unknown():

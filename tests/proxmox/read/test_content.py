@@ -27,7 +27,8 @@ def node_with(directory, handle, setup="sub setup_default_cli_env {}"):
 @pytest.mark.parametrize(("changes", "by"), [({}, "pve1"), ({"setup": ""}, "pvesh")])
 async def test_pvesh_only_answers_if_the_modules_have_changed(tmp_path, changes, by):
     [found] = await read_backups(node_with(tmp_path, f"[{ROW}]", **changes).run, "nas", [100])
-    assert (found.volume, found.defect) == (f"nas:backup/ct/100/{by}", "")
+    assert found.volume == f"nas:backup/ct/100/{by}"
+    assert found.defect == ""
 
 
 async def test_a_storage_that_fails_is_not_empty_and_is_asked_once(tmp_path):

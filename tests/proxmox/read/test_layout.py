@@ -81,7 +81,8 @@ def answer(tmp_path, old, settings=""):
     ],
 )
 def test_finds_the_raid_level_or_an_obstacle(found, raid):
-    assert (found.raid, bool(found.obstacle)) == (raid, raid is None)
+    assert found.raid == raid
+    assert bool(found.obstacle) == (raid is None)
 
 
 def test_repeats_a_mirror_with_the_options_that_the_installer_has(tmp_path):
@@ -105,7 +106,8 @@ def test_repeats_volumes_domain_and_time_zone(tmp_path):
     found = answer(tmp_path, LVM)
     sizes = {"hdsize": 200, "maxroot": 40, "swapsize": 0, "maxvz": 102 + 4 / 1024, "minfree": 0}
     assert found["disk-setup"] == {"filesystem": "xfs", "disk-list": ["/dev/sda"], "lvm": sizes}
-    assert (found["global"]["fqdn"], found["global"]["timezone"]) == ("pve3.old.example", "Asia/Tokyo")
+    assert found["global"]["fqdn"] == "pve3.old.example"
+    assert found["global"]["timezone"] == "Asia/Tokyo"
     assert LVM.other_partitions == ("/dev/sda4 (9 GiB)",)
 
 

@@ -117,4 +117,5 @@ def test_a_disk_that_has_left_the_root_pool_is_not_part_of_the_system() -> None:
     found = parse_description(f"ROOT=rpool/ROOT/pve-1\nFILESYSTEM=zfs\nPOOL=;\t  /dev/sda3  ONLINE;\n{disks}")
     assert found.contents == {"/dev/sda": (RUNNING_SYSTEM,), "/dev/sdb": (Content(ZFS, "rpool"),)}
     assert found.layout is not None
-    assert (found.layout.raid, found.layout.obstacle) == ("raid0", "")
+    assert found.layout.raid == "raid0"
+    assert found.layout.obstacle == ""

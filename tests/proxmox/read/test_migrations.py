@@ -155,7 +155,8 @@ def test_reads_what_a_guest_needs():
 @pytest.mark.parametrize(("lock", "under_way"), [("backup", False), ("migrate", True)])
 def test_a_locked_container_stays(lock, under_way):
     found = migration(f"lock: {lock}", "lxc")
-    assert (found.obstacle, found.under_way) == (f"it is locked ({lock})", under_way)
+    assert found.obstacle == f"it is locked ({lock})"
+    assert found.under_way == under_way
 
 
 def test_reads_ha_groups_and_rules():
@@ -207,7 +208,8 @@ def test_pvesh_answers_if_the_perl_modules_fail(tmp_path):
     env = {"PATH": f"{tmp_path}:/usr/bin:/bin", "PROVD_ROOT": str(tmp_path)}
     output = subprocess.check_output(["sh", "-c", migrations_command("pve3", guests)], env=env, text=True)
     [found] = parse_migrations(Answers(output, "pve3"), guests).each
-    assert (found.nodes, found.needs.cpu_type) == ({"pve1", "pve2"}, "host")
+    assert found.nodes == {"pve1", "pve2"}
+    assert found.needs.cpu_type == "host"
     assert "secret" not in output
 
 

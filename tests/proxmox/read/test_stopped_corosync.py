@@ -78,6 +78,8 @@ async def test_the_check_does_not_repeat_an_old_list(tmp_path, monkeypatch, chan
         look = await lab.observe()
     [quorum] = of(look, "quorum")
     [nodes] = of(look, "members")
-    assert (quorum.result, nodes.result) == (Result.BLOCKED, Result.UNKNOWN)
+    assert quorum.result == Result.BLOCKED
+    assert nodes.result == Result.UNKNOWN
     assert cluster_report_view(look, ())["frozen"]
-    assert ("corosync" in quorum.advice, "3 of 3" in quorum.evidence) == (True, False)
+    assert "corosync" in quorum.advice
+    assert "3 of 3" not in quorum.evidence

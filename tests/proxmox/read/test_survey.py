@@ -73,7 +73,10 @@ async def test_root_sees_everything(tmp_path: Path, profile: str) -> None:
 
     lab = found.cluster
     assert lab is not None
-    assert (lab.name, lab.quorate, lab.expected_votes, lab.spare_votes()) == ("lab", True, 4, 0)
+    assert lab.name == "lab"
+    assert lab.quorate is True
+    assert lab.expected_votes == 4
+    assert lab.spare_votes() == 0
     assert [(n.name, n.nodeid, n.votes, n.online) for n in lab.nodes] == [
         ("pve1", 1, 1, True),
         ("pve2", 2, 2, True),
@@ -128,7 +131,8 @@ async def test_knows_only_the_processors_that_members_report(tmp_path: Path) -> 
             state.nodes["pve2"].machine = "aarch64"
             state.nodes["pve3"].machine = None
         found = await looked_at(cluster)
-    assert (found.processors, dict(found.unseen)) == ({"pve1": "amd64", "pve2": "arm64"}, {})
+    assert found.processors == {"pve1": "amd64", "pve2": "arm64"}
+    assert dict(found.unseen) == {}
 
 
 async def test_without_a_cluster(tmp_path: Path) -> None:
@@ -159,8 +163,10 @@ async def test_guests_are_unknown_without_vm_audit(
     async with served_cluster(tmp_path) as cluster:
         populate(cluster)
         found = await looked_at(cluster, with_token(cluster, privileges))
-    assert (found.guests is not None, found.replication is not None) == (seen, seen)
-    assert ("guests" in found.unseen, "replication" in found.unseen) == (not seen, not seen)
+    assert (found.guests is not None) == seen
+    assert (found.replication is not None) == seen
+    assert ("guests" in found.unseen) == (not seen)
+    assert ("replication" in found.unseen) == (not seen)
     assert found.denied & {"guests", "replication"} == (set() if seen else {"guests", "replication"})
     if not seen:
         assert "VM.Audit" in found.unseen["guests"]
@@ -270,7 +276,9 @@ async def test_a_full_cluster() -> None:
         ("c", 1, False, None),
     ]
     assert lab.nodes[1].links == {0: "10.0.0.2", 1: "b.lan"}
-    assert (lab.qdevice_votes, lab.qdevice_online, lab.expected_votes) == (1, True, 4)
+    assert lab.qdevice_votes == 1
+    assert lab.qdevice_online is True
+    assert lab.expected_votes == 4
     assert found.guests == (Guest(vmid=100, kind="qemu", node="a", name="", status="unknown"),)
     assert found.replication == (ReplicationJob(id="100-0", guest=100, source="a", target="b"),)
     assert found.ha_services == (HaService(sid="ct:101", node="a", state="error"),)
@@ -338,7 +346,8 @@ async def test_the_votes_of_a_qdevice(device: Mapping[str, str], votes: int, onl
     """Always expected, but present only while it is connected."""
     found = await survey(answering(ANSWERS | {"/cluster/config/qdevice": device}))
     assert found.cluster is not None
-    assert (found.cluster.qdevice_votes, found.cluster.qdevice_online) == (votes, online)
+    assert found.cluster.qdevice_votes == votes
+    assert found.cluster.qdevice_online == online
     without = evolve(found.cluster, qdevice_votes=0)
     assert found.cluster.votes_without() - without.votes_without() == (votes if online else 0)
 

@@ -48,7 +48,8 @@ async def test_an_idle_hour(tmp_path, mock_clock):
         assert poll == {"/cluster/status": 1, "/cluster/ha/status/current": 1}
         surveys = whole.total() + (3600 / monitor.EVERY - 1) * routine.total()
         assert 3600 / watch.EVERY * poll.total() + surveys <= 560
-        assert (OF_ONE_NODE in whole, OF_ONE_NODE in routine) == (True, False)
+        assert OF_ONE_NODE in whole
+        assert OF_ONE_NODE not in routine
         assert evolve(lab.watch.last.survey, at=first.at) == first
         assert await requests_of(lab.connection.survey()) == whole, "an operation reads everything"
         assert "/nodes" in await requests_of(nodes.observe()), "and so does an operator"

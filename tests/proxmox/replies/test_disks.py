@@ -77,7 +77,8 @@ async def test_a_spare_volume_does_not_hide_the_other_half_of_the_system(node):
 async def test_the_disks_are_unknown_if_a_program_fails(node, program):
     node.program(program, "exit 5")
     found = await read(node)
-    assert (found.contents, found.layout) == ({}, None)
+    assert found.contents == {}
+    assert found.layout is None
     assert program in found.unread
 
 
@@ -104,7 +105,8 @@ async def test_a_share_for_backups_may_have_a_directory_that_root_cannot_read(no
     node.program("findmnt", 'case "$*" in *dump) echo nas:/backups;; *) echo /dev/mapper/pve-root;; esac')
     node.program("find", "printf .; exit 1")
     found = await read(node)
-    assert (found.unread, found.backups) == ("", 0)
+    assert found.unread == ""
+    assert found.backups == 0
 
 
 async def test_backups_in_an_unknown_place_count_as_erased(node):

@@ -37,7 +37,8 @@ def test_a_gap_in_the_stock_shifts_no_other_file(gap):
 @pytest.mark.parametrize(("rivals", "replaces"), [("r8169", True), ("-", False), ("?", True), ("", True)])
 def test_a_driver_with_unknown_rivals_may_replace_any(rivals, replaces):
     (driver,) = drivers(SystemFiles({"provd/drivers": Entry.of(f"r8125/9 - 6.1 r8125 {rivals}\n")}))
-    assert (driver.package, driver.replaces(["r8169"])) == ("", replaces)
+    assert driver.package == ""
+    assert driver.replaces(["r8169"]) == replaces
 
 
 @pytest.mark.parametrize(

@@ -99,7 +99,8 @@ async def test_an_empty_setting_proves_no_authentication(text):
 @pytest.mark.parametrize(("main", "percent"), [("", None), ("INFO: progress  5.0 % - \nERROR: ", 5)])
 def test_a_gap_in_the_log_of_the_installer_proves_nothing(main, percent):
     found = parse_log(f"{EXITED}\n==> {MAIN} <==\n{main}\n")
-    assert (found.percent, found.wrote_nothing) == (percent, False)
+    assert found.percent == percent
+    assert found.wrote_nothing is False
 
 
 def test_an_empty_checksum_is_no_changed_disk():
@@ -114,4 +115,5 @@ def test_an_osd_that_has_never_started_hides_no_other():
 def test_repositories_are_not_right_for_an_unknown_release():
     found = parse_updates(Completed(0, "codename \nsuite bookworm a\ncomponent pve-test\nend", ""))
     check = check_updates("a", found)[0]
-    assert (check.result, "/etc/os-release" in check.advice) == ("warning", True)
+    assert check.result == "warning"
+    assert "/etc/os-release" in check.advice

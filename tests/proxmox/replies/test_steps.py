@@ -123,7 +123,8 @@ async def test_the_clean_up_keeps_guests_that_it_cannot_list(tmp_path):
     node.put("etc/pve/priv/authorized_keys", "")
     guest = node.put("etc/pve/nodes/pve2/lxc/100.conf", "")
     node.program("ls", "exit 1")
-    assert ((await node.run(clean_up_command("pve2", "1"))).exit_status, guest.exists()) == (1, True)
+    assert (await node.run(clean_up_command("pve2", "1"))).exit_status == 1
+    assert guest.exists()
 
 
 async def test_files_that_were_not_compared_are_not_unchanged(tmp_path):

@@ -75,7 +75,8 @@ async def test_logs_in_again_after_an_error_or_a_cancellation_and_repeats_nothin
     with trio.move_on_after(1):
         await nodes.run("slow")
     await nodes.run("last")
-    assert (nodes.commands, nodes.states) == (["first lost", "slow", "last"], ["closed", "closed", "open"])
+    assert nodes.commands == ["first lost", "slow", "last"]
+    assert nodes.states == ["closed", "closed", "open"]
 
 
 async def test_a_login_serves_only_its_node_and_parameters(autojump_clock, nodes):
@@ -92,7 +93,8 @@ async def test_a_cancellation_does_not_affect_another_user(autojump_clock, nodes
         nursery.start_soon(nodes.run, "other")
         with trio.move_on_after(1):
             await nodes.run("cancelled")
-    assert (nodes.commands, nodes.states) == (["first cancelled", "other"], ["closed", "open"])
+    assert nodes.commands == ["first cancelled", "other"]
+    assert nodes.states == ["closed", "open"]
 
 
 @pytest.mark.parametrize(("state", "delay"), [("reset", 0), ("silent", RESPONSE_SECONDS)])
@@ -138,7 +140,8 @@ async def test_a_login_that_cannot_be_closed_ends_nothing_else(autojump_clock, n
         pass
     await trio.sleep(IDLE_SECONDS + 1)
     await nodes.run("a")
-    assert (nodes.commands, "can't start new thread" in caplog.text) == (["a"], True)
+    assert nodes.commands == ["a"]
+    assert "can't start new thread" in caplog.text
 
 
 async def test_an_old_login_ends_its_command_and_gets_no_other(autojump_clock, nodes):

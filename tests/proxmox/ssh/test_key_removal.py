@@ -27,7 +27,8 @@ def node(request: pytest.FixtureRequest, tmp_path: Path) -> FakeRoot:
 
 async def find(node: FakeRoot) -> list[str]:
     done = await node.run(key_removal.find_key_command(KEY_BODY))
-    assert (done.stderr, done.exit_status) == ("", 0)
+    assert done.stderr == ""
+    assert done.exit_status == 0
     return done.stdout.splitlines()
 
 

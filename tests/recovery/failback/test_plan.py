@@ -56,7 +56,8 @@ def given(line, guest, **changes):
 )
 def test_a_line_returns_once_and_replaces_nothing(line, now, slots):
     found = given(line, now)
-    assert (found.lines, found.lacks) == ([(slot, line[1]) for slot in slots], [])
+    assert found.lines == [(slot, line[1]) for slot in slots]
+    assert found.lacks == []
 
 
 @pytest.mark.parametrize(
@@ -75,7 +76,9 @@ def test_a_line_returns_once_and_replaces_nothing(line, now, slots):
 )
 def test_what_the_node_lacks_is_named_and_not_attached(line, now, home, reason, waits):
     found = given(line, now, **home)
-    assert (found.lines, reason in found.lacks[0], found.waiting) == ([], True, [line] * waits)
+    assert found.lines == []
+    assert reason in found.lacks[0]
+    assert found.waiting == [line] * waits
 
 
 def test_another_guest_with_its_id_is_not_it():

@@ -16,5 +16,6 @@ async def test_a_guest_that_does_not_shut_down_is_not_changed(tmp_path):
     node.put(CONFIG, SETTINGS)
     [guest] = await read_guests(node.run, "pve3")
     done = await node.run(refit_command(guest, [("dev0", "/dev/ttyUSB0")], [], {"rootfs": "fast"}, 60))
-    assert (done.exit_status, node.read(CONFIG)) == (3, SETTINGS)
+    assert done.exit_status == 3
+    assert node.read(CONFIG) == SETTINGS
     assert node.calls()[-1] == "pct shutdown 101 --timeout 60"

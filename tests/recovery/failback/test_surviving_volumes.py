@@ -16,7 +16,8 @@ async def test_a_volume_that_its_storage_does_not_list_is_not_lost(lab):  # noqa
     lab.has("tank")
     lab.view = evolve(lab.view, cluster=cluster(3))
     found = await lab.recovery("rootfs: tank:subvol-100-disk-0\n", kind="lxc")
-    assert (found.recovery_option, "content “Container”" in found.message) == ("unknown", True)
+    assert found.recovery_option == "unknown"
+    assert "content “Container”" in found.message
 
 
 async def test_an_old_dataset_counts_although_its_storage_does_not_list_it(tmp_path):
@@ -97,7 +98,8 @@ async def test_a_renamed_volume_takes_only_its_own_snapshots_along(tmp_path, vol
         node.put(f"images/{name}", "")
     command = rename_command(100, volume.format(1), volume.format(12026))
     done = await node.run(f'cd "$PROVD_ROOT/images" && export PERL5LIB="$PROVD_ROOT" && {command}')
-    assert (done.exit_status, done.stdout) == (0, by_plugin), done.stderr
+    assert done.exit_status == 0, done.stderr
+    assert done.stdout == by_plugin, done.stderr
     expected = {one.format(number) for one in files for number in (12026, 10)}
     assert {one.name for one in (node.root / "images").iterdir()} == expected
 

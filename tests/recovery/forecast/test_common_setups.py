@@ -88,7 +88,8 @@ async def test_no_step_saves_a_datastore_into_itself(site):
     site.back_up(139, "nas", 5)
     found = await site.observe()
     [gap] = (one for one in gaps_of([found]) if 139 in one.guests)
-    assert (gap.name, gap.commands) == ("holds_backups", ())
+    assert gap.name == "holds_backups"
+    assert gap.commands == ()
     assert message(found) == "provd assumes that CT 139 (ct139) keeps pbs in mp0."
     site.jobs[0]["exclude"] = "139"
     assert ("excluded", "", "loss", (139,)) in gaps(await site.observe())
@@ -119,7 +120,8 @@ async def test_mounts_without_data_are_no_gap(site):
         "lxc.mount.entry: /tmp/.X11-unix tmp/.X11-unix none bind,optional",
         "lxc.mount.entry: /dev/serial/by-id dev/serial/by-id none bind,optional,create=dir",
     )
-    assert (ways(found), gaps(found)) == (["rescue backup:5"] * 2, [])
+    assert ways(found) == ["rescue backup:5"] * 2
+    assert gaps(found) == []
 
 
 async def test_a_new_backup_does_not_hide_the_old_replica_that_ha_would_start(site):
@@ -164,11 +166,9 @@ async def test_a_newer_backup_behind_a_server_is_restored_although_it_lacks_a_vo
     site.configs[101] = site.configs[101].replace(",backup=1", "")
     site.back_up(101, "pbs", 1)
     [guest] = (one for one in (await site.observe()).scenarios[0].guests if one.vmid == 101)
-    assert (guest.outcome, guest.backup[:4], guest.volumes[1].older_backup[:4]) == (
-        "incomplete",
-        "pbs:",
-        "nas:",
-    )
+    assert guest.outcome == "incomplete"
+    assert guest.backup[:4] == "pbs:"
+    assert guest.volumes[1].older_backup[:4] == "nas:"
 
 
 async def test_a_server_is_not_promised_the_newer_backup_for_which_it_does_not_wait(site):
@@ -191,7 +191,8 @@ async def test_no_rescue_is_promised_from_a_backup_that_the_dead_server_lacks(si
         site.back_up(101, "pbs", 5)
     for scenario in (await site.observe()).scenarios:
         [guest] = (one for one in scenario.guests if one.vmid == 101)
-        assert (guest.way, guest.outcome) == ("replacement", "incomplete")
+        assert guest.way == "replacement"
+        assert guest.outcome == "incomplete"
 
 
 @pytest.mark.parametrize(("hours", "origin"), [(1, "replica"), (900, "backup")])
@@ -203,7 +204,8 @@ async def test_only_an_old_replica_gives_way_to_a_backup_that_holds_as_much(site
     site.back_up(101, "pbs", 20)
     site.replicate(101, hours)
     [guest] = (one for one in (await site.observe()).scenarios[1].guests if one.vmid == 101)
-    assert (guest.way, guest.volumes[0].origin) == ("rescue", origin)
+    assert guest.way == "rescue"
+    assert guest.volumes[0].origin == origin
 
 
 @pytest.mark.parametrize("hours", [0, 900])
@@ -216,7 +218,9 @@ async def test_an_old_replica_serves_if_the_awaited_backup_is_missing_or_older(s
         site.back_up(101, "pbs", hours)
     site.replicate(101, 500)
     [guest] = (one for one in (await site.observe()).scenarios[1].guests if one.vmid == 101)
-    assert (guest.way, guest.volumes[0].origin, guest.target) == ("rescue", "replica", "pve2")
+    assert guest.way == "rescue"
+    assert guest.volumes[0].origin == "replica"
+    assert guest.target == "pve2"
 
 
 async def test_a_guest_of_ha_is_not_promised_the_backup_on_a_dead_server(site):
@@ -244,10 +248,8 @@ async def test_no_replica_is_promised_on_a_node_that_the_first_start_has_filled(
     scenario = (await site.observe()).scenarios[1]
     found = {one.vmid: (one.way, one.volumes[0].origin, one.target) for one in scenario.guests}
     assert found[102] == ("rescue", "backup", "pve2")
-    assert (found[101], scenario.fits) == (
-        ("rescue", "backup", "pve1") if hours else ("by_hand", "replica", ""),
-        bool(hours),
-    )
+    assert found[101] == (("rescue", "backup", "pve1") if hours else ("by_hand", "replica", ""))
+    assert scenario.fits == bool(hours)
 
 
 def old_replica_without_backup(site, *lines, server_on="nas"):
@@ -276,7 +278,8 @@ async def test_a_guest_without_a_copy_takes_no_room_in_the_second_start(site):
     old_replica_without_backup(site, "memory: 4000")
     site.guest(102, "memory: 5000")
     found = await site.observe()
-    assert (ways(found, 101)[1], found.scenarios[1].fits) == ("rescue replica:500 nothing", True)
+    assert ways(found, 101)[1] == "rescue replica:500 nothing"
+    assert found.scenarios[1].fits is True
 
 
 async def test_the_second_start_finds_the_share_of_a_server_that_is_back(site):
@@ -290,7 +293,8 @@ async def test_the_second_start_finds_the_share_of_a_server_that_is_back(site):
     for node in site.nodes.values():
         node.program("findmnt", 'case "$*" in */mnt/data) echo cifs;; *) echo ext4;; esac')
     [guest] = (one for one in (await site.observe()).scenarios[1].guests if one.vmid == 101)
-    assert (guest.way, [one.key for one in guest.without]) == ("rescue", ["mp0"])
+    assert guest.way == "rescue"
+    assert [one.key for one in guest.without] == ["mp0"]
 
 
 async def test_the_second_start_counts_a_guest_of_ha_on_the_node_of_its_replica(site):
@@ -300,7 +304,8 @@ async def test_the_second_start_counts_a_guest_of_ha_on_the_node_of_its_replica(
     site.replicate(102, 500)
     site.survey = evolve(site.survey, ha_services=(HaService(sid="ct:102", node="pve3", state="started"),))
     found = await site.observe()
-    assert (ways(found, 101)[1], found.scenarios[1].fits) == ("by_hand replica:500 nothing", False)
+    assert ways(found, 101)[1] == "by_hand replica:500 nothing"
+    assert found.scenarios[1].fits is False
 
 
 async def test_no_guest_is_promised_the_room_that_ha_takes_beside_a_replica(site):

@@ -31,11 +31,13 @@ async def test_foreign_backups_are_opened_once_and_the_advice_names_a_namespace(
     for hours in range(1, 8):
         site.back_up(100, "nas", hours)
     [gap] = gaps_of([await site.observe()])
-    assert (gap.name, "namespace" in gap.advice) == ("shared_id", True)
+    assert gap.name == "shared_id"
+    assert "namespace" in gap.advice
     site.configs[100] = own
     site.back_up(100, "nas", 96)
     found = await site.observe()
-    assert (ways(found), gaps(found)) == (["rescue backup:96"] * 2, [])
+    assert ways(found) == ["rescue backup:96"] * 2
+    assert gaps(found) == []
     assert "namespace" in found.scenarios[0].guests[0].message
     site.commands.clear()
     await site.observe()
@@ -88,5 +90,6 @@ async def test_no_command_runs_a_job_that_the_owner_has_disabled(site, is_disabl
     site.survey = evolve(site.survey, replication=(evolve(job, disabled=is_disabled),))
     [gap] = gaps_of([await site.observe()])
     commands = [] if is_disabled else ["pvesr schedule-now 100-0"]
-    assert (gap.name, [command.line for command in gap.commands]) == ("replication", commands)
+    assert gap.name == "replication"
+    assert [command.line for command in gap.commands] == commands
     assert ("overwrites it" in gap.advice) == is_disabled

@@ -64,4 +64,5 @@ async def test_the_plan_of_a_replacement_warns_with_the_size(after_death, status
     after_death.answer("storagenas", status)
     report = run_replacement_checks(evolve(dead(), guests=await after_death.recoveries(config, kind="lxc")))
     [check] = (check for check in report.checks if check.name == "restore room")
-    assert (words in check.message, check.blocks) == (True, False)
+    assert words in check.message
+    assert check.blocks is False

@@ -53,7 +53,8 @@ async def test_it_runs_soon_and_then_daily(lab, clock, nursery):
     await clock.run(4 * MINUTE, 4)
     assert (await lab.call("GET", "forecast"))["risk"] is None
     await clock.run(2.5 * DAY, 120)
-    assert (lab.rounds, lab.said()) == (3, [])
+    assert lab.rounds == 3
+    assert lab.said() == []
 
 
 async def test_the_first_check_saves_the_settings_and_reads_the_servers(lab, clock, monkeypatch):
@@ -114,8 +115,10 @@ async def test_a_failure_keeps_the_last_result_and_becomes_overdue(lab, clock, n
     lab.error = ClusterFailed("no answer")
     after = await lab.call("POST", "check")
     assert after["nodes"][0]["scenarios"] == before["nodes"][0]["scenarios"]
-    assert (after["risk"], after["nodes"][0]["problem"]) == ("unknown", "no answer")
-    assert (command(before).exit_code, command(after).exit_code) == (0, 1)
+    assert after["risk"] == "unknown"
+    assert after["nodes"][0]["problem"] == "no answer"
+    assert command(before).exit_code == 0
+    assert command(after).exit_code == 1
     serve(lab, nursery)
     await clock.run(2.2 * DAY, 60)
     assert "no answer" in next(one.message for one in alerts_of(lab.parts) if one.name == "forecast")
@@ -127,7 +130,8 @@ async def test_the_last_result_serves_when_no_node_is_left(lab, clock):
     await lab.contacts(pve1=Contact.OFFLINE, pve2=Contact.OFFLINE)
     for view in (await lab.call("GET", "forecast"), await lab.call("POST", "check")):
         shown = command(view)
-        assert (shown.exit_code, lab.rounds) == (1, 1)
+        assert shown.exit_code == 1
+        assert lab.rounds == 1
         assert all(text in shown.output for text in ("? pve1", "out of date", "1 guest comes back"))
         assert "Backup on nas" in shown.output
 
@@ -141,7 +145,8 @@ async def test_removed_nodes_and_a_former_cluster_go(lab, clock):
     await lab.contacts(pve2=Contact.UNLISTED)
     assert [one.node for one in lab.parts.recovery.forecasts.current()] == ["pve1"]
     await lab.parts.app_state.change(lambda change: forget_cluster(change, ""))
-    assert (lab.parts.store.read(forecasts.everyone), lab.parts.recovery.forecasts.marks()) == ({}, ())
+    assert lab.parts.store.read(forecasts.everyone) == {}
+    assert lab.parts.recovery.forecasts.marks() == ()
 
 
 @pytest.mark.parametrize(
@@ -208,7 +213,8 @@ async def test_a_gap_shows_but_is_no_trouble_of_provd(lab, clock):
     assert 'provd_forecast_guests{failure="machine",node="pve1",outcome="lost"} 1.0' in metrics
     assert 'provd_forecast_at_risk{node="pve2"} 0.0' in metrics
     shown = command(view)
-    assert (shown.exit_code, shown.output.count("scsi1 (local:disk-0) is in no backup")) == (3, 1)
+    assert shown.exit_code == 3
+    assert shown.output.count("scsi1 (local:disk-0) is in no backup") == 1
     assert "If its disk or machine dies  1 guest is lost, 1 guest loses data" in shown.output
     assert "\n         vzdump 100 101 " in shown.output
     assert (await lab.call("POST", "check", json={"host": "PVE2"}))["risk"] is None
@@ -225,7 +231,8 @@ async def test_a_mark_follows_its_guest_and_no_other(lab, clock):
         assert len((await lab.call("PUT", "expendable/100"))["expendable"]) == 1
     assert (await lab.check(guest(NOTHING, node="pve2", name="renamed")))["risk"] is None
     later = await lab.check(guest(NOTHING, identity="b"))
-    assert (later["risk"], later["expendable"]) == ("loss", [])
+    assert later["risk"] == "loss"
+    assert later["expendable"] == []
     assert len(lab.said(Event.FORECAST_MARKED)) == 4
 
 

@@ -207,7 +207,8 @@ async def test_provd_needs_a_copy_that_survives_the_node(node, monkeypatch, kind
     own = await read(node, places=[place])
     for death in (downtime(PROVD, NAS), downtime(NAS, runs_provd=True)):
         [found] = of_provd(own, death)
-        assert (found.severity, bool(found.advice)) == (severity, severity is not Severity.NOTE)
+        assert found.severity == severity
+        assert bool(found.advice) == (severity is not Severity.NOTE)
     assert list(of_provd(own, downtime(NAS))) == []
 
 
@@ -262,7 +263,8 @@ async def test_ha_for_a_replica_of_provd_itself_is_a_gap(lab):  # noqa: F811
     lab.survey = evolve(lab.survey, ha_services=(service,), ha_rules=())
     lab.own = evolve(lab.own, guest=evolve(OWN, node="pve3"))
     [effect] = [effect for effect in (await lab.observe()).scenarios[0].stops if "replica" in effect.name]
-    assert (effect.name, effect.severity) == ("own replica", Severity.OBSTACLE)
+    assert effect.name == "own replica"
+    assert effect.severity == Severity.OBSTACLE
     assert f"`ha-manager remove {service.sid}`" in effect.advice
 
 
@@ -280,4 +282,7 @@ async def test_more_replicas_are_advised_wherever_provd_runs(lab, home):  # noqa
 
 async def test_a_new_daemon_has_neither_copies_nor_targets(parts):  # noqa: F811
     own = await read_own_facts(parts.admin.self_backup.copies, Probe(Mock()), ["pve1"])
-    assert (own.makes_copies, own.copies, own.targets, own.heartbeat) == (False, (), {}, None)
+    assert own.makes_copies is False
+    assert own.copies == ()
+    assert own.targets == {}
+    assert own.heartbeat is None

@@ -115,7 +115,8 @@ async def test_no_storage_is_safe_while_its_server_is_unread(lab, clock, monkeyp
         InfrastructureRecorder, "_attempt", AsyncMock(return_value="pve1: no response in time")
     )
     found = await lab.check(guest(BACKUP))
-    assert (found["risk"], [one["name"] for one in found["gaps"]]) == ("unknown", ["servers"])
+    assert found["risk"] == "unknown"
+    assert [one["name"] for one in found["gaps"]] == ["servers"]
 
 
 async def test_the_mark_of_an_excluded_path_outlasts_a_storage_that_does_not_answer(lab, clock):

@@ -79,7 +79,9 @@ async def test_a_job_explains_a_gap_and_never_closes_it(lab, job, reason, comman
     lab.back_up(101, "nas", 500)
     lab.back_up(102, "nas", 5)
     [gap] = gaps_of([await lab.observe()])
-    assert (gap.name, gap.severity, gap.guests) == (reason, "loss", (100, 101))
+    assert gap.name == reason
+    assert gap.severity == "loss"
+    assert gap.guests == (100, 101)
     assert gap.commands[0].line.startswith(command)
 
 
@@ -153,7 +155,8 @@ async def test_a_router_is_not_restored_from_behind_itself(lab):
     lab.guest(100, SERVES)
     lab.back_up(100, "nas", 5)
     found = await lab.observe()
-    assert (ways(found), risk_of(found)) == (["by_hand backup:5"] * 2, "obstacle")
+    assert ways(found) == ["by_hand backup:5"] * 2
+    assert risk_of(found) == "obstacle"
 
 
 @pytest.mark.parametrize("on", ["local-lvm", "nas"])
@@ -186,7 +189,8 @@ async def test_an_old_copy_is_a_gap_unless_its_guest_cannot_run(lab, template, e
     lab.guest(100, f"template: {template}", on="tank", status="stopped")
     lab.replicate(100, 500)
     found = await lab.observe()
-    assert (ways(found), gaps(found)) == (["rescue replica:500"] * 2, expected)
+    assert ways(found) == ["rescue replica:500"] * 2
+    assert gaps(found) == expected
 
 
 @pytest.mark.parametrize(
@@ -197,7 +201,8 @@ async def test_a_guest_that_fits_nowhere_waits_for_its_node(lab, storage, way, s
     lab.back_up(100, storage, 5, node="pve1")
     found = await lab.observe()
     assert ways(found) == [f"{way} backup:5"] * 2
-    assert (found.scenarios[0].fits, gaps(found)) == (False, [("room", "", severity, (100,))])
+    assert found.scenarios[0].fits is False
+    assert gaps(found) == [("room", "", severity, (100,))]
 
 
 @pytest.mark.parametrize(
@@ -221,7 +226,8 @@ async def test_a_backup_is_opened_again_only_after_a_change_of_its_key(lab):
 
     lab.guest(100)
     lab.back_up(100, "nas", 5)
-    assert [await opens(), await opens()] == [True, False]
+    assert await opens() is True
+    assert await opens() is False
     lab.storages["nas"]["encryption-key"] = "aa:bb"
     assert await opens()
     lab.backups.clear()

@@ -66,7 +66,8 @@ def test_only_known_data_can_be_left_behind():
 def test_the_only_node_goes_unless_it_has_provd_or_ceph(refusals):
     assert refusals(ALONE) == {}
     own = refusals(with_facts(ALONE, own_guest="provd runs in guest 100", drain=True))["provd"]
-    assert (own.final, "provd manual backups" in own.advice) == (True, True)
+    assert own.final is True
+    assert "provd manual backups" in own.advice
     assert refusals(seen(ALONE, ceph_nodes=frozenset({"pve3"})))["only node"].final
 
 
@@ -89,7 +90,8 @@ def test_a_failed_rebuild_of_the_only_node_leads_to_a_replacement():
     check = rebuild(evolve(GOOD, survey=NoAnswer("no response"), restoration=Restoration(is_last_node=True)))[
         "cluster"
     ]
-    assert (check.final, "`provd host replace pve3`" in check.advice) == (True, True)
+    assert check.final is True
+    assert "`provd host replace pve3`" in check.advice
 
 
 @pytest.mark.parametrize("answer", [([SYSTEM.serial],), (["NEW1234"], [SYSTEM.serial])])

@@ -183,7 +183,8 @@ def test_old_names_move_to_the_cards_of_another_machine():
 )
 def test_it_names_the_services_that_ha_starts_at_the_join(facts, blocks):
     check = checks.ha(facts)
-    assert (check.blocks, "HA can start vm:100" in check.message) == (blocks, True)
+    assert check.blocks == blocks
+    assert "HA can start vm:100" in check.message
 
 
 def test_services_that_ha_has_recovered_or_disabled_need_no_warning():
@@ -225,7 +226,8 @@ def test_a_rule_or_a_kernel_name_takes_no_disk_of_the_dead_node_without_a_questi
     new = Disk(device="/dev/nvme0n1", serial="NEW1234", size=1 << 38, contents=())
     used = Disk(device="/dev/sdb", serial=serial, size=1 << 42, contents=(Content(ZFS, "tank"),))
     selection = evolve(named(name), old=old).disk_selection.after_list(DiskList((new, used)))
-    assert (bool(selection.question), bool(selection.erased)) == (asks, not asks)
+    assert bool(selection.question) == asks
+    assert bool(selection.erased) == (not asks)
     if asks:
         assert selection.decided([serial]).erased == (used,)
 

@@ -53,7 +53,9 @@ async def no_obstacle():
 async def test_corosync_reloads_once_after_all_members_have_the_same_new_key(nodes, tmp_path):
     await renew_key(nodes, CLUSTER, no_obstacle)
     [(name, key, mode)] = nodes.files()
-    assert (name, len(key), mode) == ("authkey", 256, 0o400)
+    assert name == "authkey"
+    assert len(key) == 256
+    assert mode == 0o400
     assert nodes.reloads() == ["corosync-cfgtool -R"]
     assert len({line.split()[0] for line in (tmp_path / "loaded").read_text().splitlines()}) == 1
 
@@ -81,7 +83,8 @@ async def test_another_attempt_repairs_an_interrupted_exchange(nodes):
     nodes.roots["pve2"].put(f"{KEY}.provd-new", "of the interrupted attempt", 0o400)
     await renew_key(nodes, CLUSTER, no_obstacle)
     [(name, key, _)] = nodes.files()
-    assert (name, len(key)) == ("authkey", 256)
+    assert name == "authkey"
+    assert len(key) == 256
 
 
 @pytest.mark.parametrize(

@@ -88,7 +88,8 @@ def test_the_old_disk_is_worth_keeping_after_a_rescue_from_a_backup(may_be_dead,
     record = RescuedGuest(vmid=101, kind="lxc", name="wiki", at=GOOD.at, settings={}, volumes=(volume,))
     moved = facts([guest(101, Place.PRESENT, has_moved=True)])
     check = guest_checks.guests(evolve(moved, rescued={101: record}))
-    assert (check.advice, "CT 101 (wiki)" in check.message) == (advice, may_be_dead)
+    assert check.advice == advice
+    assert ("CT 101 (wiki)" in check.message) == may_be_dead
 
 
 def test_a_guest_is_not_given_up_while_the_server_of_its_disks_sits_out():

@@ -52,13 +52,17 @@ def test_a_restore_brings_the_cloud_init_drive_to_another_storage():
     backup = backup_of(one.stored, one.backups[0], content)
     row = rows(facts(evolve(one, found=evolve(one.found, guest=evolve(one.guest, backup=backup)))))[100]
     made = recipe.for_machine(one.stored, backup, row.storages, ())
-    assert (row.losses, made.taken["ide2"], made.words[-2:]) == ((), "ide2", ["--storage", "lvm"])
+    assert row.losses == ()
+    assert made.taken["ide2"] == "ide2"
+    assert made.words[-2:] == ["--storage", "lvm"]
 
 
 @pytest.mark.parametrize(("image", "returns"), [("iso/debian.iso", False), ("vm-100-cloudinit", True)])
 def test_no_return_waits_for_a_cd_that_has_died_with_the_node(image, returns):
     found = given(("ide2", f"lvm:{image},media=cdrom"), stored())
-    assert (found.waiting, bool(found.lines), not found.lacks) == ([], returns, returns)
+    assert found.waiting == []
+    assert bool(found.lines) == returns
+    assert (not found.lacks) == returns
 
 
 def test_a_container_that_took_its_share_along_has_a_way_home():
@@ -69,7 +73,8 @@ def test_a_container_that_took_its_share_along_has_a_way_home():
         return storage_route.route_migration(asked, rescued(), there, HOME, [], {})[0].obstacle
 
     words = shlex.split(obstacle("/mnt/pve/nas/my films,mp=/media,shared=0").split("`")[1])
-    assert (words[:4], obstacle(words[4])) == (["pct", "set", "100", "--mp0"], "")
+    assert words[:4] == ["pct", "set", "100", "--mp0"]
+    assert obstacle(words[4]) == ""
 
 
 @pytest.mark.parametrize(
@@ -92,7 +97,8 @@ async def test_a_failed_migration_leaves_no_mark_on_a_share(tmp_path):
     node.program("pct", f'[ "$1" != migrate ] || {{ cat "{conf}"; exit 1; }}; echo "status: stopped"')
     listed = Guest(vmid=100, kind="lxc", node="pve1", name="", status="stopped")
     done = await node.run(migrate_command(listed, "pve3", shutdown=None, shares=["mp1"]))
-    assert (done.exit_status, done.stdout) == (1, text.replace("mp=/a", "mp=/a,shared=1"))
+    assert done.exit_status == 1
+    assert done.stdout == text.replace("mp=/a", "mp=/a,shared=1")
     assert conf.read_text() == text
 
 
@@ -106,7 +112,9 @@ async def test_the_plan_names_the_backup_jobs_that_have_died_with_the_node(tmp_p
     node.put("etc/pve/jobs.cfg", "".join(f"vzdump: {it}\n\tall 1\n\t{jobs[it]}\n\n" for it in jobs))
     found = await backups.read_bound_jobs(node.run, "pve3")
     check = decide(facts(guest(100, ON_NAS), backup_jobs=found), RescueRequest()).checks[-1]
-    assert (found, check.name, check.blocks) == (("a",), "backup jobs", False)
+    assert found == ("a",)
+    assert check.name == "backup jobs"
+    assert check.blocks is False
 
 
 @pytest.mark.parametrize(

@@ -10,7 +10,8 @@ CD = "ide2: local:iso/a.iso,media=cdrom"
 
 def test_a_client_waits_for_the_newer_backup_on_its_server():
     client = rows(facts(guest(100, LOCAL, unsearched=["pbs"], backup=900), guest(200, ON_NAS, CD)))[100]
-    assert (client.after, client.backup) == ((200,), "")
+    assert client.after == (200,)
+    assert client.backup == ""
 
 
 def test_its_server_is_not_said_to_lack_data():
@@ -20,7 +21,8 @@ def test_its_server_is_not_said_to_lack_data():
 
 def test_it_is_no_reason_to_stay():
     reason = rows(facts(guest(100, ON_NAS, CD, "usb0: host=1-2")))[100].why_it_stays
-    assert ("usb0" in reason, "ide2" in reason) == (True, False)
+    assert "usb0" in reason
+    assert "ide2" not in reason
 
 
 def test_the_api_marks_it():

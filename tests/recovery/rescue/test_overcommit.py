@@ -35,14 +35,18 @@ def test_overcommitting_is_advised_where_it_helps(lines, pool, fits):
     found = with_pool(facts(guest(100, *lines, backup=1)), **pool)
     before = rows(found)[100]
     after = rows(found, CONSENT)[100]
-    assert (before.verdict, "`--overcommit 100`" in before.advice) == ("cannot_come", fits)
-    assert (after.verdict == "comes", "It overcommits" in after.message) == (fits, fits)
+    assert before.verdict == "cannot_come"
+    assert ("`--overcommit 100`" in before.advice) == fits
+    assert (after.verdict == "comes") == fits
+    assert ("It overcommits" in after.message) == fits
 
 
 def test_it_overcommits_as_little_as_possible_and_displaces_nobody():
     large = guest(100, "rootfs: lvm:a,size=50G", "memory: 8192", backup=1)
     found = rows(with_pool(facts(large, guest(101, ON_NAS, "cores: 6"), memory=(3, 6), lvm=20)), CONSENT)
-    assert (found[100].target, found[100].storages, found[101].target) == ("pve2", {"rootfs": "zfs"}, "pve2")
+    assert found[100].target == "pve2"
+    assert found[100].storages == {"rootfs": "zfs"}
+    assert found[101].target == "pve2"
 
 
 def test_the_option_reaches_the_confirmation():

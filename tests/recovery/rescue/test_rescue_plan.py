@@ -119,20 +119,17 @@ def test_each_guest_comes_from_its_best_source():
         )
     )
     assert [found[vmid].source for vmid in range(100, 104)] == ["shared", "replica", "backup", None]
-    assert (found[101].target, found[102].targets, found[102].storages) == (
-        "pve2",
-        ("pve2",),
-        {"scsi0": "lvm"},
-    )
-    assert (found[102].data_at, found[102].losses) == (NOW - timedelta(hours=9), ())
+    assert found[101].target == "pve2"
+    assert found[102].targets == ("pve2",)
+    assert found[102].storages == {"scsi0": "lvm"}
+    assert found[102].data_at == NOW - timedelta(hours=9)
+    assert found[102].losses == ()
 
 
 def test_a_backup_stands_in_for_a_replica_unless_the_replica_was_confirmed():
     found = facts(guest(100, LOCAL, replica="pve2", backup=9), closed={"pve2": "pve2 is in maintenance"})
-    assert (rows(found)[100].source, "pve2 has a newer replica" in rows(found)[100].message) == (
-        "backup",
-        True,
-    )
+    assert rows(found)[100].source == "backup"
+    assert "pve2 has a newer replica" in rows(found)[100].message
     confirmed = rows(
         facts(guest(100, LOCAL, backup=9)), GuestChoice(vmid=100, target="pve2"), only_chosen=True
     )
@@ -163,7 +160,8 @@ def test_what_no_node_has_is_dropped_only_with_consent(line):
     found = facts(guest(100, ON_NAS, line))
     key = line.partition(":")[0]
     plan = decide(found, RescueRequest())
-    assert (plan.guests[0].verdict, plan.has_work) == ("needs_consent", False)
+    assert plan.guests[0].verdict == "needs_consent"
+    assert plan.has_work is False
     [order] = decide(found, RescueRequest(guests=plan.accepted())).orders().guests
     assert order.without == (key,)
 
@@ -174,7 +172,8 @@ def test_what_no_node_has_is_dropped_only_with_consent(line):
 def test_a_guest_goes_where_it_has_everything(line):
     one = guest(100, ON_NAS, line, "serial0: socket", "usb1: spice", "ide2: none,media=cdrom")
     row = rows(facts(one, memory=(64, 2)))[100]
-    assert (row.verdict, row.target) == ("comes", "pve2")
+    assert row.verdict == "comes"
+    assert row.target == "pve2"
 
 
 @pytest.mark.parametrize(
@@ -191,7 +190,8 @@ def test_a_guest_goes_where_it_has_everything(line):
 )
 def test_a_guest_that_cannot_come_has_a_reason(line, words):
     row = rows(facts(guest(100, LOCAL, line, backup=1)))[100]
-    assert (row.verdict, words in row.message) == ("cannot_come", True)
+    assert row.verdict == "cannot_come"
+    assert words in row.message
 
 
 def test_a_full_storage_gives_way_to_another_and_shared_space_counts_once():
@@ -204,7 +204,8 @@ def test_a_disk_gets_the_chosen_storage_or_none():
     taken, full, unknown = (
         rows(found, GuestChoice(vmid=100, storages={"scsi0": it}))[100] for it in ("zfs", "nas", "typo")
     )
-    assert (taken.storages, full.verdict) == ({"scsi0": "zfs"}, "cannot_come")
+    assert taken.storages == {"scsi0": "zfs"}
+    assert full.verdict == "cannot_come"
     assert "cannot restore scsi0 to “typo”" in unknown.message
 
 
@@ -215,7 +216,8 @@ def test_a_disk_avoids_a_storage_from_which_it_cannot_migrate_home():
         row = rows(evolve(found, storages={**found.storages, "zfs": pool}))[100]
         return row.storages["scsi0"], "Its return may need" in row.message
 
-    assert (planned(50), planned(0)) == (("nas", False), ("zfs", True))
+    assert planned(50) == ("nas", False)
+    assert planned(0) == ("zfs", True)
 
 
 def test_servers_get_the_room_first_and_stopped_guests_need_no_memory():
@@ -259,7 +261,9 @@ def test_an_old_replica_serves_if_the_backup_server_stays_down():
 
 def test_an_old_replica_serves_if_a_restore_has_no_space():
     row = rows(with_replica(900, lvm=0, zfs=0))[100]
-    assert (row.source, row.target, row.data_at) == ("replica", "pve2", NOW - timedelta(hours=900))
+    assert row.source == "replica"
+    assert row.target == "pve2"
+    assert row.data_at == NOW - timedelta(hours=900)
     assert "could not look for a newer backup" in row.message
 
 
@@ -267,7 +271,8 @@ def test_only_the_guest_without_space_takes_its_old_replica():
     large = guest(101, "scsi0: lvm:b,size=1T", replica="pve2", synced=900, unsearched=["pbs"])
     found = with_replica(900)
     planned = rows(evolve(found, guests=(*found.guests, large)))
-    assert [planned[100].source, planned[101].source] == ["backup", "replica"]
+    assert planned[100].source == "backup"
+    assert planned[101].source == "replica"
 
 
 def test_only_the_newest_replica_makes_room_for_a_guest_without_one():
@@ -353,7 +358,8 @@ def test_servers_that_need_each_other_stay():
 
 def test_a_client_is_told_that_its_server_comes_without_its_data():
     row = rows(facts(guest(100, ON_FILES), guest(201, ON_NAS, "scsi1: zfs:data")))[100]
-    assert (row.verdict, "201 comes without scsi1" in row.message) == ("needs_consent", True)
+    assert row.verdict == "needs_consent"
+    assert "201 comes without scsi1" in row.message
 
 
 def test_only_what_ha_and_an_earlier_rescue_have_left_is_done():
@@ -385,14 +391,13 @@ def test_only_what_ha_and_an_earlier_rescue_have_left_is_done():
 def test_a_pair_shows_its_plan_before_either_consent():
     found = facts(guest(100, ON_NAS), cluster=evolve(cluster(3, 3).without_node("pve2"), quorate=False))
     plan = decide(found, RescueRequest())
-    assert (plan.is_blocked, plan.needs_confirmation, plan.lowers_votes, plan.guests[0].target) == (
-        True,
-        True,
-        True,
-        "pve1",
-    )
+    assert plan.is_blocked is True
+    assert plan.needs_confirmation is True
+    assert plan.lowers_votes is True
+    assert plan.guests[0].target == "pve1"
     plan = decide(evolve(found, guests=()), RescueRequest(old_system_is_off=True, lower_expected_votes=True))
-    assert (plan.is_blocked, plan.has_work) == (False, True)
+    assert plan.is_blocked is False
+    assert plan.has_work is True
 
 
 @pytest.mark.parametrize(
@@ -406,7 +411,8 @@ def test_a_pair_shows_its_plan_before_either_consent():
 )
 def test_no_word_helps_without_a_dead_node_and_a_survivor(change):
     plan = decide(facts(**change), RescueRequest(old_system_is_off=True))
-    assert (plan.is_blocked, plan.needs_confirmation) == (True, False)
+    assert plan.is_blocked is True
+    assert plan.needs_confirmation is False
 
 
 @pytest.mark.parametrize(
@@ -489,10 +495,8 @@ def test_any_plan_fits_and_its_confirmation_does_what_was_shown(seed):
 @pytest.mark.parametrize("boot", ["", "boot: order=scsi0;ide2;net0", "boot: cdn"])
 def test_an_idle_cd_image_is_ejected_without_consent(boot):
     plan = decide(facts(guest(100, ON_NAS, "ide2: local:iso/a.iso,media=cdrom", boot)), RescueRequest())
-    assert ([order.without for order in plan.orders().guests], plan.guests[0].has_real_loss) == (
-        [("ide2",)],
-        False,
-    )
+    assert [order.without for order in plan.orders().guests] == [("ide2",)]
+    assert plan.guests[0].has_real_loss is False
 
 
 @pytest.mark.parametrize("rules", [Affinity(priorities={"pve3": 2, "pve2": 1}), Affinity(avoided={"pve1"})])

@@ -62,4 +62,5 @@ def test_an_old_list_of_nodes_is_no_reason_to_lower_votes():
 def test_a_node_that_does_not_wait_for_the_other_must_stay_off(line, starts_alone):
     conf = f"quorum {{\n  two_node: 1\n  {line}\n}}\n"
     said = quorum_for_rescue("pve2", cluster(1, 1, quorate=True), may_lower=False, conf=conf).message
-    assert ("a second time" in said, "If pve1 reboots" in said) == (starts_alone, not starts_alone)
+    assert ("a second time" in said) == starts_alone
+    assert ("If pve1 reboots" in said) == (not starts_alone)

@@ -25,12 +25,10 @@ async def test_token_is_found_by_its_hash_alone(store: Store) -> None:
     await store.write(lambda db: auth.add_token(db, "laptop", b"1" * 32, NOON))
     token = store.read(lambda db: auth.token_of(db, b"1" * 32))
     assert token is not None
-    assert (token.name, token.created_at, token.last_used_at, token.revoked_at) == (
-        "laptop",
-        NOON,
-        None,
-        None,
-    )
+    assert token.name == "laptop"
+    assert token.created_at == NOON
+    assert token.last_used_at is None
+    assert token.revoked_at is None
     assert store.read(lambda db: auth.token_of(db, b"2" * 32)) is None
 
 
@@ -51,7 +49,9 @@ async def test_an_expired_token_is_listed_as_such(store: Store) -> None:
         lambda db: auth.add_token(db, "ci", b"1" * 32, NOON, role=Role.VIEW, expires_at=NOON + SECOND)
     )
     [token] = store.read(auth.tokens)
-    assert (token.role, token.state(NOON), token.state(NOON + SECOND)) == (Role.VIEW, "valid", "expired")
+    assert token.role == Role.VIEW
+    assert token.state(NOON) == "valid"
+    assert token.state(NOON + SECOND) == "expired"
     with pytest.raises(Conflict):
         await store.write(lambda db: auth.add_token(db, "ci", b"2" * 32, NOON))
     await store.write(lambda db: auth.add_token(db, "ci", b"2" * 32, NOON + SECOND))
@@ -113,7 +113,9 @@ async def test_deletes_used_and_expired_links(store: Store) -> None:
 async def test_session_exists_until_it_ends(store: Store) -> None:
     """It records when it was last seen."""
     session = await store.write(lambda db: auth.add_session(db, b"1" * 32, NOON, ANNA, "10.0.0.9", "Firefox"))
-    assert (session.name, session.user, session.last_seen_at) == ("anna", ANNA, NOON)
+    assert session.name == "anna"
+    assert session.user == ANNA
+    assert session.last_seen_at == NOON
     await store.write(lambda db: auth.touch_session(db, b"1" * 32, NOON + SECOND))
     session = evolve(session, last_seen_at=NOON + SECOND)
     assert store.read(lambda db: auth.session(db, b"1" * 32)) == session
@@ -148,7 +150,9 @@ def test_credentials_survive_the_migration_to_roles(tmp_path: Path) -> None:
     with open_store(tmp_path / "old.db") as store:
         token, session = store.read(lambda db: (auth.token_of(db, b"1"), auth.session(db, b"2")))
         assert token is not None
-        assert (token.role, token.state(NOON)) == (Role.ADMIN, "valid")
+        assert token.role == Role.ADMIN
+        assert token.state(NOON) == "valid"
         assert session is not None
-        assert (session.name, session.user.role) == ("admin (browser 1)", Role.ADMIN)
+        assert session.name == "admin (browser 1)"
+        assert session.user.role == Role.ADMIN
         assert trio.run(store.write, lambda db: auth.use_link(db, b"3", NOON)) == auth.User()

@@ -28,10 +28,12 @@ async def test_concurrent_guesses_stop_only_the_passwords_of_their_address(lab, 
     async with trio.open_nursery() as nursery:
         for _ in range(OWN_ATTEMPTS * 2):
             nursery.start_soon(lab.browser().sign_in, "root", "wrong")
-    assert (len(lab.logins), max(most)) == (OWN_ATTEMPTS, AT_ONCE)
+    assert len(lab.logins) == OWN_ATTEMPTS
+    assert max(most) == AT_ONCE
     refused = await lab.browser().sign_in()
     seconds = int(refused.headers["Retry-After"])
-    assert (refused.status_code, 0 < seconds <= OWN_SECONDS) == (429, True)
+    assert refused.status_code == 429
+    assert 0 < seconds <= OWN_SECONDS
     assert f"Try again in {seconds} s" in await alert(refused)
     assert any("too many have failed" in row for row in await lab.history(Event.ACCESS_REFUSED, 2))
     assert await (await lab.with_link()).status() == 200

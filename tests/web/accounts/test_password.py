@@ -27,10 +27,13 @@ async def test_root_is_an_administrator_and_returns_to_its_page(lab):
     page = (await browser.send("GET", "/hosts/1?tab=a&b=%2F")).headers["Location"]
     assert await has_form(await browser.send("GET", page))
     done = await browser.send("POST", page, form={"username": " root ", "password": ROOT_PASSWORD})
-    assert (done.status_code, done.headers["Location"]) == (303, "/hosts/1?tab=a&b=%2F")
+    assert done.status_code == 303
+    assert done.headers["Location"] == "/hosts/1?tab=a&b=%2F"
     assert all(word in done.headers["Set-Cookie"] for word in ("Secure", "HttpOnly"))
     [session] = (await (await browser.send("GET", "/api/sessions")).get_json())["sessions"]
-    assert (session["name"], session["account"], session["role"]) == ("root@pam", "root@pam", "admin")
+    assert session["name"] == "root@pam"
+    assert session["account"] == "root@pam"
+    assert session["role"] == "admin"
     [row] = await lab.history(Event.ACCESS_SIGNED_IN, 1)
     assert row.startswith("root@pam signed in through Proxmox VE with the role admin from 198.51.100.1")
 
@@ -47,7 +50,8 @@ async def test_an_account_without_a_role_looks_like_a_wrong_password_and_is_not_
     began = trio.current_time()
     no_role = await lab.browser().sign_in(ANNA, ANNAS_PASSWORD)
     assert trio.current_time() - began >= 0.3
-    assert (no_role.status_code, await alert(no_role)) == (401, await alert(wrong))
+    assert no_role.status_code == 401
+    assert await alert(no_role) == await alert(wrong)
     assert "need a role" in await alert(wrong)
     assert lab.logins == [("pve1", "root@pam")]  # and no second node after the refusal
 
@@ -91,7 +95,8 @@ async def test_a_ticket_is_not_a_password(lab):
 async def test_needs_https_unless_the_browser_is_on_this_machine(lab):
     browser = lab.browser(scheme="http")
     assert not await has_form(await browser.send("GET", "/sign-in"))
-    assert ((await browser.sign_in()).status_code, (await browser.enter("123456")).status_code) == (403, 403)
+    assert (await browser.sign_in()).status_code == 403
+    assert (await browser.enter("123456")).status_code == 403
     assert lab.logins == []
     browser.address = "127.0.0.1"
     assert (await browser.sign_in()).status_code == 303
@@ -100,7 +105,8 @@ async def test_needs_https_unless_the_browser_is_on_this_machine(lab):
 async def test_refuses_the_form_of_another_website(lab):
     form = {"username": "root", "password": ROOT_PASSWORD}
     response = await lab.browser().send("POST", "/sign-in", origin="https://example.org", form=form)
-    assert (response.status_code, lab.logins) == (403, [])
+    assert response.status_code == 403
+    assert lab.logins == []
 
 
 async def test_nothing_that_was_typed_is_kept(lab, caplog):
@@ -131,7 +137,8 @@ async def test_uses_the_next_node_and_then_names_the_link(lab, fault):
     with lab.cluster.edit() as state:
         setattr(state.faults, fault, ["pve1", "pve2", "pve3"])
     refused = await lab.browser().sign_in()
-    assert (refused.status_code, await has_form(refused)) == (503, False)
+    assert refused.status_code == 503
+    assert await has_form(refused) is False
     assert "No node of the cluster responds" in await alert(refused)
     assert "provd sign-in</code>" in await refused.get_data(True)
     assert lab.logins == [("pve2", "root@pam")]

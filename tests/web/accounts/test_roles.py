@@ -23,15 +23,14 @@ async def test_a_role_applies_to_open_sessions_but_not_to_a_link_with_that_name(
     await anna.sign_in(ANNA, ANNAS_PASSWORD)
     assert await anna.status("/access") == 200
     await lab.give(ANNA, "operate")
-    assert (await anna.status(), await anna.status("/api/accounts"), await link.status("/access")) == (
-        200,
-        403,
-        200,
-    )
+    assert await anna.status() == 200
+    assert await anna.status("/api/accounts") == 403
+    assert await link.status("/access") == 200
     refused = await anna.send("PUT", f"/api/accounts/{ANNA}", json={"role": "admin"})
     assert "provd account add anna@pve --role admin" in (await refused.get_json())["detail"]
     assert (await link.send("DELETE", f"/api/accounts/{ANNA}")).status_code == 204
-    assert (await anna.status(), await link.status()) == (401, 200)
+    assert await anna.status() == 401
+    assert await link.status() == 200
     assert (await lab.history(Event.ACCESS_ROLE_CHANGED, 3))[
         1
     ] == "owner gave the account anna@pve the role operate"
@@ -77,7 +76,8 @@ async def test_only_the_same_cluster_keeps_roles_and_sessions_after_a_restart(tm
             if named == "other":
                 await parts.proxmox.connection.api_client(PASSWORD)
             assert parts.store.read(accounts.roles).get(ANNA) is (Role.VIEW if is_same else None)
-            assert (await root.status(), await link.status()) == (200 if is_same else 401, 200)
+            assert await root.status() == (200 if is_same else 401)
+            assert await link.status() == 200
             assert await has_form(await lab.browser().send("GET", "/sign-in")) is is_same
             assert (await lab.browser().sign_in()).status_code == {"pve2": 303, "other": 503, "none": 409}[
                 named
@@ -117,11 +117,14 @@ async def test_an_administrator_turns_the_sign_in_off_and_on(lab):
     assert [await one.status() for one in (root, anna, link)] == [401, 401, 200]
     lab.logins.clear()
     refused = await root.sign_in()
-    assert (refused.status_code, await has_form(refused), lab.logins) == (403, False, [])
+    assert refused.status_code == 403
+    assert await has_form(refused) is False
+    assert lab.logins == []
 
     await link.send("PATCH", "/api/settings", json={"settings": {"proxmox.sign_in": True}})
     await anna.sign_in(ANNA, ANNAS_PASSWORD)
-    assert (await anna.status(), await root.status()) == (200, 401)
+    assert await anna.status() == 200
+    assert await root.status() == 401
 
 
 async def test_a_password_that_is_being_checked_gives_no_session_once_the_sign_in_is_off(lab, monkeypatch):
@@ -144,4 +147,5 @@ async def test_the_file_turns_the_sign_in_off_and_ends_older_sessions(tmp_path):
         file.write_text(file.read_text().replace("existing_node:", "sign_in: false\n  existing_node:"))
         async with open_parts(load_config(file, {"STATE_DIRECTORY": str(tmp_path / "state")}), {}) as parts:
             root.app = create_app(parts)
-            assert (await root.status(), (await root.sign_in()).status_code) == (401, 403)
+            assert await root.status() == 401
+            assert (await root.sign_in()).status_code == 403

@@ -28,7 +28,8 @@ async def test_only_the_browser_with_both_factors_gets_one_session(lab, code):
     assert list(browser.cookies) == [HALF_LOGIN_COOKIE]
     other = lab.browser()
     other.cookies[COOKIE] = browser.cookies[HALF_LOGIN_COOKIE]
-    assert (await browser.status(), await other.status()) == (401, 401)
+    assert await browser.status() == 401
+    assert await other.status() == 401
     assert "has expired" in await alert(await other.enter(code))
     assert "was not accepted" in await alert(await browser.enter("654321"))
     assert (await browser.enter(code)).status_code == 303

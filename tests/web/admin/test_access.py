@@ -47,4 +47,5 @@ async def test_an_admin_ends_sessions_and_tokens(tmp_path: Path) -> None:
         listed = await (await client.get("/api/sessions", headers=anna)).get_json()
         assert [session["name"] for session in listed["sessions"]] == ["anna"]
         [revoked] = (await (await client.get("/api/tokens", headers=anna)).get_json())["tokens"]
-        assert (revoked["name"], revoked["state"]) == ("ci", "revoked")
+        assert revoked["name"] == "ci"
+        assert revoked["state"] == "revoked"

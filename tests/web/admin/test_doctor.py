@@ -82,7 +82,8 @@ async def test_a_run_on_request(app: QuartTrio) -> None:
     """GET returns the report of POST, with the most important finding first."""
     answer = await ask(app, "POST", "/api/doctor", json={})
     report = await answer.get_json()
-    assert (answer.status_code, report["healthy"]) == (200, False)
+    assert answer.status_code == 200
+    assert report["healthy"] is False
     results = [finding["result"] for finding in report["checks"]]
     assert results == sorted(results, key=list(Result).index)
     kept = await ask(app, "GET", "/api/doctor")

@@ -58,7 +58,8 @@ async def test_another_problem_does_not_bring_back_what_is_put_off(tmp_path):
         parts.app_state.failed_tasks["a task"] = (now(), "it broke")
         await choose(parts, "closed")
         text = Page(await html(parts, "/add")).text
-        assert ("it broke" in text, "Root password" in text) == (True, False)
+        assert "it broke" in text
+        assert "Root password" not in text
 
 
 async def test_an_unknown_choice_is_refused(parts):

@@ -118,7 +118,8 @@ def test_the_search_finds_each_page_by_its_title():
 @pytest.mark.parametrize("query", ["<qqq zzz='qq'>", "(*[\\", "x" * 5000])
 async def test_a_query_without_a_match_stays_text(parts, query):
     text = await html(parts, f"/manual?{urlencode({'q': query})}")
-    assert ("has none of these words" in text, "<qqq" in text) == (True, False)
+    assert "has none of these words" in text
+    assert "<qqq" not in text
 
 
 async def test_the_names_of_former_pages_lead_to_their_subject(parts):

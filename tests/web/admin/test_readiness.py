@@ -171,7 +171,8 @@ async def test_problems(parts: Parts) -> None:
     parts.server_types.path.write_text("server_types: {compute: {boot_dsk: x}}")
     assert not parts.server_types.reload()
     found = await items(parts)
-    assert (found["Cluster"]["result"], found["Cluster"]["advice"]) == ("blocked", "Start pve2.")
+    assert found["Cluster"]["result"] == "blocked"
+    assert found["Cluster"]["advice"] == "Start pve2."
     assert found["Server types"]["result"] == "blocked"
     parts.monitoring.cluster_monitor.last = ClusterReport(at=NOW, survey=None, failure="", checks=[])
     assert (await items(parts))["Cluster"]["result"] == "ok"
@@ -183,7 +184,8 @@ async def test_the_inventory(parts: Parts) -> None:
     there = evolve(parts.config.infrastructure, base_url="http://192.0.2.9")
     told = evolve(parts, config=evolve(parts.config, infrastructure=there))
 
-    assert (inventory(parts).result, inventory(told).result) == ("ok", "ok")
+    assert inventory(parts).result == "ok"
+    assert inventory(told).result == "ok"
 
     def refuse(change: Change) -> None:
         pending = PendingRegistration(
@@ -200,5 +202,6 @@ async def test_the_inventory(parts: Parts) -> None:
         inventory_outbox.failed(change.db, host.id, "it refuses", NOW)
 
     await parts.app_state.change(refuse)
-    assert (inventory(parts).result, inventory(told).result) == ("ok", "blocked")
+    assert inventory(parts).result == "ok"
+    assert inventory(told).result == "blocked"
     assert "it refuses" in inventory(told).message

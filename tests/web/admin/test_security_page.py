@@ -59,5 +59,6 @@ def test_the_list_follows_the_configuration(tmp_path: Path) -> None:
 def test_an_https_url_is_not_called_http(tmp_path: Path) -> None:
     config = secure(tmp_path)
     check = answer_files(evolve(config, server=evolve(config.server, public_url="https://provd.example")))
-    assert (check.result, "over HTTPS, but" in check.message) == ("warning", True)
+    assert check.result == "warning"
+    assert "over HTTPS, but" in check.message
     assert config.server.public_url in check.advice.replace("ADDRESS", "127.0.0.1")

@@ -28,7 +28,9 @@ async def test_status(parts: Parts) -> None:
     await register(parts, "pve1")
     await parts.admin.self_backup.copies.decline("a test")
     found = await (await get(parts, "/api/status")).get_json()
-    assert (found["result"], found["problems"], found["hosts"]["registered"]) == ("ok", [], 1)
+    assert found["result"] == "ok"
+    assert found["problems"] == []
+    assert found["hosts"]["registered"] == 1
 
 
 async def test_health(parts: Parts) -> None:

@@ -130,7 +130,8 @@ async def test_head_is_not_reported(world: World) -> None:
     """UEFI uses it to learn the length."""
     async with served(world) as address:
         status, headers, body = await fetch(address, "HEAD", "/boot/snponly.efi")
-        assert (status[:3], body) == ("200", b"")
+        assert status[:3] == "200"
+        assert body == b""
         assert headers["content-length"] == str(len(CONTENT))
         assert headers["content-type"] == "application/efi"
         assert (await fetch(address, "GET", "/boot/undionly.kpxe"))[2] == b"bios"
@@ -215,6 +216,7 @@ async def test_the_menu_request_is_sanitized(world: World, query: str, about: st
     """The machine's description becomes one short line."""
     async with served(world) as address:
         status, headers, body = await fetch(address, "GET", f"/ipxe/52-54-00-12-34-56/hello?{query}")
-        assert (status[:3], body) == ("200", b"#!ipxe\necho hello\n")
+        assert status[:3] == "200"
+        assert body == b"#!ipxe\necho hello\n"
         assert headers["content-type"] == "text/plain; charset=utf-8"
     assert world.greeted == [("52-54-00-12-34-56", "127.0.0.1", about)]

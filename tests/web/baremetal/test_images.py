@@ -88,7 +88,10 @@ async def test_image_requests(app: QuartTrio, jobs: ImageJobs, iso: Path) -> Non
     await imported(app, jobs, iso, sha256=sha256(iso.read_bytes()).hexdigest())
     await imported(app, jobs, iso, name="second")
     status, job = await ask(app, "GET", "/api/images/jobs/1")
-    assert (status, job["state"], job["image"], job["seconds_left"]) == (200, "done", NAME, None)
+    assert status == 200
+    assert job["state"] == "done"
+    assert job["image"] == NAME
+    assert job["seconds_left"] is None
     assert job["done"] == job["total"] > iso.stat().st_size
 
     status, listed = await ask(app, "GET", "/api/images")
@@ -97,7 +100,8 @@ async def test_image_requests(app: QuartTrio, jobs: ImageJobs, iso: Path) -> Non
     assert (await ask(app, "GET", f"/api/images/{NAME}"))[1] == listed["images"][1]
 
     status, chosen = await ask(app, "POST", "/api/images/second/default")
-    assert (status, chosen["is_default"]) == (200, True)
+    assert status == 200
+    assert chosen["is_default"] is True
     status, job = await ask(app, "POST", "/api/images/second/verify")
     assert status == 202
     await ended(jobs, job["id"])
@@ -108,7 +112,8 @@ async def test_image_requests(app: QuartTrio, jobs: ImageJobs, iso: Path) -> Non
         ("import", "done"),
     ]
     status, problem = await ask(app, "DELETE", "/api/images/second")
-    assert (status, "Set another default first" in problem["detail"]) == (409, True)
+    assert status == 409
+    assert "Set another default first" in problem["detail"]
     assert (await ask(app, "DELETE", f"/api/images/{NAME}"))[0] == 204
     assert (await ask(app, "GET", f"/api/images/{NAME}"))[0] == 404
 
@@ -132,7 +137,8 @@ async def test_a_tool_is_imported_and_removed(app: QuartTrio, jobs: ImageJobs, t
     await ended(jobs, uploaded["job_id"])
     assert (await ask(app, "GET", f"/api/images/jobs/{uploaded['job_id']}"))[1]["tool"] == "uploaded.bin"
     status, refused = await upload("page.html", b"<html>".ljust(50_000))
-    assert (status, "is not an ISO image" in refused["detail"]) == (409, True)
+    assert status == 409
+    assert "is not an ISO image" in refused["detail"]
 
     listed = (await ask(app, "GET", "/api/images"))[1]
     assert [(tool["name"], tool["kind"], tool["size"]) for tool in listed["tools"]] == [
@@ -159,7 +165,8 @@ async def test_a_tool_is_imported_and_removed(app: QuartTrio, jobs: ImageJobs, t
 async def test_errors_name_the_field(app: QuartTrio, body: dict[str, object], field: str) -> None:
     """With status 422, before a job starts."""
     status, problem = await ask(app, "POST", "/api/images", json=body)
-    assert (status, problem["field"]) == (422, field)
+    assert status == 422
+    assert problem["field"] == field
     assert (await ask(app, "GET", "/api/images/jobs"))[1] == {"jobs": []}
 
 
@@ -189,7 +196,8 @@ async def test_a_job_is_cancelled(app: QuartTrio, jobs: ImageJobs, iso: Path) ->
 async def test_an_upload_that_cannot_start(app: QuartTrio, body: dict[str, object], field: str) -> None:
     """422 with the field."""
     status, problem = await ask(app, "POST", "/api/images/uploads", json=body)
-    assert (status, problem["field"]) == (422, field)
+    assert status == 422
+    assert problem["field"] == field
 
 
 async def test_an_upload_over_a_real_connection(app: QuartTrio, jobs: ImageJobs, iso: Path) -> None:
@@ -202,7 +210,8 @@ async def test_an_upload_over_a_real_connection(app: QuartTrio, jobs: ImageJobs,
             digest = sha256(content).hexdigest()
             about = {"name": "a.iso", "size": len(content), "sha256": digest}
             begun = await client.post("/api/images/uploads", json=about)
-            assert (begun.status_code, begun.json()["offset"]) == (201, 0)
+            assert begun.status_code == 201
+            assert begun.json()["offset"] == 0
             where = begun.headers["Location"]
             chunk = begun.json()["largest_chunk"]
             assert chunk == LARGEST_CHUNK
@@ -211,9 +220,11 @@ async def test_an_upload_over_a_real_connection(app: QuartTrio, jobs: ImageJobs,
                 return await client.patch(where, content=data, headers=CHUNK | {"Upload-Offset": str(offset)})
 
             first = await send(0, content[:chunk])
-            assert (first.status_code, first.json()["offset"]) == (200, chunk)
+            assert first.status_code == 200
+            assert first.json()["offset"] == chunk
             again = await send(0, content[:chunk])
-            assert (again.status_code, again.json()["offset"]) == (409, chunk)
+            assert again.status_code == 409
+            assert again.json()["offset"] == chunk
             # On a connection of its own, which the server closes behind a body that it did not read.
             headers = CHUNK | {"Upload-Offset": str(chunk)}
             data = content[chunk : 2 * chunk + 1]
@@ -225,11 +236,13 @@ async def test_an_upload_over_a_real_connection(app: QuartTrio, jobs: ImageJobs,
             answer: dict[str, Any] = {}
             for start in range(chunk, len(content), chunk):
                 answer = (await send(start, content[start : start + chunk])).json()
-            assert (answer["complete"], answer["offset"]) == (True, len(content))
+            assert answer["complete"] is True
+            assert answer["offset"] == len(content)
             await ended(jobs, answer["job_id"])
             assert (await client.get(where)).status_code == 404
             image = (await client.get(f"/api/images/{NAME}")).json()
-            assert (image["sha256"], image["size"]) == (digest, len(content))
+            assert image["sha256"] == digest
+            assert image["size"] == len(content)
         nursery.cancel_scope.cancel()
 
 

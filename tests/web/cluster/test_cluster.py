@@ -100,7 +100,10 @@ async def test_a_check_on_request(tmp_path: Path) -> None:
     """GET and the page show the result of POST."""
     async with open_lab(tmp_path) as lab:
         seen = await lab.document("POST", json={})
-        assert (seen["name"], seen["quorate"], seen["votes"], seen["spare_votes"]) == ("lab", True, 2, 0)
+        assert seen["name"] == "lab"
+        assert seen["quorate"] is True
+        assert seen["votes"] == 2
+        assert seen["spare_votes"] == 0
         assert [node["name"] for node in seen["members"]] == ["pve1", "pve2"]
         assert {one["name"]: one["address"] for one in seen["remembered"]} == {
             "pve1": f"{NET}.1",
@@ -135,7 +138,8 @@ async def test_shows_the_holder_of_the_membership_lock(tmp_path: Path) -> None:
     async with open_lab(tmp_path) as lab:
         number = await change_nodes(lab)
         lock = (await lab.document())["lock"]
-        assert (lock["operation_id"], lock["hostname"]) == (number, "pve5")
+        assert lock["operation_id"] == number
+        assert lock["hostname"] == "pve5"
         assert f'href="/ops/{number}"' in await lab.page()
 
 
@@ -197,7 +201,9 @@ async def test_an_unreachable_cluster(tmp_path: Path) -> None:
         with lab.cluster.edit() as state:
             state.faults.peer_down = ["pve1", "pve2"]
         seen = await lab.document("POST", json={})
-        assert (seen["healthy"], seen["members"], seen["quorate"]) == (False, [], None)
+        assert seen["healthy"] is False
+        assert seen["members"] == []
+        assert seen["quorate"] is None
         html = await lab.page()
     assert "cannot connect to the node" in html  # refused, or reset while the API goes down
     assert "Last known nodes: pve1" in html

@@ -127,10 +127,12 @@ async def test_shows_the_last_change_or_that_of_chosen_versions(parts, host):
 async def test_an_archive_that_lacks_a_file_is_no_change(parts, host):
     await add_archive(parts, host, {"srv/new": Entry()})
     last = await view(parts, "/changes", path="/opt/app/config.yml")
-    assert (last["against"]["name"], last["source"]["name"]) == ("snapshot-3", "archive-1")
+    assert last["against"]["name"] == "snapshot-3"
+    assert last["source"]["name"] == "archive-1"
     assert (await view(parts, "/changes", path="/opt/app/data/db"))["against"] is None
     named = await view(parts, "/changes", path="/opt/app/data/db", against="snapshot-3")
-    assert (named["differences"], named["diff"]) == (["settings-3 does not have this file"], "")
+    assert named["differences"] == ["settings-3 does not have this file"]
+    assert named["diff"] == ""
 
 
 async def test_other_copies_and_places_are_named(parts, host, command):
@@ -204,7 +206,8 @@ async def test_the_command_lists_compares_and_downloads(command, tmp_path):
     file = tmp_path / "here/config.yml"
     assert (await command("/opt/app/config.yml", "--download")).exit_code == 0
     assert (await command("/opt/app/config.yml", "-d", "--from", "snapshot")).exit_code == 2
-    assert (file.read_text(), file.stat().st_mode & 0o777) == ("mine", 0o600)
+    assert file.read_text() == "mine"
+    assert file.stat().st_mode & 0o777 == 0o600
     await command("/opt/app/config.yml", "-d", "--from", "snapshot", "--yes")
     assert file.read_text() == "default"
     await command("/opt/app/config.yml", "--to", "./-")
@@ -267,12 +270,14 @@ async def test_a_deleted_file_is_found_in_the_last_version_that_has_it(parts, ho
     assert "/usr/local/bin/fan.sh" in (await view(parts, status=404, path="fan.sh"))["detail"]
 
     page = Page(await html(parts, "/hosts/1/files?path=fan.sh"))
-    assert ("in configuration backup 5" in page.text, "is not in" in page.text) == (True, False)
+    assert "in configuration backup 5" in page.text
+    assert "is not in" not in page.text
     [link] = [one for one in page.all("href") if "bin%2Ffan.sh" in one]
     assert "+last" in Page(await html(parts, link)).text
 
     ended = await command("fan.sh")
-    assert (ended.exit_code, "Error" in ended.output) == (1, False)
+    assert ended.exit_code == 1
+    assert "Error" not in ended.output
     # The date is that of the version. provd may have seen the file unchanged for months after it.
     assert all("path saved" in " ".join(text.lower().split()) for text in (page.text, ended.output))
     await command(*shlex.split(ended.output.partition("provd host files pve1")[2]))
@@ -289,7 +294,8 @@ async def test_a_search_names_what_it_could_not_read(parts, host, command):
         assert "/etc/hosts" in text
     parts.host_os.system_reader.archives.path.write_bytes(b"damaged" * 1000)
     found = await view(parts, "/search", name="hosts")
-    assert (len(found["matches"]), len(found["unread"])) == (1, 1)
+    assert len(found["matches"]) == 1
+    assert len(found["unread"]) == 1
 
 
 async def test_a_search_reads_once_what_versions_share(parts, host, monkeypatch):
@@ -321,7 +327,8 @@ async def test_an_open_page_searches_again_only_when_a_version_is_new(parts, hos
     reads = []
     chunk = ChunkReader.chunk
     monkeypatch.setattr(ChunkReader, "chunk", lambda self, one: reads.append(one) or chunk(self, one))
-    assert (await refresh() == first, len(reads)) == (True, 0)
+    assert await refresh() == first
+    assert len(reads) == 0
     await add_snapshot(parts, host, {"opt/hostile": Entry()})
     assert "/opt/hostile" in await refresh()
 
@@ -329,4 +336,5 @@ async def test_an_open_page_searches_again_only_when_a_version_is_new(parts, hos
 async def test_a_file_of_the_same_name_does_not_pass_for_a_missing_path(parts, host, command):
     page = Page(await html(parts, "/hosts/1/files?path=/srv/hosts"))
     for text in (page.text, (await command("/srv/hosts")).output):
-        assert ("/srv/hosts is not in" in text, "/etc/hosts" in text) == (True, True)
+        assert "/srv/hosts is not in" in text
+        assert "/etc/hosts" in text

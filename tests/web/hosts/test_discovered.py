@@ -60,7 +60,8 @@ async def test_each_change_has_one_activity_row(parts: Parts) -> None:
     client = create_app(parts).test_client()
     for method in (client.post, client.post, client.delete, client.delete):
         response = await method(PATH)
-        assert (response.status_code, await response.get_data()) == (204, b"")
+        assert response.status_code == 204
+        assert await response.get_data() == b""
         await sighted(parts, MAC, "192.0.2.7", "PXE")
     assert told(parts) == [
         f"machine.sighted unknown machine {MAC} at 192.0.2.7: PXE",
@@ -77,7 +78,8 @@ async def test_an_ignored_machine_can_be_registered(parts: Parts) -> None:
     assert (await client.post(f"/api/sightings/{as_windows_writes_it}/ignore")).status_code == 204
     await sighted(parts, MAC, "192.0.2.7", "PXE")
     [seen] = parts.store.read(hosts.sightings)
-    assert (seen.ignored, seen.times) == (True, 2)
+    assert seen.ignored is True
+    assert seen.times == 2
     await parts.provisioning.registry.register(
         HostDefinition(mac=MAC, server_type="compute", hostname="pve1"), "a test"
     )
@@ -90,7 +92,8 @@ async def test_an_unknown_machine_cannot_be_ignored(parts: Parts, mac: str, stat
     """The response is a problem document."""
     for method in (create_app(parts).test_client().post, create_app(parts).test_client().delete):
         response = await method(f"/api/sightings/{mac}/ignore")
-        assert (response.status_code, response.mimetype) == (status, "application/problem+json")
+        assert response.status_code == status
+        assert response.mimetype == "application/problem+json"
     assert told(parts) == []
     assert parts.store.read(hosts.sightings) == []
 

@@ -42,12 +42,15 @@ async def add_cluster_node(parts, name, mac=None, address="192.0.2.5"):
 async def test_changes_only_what_is_given(parts):
     host = await register(parts, "pve1")
     status, first = await edit(parts, host, hostname="NUC7", address=ADDRESS, serial="G6AN1234")
-    assert (status, first["hostname"], first["options"]["address"]) == (200, "nuc7", ADDRESS)
+    assert status == 200
+    assert first["hostname"] == "nuc7"
+    assert first["options"]["address"] == ADDRESS
     assert parts.store.read(lambda db: identities.get(db, host.id)).confirmed
     _, second = await edit(parts, host, mac="52-54-00-00-00-63", server_type="mirror")
     assert second == first | {"mac": "52:54:00:00:00:63", "server_type": "mirror"}
     _, third = await edit(parts, host, server_type="compute", disks=["/dev/sdc"], dhcp=True)
-    assert (third["options"].get("address"), third["options"]["disks"]) == (None, ["/dev/sdc"])
+    assert third["options"].get("address") is None
+    assert third["options"]["disks"] == ["/dev/sdc"]
     assert not (await edit(parts, host, disks=[]))[1]["options"].get("disks")
     assert "name pve1 becomes nuc7" in Page(await html(parts, f"/hosts/{host.id}")).text
 
@@ -75,7 +78,8 @@ async def test_a_wrong_value_names_its_field_and_changes_nothing(parts, body, fi
     await edit(parts, other, address=ADDRESS | {"cidr": "192.0.2.22/24"})
     await add_cluster_node(parts, "member", "52:54:00:00:00:99")
     status, problem = await edit(parts, host, serial="G6AN1234", **body)
-    assert (status, problem["field"]) == (422, field)
+    assert status == 422
+    assert problem["field"] == field
     assert parts.store.read(lambda db: hosts.get(db, host.id)) == host
     assert parts.store.read(lambda db: identities.get(db, host.id)).known is None
 
@@ -87,7 +91,8 @@ async def test_a_member_keeps_its_name(parts, card):
     if card != "never read":
         await add_cluster_node(parts, "pve1", card)
     status, problem = await edit(parts, host, hostname="pve9")
-    assert (status, problem["field"]) == (422, "hostname")
+    assert status == 422
+    assert problem["field"] == "hostname"
     assert (await edit(parts, host, hostname="pve1", address=ADDRESS))[0] == 200
 
 
@@ -101,7 +106,8 @@ async def test_a_host_gets_the_name_of_the_member_that_it_is(parts):
 async def test_a_busy_host_cannot_be_edited(parts):
     host = await host_in(parts, State.PXE_READY)
     status, problem = await edit(parts, host, mac="52:54:00:00:00:63")
-    assert (status, "is busy" in problem["detail"]) == (409, True)
+    assert status == 409
+    assert "is busy" in problem["detail"]
 
 
 async def test_an_incomplete_rebuild_keeps_the_name(parts):

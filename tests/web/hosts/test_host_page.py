@@ -433,7 +433,8 @@ async def test_boot_options(parts: Parts) -> None:
     chosen = [attributes["value"] for _, attributes in page.elements if "selected" in attributes]
     assert chosen == ["compute", "boot-server", "", ""]  # and the default power driver
     refused = await client.patch(path, json={"options": {"loader": "../etc/passwd"}})
-    assert (refused.status_code, (await refused.get_json())["field"]) == (422, "options.loader")
+    assert refused.status_code == 422
+    assert (await refused.get_json())["field"] == "options.loader"
 
 
 async def test_operations_are_a_table_at_any_width(parts: Parts) -> None:
@@ -464,7 +465,8 @@ async def test_the_page_of_a_removed_host(parts: Parts) -> None:
     assert {"hidden", "role"} <= Page(await html(parts, f"/hosts/{host.id}")).by_id("removed").keys()
     await parts.provisioning.registry.remove(host.id, "a colleague")
     gone = await get(parts, f"/hosts/{host.id}")
-    assert (gone.status_code, gone.mimetype) == (404, "text/html")
+    assert gone.status_code == 404
+    assert gone.mimetype == "text/html"
 
 
 async def test_shows_the_last_warning(parts: Parts) -> None:
@@ -497,10 +499,12 @@ async def test_protect_and_unprotect_by_api(parts: Parts) -> None:
     path = f"/api/hosts/{host.id}/protection"
     for body in ({}, {"reason": " "}, {"reason": "two\nlines"}, {"reason": "x" * 201}):
         answer = await client.put(path, json=body)
-        assert (answer.status_code, (await answer.get_json())["field"]) == (422, "reason")
+        assert answer.status_code == 422
+        assert (await answer.get_json())["field"] == "reason"
     assert "open-protect" in Page(await html(parts, f"/hosts/{host.id}")).all("id")
     answer = await client.put(path, json={"reason": EVIL})
-    assert (answer.status_code, (await answer.get_json())["protected"]) == (200, EVIL)
+    assert answer.status_code == 200
+    assert (await answer.get_json())["protected"] == EVIL
     page = Page(await html(parts, f"/hosts/{host.id}"))
     assert "unprotect" in page.all("id")
     assert page.by_id("open-rebuild")["aria-disabled"] == "true"

@@ -32,7 +32,8 @@ async def test_selects_hosts_by_id(parts: Parts) -> None:
     assert len((await (await get(parts, "/api/hosts")).get_json())["hosts"]) == 3
     for query in ("id=x", "id=-1", "&".join(["id=1"] * 101)):
         refused = await get(parts, f"/api/hosts?{query}")
-        assert (refused.status_code, (await refused.get_json())["field"]) == (422, "id")
+        assert refused.status_code == 422
+        assert (await refused.get_json())["field"] == "id"
 
 
 async def test_paginates_the_hosts(parts: Parts) -> None:
@@ -45,7 +46,8 @@ async def test_paginates_the_hosts(parts: Parts) -> None:
 
     await parts.app_state.change(lambda change: add(change, range(200)))
     whole = await (await get(parts, "/api/hosts")).get_json()
-    assert (len(whole["hosts"]), whole["next"]) == (200, None)
+    assert len(whole["hosts"]) == 200
+    assert whole["next"] is None
     await parts.app_state.change(lambda change: add(change, range(200, 450)))
     names: list[str] = []
     sizes: list[int] = []
@@ -110,7 +112,8 @@ async def test_shows_earlier_operations(parts: Parts) -> None:
     done = await host_in(parts, State.READY)
     running = await host_in(parts, State.INSTALLING, "pve2", 2)
     first, second = all_hosts(parts)
-    assert (first["id"], second["id"]) == (done.id, running.id)
+    assert first["id"] == done.id
+    assert second["id"] == running.id
     assert [build["outcome"] for build in first["builds"]] == [Outcome.DONE]  # type: ignore[attr-defined]
     assert first["usual"] is None
     assert [build["outcome"] for build in second["builds"]] == [None]  # type: ignore[attr-defined]

@@ -169,7 +169,8 @@ async def test_a_request_for_the_fragment(parts: Parts) -> None:
     )
     again = {"X-Fragment": "main", "If-None-Match": first.headers["ETag"]}
     unchanged = await get(parts, "/", **again)
-    assert (unchanged.status_code, await unchanged.get_data()) == (304, b"")
+    assert unchanged.status_code == 304
+    assert await unchanged.get_data() == b""
     await register(parts, "pve2", 2)
     assert (await get(parts, "/", **again)).status_code == 200
 
@@ -274,7 +275,9 @@ async def test_paused_operations_are_listed_with_their_effect(parts: Parts) -> N
         assert ("all data on its disk will be lost" in operation) == erases
         assert "It is paused: the database is old." in await html(parts, f"/hosts/{number}")
     found = await (await get(parts, "/api/hosts/1")).get_json()
-    assert (found["attention"], found["expected"], found["armed_until"]) == ("paused", None, None)
+    assert found["attention"] == "paused"
+    assert found["expected"] is None
+    assert found["armed_until"] is None
 
 
 async def test_asks_about_other_hardware_until_an_operator_decides(parts: Parts) -> None:
@@ -323,9 +326,11 @@ async def test_resume_by_api(parts: Parts, monkeypatch) -> None:
     await parts.operations.pause("the database is old")
     assert (await (await get(parts, "/api/operations/1")).get_json())["paused"] == "the database is old"
     refused = await client.post("/api/operations/1/resume")
-    assert (refused.status_code, "provd operation password 1" in await refused.get_data(True)) == (409, True)
+    assert refused.status_code == 409
+    assert "provd operation password 1" in await refused.get_data(True)
     cluster = Cluster(name="lab", version=1, quorate=True, nodes=())
     monkeypatch.setattr(ClusterAdmin, "cluster", AsyncMock(return_value=cluster))
     answer = await client.post("/api/operations/1/resume")
-    assert (answer.status_code, (await answer.get_json())["paused"]) == (200, None)
+    assert answer.status_code == 200
+    assert (await answer.get_json())["paused"] is None
     assert (await (await get(parts, "/api/hosts/1")).get_json())["armed_until"] is not None

@@ -54,7 +54,8 @@ async def test_the_health_counts_and_not_an_old_list_of_nodes(parts, contact, on
     see_node(parts, (Guest(vmid=100, kind="qemu", node="pve1", name="web", status="running"),))
     await parts.store.write(lambda db: node_readings.replace_all(db, {"pve1": Reading(contact=contact)}))
     system = (await (await get(parts, f"/api/hosts/{host.id}/system")).get_json())["system"]
-    assert (system["online"], system["guests"][0]["status"]) == (online, "running" if online else "unknown")
+    assert system["online"] == online
+    assert system["guests"][0]["status"] == ("running" if online else "unknown")
 
 
 async def test_unread_guests_are_not_shown_as_none(parts):
@@ -100,7 +101,8 @@ async def test_a_renewal_shows_on_the_first_page_and_in_the_status(parts):
         )
     )
     page = Page(await html(parts, "/?show=ready"))
-    assert (page.tiles, page.text.count("Waits for its turn")) == (["pve1", "pve2"], 1)
+    assert page.tiles == ["pve1", "pve2"]
+    assert page.text.count("Waits for its turn") == 1
     assert "Still to be erased and rebuilt: pve2." in page.text
     assert (
         describe_rollout((await (await get(parts, "/api/status")).get_json())["renewal"])

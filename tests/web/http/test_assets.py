@@ -47,7 +47,8 @@ async def test_an_unchanged_file_is_not_sent_again(folder: Path) -> None:
     first = await get(folder, "/static/page.css")
     assert first.headers["Cache-Control"] == "no-cache"
     again = await get(folder, "/static/page.css", If_None_Match=first.headers["ETag"])
-    assert (again.status_code, await again.get_data()) == (304, b"")
+    assert again.status_code == 304
+    assert await again.get_data() == b""
     assert again.headers["ETag"] == first.headers["ETag"]
     packed = await get(
         folder, "/static/page.css", If_None_Match=first.headers["ETag"], Accept_Encoding="gzip"
@@ -114,4 +115,5 @@ async def test_serves_the_default_icon() -> None:
     app = QuartTrio("test", static_folder=None)
     app.register_blueprint(assets.blueprint())
     response = await app.test_client().get("/favicon.ico")
-    assert (response.status_code, response.content_type) == (200, assets.CONTENT_TYPES[".svg"])
+    assert response.status_code == 200
+    assert response.content_type == assets.CONTENT_TYPES[".svg"]

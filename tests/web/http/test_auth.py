@@ -68,7 +68,9 @@ async def test_a_token_identifies_its_user(app_state: AppState) -> None:
     assert re.fullmatch(r"provd_[A-Za-z0-9_-]{43}", token.reveal())
     visitor = await Authenticator(app_state, auth=True).authenticate(bearer(token), None)
     assert visitor is not None
-    assert (visitor.name, visitor.by_token, visitor.session) == ("token laptop", True, None)
+    assert visitor.name == "token laptop"
+    assert visitor.by_token is True
+    assert visitor.session is None
     assert visitor.still_valid()
 
 
@@ -173,7 +175,8 @@ async def test_a_created_token_can_be_configured(app_state: AppState) -> None:
     assert await accept_token(app_state, "environment", created)
     visitor = await authenticator.authenticate(bearer(created), None)
     assert visitor is not None
-    assert (visitor.name, visitor.role) == ("token ci", Role.VIEW)
+    assert visitor.name == "token ci"
+    assert visitor.role == Role.VIEW
     assert await authenticator.authenticate(bearer(old), None) is None
 
 
@@ -216,7 +219,8 @@ async def test_a_token_expires(app_state: AppState) -> None:
     token = await create_token(app_state, "ci", by="a test", role=Role.VIEW, lifetime=timedelta(days=1))
     visitor = await authenticator.authenticate(bearer(token), None)
     assert visitor is not None
-    assert (visitor.role, visitor.still_valid()) == (Role.VIEW, True)
+    assert visitor.role == Role.VIEW
+    assert visitor.still_valid() is True
     clock.at = now() + timedelta(days=1)
     assert not visitor.still_valid()
     assert await authenticator.authenticate(bearer(token), None) is None
@@ -252,7 +256,9 @@ async def test_a_link_works_once(store: Store, app_state: AppState) -> None:
     assert session is not None
     visitor = await authenticator.authenticate(None, session.reveal())
     assert visitor is not None
-    assert (visitor.name, visitor.role, visitor.by_token) == ("admin (browser 1)", Role.ADMIN, False)
+    assert visitor.name == "admin (browser 1)"
+    assert visitor.role == Role.ADMIN
+    assert visitor.by_token is False
     assert await authenticator.open_session(token_in(link)) is None
     assert await authenticator.open_session(Secret("x")) is None
 
@@ -341,13 +347,15 @@ async def test_sign_in_by_link_and_form(store: Store) -> None:
     [token] = re.findall(r'name="token" value="([^"]+)"', html)
 
     signed_in = await client.post("/sign-in", form={"token": token}, headers=ORIGIN)
-    assert (signed_in.status_code, signed_in.headers["Location"]) == (303, "/")
+    assert signed_in.status_code == 303
+    assert signed_in.headers["Location"] == "/"
     cookie = signed_in.headers["Set-Cookie"]
     for attribute in ("provd_session=", "HttpOnly", "SameSite=Lax", "Path=/", "Max-Age=2592000"):
         assert attribute in cookie
     assert "Secure" not in cookie
     again = await client.get("/sign-in", headers=HOST)
-    assert (again.status_code, again.headers["Location"]) == (302, "/")
+    assert again.status_code == 302
+    assert again.headers["Location"] == "/"
 
     other = app(store).test_client()
     refused = await other.post("/sign-in", form={"token": token}, headers=ORIGIN)
@@ -364,7 +372,8 @@ async def test_sign_out_ends_the_session_itself(store: Store, app_state: AppStat
     session = signed_in.headers["Set-Cookie"].partition(";")[0].partition("=")[2]
     assert await Authenticator(app_state, auth=True).authenticate(None, session) is not None
     left = await client.post("/sign-out", headers=ORIGIN)
-    assert (left.status_code, left.headers["Location"]) == (303, "/sign-in")
+    assert left.status_code == 303
+    assert left.headers["Location"] == "/sign-in"
     assert "Max-Age=0" in left.headers["Set-Cookie"]
     assert await Authenticator(app_state, auth=True).authenticate(None, session) is None
 

@@ -28,7 +28,8 @@ async def test_compresses_pages_and_documents(parts: Parts, path: str) -> None:
     await many_hosts(parts)
     packed = await get(parts, path, **PACKED)
     body = await packed.get_data(as_text=False)
-    assert (packed.status_code, packed.headers["Content-Encoding"]) == (200, "gzip")
+    assert packed.status_code == 200
+    assert packed.headers["Content-Encoding"] == "gzip"
     assert packed.headers["Content-Length"] == str(len(body))
     whole = gzip.decompress(body)
     assert len(body) < len(whole) / 2
@@ -53,7 +54,8 @@ async def test_does_not_compress_small_responses(parts: Parts) -> None:
 async def test_does_not_compress_errors(parts: Parts) -> None:
     """Not even long error pages."""
     response = await get(parts, "/hosts/99", **PACKED)
-    assert (response.status_code, "Content-Encoding" in response.headers) == (404, False)
+    assert response.status_code == 404
+    assert "Content-Encoding" not in response.headers
     assert "Not found" in await response.get_data(as_text=True)
 
 
@@ -84,4 +86,5 @@ async def test_head_has_the_headers_of_get(parts: Parts) -> None:
     """Without a body."""
     await many_hosts(parts)
     response = await create_app(parts).test_client().head("/", headers=PACKED)
-    assert (response.status_code, response.headers["Content-Encoding"]) == (200, "gzip")
+    assert response.status_code == 200
+    assert response.headers["Content-Encoding"] == "gzip"

@@ -85,7 +85,8 @@ async def test_errors_of_pages_are_text() -> None:
     """Markup in messages is escaped."""
     client = app_raising(NotFound("there is no <script>")).test_client()
     response = await client.get("/page")
-    assert (response.status_code, response.mimetype) == (404, "text/plain")
+    assert response.status_code == 404
+    assert response.mimetype == "text/plain"
     assert b"there is no <script>" in await response.get_data()
     assert (await client.get("/events")).mimetype == "application/problem+json"
 
@@ -94,9 +95,11 @@ async def test_routing_errors_are_problems_too() -> None:
     """For unknown paths and methods, with the valid methods."""
     client = app_raising(NotFound("")).test_client()
     unknown = await client.get("/api/other")
-    assert (unknown.status_code, unknown.mimetype) == (404, "application/problem+json")
+    assert unknown.status_code == 404
+    assert unknown.mimetype == "application/problem+json"
     wrong = await client.post("/api/it")
-    assert (wrong.status_code, wrong.mimetype) == (405, "application/problem+json")
+    assert wrong.status_code == 405
+    assert wrong.mimetype == "application/problem+json"
     assert set(wrong.headers["Allow"].split(", ")) == {"GET", "HEAD", "OPTIONS"}
     assert (await client.get("/other")).mimetype == "text/plain"
 

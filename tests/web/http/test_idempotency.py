@@ -42,7 +42,8 @@ async def test_repeated_request_gets_the_same_response(parts: Parts) -> None:
     assert [response.headers["Location"] for response in responses] == ["/api/hosts/1"] * 3
     assert sum("Idempotent-Replayed" in response.headers for response in responses) == 2
     other = await read(await post(app, "/api/hosts", {**HOST, "mac": "52:54:00:00:00:02"}))
-    assert (other[0], other[1]["field"]) == (422, "Idempotency-Key")
+    assert other[0] == 422
+    assert other[1]["field"] == "Idempotency-Key"
 
 
 async def test_failed_request_can_be_repeated(parts: Parts) -> None:
@@ -58,7 +59,8 @@ async def test_request_from_before_a_restart_is_refused(parts: Parts) -> None:
     """Its response is lost, but a second execution could erase a disk."""
     assert (await post(create_app(parts), "/api/sign-in-links", {})).status_code == 201
     status, problem = await read(await post(create_app(parts), "/api/sign-in-links", {}))
-    assert (status, "received this request before" in problem["detail"]) == (409, True)
+    assert status == 409
+    assert "received this request before" in problem["detail"]
 
 
 async def test_the_database_has_no_plain_hash_of_a_request(parts: Parts) -> None:
@@ -103,4 +105,5 @@ async def test_request_continues_after_its_client_has_gone(parts: Parts) -> None
                 nursery.cancel_scope.cancel()
                 client_gone.set()
         response = await view()
-    assert (await response.get_data(), executed) == (b"done", 1)
+    assert await response.get_data() == b"done"
+    assert executed == 1

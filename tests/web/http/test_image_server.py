@@ -167,7 +167,8 @@ async def test_curl_gets_ranges_across_the_borders_of_parts(site: Site, asked: s
         url = f"http://{host}:{port}/{TOKEN}/mixed"
         status, headers, body = head_and_body(await curl("-i", "-r", asked, url))
     expected = whole[start:stop]
-    assert (status, body) == ("HTTP/1.1 206 Partial Content", expected)
+    assert status == "HTTP/1.1 206 Partial Content"
+    assert body == expected
     offset = whole.index(expected) if len(expected) > 4 else len(whole[:start])
     assert headers["content-range"] == f"bytes {offset}-{offset + len(expected) - 1}/{len(whole)}"
 
@@ -186,7 +187,8 @@ async def test_curl_resumes(site: Site, tmp_path: Path) -> None:
         assert target.read_bytes() == whole
     [progress] = site.told
     assert progress.complete
-    assert (progress.sent, progress.total) == (len(whole), len(whole))
+    assert progress.sent == len(whole)
+    assert progress.total == len(whole)
     assert progress.name == "mixed"
     assert progress.address == "127.0.0.1"
 
@@ -603,7 +605,9 @@ async def test_reports_the_progress(site: Site) -> None:
             with trio.fail_after(TIMEOUT):
                 await changed.wait()
             [progress] = downloads.current()
-        assert (progress.total, progress.name, progress.complete) == (BIG, "big", False)
+        assert progress.total == BIG
+        assert progress.name == "big"
+        assert progress.complete is False
         assert 2 << 20 < progress.sent < BIG
 
 

@@ -233,7 +233,8 @@ async def test_pages_redirect_to_the_sign_in_page(store: Store, path: str) -> No
     """Without a session."""
     response = await ask(make_app(store), "GET", path)
     back = "" if path == "/" else f"?next={path}"
-    assert (response.status_code, response.headers["Location"]) == (302, f"/sign-in{back}")
+    assert response.status_code == 302
+    assert response.headers["Location"] == f"/sign-in{back}"
 
 
 @pytest.mark.parametrize("bad", [{"Authorization": "Bearer provd_x"}, {"Cookie": "provd_session=x"}])
@@ -242,7 +243,8 @@ async def test_invalid_credentials_get_a_401(store: Store, bad: dict[str, str]) 
     app = make_app(store)
     outsider = await (await ask(app, "GET", "/api/hosts")).get_data()
     response = await ask(app, "GET", "/api/hosts", headers=bad)
-    assert (response.status_code, await response.get_data()) == (401, outsider)
+    assert response.status_code == 401
+    assert await response.get_data() == outsider
 
 
 async def test_limits_anonymous_requests(
@@ -259,7 +261,8 @@ async def test_limits_anonymous_requests(
         assert (await ask(app, "GET", path, **bad)).status_code != 429
     for path in ("/ipxe/x", "/healthz", "/sign-in", "/nowhere", "/api/hosts"):
         response = await ask(app, "GET", path, **bad)
-        assert (response.status_code, response.headers["Retry-After"]) == (429, "10")
+        assert response.status_code == 429
+        assert response.headers["Retry-After"] == "10"
     assert [line.count("too many requests") for line in caplog.messages] == [1]
     other = {"client": ("192.0.2.7", 1)}
     assert (await ask(app, "GET", "/ipxe/x", scope_base=other)).status_code == 200
@@ -276,9 +279,11 @@ async def test_handlers_know_the_user(store: Store) -> None:
         (await cookie_of(store), "admin (browser 1)"),
     ):
         seen = await (await ask(app, "GET", "/api/hosts", headers=headers)).get_json()
-        assert (seen["actor"], seen["auth_off"]) == (actor, False)
+        assert seen["actor"] == actor
+        assert seen["auth_off"] is False
     seen = await (await ask(make_app(store, auth=False), "GET", "/api/hosts")).get_json()
-    assert (seen["actor"], seen["auth_off"]) == ("nobody (auth off)", True)
+    assert seen["actor"] == "nobody (auth off)"
+    assert seen["auth_off"] is True
 
 
 @pytest.mark.parametrize(("method", "path"), MACHINES)
@@ -309,7 +314,8 @@ def test_roles_of_important_routes(rule: str, read: Role, write: Role) -> None:
     """Reading and changing."""
     route = class_of(rule)
     assert route is not None
-    assert (route.read, route.write) == (read, write)
+    assert route.read == read
+    assert route.write == write
 
 
 @pytest.mark.parametrize("credential", [bearer_of, cookie_of])
@@ -369,7 +375,8 @@ async def test_people_need_https(store: Store) -> None:
     """Pages redirect. Machines, health checks and requests of this machine itself can use HTTP."""
     for path in ("/", "/sign-in?token=x"):
         response = await ask_from(store, "10.0.0.9", path)
-        assert (response.status_code, response.headers["Location"]) == (302, SECURE + path)
+        assert response.status_code == 302
+        assert response.headers["Location"] == SECURE + path
     for method, path in (("GET", "/api/hosts"), ("POST", "/api/hosts"), ("POST", "/sign-in")):
         response = await ask_from(store, "10.0.0.9", path, method)
         assert response.status_code == 403
@@ -384,7 +391,8 @@ async def test_only_trusted_proxies_report_client_and_scheme(store: Store) -> No
     headers = {"X-Forwarded-For": "127.0.0.1, 10.0.0.9", "X-Forwarded-Proto": "https"}
     assert (await ask_from(store, "10.0.0.3", "/api/hosts", **headers)).status_code == 403
     response = await ask_from(store, "10.0.0.2", "/api/hosts", **headers)
-    assert (response.status_code, await response.get_data(as_text=True)) == (200, "10.0.0.9")
+    assert response.status_code == 200
+    assert await response.get_data(as_text=True) == "10.0.0.9"
     headers["X-Forwarded-Proto"] = "http"
     assert (await ask_from(store, "10.0.0.2", "/api/hosts", **headers)).status_code == 403
 

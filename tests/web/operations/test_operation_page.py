@@ -79,7 +79,8 @@ async def test_renders_the_end_of_a_long_log(parts: Parts) -> None:
     count, first = parts.store.read(lambda db: activity.count_and_first_id(db, OperationId(1)))
     assert f"{operation_page.DRAWN} of {count} lines" in page.text
     log = page.by_id("log")
-    assert (log["data-first"], log["data-count"]) == (str(first), str(count))
+    assert log["data-first"] == str(first)
+    assert log["data-count"] == str(count)
     assert log["aria-live"] == "off", "ten thousand lines are not read aloud"
     assert "hidden" not in page.by_id("load-all")
 
@@ -173,7 +174,8 @@ async def test_other_operations_have_no_failure(parts: Parts) -> None:
     await host_in(parts, State.INSTALLING, "pve2", 2)
     for number in (1, 2):
         told = shown(parts, number)
-        assert (told["failure"], told["retry"]) == (None, None)
+        assert told["failure"] is None
+        assert told["retry"] is None
         assert "failure" not in Page(await html(parts, f"/ops/{number}")).all("id")
 
 
@@ -191,7 +193,8 @@ async def test_a_failed_join_can_be_retried(parts: Parts) -> None:
 
     again = await parts.app_state.change(begin_anew)
     told = shown(parts)
-    assert (told["retry"], told["newer"]) == (None, again.id)
+    assert told["retry"] is None
+    assert told["newer"] == again.id
     assert "retry-form" not in Page(await html(parts, "/ops/1")).all("id")
 
 

@@ -62,7 +62,8 @@ async def test_a_cluster_with_one_gap(parts):
     assert page.tiles == ["pve1", "pve2", "pve3", "a-new-one"]
     assert "open" not in page.by_id("host-tools")
     searched = Page(await html(parts, "/?q=wiki"))
-    assert (searched.tiles, "open" in searched.by_id("host-tools")) == (["pve3"], True)
+    assert searched.tiles == ["pve3"]
+    assert "open" in searched.by_id("host-tools")
 
 
 async def test_a_dead_node_keeps_its_guests_also_after_a_restart(tmp_path):
@@ -71,7 +72,8 @@ async def test_a_dead_node_keeps_its_guests_also_after_a_restart(tmp_path):
         await see(parts, changed("wiki", node="pve1"), dead=["pve3"])
         found = overview(parts)
         assert found.state == StatusTile(Tone.BAD, "2 of 3 nodes online, 3 guests down, 5 running, 1 stopped")
-        assert ("mail" in found.attention[0].message, found.attention[0].href) == (True, "/hosts/3")
+        assert "mail" in found.attention[0].message
+        assert found.attention[0].href == "/hosts/3"
         assert found.updates.text == "2 nodes have updates. pve3 may be missing updates"
         assert chips(parts, "pve3") == expected
         assert Page(await html(parts, "/")).tiles[0] == "pve3"
@@ -102,7 +104,8 @@ async def test_a_guest_in_trouble_is_among_the_six_chips(tmp_path):
     async with open_cluster(tmp_path, 4) as parts:
         await see(parts, changed("app4-14", 4, name=EVIL, status="io-error"))
         assert f"{EVIL} down app4-0 app4-1 app4-2 app4-3 app4-4 +9" in Page(await html(parts, "/")).text
-        assert (overview(parts).state.tone, overview(parts).attention[0].href) == (Tone.BAD, "/hosts/4")
+        assert overview(parts).state.tone == Tone.BAD
+        assert overview(parts).attention[0].href == "/hosts/4"
 
 
 async def test_a_guest_that_has_moved_since_the_forecast_is_not_safe(parts):
@@ -111,10 +114,8 @@ async def test_a_guest_that_has_moved_since_the_forecast_is_not_safe(parts):
         last, survey=evolve(last.survey, guests=changed("dns", node="pve2"))
     )
     answer = overview(parts).recovery
-    assert (answer.text, answer.detail.endswith("no forecast for 1 guest")) == (
-        "7 of 9 guests would come back",
-        True,
-    )
+    assert answer.text == "7 of 9 guests would come back"
+    assert answer.detail.endswith("no forecast for 1 guest")
 
 
 @pytest.mark.parametrize(
@@ -133,7 +134,8 @@ async def test_up_to_date_needs_a_current_answer(tmp_path, report, days, text):
         last = UpdateReport(at=now() - timedelta(days=days), updates=report)
         await parts.store.write(lambda db: updates.put_report(db, 1, last))
         found = overview(parts).updates
-        assert (found.text, found.tone is Tone.GOOD) == (text, text == "pve1 is up to date")
+        assert found.text == text
+        assert (found.tone is Tone.GOOD) == (text == "pve1 is up to date")
 
 
 async def test_a_tile_shows_the_step_of_an_update(parts):
@@ -145,7 +147,8 @@ async def test_a_tile_shows_the_step_of_an_update(parts):
 
     await parts.store.write(start)
     assert "Reboot the node home-assistant" in Page(await html(parts, "/")).text
-    assert (overview(parts).state.tone, overview(parts).updates.text) == (Tone.BUSY, "Updating pve2")
+    assert overview(parts).state.tone == Tone.BUSY
+    assert overview(parts).updates.text == "Updating pve2"
 
 
 async def test_the_timeline_draws_only_what_provd_has_watched(parts):
@@ -197,7 +200,8 @@ async def test_all_pages_agree_that_a_node_may_lack_updates(parts, report, days,
     await parts.store.write(write)
     await see(parts, dead=dead)
     found = overview(parts).updates
-    assert (found.text, found.tone is Tone.GOOD) == (text, False)
+    assert found.text == text
+    assert found.tone is not Tone.GOOD
     assert "are up to date" not in await html(parts, "/updates")
     assert (await html(parts, "/")).count("No updates") == 2
     assert counts(parts)["/updates"] == 0
@@ -227,7 +231,8 @@ async def test_unread_pools_do_not_hide_trouble_of_the_cluster(parts):
     check = blocked("Ceph", "Ceph reports errors.", advice="Look at it.")
     parts.monitoring.cluster_monitor.last = evolve(parts.monitoring.cluster_monitor.last, checks=[check])
     found = overview(parts)
-    assert (found.state.tone, found.attention[0].message) == (Tone.BAD, check.message)
+    assert found.state.tone == Tone.BAD
+    assert found.attention[0].message == check.message
 
 
 @pytest.mark.parametrize("name", ["guests", "leftovers", "paused"])
@@ -242,7 +247,8 @@ async def test_after_the_rescue_of_one_guest_the_button_does_not_skip_the_others
         name: evolve(one, was_rescued=True) for name, one in parts.monitoring.node_watch.reports().items()
     }
     [row] = overview_of(parts, nodes, list(of_nodes(nodes.values()))).attention
-    assert (row.label, row.href) == ("See what is left", "/hosts/3")
+    assert row.label == "See what is left"
+    assert row.href == "/hosts/3"
 
 
 @pytest.mark.parametrize(
@@ -277,7 +283,8 @@ async def test_a_page_works_out_each_answer_once(parts, monkeypatch, path):
     monkeypatch.setattr(pending, "Pending", made := Mock(wraps=pending.Pending))
     monkeypatch.setattr(attention, "guided_checks", guided := Mock(wraps=attention.guided_checks))
     assert "3 with updates" in Page(await html(parts, path)).text
-    assert (made.call_count, guided.call_count) == (1, path == "/")
+    assert made.call_count == 1
+    assert guided.call_count == (path == "/")
 
 
 async def test_a_time_in_which_no_node_answered_is_no_outage(parts):
@@ -301,7 +308,5 @@ async def test_an_old_forecast_stays_on_the_card_with_its_age(parts):
     await see(parts, dead=["pve3"])
     answer = overview(parts).recovery
     assert answer.tone is not Tone.GOOD
-    assert ("would come back" in answer.text, answer.detail.startswith("Out of date: checked")) == (
-        True,
-        True,
-    )
+    assert "would come back" in answer.text
+    assert answer.detail.startswith("Out of date: checked")

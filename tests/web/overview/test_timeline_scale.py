@@ -24,5 +24,6 @@ async def test_the_scale_grows_with_what_provd_has_seen(tmp_path, unit, watched)
         await parts.store.write(lambda db: node_history.put(db, [span]))
         timeline = timeline_of(parts, list(parts.monitoring.node_watch.reports().values()), at)
     [lane] = timeline.lanes
-    assert (timeline.unit, lane.summary) == (unit, f"no outage seen, watched for {watched}")
+    assert timeline.unit == unit
+    assert lane.summary == f"no outage seen, watched for {watched}"
     assert [one.width for one in lane.bars] == pytest.approx([10], abs=0.2)

@@ -40,7 +40,9 @@ async def test_the_preview_is_the_answer_without_the_hash(parts: Parts) -> None:
         "zfs": {"raid": "raid1"},
     }
     assert answer["first-boot"]["url"].endswith(f"/api/hosts/{host.id}/first-boot-script?token={TOKEN}")
-    assert (found["machine"], found["wrong"], found["problem"]) == ("assumed", [], "")
+    assert found["machine"] == "assumed"
+    assert found["wrong"] == []
+    assert found["problem"] == ""
 
 
 async def test_uses_the_reported_hardware(parts: Parts) -> None:
@@ -49,7 +51,8 @@ async def test_uses_the_reported_hardware(parts: Parts) -> None:
     machine = Hardware(identity="x", product="NUC", installer=(8, 4), links=(Link("eno1", host.mac),))
     await parts.app_state.change(lambda change: hardware.keep(change.db, host.id, machine, change.at))
     found = await preview(parts, host)
-    assert (found["machine"], found["release"]) == ("reported", "8.4")
+    assert found["machine"] == "reported"
+    assert found["release"] == "8.4"
 
 
 async def test_the_preview_has_no_token(parts: Parts) -> None:
@@ -71,7 +74,8 @@ async def test_the_preview_has_no_token(parts: Parts) -> None:
         ).decode()
     )
     after = await preview(parts, host)
-    assert (before["machine"], after["machine"]) == ("assumed", "reported")
+    assert before["machine"] == "assumed"
+    assert after["machine"] == "reported"
     shown = tomllib.loads(after["toml"])
     for section in ("post-installation-webhook", "first-boot"):
         url, _, token = sent[section].pop("url").partition("?token=")

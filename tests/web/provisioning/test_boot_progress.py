@@ -115,7 +115,8 @@ async def test_a_boot_in_progress(store: Store) -> None:
     expected = {station["hop"]: station for station in found["stations"]}["script"]
     ahead = datetime.fromisoformat(expected["expected_by"]) - now()
     assert timedelta(seconds=50) < ahead <= timedelta(seconds=60)
-    assert (found["last"]["hop"], found["last"]["address"]) == ("ipxe", "192.0.2.9")
+    assert found["last"]["hop"] == "ipxe"
+    assert found["last"]["address"] == "192.0.2.9"
     assert [contact["hop"] for contact in found["contacts"]] == ["discover", "boot_server", "ipxe"]
 
 
@@ -225,7 +226,8 @@ async def test_a_failed_rebuild_shows_the_missing_step(store: Store) -> None:
     await finish(world, Outcome.FAILED, "waited in vain")
     found = await (await world.app.test_client().get("/api/hosts/1/trail")).get_json()
     stations = {station["hop"]: station for station in found["stations"]}
-    assert (stations["report"]["place"], stations["report"]["message"]) == ("missing", "waited in vain")
+    assert stations["report"]["place"] == "missing"
+    assert stations["report"]["message"] == "waited in vain"
     assert [stations[hop]["place"] for hop in ("phone_home", "ready")] == ["ahead", "ahead"]
 
 
@@ -331,7 +333,8 @@ async def test_unknown_hosts_and_macs_are_problems(store: Store, path: str, stat
     world = World(store)
     await world.host()
     response = await world.app.test_client().get(path)
-    assert (response.status_code, response.mimetype) == (status, "application/problem+json")
+    assert response.status_code == status
+    assert response.mimetype == "application/problem+json"
 
 
 def test_all_routes_need_a_sign_in() -> None:

@@ -53,7 +53,8 @@ async def test_the_guests_are_listed_without_asking_a_node(parts):
         "Backups and replicas may have changed since.",
     ):
         assert text in page.text
-    assert (page.by_id("open-rescue")["class"], page.by_id("open-replace")["class"]) == ("primary", "")
+    assert page.by_id("open-rescue")["class"] == "primary"
+    assert page.by_id("open-replace")["class"] == ""
     assert "open" not in page.by_id("details")
 
 
@@ -119,9 +120,13 @@ PLAN = RescuePlan(
 
 def test_the_action_of_a_row_brings_its_servers_along():
     server, _, client, by_ha, gone = planned_rows(PLAN, [LastGuest(vmid=5, moved_to="pve2", runs_there=True)])
-    assert (server.source, server.warning) == ("Backup on nas, 9 h old", "Comes without mp0.")
-    assert (server.action, client.action, by_ha.action) == ("Restore on pve1…", "Start on pve1…", "")
-    assert (set(server.targets), set(client.targets)) == ({3}, {1, 2, 3})
+    assert server.source == "Backup on nas, 9 h old"
+    assert server.warning == "Comes without mp0."
+    assert server.action == "Restore on pve1…"
+    assert client.action == "Start on pve1…"
+    assert by_ha.action == ""
+    assert set(server.targets) == {3}
+    assert set(client.targets) == {1, 2, 3}
     assert "Keeps its data" not in client.note
     assert gone.source == "It runs on pve2."
 
@@ -138,4 +143,5 @@ def test_a_row_says_start_only_if_its_own_action_starts_the_guest(was_off):
         alone = decide(found, RescueRequest(leave_out=tuple({100, 201} - row.targets.keys())))
         [order] = [one for one in alone.orders().guests if one.vmid == row.vmid]
         assert row.action.startswith("Start on") == order.start
-    assert ("Stays off" in server.note, "Stays off" in client.note) == (was_off, False)
+    assert ("Stays off" in server.note) == was_off
+    assert "Stays off" not in client.note

@@ -23,7 +23,8 @@ def test_effects_with_one_name_are_one_series():
 
 
 def test_room_is_only_reported_beside_other_nodes():
-    assert (samples("fits"), samples("fits", fits=False)) == ([], [("pve1", "machine", 0)])
+    assert samples("fits") == []
+    assert samples("fits", fits=False) == [("pve1", "machine", 0)]
 
 
 def test_unknown_volumes_count_as_unsaved_and_expendable_ones_do_not():

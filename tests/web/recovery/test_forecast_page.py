@@ -35,10 +35,8 @@ def open_rows(page):
 async def test_the_worst_node_comes_first_with_its_worst_guest(show):
     page = await show(homelab())
     assert "1 of 3 nodes is at risk" in page.text
-    assert (open_rows(page), next(one for one in page.all("id") if one.startswith("node-"))) == (
-        ["provd"],
-        "node-pve3",
-    )
+    assert open_rows(page) == ["provd"]
+    assert next(one for one in page.all("id") if one.startswith("node-")) == "node-pve3"
     assert [one for one in page.all("id") if one.startswith("guest-")][:2] == [
         "guest-pve3-113",
         "guest-pve3-112",
@@ -160,7 +158,9 @@ async def test_the_first_sentence_names_what_would_be_lost(show, results, answer
 async def test_many_safe_nodes_share_one_row(show):
     page = await show([*homelab(), *(node(f"pve{number}") for number in range(4, 31))])
     rows = [one["id"] for _, one in page.elements if one.get("class") == "case"]
-    assert (rows[:2], rows[-1], len(rows)) == (["node-pve3", "other-nodes"], "provd", 32)
+    assert rows[:2] == ["node-pve3", "other-nodes"]
+    assert rows[-1] == "provd"
+    assert len(rows) == 32
     assert "29 other nodes are not at risk" in page.text
 
 
@@ -190,5 +190,6 @@ async def test_guests_with_the_same_result_share_a_line(show):
 async def test_a_guest_that_is_lost_already_is_not_said_to_be_at_stake(show):
     gone = guest(100, "a", Origin.NOTHING, cause=Cause(GapReason.MISSING, is_final=True))
     text = (await show([node("pve1", gone)])).text
-    assert ("Lost already: VM 100 (a)." in text, "could lose" in text) == (True, False)
+    assert "Lost already: VM 100 (a)." in text
+    assert "could lose" not in text
     assert "restore a backup" not in text

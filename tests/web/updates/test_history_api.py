@@ -117,7 +117,9 @@ async def test_lists_each_kind_of_run_page_by_page(parts):
     ]
     assert runs[1]["not_reached"] == ["pve2"]
     [old] = runs[-1]["attempts"]
-    assert (old["summary"], old["packages"], old["guests"]) == ("changes not recorded", None, None)
+    assert old["summary"] == "changes not recorded"
+    assert old["packages"] is None
+    assert old["guests"] is None
     assert (await get(parts, f"{HISTORY}?offset=-1")).status_code in (400, 422)
     assert (await get(parts, "/api/operations/7/result")).status_code == 404
 
@@ -208,7 +210,8 @@ async def test_the_filter_matches_names_and_says_what_it_cannot_see(parts):
     assert [[one["name"] for one in it["packages"]] for it in run["attempts"]] == [["openssl"]] * 2
     for text in ("3.5", "%25", "files"):
         found = await view(parts, f"{HISTORY}?package={text}")
-        assert (found["runs"], "1 update are not recorded" in found["caveat"]) == ([], True)
+        assert found["runs"] == []
+        assert "1 update are not recorded" in found["caveat"]
 
 
 async def test_the_commands_show_the_result(parts, nursery, monkeypatch):
@@ -226,7 +229,8 @@ async def test_the_commands_show_the_result(parts, nursery, monkeypatch):
     monkeypatch.setattr("provd.cli.wait.wait", lambda _, ended: ended)
     failed = await view(parts, "/api/operations/2")
     waited = await run(click.Command("update", callback=partial(finish, client, failed, True, "text")))
-    assert (waited.exit_code, "openssl: 3.5.1 → 3.5.4" in waited.output) == (1, True)
+    assert waited.exit_code == 1
+    assert "openssl: 3.5.1 → 3.5.4" in waited.output
 
 
 async def test_notifications_have_the_same_words(parts, monkeypatch):

@@ -107,9 +107,11 @@ async def test_offers_the_free_repository_where_it_helps(parts):
         return page.text, [host.hostname for host in hosts if f"repository-{host.id}" in page.all("id")]
 
     text, names = await offered(packages=("htop",))
-    assert (text.count("Change repository…"), names) == (2, ["pve1", "pve2"])
+    assert text.count("Change repository…") == 2
+    assert names == ["pve1", "pve2"]
     text, names = await offered(subscription_key="pve2c-0123456789")
-    assert (text.count("Change repository…"), names) == (1, ["pve2"])
+    assert text.count("Change repository…") == 1
+    assert names == ["pve2"]
     assert "How to change it" in text
 
 

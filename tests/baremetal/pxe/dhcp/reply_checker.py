@@ -83,8 +83,14 @@ def check_reply(data: bytes, asked: bytes, *, server: str) -> Packet:
     assert len(data) >= 300, "shorter than BOOTP's packet"
     limit = max(576, int.from_bytes(request.option(57) or b"", "big")) - 28
     assert len(data) <= limit, f"longer than the {limit} bytes that the client takes"
-    assert (reply.op, reply.htype, reply.hlen, reply.hops, reply.secs) == (2, 1, 6, 0, 0)
-    assert (reply.xid, reply.giaddr, reply.chaddr) == (request.xid, request.giaddr, request.chaddr)
+    assert reply.op == 2
+    assert reply.htype == 1
+    assert reply.hlen == 6
+    assert reply.hops == 0
+    assert reply.secs == 0
+    assert reply.xid == request.xid
+    assert reply.giaddr == request.giaddr
+    assert reply.chaddr == request.chaddr
     assert reply.flags & 0x7FFF == request.flags & 0x7FFF
     assert reply.yiaddr == "0.0.0.0", "a proxy gives no address"
     codes = [code for code, _ in reply.options]

@@ -116,7 +116,8 @@ async def get_lease(firmware: Firmware, server: str) -> Packet:
     await firmware.ask(packet(REQUEST, options=[GUID, *chosen]))
     with trio.fail_after(TIMEOUT):
         lease = read(await firmware.sock.recv(2048))
-    assert (lease.option(53), lease.yiaddr) == (bytes([ACK]), address)
+    assert lease.option(53) == bytes([ACK])
+    assert lease.yiaddr == address
     await firmware.hears_nothing_more()
     return lease
 
@@ -196,7 +197,8 @@ async def test_shares_a_machine_with_a_dhcp_server(
         with lan.firmware() as firmware:
             lease = await get_lease(firmware, "10.77.0.2")
         renewed = await renew(lan, lease)
-        assert (renewed.option(53), renewed.yiaddr) == (bytes([ACK]), lease.yiaddr)
+        assert renewed.option(53) == bytes([ACK])
+        assert renewed.yiaddr == lease.yiaddr
 
 
 async def test_a_dhcp_server_started_later_receives_the_renewals(lan: Lan) -> None:

@@ -43,13 +43,12 @@ def test_reads_real_packets_like_scapy(client: Captured) -> None:
     ours = parse(client.payload)
     theirs = BOOTP(client.payload)
     options: dict[object, object] = dict(each[:2] for each in theirs[DHCP].options if isinstance(each, tuple))
-    assert (ours.xid, ours.secs, ours.flags, ours.hops) == (
-        theirs.xid,
-        theirs.secs,
-        int(theirs.flags),
-        theirs.hops,
-    )
-    assert (str(ours.ciaddr), str(ours.giaddr)) == (theirs.ciaddr, theirs.giaddr)
+    assert ours.xid == theirs.xid
+    assert ours.secs == theirs.secs
+    assert ours.flags == int(theirs.flags)
+    assert ours.hops == theirs.hops
+    assert str(ours.ciaddr) == theirs.ciaddr
+    assert str(ours.giaddr) == theirs.giaddr
     assert ours.mac == Mac(theirs.chaddr[:6].hex(":"))
     assert ours.message_type == options["message-type"]
     assert (
@@ -133,7 +132,9 @@ def test_rejects_packets_that_are_not_requests(name: str) -> None:
 def test_accepts_packets_from_240_to_1500_bytes() -> None:
     """240 bytes without options are a BOOTP request."""
     smallest = parse(packet(None, vendor_class=None, architecture=None, options=(), tail=b""))
-    assert (smallest.message_type, smallest.architectures, smallest.vendor_class) == (0, (), b"")
+    assert smallest.message_type == 0
+    assert smallest.architectures == ()
+    assert smallest.vendor_class == b""
     assert parse(packet().ljust(1500, b"\0")).architectures == (7,)
 
 
@@ -149,7 +150,8 @@ def test_joins_split_options() -> None:
     """Repeated codes form one long option (RFC 3396), wherever they are."""
     parts = [(60, b"PXECl"), (97, GUID[1][:5]), (60, b"ient"), (97, GUID[1][5:])]
     request = parse(packet(vendor_class=None, options=parts))
-    assert (request.vendor_class, request.machine_id) == (b"PXEClient", GUID[1])
+    assert request.vendor_class == b"PXEClient"
+    assert request.machine_id == GUID[1]
 
 
 @pytest.mark.parametrize(
@@ -179,7 +181,9 @@ def test_a_malformed_option_does_not_affect_others() -> None:
     """Only the malformed option is ignored. scapy loses all options after it."""
     data = packet(None, vendor_class=None, options=[(57, b"\5"), (53, b"\1"), (60, b"PXEClient")])
     request = parse(data)
-    assert (request.max_size, request.message_type, request.vendor_class) == (576, 1, b"PXEClient")
+    assert request.max_size == 576
+    assert request.message_type == 1
+    assert request.vendor_class == b"PXEClient"
     known = [each[0] for each in BOOTP(data)[DHCP].options if isinstance(each, tuple)]
     assert "vendor_class_id" not in known, "scapy has learnt it: the walk of our own may go"
 
@@ -267,7 +271,9 @@ def test_agrees_with_an_independent_parser(
         lengths = {code: len(value) for code, value in options}
         assert lengths.get(54, 4) != 4 or lengths.get(93, 2) == 0 or lengths.get(93, 2) % 2
         return
-    assert (ours.xid, ours.secs, ours.message_type) == (theirs.xid, theirs.secs, message_type)
+    assert ours.xid == theirs.xid
+    assert ours.secs == theirs.secs
+    assert ours.message_type == message_type
     assert ours.vendor_class == (theirs.option(60) or b"")
     assert ours.machine_id == (theirs.option(97) or b"")
     assert ours.architectures == tuple(
@@ -321,8 +327,12 @@ def test_replies_contain_all_values() -> None:
     """Checked with an independent parser, including the order that firmware needs."""
     seen = read(build(reply(relay_agent=b"\1\4eth0", ipxe_options=b"\1\1\1")))
     assert [code for code, _ in seen.options] == [53, 54, 60, 43, 175, 97, 82]
-    assert (seen.siaddr, seen.sname.rstrip(b"\0"), seen.boot_file) == ("10.9.0.2", b"10.9.0.2", "snponly.efi")
-    assert (seen.yiaddr, seen.hops, seen.secs) == ("0.0.0.0", 0, 0)
+    assert seen.siaddr == "10.9.0.2"
+    assert seen.sname.rstrip(b"\0") == b"10.9.0.2"
+    assert seen.boot_file == "snponly.efi"
+    assert seen.yiaddr == "0.0.0.0"
+    assert seen.hops == 0
+    assert seen.secs == 0
 
 
 @pytest.mark.parametrize("length", [1, 127, 128, 200, 254])

@@ -39,7 +39,9 @@ def test_the_probe_looks_like_firmware(xid: int, architecture: int) -> None:
     """provd's own parser finds all options that firmware sends."""
     packet = build_discover(architecture, xid)
     request = parse(packet)
-    assert (request.mac, request.xid, request.architectures) == (PROBE_MAC, xid, (architecture,))
+    assert request.mac == PROBE_MAC
+    assert request.xid == xid
+    assert request.architectures == (architecture,)
     assert request.message_type == 1
     assert request.flags & 0x8000
     assert request.vendor_class.startswith(
@@ -63,9 +65,13 @@ def test_reads_options_before_header_fields() -> None:
     both = parse_offer(
         offer(b"\x43\x05a.efi\x42\x02s1\xff", sname=b"s2", file=b"b.efi", siaddr=b"\x0a\0\0\1")
     )
-    assert (both.server_name, both.boot_file, str(both.next_server)) == ("s1", "a.efi", "10.0.0.1")
+    assert both.server_name == "s1"
+    assert both.boot_file == "a.efi"
+    assert str(both.next_server) == "10.0.0.1"
     header = parse_offer(offer(b"\xff", sname=b"s2", file=b"b.efi", yiaddr=b"\x0a\0\0\x09"))
-    assert (header.server_name, header.boot_file, str(header.address)) == ("s2", "b.efi", "10.0.0.9")
+    assert header.server_name == "s2"
+    assert header.boot_file == "b.efi"
+    assert str(header.address) == "10.0.0.9"
 
 
 def test_recognizes_a_proxy_offer() -> None:
@@ -79,7 +85,9 @@ def test_recognizes_a_proxy_offer() -> None:
 def test_overloaded_fields_and_split_options_are_joined() -> None:
     """RFC 2131 §4.1 and RFC 3396: options can continue in `file` and `sname`."""
     read = parse_offer(offer(b"\x34\x01\x03\x43\x02ab\xff", file=b"\x43\x02cd\xff", sname=b"\x3c\x03xyz\xff"))
-    assert (read.boot_file, read.vendor_class, read.server_name) == ("abcd", "xyz", "")
+    assert read.boot_file == "abcd"
+    assert read.vendor_class == "xyz"
+    assert read.server_name == ""
 
 
 @pytest.mark.parametrize(

@@ -115,7 +115,8 @@ def test_a_uefi_machine_is_offered_its_loader() -> None:
     """An OFFER with the file name in the header, provd's address in three places, and option 43."""
     seen, made = answer(packet())
     assert seen.option(53) == bytes([OFFER])
-    assert (seen.file.rstrip(b"\0"), seen.option(67)) == (b"snponly.efi", None)
+    assert seen.file.rstrip(b"\0") == b"snponly.efi"
+    assert seen.option(67) is None
     assert seen.option(60) == b"PXEClient"
     assert seen.option(43) == NO_DISCOVERY
     assert seen.option(175) is None
@@ -134,14 +135,16 @@ def test_a_uefi_machine_is_offered_its_loader() -> None:
 def test_offers_are_always_broadcast(flags: int) -> None:
     """The other flags are echoed."""
     seen, made = answer(packet(flags=flags))
-    assert (seen.flags, made.target) == (flags | 0x8000, ("255.255.255.255", 68))
+    assert seen.flags == flags | 0x8000
+    assert made.target == ("255.255.255.255", 68)
 
 
 def test_replies_to_the_relay() -> None:
     """On port 67. giaddr and option 82 are echoed, 82 as the last option."""
     relay = (82, bytes([1, 4]) + b"eth0")
     seen, made = answer(packet(giaddr="10.1.0.1", options=[relay, GUID], hops=1))
-    assert (seen.giaddr, seen.flags & 0x8000) == ("10.1.0.1", 0x8000)
+    assert seen.giaddr == "10.1.0.1"
+    assert seen.flags & 0x8000 == 0x8000
     assert made.target == ("10.1.0.1", 67)
     assert seen.options[-1] == relay
 
@@ -335,7 +338,9 @@ def test_warns_about_a_missing_build(wanted: str | None, named: str) -> None:
 def test_discovery_by_boot_server_leaves_option_43_out() -> None:
     """EDK2 then uses port 4011. The rest of the offer does not change."""
     seen = reply(packet(), policy=evolve(INSTALL, discovery=Discovery.BOOT_SERVER))
-    assert (seen.option(43), seen.boot_file, seen.siaddr) == (None, "snponly.efi", SERVER)
+    assert seen.option(43) is None
+    assert seen.boot_file == "snponly.efi"
+    assert seen.siaddr == SERVER
 
 
 # --- port 4011 -----------------------------------------------------------------------------------
@@ -348,8 +353,12 @@ def test_the_boot_server_replies_to_the_source(port: int, options: list[tuple[in
     data = packet(REQUEST, ciaddr="10.9.0.130", options=options, flags=0)
     seen, made = answer(data, dhcp_port=DhcpPort.BOOT_SERVER, peer=("10.9.0.130", port))
     assert seen.option(53) == bytes([ACK])
-    assert (seen.ciaddr, seen.flags, seen.boot_file) == ("10.9.0.130", 0, "snponly.efi")
-    assert (seen.option(60), seen.option(97), seen.option(43)) == (b"PXEClient", GUID[1], None)
+    assert seen.ciaddr == "10.9.0.130"
+    assert seen.flags == 0
+    assert seen.boot_file == "snponly.efi"
+    assert seen.option(60) == b"PXEClient"
+    assert seen.option(97) == GUID[1]
+    assert seen.option(43) is None
     assert made.target == ("10.9.0.130", port)
     assert made.contact == BootContact(
         mac=Mac(MAC),
@@ -390,7 +399,9 @@ NO_IPXES = {
 def test_ipxe_gets_its_script(kind: str) -> None:
     """iPXE is recognized by name or features, never by version."""
     seen, made = answer(packet(options=[GUID, *IPXES[kind]]))
-    assert (seen.boot_file, seen.option(60), seen.option(175)) == (SCRIPT, b"PXEClient", b"\1\1\1")
+    assert seen.boot_file == SCRIPT
+    assert seen.option(60) == b"PXEClient"
+    assert seen.option(175) == b"\1\1\1"
     assert made.contact == BootContact(
         mac=Mac(MAC),
         hop=Hop.IPXE,
@@ -404,7 +415,8 @@ def test_ipxe_gets_its_script(kind: str) -> None:
 def test_a_limited_ipxe_gets_a_full_build(kind: str) -> None:
     """If it lacks features that provd's scripts need."""
     seen = reply(packet(options=NO_IPXES[kind]))
-    assert (seen.boot_file, seen.option(175)) == ("snponly.efi", None)
+    assert seen.boot_file == "snponly.efi"
+    assert seen.option(175) is None
 
 
 def test_a_running_ipxe_needs_no_build() -> None:
@@ -417,7 +429,9 @@ def test_a_running_ipxe_needs_no_build() -> None:
 def test_ipxe_started_by_http_gets_its_script() -> None:
     """iPXE accepts only offers with PXEClient in option 60."""
     seen = reply(packet(architecture=16, vendor_class=b"HTTPClient:Arch:00016", options=[IPXE]))
-    assert (seen.boot_file, seen.option(60), seen.option(175)) == (SCRIPT, b"PXEClient", b"\1\1\1")
+    assert seen.boot_file == SCRIPT
+    assert seen.option(60) == b"PXEClient"
+    assert seen.option(175) == b"\1\1\1"
 
 
 # --- UEFI HTTP boot ------------------------------------------------------------------------------
@@ -427,7 +441,9 @@ def test_an_http_client_gets_a_url() -> None:
     """With an address instead of a name, HTTPClient in option 60, and no option 43."""
     seen, made = answer(packet(architecture=16, vendor_class=b"HTTPClient:Arch:00016:UNDI:003000"))
     assert seen.boot_file == f"http://{SERVER}:8081/loaders/snponly.efi"
-    assert (seen.option(60), seen.option(43), seen.option(53)) == (b"HTTPClient", None, bytes([OFFER]))
+    assert seen.option(60) == b"HTTPClient"
+    assert seen.option(43) is None
+    assert seen.option(53) == bytes([OFFER])
     assert made.contact.message == "UEFI x64 by HTTP asked for a boot server and got snponly.efi by HTTP"
     assert made.contact.firmware == "UEFI x64 by HTTP"
 

@@ -112,7 +112,9 @@ async def world() -> AsyncIterator[World]:
                 )
 
             post, sharing = await nursery.start(serve_here)
-            assert (post.address, post.index, sharing) == (HOME, LO, Sharing.ALONE)
+            assert post.address == HOME
+            assert post.index == LO
+            assert sharing == Sharing.ALONE
             yield World(
                 ports=ports,
                 desk=desk,
@@ -310,7 +312,9 @@ def test_uses_the_address_in_pxe_subnet() -> None:
     """Not the first address of the interface."""
     question = packet()
     [sent] = answers(responder(), datagram(question))
-    assert (sent.source, sent.target, sent.ifindex) == (IPv4Address("10.9.0.2"), ("255.255.255.255", 68), LO)
+    assert sent.source == IPv4Address("10.9.0.2")
+    assert sent.target == ("255.255.255.255", 68)
+    assert sent.ifindex == LO
     check_reply(sent.data, question, server="10.9.0.2")
 
 
@@ -326,7 +330,8 @@ def test_replies_before_recording() -> None:
 
     here.respond(datagram(packet()), DhcpPort.DHCP, send)
     assert noted == [0]
-    assert (len(desk.contacts), len(recorder.packets)) == (1, 2)
+    assert len(desk.contacts) == 1
+    assert len(recorder.packets) == 2
 
 
 def test_ignores_truncated_packets() -> None:

@@ -57,7 +57,9 @@ def test_finds_a_build_by_name(
     """Including the spellings of some boot ROMs, with the content type for HTTP boot."""
     file = files.find(name, base_url=BASE)
     assert file is not None
-    assert (file.content, file.content_type, file.hop) == (content, content_type, Hop.LOADER)
+    assert file.content == content
+    assert file.content_type == content_type
+    assert file.hop == Hop.LOADER
     assert files.read(name, base_url=BASE) == content
 
 
@@ -68,7 +70,8 @@ def test_autoexec_has_the_base_url_of_the_client(files: BootFiles, name: str) ->
         file = files.find(name, base_url=base)
         assert file is not None
         assert file.content.decode() == autoexec_script(base)
-        assert (file.content_type, file.hop) == (ContentType.SCRIPT, Hop.IPXE)
+        assert file.content_type == ContentType.SCRIPT
+        assert file.hop == Hop.IPXE
         assert files.at(base).read(name) == file.content
 
 

@@ -73,12 +73,12 @@ def test_the_version_decides_the_features(
     """By the date of the commit. Version 2 has all features; a version without a date counts as old."""
     version = IpxeVersion.of_user_agent(f"iPXE/{text}")
     assert version is not None
-    assert (version.text, version.release, version.committed) == (text, release, committed)
-    assert (version.merges_initrds, version.has_autoexec, version.sanboots_on_efi) == (
-        merges,
-        autoexec,
-        disks,
-    )
+    assert version.text == text
+    assert version.release == release
+    assert version.committed == committed
+    assert version.merges_initrds == merges
+    assert version.has_autoexec == autoexec
+    assert version.sanboots_on_efi == disks
 
 
 @pytest.mark.parametrize("header", [None, "", "iPXE", "iPXE/", "iPXE/new", "UefiHttpBoot/1.0", "curl/8.1.2"])

@@ -317,7 +317,9 @@ async def test_the_menu_lists_the_machine(tmp_path: Path) -> None:
         (hello,) = web.asked[2:]
         query = parse_qs(urlsplit(hello).query)
         assert query["manufacturer"][0] in ("A ", "A & B")  # the iPXE of 2019 sends %26 as &
-        assert (query["uuid"], query["serial"], query["product"]) == ([UUID], ["S 1"], ["Box #1/2 50%"])
+        assert query["uuid"] == [UUID]
+        assert query["serial"] == ["S 1"]
+        assert query["product"] == ["Box #1/2 50%"]
 
 
 async def test_the_menu_continues_if_listing_fails(tmp_path: Path) -> None:
@@ -338,7 +340,8 @@ async def test_autoexec_loads_the_script_of_the_boot_nic(tmp_path: Path) -> None
         await screen.until("nuc1 boots from its local disk", "DISK")
         assert [request.partition("?")[0] for request in web.asked] == [SCRIPT, own]
         sent = dict(parse_qsl(web.asked[1].partition("?")[2]))
-        assert (sent["serial"], sent["product"]) == ("S 1", "Box #1/2 50%")
+        assert sent["serial"] == "S 1"
+        assert sent["product"] == "Box #1/2 50%"
         assert sent["manufacturer"] in ("A & B", "A ")  # iPXE from 2019 decodes %26.
 
 

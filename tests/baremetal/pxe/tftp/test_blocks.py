@@ -22,8 +22,10 @@ def test_the_blocks_contain_the_whole_file(content: bytes, size: int) -> None:
 def test_block_numbers_wrap_around(number: int, on_the_wire: int) -> None:
     """A block and its ACK have the same 16-bit number."""
     data, ack = (parse(packet) for packet in exchange(blocks_of(bytes(8) * 70_000, 8), number))
-    assert (data.opcode, data.block) == (DATA, on_the_wire)
-    assert (ack.opcode, ack.block) == (ACK, on_the_wire)
+    assert data.opcode == DATA
+    assert data.block == on_the_wire
+    assert ack.opcode == ACK
+    assert ack.block == on_the_wire
 
 
 def test_readers_share_packets() -> None:

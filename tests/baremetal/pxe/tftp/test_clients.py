@@ -53,7 +53,8 @@ async def test_real_clients(client: Callable[[str, int, str, str], Sequence[str]
                 await trio.run_process(command, capture_stdout=True, capture_stderr=True)
                 reads = await server.wait_reads(number)
             assert (tmp_path / name).read_bytes() == FILES[name]
-            assert (reads[-1].name, reads[-1].outcome) == (name, TransferOutcome.DONE)
+            assert reads[-1].name == name
+            assert reads[-1].outcome == TransferOutcome.DONE
 
 
 @pytest.mark.full
@@ -128,4 +129,5 @@ async def test_duplicate_acks_cause_no_duplicate_blocks(monkeypatch: pytest.Monk
         with trio.fail_after(TIMEOUT):
             await client.fetch("exact", again=TIMEOUT)
             (read,) = await server.wait_reads(1)
-        assert (read.outcome, read.retransmissions) == (TransferOutcome.DONE, 0)
+        assert read.outcome == TransferOutcome.DONE
+        assert read.retransmissions == 0

@@ -70,7 +70,8 @@ def test_accepts_names_that_are_not_ascii() -> None:
 
 def test_ignores_0xff_only_at_the_end_of_a_name():
     request = parse_request(b"\0\1snponly.efi\xff\0octet\0tsize\x000\0")
-    assert (request.name, request.options) == ("snponly.efi", (("tsize", "0"),))
+    assert request.name == "snponly.efi"
+    assert request.options == (("tsize", "0"),)
     assert parse_request(b"\0\1a\xffb\0octet\0").name == "a\ufffdb"
 
 

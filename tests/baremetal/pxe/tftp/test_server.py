@@ -78,7 +78,8 @@ async def quiet(server: Server, client: Client) -> None:
     await client.ask("nowhere")
     with trio.fail_after(TIMEOUT):
         packet = await client.receive()
-    assert (packet.opcode, packet.block) == (ERROR, 1)
+    assert packet.opcode == ERROR
+    assert packet.block == 1
     assert client.waiting() == []
     client.peer = None
 
@@ -91,14 +92,20 @@ async def test_plain_transfer() -> None:
             content = b""
             for block in (1, 2, 3):
                 packet = await client.receive()
-                assert (packet.opcode, packet.block) == (DATA, block)
+                assert packet.opcode == DATA
+                assert packet.block == block
                 assert packet.peer != server.address
                 content += packet.data
                 await client.send(ack(block))
             (read,) = await server.wait_reads(1)
         assert content == FILES["exact"]
-        assert (read.peer, read.name, read.outcome) == ("127.0.0.1", "exact", TransferOutcome.DONE)
-        assert (read.sent, read.size, read.retransmissions, read.reason) == (1024, 1024, 0, "")
+        assert read.peer == "127.0.0.1"
+        assert read.name == "exact"
+        assert read.outcome == TransferOutcome.DONE
+        assert read.sent == 1024
+        assert read.size == 1024
+        assert read.retransmissions == 0
+        assert read.reason == ""
 
 
 @pytest.mark.parametrize("name", sorted(FILES))
@@ -169,10 +176,12 @@ async def test_errors_have_the_code_of_the_rfc(data: bytes, code: int | None) ->
             await client.send(data)
             packet = await client.receive()
             if code is None:
-                assert (packet.opcode, packet.data) == (DATA, FILES["small"])
+                assert packet.opcode == DATA
+                assert packet.data == FILES["small"]
                 await client.send(ack(1))
             else:
-                assert (packet.opcode, packet.block) == (ERROR, code)
+                assert packet.opcode == ERROR
+                assert packet.block == code
                 assert packet.data.endswith(b"\0")
         assert "new" not in server.files.asked
 
@@ -292,7 +301,8 @@ async def test_a_restarted_client_can_repeat_its_request(autojump_clock: MockClo
         client.waiting()
         await client.ask("loader.efi")
         fresh = await client.receive()
-        assert (fresh.opcode, fresh.block) == (DATA, 1)
+        assert fresh.opcode == DATA
+        assert fresh.block == 1
         assert fresh.peer != second.peer
         (read,) = await server.wait_reads(1)
         assert read.outcome is TransferOutcome.ABORTED
@@ -328,12 +338,14 @@ async def test_lost_oack(autojump_clock: MockClock) -> None:
         await client.ask("small", tsize=0)
         first = await client.receive()
         again = await client.receive()
-        assert (first.opcode, again) == (OACK, first)
+        assert first.opcode == OACK
+        assert again == first
         await client.send(ack(0))
         assert (await client.receive()).data == FILES["small"]
         await client.send(ack(1))
         (read,) = await server.wait_reads(1)
-        assert (read.outcome, read.retransmissions) == (TransferOutcome.DONE, 1)
+        assert read.outcome == TransferOutcome.DONE
+        assert read.retransmissions == 1
 
 
 async def test_resends_a_lost_block_quickly(autojump_clock: MockClock) -> None:
@@ -390,7 +402,9 @@ async def test_size_probe_of_ovmf(autojump_clock: MockClock) -> None:
             assert packet.options == {"tsize": "100001", "blksize": "1468", "windowsize": "4"}
             await client.send(error(8, "User aborted the transfer"))
             (read,) = await server.wait_reads(1)
-            assert (read.outcome, read.sent, read.retransmissions) == (TransferOutcome.PROBE, 0, 0)
+            assert read.outcome == TransferOutcome.PROBE
+            assert read.sent == 0
+            assert read.retransmissions == 0
             assert client.waiting() == []
         async with Client(server.address) as client:
             await client.send(read_it)
@@ -510,10 +524,12 @@ async def test_forged_requests_do_not_block_clients(
                 await client.send(ack(0 if first.opcode == OACK else 1))
                 await client.receive()
                 reads = await server.wait_reads(number)
-                assert (reads[-1].outcome, reads[-1].peer) == (TransferOutcome.GAVE_UP, discarded.address[0])
+                assert reads[-1].outcome == TransferOutcome.GAVE_UP
+                assert reads[-1].peer == discarded.address[0]
             await reader.send(error(0))
             reads = await server.wait_reads(3)
-            assert (reads[-1].outcome, reads[-1].peer) == (TransferOutcome.ABORTED, reader.address[0])
+            assert reads[-1].outcome == TransferOutcome.ABORTED
+            assert reads[-1].peer == reader.address[0]
 
 
 async def test_a_transfer_keeps_its_file() -> None:

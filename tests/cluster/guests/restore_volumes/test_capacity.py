@@ -80,7 +80,8 @@ def test_a_temporary_copy_goes_where_it_has_room(data, free, storage, words):
 def test_without_limits_the_data_of_a_survivor_does_not_count_for_the_lost_volume():
     config = f"{ON_ZFS}0T\nmp0: tank:subvol-101-disk-0,mp=/srv,size=0T"
     recipe = fitting(config, {"rootfs": "ssd"}, data=800).best()
-    assert (recipe.needs("ssd"), recipe.needs("tank")) == (4 << 30, 1000 << 30)
+    assert recipe.needs("ssd") == 4 << 30
+    assert recipe.needs("tank") == 1000 << 30
 
 
 UNLIMITED = f"{ON_ZFS}0T\nmp0: tank:subvol-101-disk-0,mp=/srv,size=0T"

@@ -69,11 +69,9 @@ def test_a_mount_point_that_has_survived_is_not_unpacked_if_that_can_be_avoided(
 def test_a_machine_needs_one_storage_if_those_of_its_backup_do_not_fit():
     assert "--storage" not in for_machine(*opened(MACHINE), {"scsi0": "ssd"}, []).words
     moved = for_machine(*opened(MACHINE), {"scsi0": "other"}, [])
-    assert (moved.words[-2:], moved.moves, moved.spare) == (
-        ["--storage", "tank"],
-        {"scsi0": "other"},
-        ["scsi1"],
-    )
+    assert moved.words[-2:] == ["--storage", "tank"]
+    assert moved.moves == {"scsi0": "other"}
+    assert moved.spare == ["scsi1"]
 
 
 @pytest.mark.parametrize("disk", ["/dev/sdb", "iscsi:0.0.1.scsi-36"])
@@ -87,6 +85,7 @@ def test_a_cloud_init_drive_that_has_survived_is_avoided():
     guest, backup = opened(f"{MACHINE}ide2: {drive},media=cdrom")
     assert "ide2" in for_machine(guest, backup, {"scsi0": "ssd"}, []).taken
     beside = for_machine(guest, backup, {"scsi0": "ssd"}, [drive])
-    assert (beside.words[-1], beside.spare) == ("ssd", ["scsi1", "ide2"])
+    assert beside.words[-1] == "ssd"
+    assert beside.spare == ["scsi1", "ide2"]
     with pytest.raises(ClusterFailed, match=f"pvesm free {drive}"):
         for_machine(guest, backup, {"scsi0": "tank"}, [drive])

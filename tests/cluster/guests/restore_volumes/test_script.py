@@ -70,9 +70,11 @@ async def test_a_restore_never_forces_and_keeps_the_settings_of_today(node):
     old = f"{kept}dev0: /dev/x\nlock: backup\nunused0: {SPARE}\nunused1: {ORPHAN}\n\n[a]\n{CONTAINER}"
     node.put(CONFIG, old)
     [note] = await restore_root(node, dropped=["dev0"])
-    assert ("rolled back" in note, await settle(node.run, 101)) == (True, [])
+    assert "rolled back" in note
+    assert await settle(node.run, 101) == []
     assert node.read(CONFIG) == f"{kept.replace('8G', '9G')}#dev0: /dev/x\nunused0: {ORPHAN}\n"
-    assert (volumes(node), node.read(RULES)) == ({ROOT, SURVIVOR, ORPHAN}, "rules")
+    assert volumes(node) == {ROOT, SURVIVOR, ORPHAN}
+    assert node.read(RULES) == "rules"
     assert [text for name, text in node.files().items() if ".conf." in name] == [old]
     assert not any(word in call for call in node.calls() for word in ("--force", SURVIVOR, "/photos"))
 
@@ -139,7 +141,9 @@ async def test_an_interrupted_restore_shows_as_such_and_is_undone(node, left):
     if left:
         node.put(CONFIG, left)
     [guest] = await read_guests(node.run, "", [101])
-    assert (guest.is_set_aside, guest.config.settings["lock"], len(guest.disks)) == (True, "create", 2)
+    assert guest.is_set_aside is True
+    assert guest.config.settings["lock"] == "create"
+    assert len(guest.disks) == 2
     assert await settle(node.run, 101) == []
     assert_unchanged(node)
 
@@ -148,7 +152,8 @@ async def test_a_volume_of_unknown_origin_stays_and_does_not_pass_for_the_lost_o
     await interrupt(node)
     shutil.rmtree(node.root / "var/lib")
     assert f"`pvesm free {ROOT}` on pve3" in (await settle(node.run, 101))[0]
-    assert (ROOT in volumes(node), node.read(CONFIG)) == (True, CONTAINER.replace(ROOT, "ssd:vm-101-lost-0"))
+    assert ROOT in volumes(node)
+    assert node.read(CONFIG) == CONTAINER.replace(ROOT, "ssd:vm-101-lost-0")
 
 
 async def test_a_guest_that_its_owner_has_restored_meanwhile_is_left_alone(node):
@@ -156,7 +161,8 @@ async def test_a_guest_that_its_owner_has_restored_meanwhile_is_left_alone(node)
     node.put(CONFIG, f"rootfs: {ROOT}\n")
     assert [one.is_set_aside for one in await read_guests(node.run, "pve3")] == [False]
     await settle(node.run, 101)
-    assert (ROOT in volumes(node), node.read(CONFIG)) == (True, f"rootfs: {ROOT}\n")
+    assert ROOT in volumes(node)
+    assert node.read(CONFIG) == f"rootfs: {ROOT}\n"
 
 
 @pytest.mark.parametrize("left", [*STUBS, None])
@@ -219,7 +225,8 @@ async def test_a_configuration_that_cannot_be_read_is_no_placeholder(node):
         await settle(node.run, 101)
     with pytest.raises(ClusterFailed):
         await read_guests(node.run, "pve3")
-    assert (ROOT in volumes(node), node.read(CONFIG)) == (True, f"rootfs: {ROOT}\n")
+    assert ROOT in volumes(node)
+    assert node.read(CONFIG) == f"rootfs: {ROOT}\n"
 
 
 async def test_a_failed_read_does_not_empty_the_restored_configuration(node):
