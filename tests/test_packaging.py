@@ -162,9 +162,19 @@ def test_the_container_gets_the_vlan_tag(tmp_path):
 @pytest.mark.parametrize(
     "options",
     [
-        *("--vlan 0", "--vlan 4095", "--vlan 20,mtu=9", "--vlan", "--vlan --dns", "--bridge vmbr9"),
-        *("--dns pi.hole", "--dns 192.0.2.256", "--dns 127.0.0.1", "--update 100 --dns 192.0.2.53"),
-        *("--address 192.0.2.5", "--address 192.0.2.5/33", "--gateway 192.0.2.1/24"),
+        "--vlan 0",
+        "--vlan 4095",
+        "--vlan 20,mtu=9",
+        "--vlan",
+        "--vlan --dns",
+        "--bridge vmbr9",
+        "--dns pi.hole",
+        "--dns 192.0.2.256",
+        "--dns 127.0.0.1",
+        "--update 100 --dns 192.0.2.53",
+        "--address 192.0.2.5",
+        "--address 192.0.2.5/33",
+        "--gateway 192.0.2.1/24",
     ],
 )
 def test_a_bad_value_is_refused_before_the_download(tmp_path, options):
@@ -281,7 +291,7 @@ def test_an_update_takes_a_replicated_container_out_of_ha(tmp_path, service, gue
     pvesh = f"case $2 in */resources) echo '{json.dumps([service])}' ;; *) echo '{json.dumps(jobs)}' ;; esac"
     done, changes = create_in_cluster(tmp_path, "true", "--update", "100", pvesh=pvesh)
     assert done.returncode == 0
-    assert changes == ["ha-manager remove ct:100"] * removes
+    assert changes == (["ha-manager remove ct:100"] if removes else [])
     assert done.stderr.count("pvesr delete 100-") == 2 * removes
 
 

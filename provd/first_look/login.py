@@ -28,10 +28,26 @@ END_SECONDS = 5.0
 LONGEST_LINE = 80 << 20
 
 SSH = (
-    *("ssh", "-T", "-a", "-x", "-e", "none"),
-    *("-o", "ConnectTimeout=15", "-o", "ServerAliveInterval=5", "-o", "NumberOfPasswordPrompts=1"),
-    *("-o", "ControlMaster=no", "-o", "UpdateHostKeys=no"),
-    *("-o", "ClearAllForwardings=yes", "-o", "RemoteCommand=none"),
+    "ssh",
+    "-T",
+    "-a",
+    "-x",
+    "-e",
+    "none",
+    "-o",
+    "ConnectTimeout=15",
+    "-o",
+    "ServerAliveInterval=5",
+    "-o",
+    "NumberOfPasswordPrompts=1",
+    "-o",
+    "ControlMaster=no",
+    "-o",
+    "UpdateHostKeys=no",
+    "-o",
+    "ClearAllForwardings=yes",
+    "-o",
+    "RemoteCommand=none",
 )
 """The owner's configuration applies, except for what would hang, stay behind, or replace the command."""
 

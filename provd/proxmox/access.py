@@ -30,7 +30,7 @@ KEY_IS_LOST = "If the key is lost, connect the cluster again"
 
 # contexts of sealed values
 _KEY = "created_cluster/key"
-_TOKEN = "created_cluster/token"
+_TOKEN = "created_cluster/token"  # noqa: S105
 
 
 @frozen

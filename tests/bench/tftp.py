@@ -95,9 +95,18 @@ def provd_command(root: Path, address: str) -> list[str]:
 def dnsmasq_command(root: Path, address: str) -> list[str]:
     return [
         shutil.which("dnsmasq", path=f"{os.environ['PATH']}:/usr/sbin") or "dnsmasq",
-        *("--keep-in-foreground", "--conf-file=/dev/null", "--pid-file=", "--port=0", "--user=root"),
-        *("--enable-tftp", f"--tftp-root={root}", f"--tftp-max={TRANSFERS}", "--quiet-tftp"),
-        *(f"--listen-address={address}", "--bind-interfaces", "--log-facility=/dev/null"),
+        "--keep-in-foreground",
+        "--conf-file=/dev/null",
+        "--pid-file=",
+        "--port=0",
+        "--user=root",
+        "--enable-tftp",
+        f"--tftp-root={root}",
+        f"--tftp-max={TRANSFERS}",
+        "--quiet-tftp",
+        f"--listen-address={address}",
+        "--bind-interfaces",
+        "--log-facility=/dev/null",
     ]
 
 

@@ -83,7 +83,7 @@ class Screenshots:
             page.set_viewport_size({"width": width, "height": height})
             page.emulate_media(color_scheme=theme)  # type: ignore[arg-type]
             found = page.evaluate(STICKING_OUT)
-            found += ["something moves"] * (page.evaluate(MOVING) > 0)
+            found += ["something moves"] if page.evaluate(MOVING) > 0 else []
             if width == min(SCREENS):
                 found += page.evaluate(HIDDEN_ACTIONS)
             if width in ENDS:

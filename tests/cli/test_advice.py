@@ -69,8 +69,13 @@ PRINTED_BY = {
 NEVER_ADVISED = {
     "--migrate-guests": (
         # Only a rebuild that leaves the guests of an online node in place gets this advice.
-        *("cluster rebuild", *NEW_HOSTS, "host replace", "host move"),
-        *(*RESTARTS, "host maintenance", "host remove"),
+        "cluster rebuild",
+        *NEW_HOSTS,
+        "host replace",
+        "host move",
+        *RESTARTS,
+        "host maintenance",
+        "host remove",
     ),
     # A new or dead node has no running guests, and a removal advises to shut them down.
     "--restart-guests": (*NEW_HOSTS, "host replace", "host remove"),

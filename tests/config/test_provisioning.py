@@ -431,8 +431,15 @@ def test_host_headers(load: Load) -> None:
     """The public URL, the names of this machine, and those in the file. Default ports are omitted."""
     server = load(with_line("server", "allowed_hosts: [NAS.lan, proxy.lan:444, '[fd00::1]']")).server
     assert server.host_headers == {
-        *("192.168.1.100:8080", "localhost:8080", "127.0.0.1:8080", "[::1]:8080"),
-        *("nas.lan", "nas.lan:8080", "proxy.lan:444", "[fd00::1]", "[fd00::1]:8080"),
+        "192.168.1.100:8080",
+        "localhost:8080",
+        "127.0.0.1:8080",
+        "[::1]:8080",
+        "nas.lan",
+        "nas.lan:8080",
+        "proxy.lan:444",
+        "[fd00::1]",
+        "[fd00::1]:8080",
     }
     behind_tls = load(MINIMAL.replace("http://192.168.1.100:8080", "https://Provd.example")).server
     assert behind_tls.host_headers >= {"provd.example", "provd.example:443", "localhost:8080"}

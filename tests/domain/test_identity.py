@@ -31,9 +31,21 @@ OTHER = Identity(uuid="9f1c2b00-5d3a-4c86-9be1-020000000001", serials=("G6TN002"
 @pytest.mark.parametrize(
     "serial",
     [
-        *("To Be Filled By O.E.M.", "To be filled by O.E.M", "Default string", "System Serial Number"),
-        *("Not Specified", "N/A", "None", "INVALID", "0", "00000000", "xxxxxxxxxx", "........"),
-        *("0123456789", "123456789", "1234567890"),
+        "To Be Filled By O.E.M.",
+        "To be filled by O.E.M",
+        "Default string",
+        "System Serial Number",
+        "Not Specified",
+        "N/A",
+        "None",
+        "INVALID",
+        "0",
+        "00000000",
+        "xxxxxxxxxx",
+        "........",
+        "0123456789",
+        "123456789",
+        "1234567890",
     ],
 )
 def test_placeholders_are_no_serial_numbers(serial: str) -> None:

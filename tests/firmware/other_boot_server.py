@@ -14,11 +14,20 @@ def proxy(directory: Path) -> list[str]:
     for name in ("rogue.efi", "rogue.0"):
         (files / name).write_bytes(b"not a program")
     return [
-        *("dnsmasq", "--keep-in-foreground", "--conf-file=/dev/null", "--port=0", "--user=root"),
+        "dnsmasq",
+        "--keep-in-foreground",
+        "--conf-file=/dev/null",
+        "--port=0",
+        "--user=root",
         "--log-dhcp",
-        *(f"--interface={INTERFACE}", "--bind-interfaces", "--log-facility=-"),
-        *(f"--pid-file={files}/pid", f"--dhcp-leasefile={files}/leases"),
+        f"--interface={INTERFACE}",
+        "--bind-interfaces",
+        "--log-facility=-",
+        f"--pid-file={files}/pid",
+        f"--dhcp-leasefile={files}/leases",
         f"--dhcp-range={ROGUE},proxy",
-        *("--pxe-service=X86-64_EFI,rogue,rogue.efi", "--pxe-service=x86PC,rogue,rogue.0"),
-        *("--enable-tftp", f"--tftp-root={files}"),
+        "--pxe-service=X86-64_EFI,rogue,rogue.efi",
+        "--pxe-service=x86PC,rogue,rogue.0",
+        "--enable-tftp",
+        f"--tftp-root={files}",
     ]

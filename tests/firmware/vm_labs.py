@@ -23,13 +23,25 @@ TIMEOUT = 40 * 60.0
 def missing() -> list[str]:
     """The missing requirements of this machine."""
     programs = (
-        *("ip", "qemu-system-x86_64", "qemu-system-aarch64", "dnsmasq", "xorriso", "sshd", "busybox"),
-        *("mkfs.ext4", "openssl", "memtester", "smartctl", "efibootmgr"),
+        "ip",
+        "qemu-system-x86_64",
+        "qemu-system-aarch64",
+        "dnsmasq",
+        "xorriso",
+        "sshd",
+        "busybox",
+        "mkfs.ext4",
+        "openssl",
+        "memtester",
+        "smartctl",
+        "efibootmgr",
     )
     path = f"{os.environ['PATH']}:/usr/sbin:/sbin"
     lacks = [program for program in programs if shutil.which(program, path=path) is None]
     files = [*AAVMF, Path("/usr/lib/ipxe/snponly.efi")]
-    return lacks + [str(file) for file in files if not file.exists()] + ["root"] * (os.geteuid() != 0)
+    return (
+        lacks + [str(file) for file in files if not file.exists()] + (["root"] if os.geteuid() != 0 else [])
+    )
 
 
 needs_rack = pytest.mark.skipif(bool(missing()), reason=f"missing: {', '.join(missing())}")

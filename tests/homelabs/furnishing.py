@@ -119,8 +119,8 @@ def _add_disk(state: ClusterState, guest: Guest, disk: generator.Disk) -> str:
     if disk.key.startswith("unused"):
         return volid
     if disk.key.startswith("mp"):
-        return f"{volid},{mount}{',backup=1' * disk.is_backed_up},size={disk.size}G"
-    return f"{volid}{',backup=0' * (not disk.is_backed_up)},size={disk.size}G"
+        return f"{volid},{mount}{',backup=1' if disk.is_backed_up else ''},size={disk.size}G"
+    return f"{volid}{'' if disk.is_backed_up else ',backup=0'},size={disk.size}G"
 
 
 def _back_up(state: ClusterState, guest: Guest, backup: generator.Backup, at: int) -> None:

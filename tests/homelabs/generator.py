@@ -188,7 +188,9 @@ def _guest(dice: _Dice, home: Homelab, vmid: int, name: str) -> Guest:
     ha = ""
     if len(home.nodes) > 1 and dice.chance(0.4 if replica else 0.12):
         ha = "restricted" if replica and dice.chance(0.6) else "anywhere"
-    places = present("local", "local-lvm", "local-lvm", "tank", "fast", "nas", *["files"] * 2 * is_app)
+    places = present(
+        "local", "local-lvm", "local-lvm", "tank", "fast", "nas", *(["files", "files"] if is_app else [])
+    )
     if replica:
         places = ["tank"]
     elif ha and present("nas"):

@@ -146,7 +146,7 @@ async def test_the_votes_are_counted_after_the_guests_have_shut_down(node, befor
     node.program("pvesh", 'cp "$PROVD_ROOT/later" "$PROVD_ROOT/members"')
     refusal, calls = await result_of(node, await begin_with_votes(node, before, int(before == PAIR), (2, 14)))
     assert ("lost a vote" in refusal) == (not restarts)
-    assert calls == ["stopall"] + ["startall"] * (not restarts)
+    assert calls == ["stopall"] + ([] if restarts else ["startall"])
 
 
 async def test_no_guest_shuts_down_if_a_vote_is_missing_already(node):
@@ -203,4 +203,4 @@ async def test_a_guest_that_the_owner_has_stopped_meanwhile_is_not_lost(node, ta
     node.put("var/log/pve/tasks/index", "".join(f"{one} 00000009 got timeout\n" for one in upids[:2]))
     before = evolve(await read(node), guests=(100,))
     node.put("var/log/pve/tasks/active", "".join(f"{one} 0\n" for one in reversed(upids)))
-    assert before.lost_in(await read(node)) == ["guest 100"] * is_lost
+    assert before.lost_in(await read(node)) == (["guest 100"] if is_lost else [])

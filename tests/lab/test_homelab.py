@@ -177,7 +177,10 @@ async def test_a_running_lab(tmp_path: Path) -> None:
         "deploy.lab",
         "run",
         str(made.directory),
-        *("--pace", "0", "--poll-seconds", "0.05"),
+        "--pace",
+        "0",
+        "--poll-seconds",
+        "0.05",
     ]
     program = await trio.lowlevel.open_process(
         command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL

@@ -28,8 +28,13 @@ class Deb:
         files = {path: one.encode() if isinstance(one, str) else one for path, one in self.files.items()}
         conffiles = [path for path in files if path.startswith("/etc/")]
         fields = (
-            *(f"Package: {self.name}", f"Version: {self.version}", "Architecture: all", "Priority: optional"),
-            *("Maintainer: Tests <tests@example.org>", "Installed-Size: 1", *self.fields.splitlines()),
+            f"Package: {self.name}",
+            f"Version: {self.version}",
+            "Architecture: all",
+            "Priority: optional",
+            "Maintainer: Tests <tests@example.org>",
+            "Installed-Size: 1",
+            *self.fields.splitlines(),
             "Description: stand-in",
         )
         control = {

@@ -180,13 +180,19 @@ class Container:
             self._nspawn = subprocess.Popen(
                 [
                     *self._start_nspawn(),
-                    *("--quiet", "--boot", "--notify-ready=yes", self.network, "--register=no"),
-                    *("--console=read-only", f"--machine={self.name}"),
+                    "--quiet",
+                    "--boot",
+                    "--notify-ready=yes",
+                    self.network,
+                    "--register=no",
+                    "--console=read-only",
+                    f"--machine={self.name}",
                     "--system-call-filter=adjtimex clock_adjtime",  # as in a virtual machine
                     f"--directory={self.root}",
                     *(f"--bind-ro={source}:{target}" for source, target in self.mounts.items()),
                     *self.options,
-                    *("systemd.journald.forward_to_console=1", "systemd.show_status=0"),
+                    "systemd.journald.forward_to_console=1",
+                    "systemd.show_status=0",
                 ],
                 stdin=subprocess.DEVNULL,
                 env={

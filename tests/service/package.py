@@ -48,7 +48,8 @@ def proxmox_container(machine: Container, directory: Path, *arguments: str) -> s
         (programs / name).write_text(f"#!/bin/sh\n{script}")
         (programs / name).chmod(0o755)
     return run(
-        *(f"{CHECKOUT}/deploy/proxmox-container", *arguments),
+        f"{CHECKOUT}/deploy/proxmox-container",
+        *arguments,
         PATH=f"{programs}:{os.environ['PATH']}",
         LEADER=str(machine.leader),
         PACKAGE=arguments[-1],

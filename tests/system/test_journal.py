@@ -152,8 +152,10 @@ async def test_the_context_is_inherited(log: logging.Logger, lines: io.StringIO)
             nursery.start_soon(child)
     await child()
     assert lines.getvalue().splitlines() == [
-        *("info node1 op 3: task", "info node1 op 3: thread"),
-        *("info task", "info thread"),
+        "info node1 op 3: task",
+        "info node1 op 3: thread",
+        "info task",
+        "info thread",
     ]
 
 

@@ -415,7 +415,7 @@ async def test_a_pause_by_an_operator_stays_a_pause(lab, autojump_clock, resumed
 @pytest.mark.parametrize("is_shut_down", [True, False])
 async def test_does_not_shut_down_the_guest_that_runs_provd(lab, autojump_clock, is_shut_down):
     own = lab.own_guest.last = Guest(vmid=100, kind="qemu", node="pve1", name="provd", status="running")
-    lab.update_preview = UpdatePreview(restarts=True, shut_down=(own,) * is_shut_down)
+    lab.update_preview = UpdatePreview(restarts=True, shut_down=(own,) if is_shut_down else ())
     await lab.run_until(DAY)
     assert lab.started == [("pve2", True), ("pve1", not is_shut_down)]
 

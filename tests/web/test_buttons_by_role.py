@@ -15,8 +15,16 @@ from web.stored_cluster import open_cluster, see
 
 PAGES = ("/", "/add", "/updates", "/recovery", "/cluster", "/images", "/doctor", "/hosts/join")
 ONLY_READ = {
-    *("Keyboard shortcuts", "Sign out", "Activity", "Apply", "Filter", "Copy"),
-    *("Load all", "Wrap", "Time since start", "Full screen"),
+    "Keyboard shortcuts",
+    "Sign out",
+    "Activity",
+    "Apply",
+    "Filter",
+    "Copy",
+    "Load all",
+    "Wrap",
+    "Time since start",
+    "Full screen",
 }
 
 

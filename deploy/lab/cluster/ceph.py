@@ -112,7 +112,7 @@ def _status(machine: Machine) -> dict[str, object]:
         is_degraded = bool(state.ceph_recovery or state.ceph_noout)
         state.ceph_recovery = max(state.ceph_recovery - 1, 0)
     found = [(code, "HEALTH_ERR", code) for code in state.ceph_errors]
-    found += [("PG_DEGRADED", "HEALTH_WARN", "Degraded data redundancy")] * is_degraded
+    found += [("PG_DEGRADED", "HEALTH_WARN", "Degraded data redundancy")] if is_degraded else []
     groups = {"state_name": "active+undersized+degraded" if is_degraded else "active+clean", "count": 33}
     return {
         "health": {

@@ -128,7 +128,7 @@ class Cluster:
             if observer := observer_of(self.directory):
                 observer.before_edit(state)
             yield state
-            state.ring += 4 * (_voters(state) != _voters(written))
+            state.ring += 4 if _voters(state) != _voters(written) else 0
             contents.realize(state)
             space.note_declared(written, state)
             served_data.follow(state)

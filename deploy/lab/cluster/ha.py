@@ -124,7 +124,7 @@ def move_guest(state: ClusterState, vmid: int, target: str, *, migrated_at: floa
         if guest.vmid == vmid and guest.node != target and migrated_at is not None:
             transfers.migrate(state, guest, target, migrated_at)
         elif guest.vmid == vmid and guest.status == "running" and guest.node != target:
-            state.left_running += [vmid] * state.is_powered(guest.node)
+            state.left_running += [vmid] if state.is_powered(guest.node) else []
             if guest.node in state.faults.cut_off:
                 guest.status = "stopped"  # Its process stays behind.
             elif not state.is_powered(guest.node) and guest.config.get("lock") == "create":

@@ -28,10 +28,30 @@ SHARED = (".members", "ceph.conf", "corosync.conf", "nodes", "priv", "pve-root-c
 CLUSTER_ID = "cluster-id"
 """On a new system it is a directory, so that not even root can write it. `pvecm create` makes it a file."""
 PROGRAMS = (
-    *("pvecm", "systemctl", "corosync-quorumtool", "corosync-cfgtool"),
-    *("ceph", "ceph-volume", "pveceph"),
-    *("free", "perl", "pmxcfs", "vzdump", "zfs-snapshots", "zstd"),
-    *("getent", "ha-manager", "ifreload", "ip", "pct", "pvesh", "pvesm", "pvesr", "pveum", "qm", "qmrestore"),
+    "pvecm",
+    "systemctl",
+    "corosync-quorumtool",
+    "corosync-cfgtool",
+    "ceph",
+    "ceph-volume",
+    "pveceph",
+    "free",
+    "perl",
+    "pmxcfs",
+    "vzdump",
+    "zfs-snapshots",
+    "zstd",
+    "getent",
+    "ha-manager",
+    "ifreload",
+    "ip",
+    "pct",
+    "pvesh",
+    "pvesm",
+    "pvesr",
+    "pveum",
+    "qm",
+    "qmrestore",
 )
 SYSTEM_PATH = "/usr/local/bin:/usr/bin:/bin:/usr/sbin:/sbin"
 CALL_PROGRAM = Path(__file__).with_name("call_program.pl")

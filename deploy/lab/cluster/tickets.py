@@ -19,8 +19,13 @@ from deploy.lab.runtime import true_time
 
 ROOT = "root@pam"
 EVERYTHING = (
-    *("Datastore.Audit", "Permissions.Modify", "Sys.Audit", "Sys.Console", "Sys.Modify"),
-    *("Sys.PowerMgmt", "VM.Audit"),
+    "Datastore.Audit",
+    "Permissions.Modify",
+    "Sys.Audit",
+    "Sys.Console",
+    "Sys.Modify",
+    "Sys.PowerMgmt",
+    "VM.Audit",
 )
 TICKET = re.compile(r"(PVE:([^:]+):([0-9A-F]{8}))::(\S+)")
 

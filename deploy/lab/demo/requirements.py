@@ -72,9 +72,20 @@ async def _log_in(root: Path) -> str:
     write_file(log, "")
     system = InstalledSystem(root=root, ip=CLUSTER_IP, ssh_port=free_port(), say=lambda _: None)
     command = [
-        *("ssh", "-F", os.devnull, "-i", str(key), "-p", str(system.ssh_port)),
-        *("-oBatchMode=yes", "-oIdentityAgent=none", "-oLogLevel=ERROR"),
-        *("-oStrictHostKeyChecking=no", f"-oUserKnownHostsFile={os.devnull}", system.ip, "probe"),
+        "ssh",
+        "-F",
+        os.devnull,
+        "-i",
+        str(key),
+        "-p",
+        str(system.ssh_port),
+        "-oBatchMode=yes",
+        "-oIdentityAgent=none",
+        "-oLogLevel=ERROR",
+        "-oStrictHostKeyChecking=no",
+        f"-oUserKnownHostsFile={os.devnull}",
+        system.ip,
+        "probe",
     ]
     async with trio.open_nursery() as nursery:
         await nursery.start(system.serve_ssh)

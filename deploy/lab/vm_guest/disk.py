@@ -78,8 +78,18 @@ async def partition(device: Path, layout: Layout, grub: Path) -> str:
     identity = str(uuid.uuid4())
     await run(BUSYBOX, "mkdosfs", "-n", "EFI", esp)
     await run(
-        *("mkfs.ext4", "-q", "-F", "-O", _FEATURES, "-E", "lazy_itable_init=1,lazy_journal_init=1,nodiscard"),
-        *("-L", "pve-root", "-U", identity, root),
+        "mkfs.ext4",
+        "-q",
+        "-F",
+        "-O",
+        _FEATURES,
+        "-E",
+        "lazy_itable_init=1,lazy_journal_init=1,nodiscard",
+        "-L",
+        "pve-root",
+        "-U",
+        identity,
+        root,
     )
     with mounted(esp, "vfat") as files:
         loader = files / "EFI/BOOT/BOOTX64.EFI"

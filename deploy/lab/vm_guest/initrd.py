@@ -13,14 +13,31 @@ from deploy.lab.vm_guest.kernel import Kernel
 SCRIPTS = files("deploy.lab.vm_guest").joinpath("scripts")
 
 DRIVERS = (
-    *("virtio_pci", "virtio_net", "e1000", "e1000e"),
-    *("virtio_blk", "nvme", "virtio_scsi", "ahci", "ata_piix", "sd_mod"),
+    "virtio_pci",
+    "virtio_net",
+    "e1000",
+    "e1000e",
+    "virtio_blk",
+    "nvme",
+    "virtio_scsi",
+    "ahci",
+    "ata_piix",
+    "sd_mod",
     "efivarfs",
 )
 """For network cards, disks and UEFI variables. The live system of provd loads them."""
 _SHARED = (
-    *("virtio_pci", "virtio_net", "virtio_blk", "virtio_rng", "qemu_fw_cfg"),
-    *("9p", "9pnet_virtio", "overlay", "crc32c_generic", "ext4", "efivarfs"),
+    "virtio_pci",
+    "virtio_net",
+    "virtio_blk",
+    "virtio_rng",
+    "qemu_fw_cfg",
+    "9p",
+    "9pnet_virtio",
+    "overlay",
+    "crc32c_generic",
+    "ext4",
+    "efivarfs",
 )
 STAGES = {
     "installer": (*_SHARED, "loop", "isofs", "vfat", "nls_cp437", "nls_ascii"),

@@ -13,13 +13,31 @@ from deploy.lab.vm_guest.paths import FRESH
 
 # Directories of this computer that are hidden.
 _OPAQUE = (
-    *("etc/ssh", "etc/network", "etc/kernel", "etc/default/grub.d", "etc/apt/sources.list.d"),
-    *("root/.ssh", "boot", "etc/pve", "etc/corosync", "var/lib/proxmox-first-boot", "var/lib/pve-cluster"),
-    *("var/log", "var/spool", "usr/local/lib/systemd"),
+    "etc/ssh",
+    "etc/network",
+    "etc/kernel",
+    "etc/default/grub.d",
+    "etc/apt/sources.list.d",
+    "root/.ssh",
+    "boot",
+    "etc/pve",
+    "etc/corosync",
+    "var/lib/proxmox-first-boot",
+    "var/lib/pve-cluster",
+    "var/log",
+    "var/spool",
+    "usr/local/lib/systemd",
 )
 # Files of this computer that a login would run or read.
 _HIDDEN = (
-    *(".bashrc", ".profile", ".bash_profile", ".bash_login", ".zshenv", ".curlrc", ".wgetrc", ".netrc"),
+    ".bashrc",
+    ".profile",
+    ".bash_profile",
+    ".bash_login",
+    ".zshenv",
+    ".curlrc",
+    ".wgetrc",
+    ".netrc",
 )
 _SSHD_CONFIG = """\
 HostKey /etc/ssh/ssh_host_rsa_key

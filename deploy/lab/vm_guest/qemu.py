@@ -30,13 +30,21 @@ def qemu_arguments(*, uuid: str, serial: str, root: Path, cluster: Path | None =
     """
     settings = {"python": str(PYTHON), "project": str(PROJECT)}
     arguments = [
-        *(*accelerator(), "-m", "768"),
+        *accelerator(),
+        "-m",
+        "768",
         # With the default chipset, Linux needs half a second to find the interrupt of each PCI device.
-        *("-machine", "q35,sata=off,smbus=off"),
+        "-machine",
+        "q35,sata=off,smbus=off",
         # Without a screen, SeaBIOS and its boot loaders also print on the serial port.
-        *("-machine", "graphics=off", "-vga", "none"),
-        *("-device", "virtio-rng-pci,addr=1c"),
-        *("-smbios", f"type=1,manufacturer=provd,product=Lab machine,serial={_quoted(serial)},uuid={uuid}"),
+        "-machine",
+        "graphics=off",
+        "-vga",
+        "none",
+        "-device",
+        "virtio-rng-pci,addr=1c",
+        "-smbios",
+        f"type=1,manufacturer=provd,product=Lab machine,serial={_quoted(serial)},uuid={uuid}",
         *_share("hostroot", "1d", str(root), ",readonly=on"),
     ]
     if cluster is not None:
@@ -51,8 +59,10 @@ def _share(tag: str, slot: str, directory: str, more: str = "") -> list[str]:
     """A 9p share in its own PCI slot, so that NICs and disks keep theirs."""
     options = f"id={tag},path={_quoted(directory)},security_model=none,multidevs=remap{more}"
     return [
-        *("-fsdev", f"local,{options}"),
-        *("-device", f"virtio-9p-pci,fsdev={tag},mount_tag={tag},addr={slot}"),
+        "-fsdev",
+        f"local,{options}",
+        "-device",
+        f"virtio-9p-pci,fsdev={tag},mount_tag={tag},addr={slot}",
     ]
 
 

@@ -23,10 +23,32 @@ PYTHON = Path(sys.prefix).resolve() / "bin" / Path(sys.executable).name
 _SYSTEM = ("usr", "bin", "sbin", "lib", "lib32", "lib64", "libx32")
 _EMPTY = ("dev", "proc", "sys", "run", "mnt", "var/lib", "var/log")
 _ETC = (
-    *("alternatives", "pam.d", "security", "ssl/certs", "ssl/openssl.cnf", "ld.so.conf.d", "terminfo"),
-    *("ld.so.cache", "ld.so.conf", "passwd", "group", "nsswitch.conf", "host.conf", "gai.conf", "login.defs"),
-    *("mke2fs.conf", "protocols", "services", "shells", "environment", "default/locale", "localtime"),
-    *("os-release", "debian_version", "profile", "bash.bashrc"),
+    "alternatives",
+    "pam.d",
+    "security",
+    "ssl/certs",
+    "ssl/openssl.cnf",
+    "ld.so.conf.d",
+    "terminfo",
+    "ld.so.cache",
+    "ld.so.conf",
+    "passwd",
+    "group",
+    "nsswitch.conf",
+    "host.conf",
+    "gai.conf",
+    "login.defs",
+    "mke2fs.conf",
+    "protocols",
+    "services",
+    "shells",
+    "environment",
+    "default/locale",
+    "localtime",
+    "os-release",
+    "debian_version",
+    "profile",
+    "bash.bashrc",
 )
 _MOUNT = 'while [ "$1" != -- ]; do mount --rbind "$1" "$2" || exit; shift 2; done; shift; exec "$@"'
 

@@ -53,8 +53,16 @@ def firmware_files(firmware: Firmware) -> tuple[Path, Path]:
 
 ARM64_MACHINE = [
     # Since 2024, this firmware boots from the network only if the processor makes random numbers.
-    *("-machine", "virt", "-cpu", "max,pauth-impdef=on", "-accel", "tcg,thread=multi"),
-    *("-smp", "1", "-m", "512"),
+    "-machine",
+    "virt",
+    "-cpu",
+    "max,pauth-impdef=on",
+    "-accel",
+    "tcg,thread=multi",
+    "-smp",
+    "1",
+    "-m",
+    "512",
 ]
 
 
@@ -138,15 +146,25 @@ class VirtualMachine:
             inside = ARM64_MACHINE
         return [
             program,
-            *("-name", self.name),
-            *("-display", "none", "-monitor", "none"),
-            *("-chardev", f"file,id=console,path={self.directory / 'console.log'},append=on"),
-            *("-serial", "chardev:console"),
-            *("-netdev", f"tap,id=lan,ifname={self.tap},script=no,downscript=no"),
+            "-name",
+            self.name,
+            "-display",
+            "none",
+            "-monitor",
+            "none",
+            "-chardev",
+            f"file,id=console,path={self.directory / 'console.log'},append=on",
+            "-serial",
+            "chardev:console",
+            "-netdev",
+            f"tap,id=lan,ifname={self.tap},script=no,downscript=no",
             # Without a ROM, OVMF uses its own network stack. The ROM has iPXE.
-            *("-device", nic if self.firmware is Firmware.BIOS else f"{nic},romfile="),
-            *("-drive", f"if=none,id=disk,format=raw,cache=unsafe,file={self.directory / 'disk.img'}"),
-            *("-device", f"virtio-blk-pci,drive=disk,serial=PROVD-DISK{second}"),
+            "-device",
+            nic if self.firmware is Firmware.BIOS else f"{nic},romfile=",
+            "-drive",
+            f"if=none,id=disk,format=raw,cache=unsafe,file={self.directory / 'disk.img'}",
+            "-device",
+            f"virtio-blk-pci,drive=disk,serial=PROVD-DISK{second}",
             *self._more_disks(),
             *self._firmware_arguments(),
             *inside,
@@ -166,9 +184,12 @@ class VirtualMachine:
         if self.firmware is Firmware.BIOS:
             return []
         arguments = [
-            *("-drive", f"if=pflash,format=raw,readonly=on,file={self.directory / CODE}"),
-            *("-drive", f"if=pflash,format=raw,file={self.directory / VARIABLES}"),
-            *("-fw_cfg", "name=opt/org.tianocore/IPv6PXESupport,string=n"),
+            "-drive",
+            f"if=pflash,format=raw,readonly=on,file={self.directory / CODE}",
+            "-drive",
+            f"if=pflash,format=raw,file={self.directory / VARIABLES}",
+            "-fw_cfg",
+            "name=opt/org.tianocore/IPv6PXESupport,string=n",
         ]
         if self.firmware is Firmware.SECURE_BOOT:
             # It keeps its keys where only System Management Mode can write.

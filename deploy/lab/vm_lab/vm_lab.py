@@ -259,7 +259,8 @@ def dnsmasq(directory: Path) -> list[str]:
         "--interface=br0",
         "--bind-interfaces",
         f"--dhcp-range={LEASES[0]},{LEASES[1]},255.255.255.0,1h",
-        *("--enable-ra", f"--dhcp-range={ROUTER6},ra-only,64"),
+        "--enable-ra",
+        f"--dhcp-range={ROUTER6},ra-only,64",
         "--dhcp-authoritative",
         # Otherwise its first offer to each client waits three seconds for a ping.
         "--no-ping",

@@ -69,7 +69,7 @@ def matches(server: BootServer) -> Sequence[ClientMatch]:
         http = firmware.via is Via.HTTP
         if file is None or (http and not server.loader_url):
             continue
-        tag = f"provd-{firmware.architecture}{'-http' * http}"
+        tag = f"provd-{firmware.architecture}{'-http' if http else ''}"
         known = by_tag.get(tag)
         name = f"{server.loader_url.rstrip('/')}/{file}" if http else file
         by_tag[tag] = ClientMatch(tag, [*(known.architectures if known else ()), number], name, http)

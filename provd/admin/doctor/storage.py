@@ -86,7 +86,9 @@ def check_images(images: Iterable[KnownImage], installer_url: str) -> Iterator[C
                 advice="Remove it and import it again.",
             )
         else:
-            yield ok(check, f"The image {image.name} is complete{' and the default' * image.default}.")
+            yield ok(
+                check, f"The image {image.name} is complete{' and the default' if image.default else ''}."
+            )
 
 
 def file_error(file: Path, size: int | None) -> str:

@@ -106,7 +106,7 @@ def _excerpt(section: ManualSection, rarity: Mapping[str, float]) -> list[tuple[
     rarest = words.index(max(words, key=worth)) if words else 0
     start = 0 if rarest < EXCERPT_WORDS else rarest - EXCERPT_WORDS // 2
     end = start + EXCERPT_WORDS
-    shown = ["…"] * (start > 0) + words[start:end] + ["…"] * (end < len(words))
+    shown = (["…"] if start > 0 else []) + words[start:end] + (["…"] if end < len(words) else [])
     return [(word, worth(word) >= max(rarity.values()) / 2) for word in shown]
 
 

@@ -118,8 +118,12 @@ class Contents:
         """
         named = self.config.credentials
         paths = [
-            *(self.config.source, self.server_types.path, *self.server_types.path.parent.glob("scripts/*")),
-            *(named.cluster_password_file, named.cluster_token_file, named.cluster_ssh_key_file),
+            self.config.source,
+            self.server_types.path,
+            *self.server_types.path.parent.glob("scripts/*"),
+            named.cluster_password_file,
+            named.cluster_token_file,
+            named.cluster_ssh_key_file,
             named.infrastructure_token_file,
             *(
                 file

@@ -17,17 +17,54 @@ from provd.domain.provisioning.install_plan import RAIDS
 from provd.monitoring.notifications import webhook
 
 SERVICES = (
-    *("ntfy", "gotify", "tgram", "mailto", "discord", "slack", "matrix", "pover", "pbul", "signal"),
-    *("hassio", "mmost", "rocket", "nctalk", "gchat", "bark", "apprise", "json"),
+    "ntfy",
+    "gotify",
+    "tgram",
+    "mailto",
+    "discord",
+    "slack",
+    "matrix",
+    "pover",
+    "pbul",
+    "signal",
+    "hassio",
+    "mmost",
+    "rocket",
+    "nctalk",
+    "gchat",
+    "bark",
+    "apprise",
+    "json",
 )
 """The apprise schemes that may be stored, each also with an s for TLS. Others read key files or start
 programs.
 """
 PARAMETERS = frozenset(
     {
-        *("token", "auth", "mode", "user", "pass", "password", "verify", "port", "format"),
-        *("from", "to", "cc", "bcc", "reply", "name", "smtp"),
-        *("priority", "tags", "topic", "thread", "channel", "sound", "silent", "click"),
+        "token",
+        "auth",
+        "mode",
+        "user",
+        "pass",
+        "password",
+        "verify",
+        "port",
+        "format",
+        "from",
+        "to",
+        "cc",
+        "bcc",
+        "reply",
+        "name",
+        "smtp",
+        "priority",
+        "tags",
+        "topic",
+        "thread",
+        "channel",
+        "sound",
+        "silent",
+        "click",
     }
 )
 """The parameters that a stored apprise URL may have. Others name templates and keys in files."""

@@ -36,26 +36,67 @@ MODULE = re.compile(r"lib/modules/[^/]+/kernel/.+")
 MODULE_LIST = re.compile(r"lib/modules/[^/]+/modules\.(?:order|builtin)")
 WANTED = (
     # NICs
-    *("drivers/net/ethernet/", "drivers/net/usb/", "drivers/net/hyperv/", "drivers/net/vmxnet3/"),
-    *("drivers/net/virtio_net", "drivers/net/xen-netfront"),
+    "drivers/net/ethernet/",
+    "drivers/net/usb/",
+    "drivers/net/hyperv/",
+    "drivers/net/vmxnet3/",
+    "drivers/net/virtio_net",
+    "drivers/net/xen-netfront",
     # disks
-    *("drivers/ata/", "drivers/nvme/host/", "drivers/nvme/common/", "drivers/scsi/", "drivers/mmc/"),
-    *("drivers/message/fusion/", "drivers/block/virtio_blk", "drivers/usb/storage/"),
+    "drivers/ata/",
+    "drivers/nvme/host/",
+    "drivers/nvme/common/",
+    "drivers/scsi/",
+    "drivers/mmc/",
+    "drivers/message/fusion/",
+    "drivers/block/virtio_blk",
+    "drivers/usb/storage/",
     # the UEFI boot order
     "fs/efivarfs/",
     # buses, and modules that the others need
-    *("drivers/virtio/", "drivers/hv/", "drivers/pci/", "drivers/usb/common/", "drivers/usb/core/"),
-    *("drivers/usb/host/", "drivers/net/phy/", "drivers/net/mdio", "drivers/net/pcs/", "drivers/net/mii"),
-    *("drivers/net/macsec", "drivers/net/net_failover", "drivers/bus/mhi/", "drivers/cdrom/", "drivers/dca/"),
-    *("drivers/i2c/algos/", "drivers/misc/cardreader/", "drivers/misc/eeprom/", "drivers/misc/enclosure"),
-    *("drivers/mtd/mtd", "drivers/pps/", "drivers/ptp/", "drivers/ssb/", "drivers/uio/uio", "block/", "lib/"),
-    *("crypto/crc", "crypto/hkdf", "net/core/", "net/ipv4/udp_tunnel", "net/ipv6/ip6_udp_tunnel"),
-    *("net/psample/", "net/tls/", "net/xfrm/xfrm_algo"),
+    "drivers/virtio/",
+    "drivers/hv/",
+    "drivers/pci/",
+    "drivers/usb/common/",
+    "drivers/usb/core/",
+    "drivers/usb/host/",
+    "drivers/net/phy/",
+    "drivers/net/mdio",
+    "drivers/net/pcs/",
+    "drivers/net/mii",
+    "drivers/net/macsec",
+    "drivers/net/net_failover",
+    "drivers/bus/mhi/",
+    "drivers/cdrom/",
+    "drivers/dca/",
+    "drivers/i2c/algos/",
+    "drivers/misc/cardreader/",
+    "drivers/misc/eeprom/",
+    "drivers/misc/enclosure",
+    "drivers/mtd/mtd",
+    "drivers/pps/",
+    "drivers/ptp/",
+    "drivers/ssb/",
+    "drivers/uio/uio",
+    "block/",
+    "lib/",
+    "crypto/crc",
+    "crypto/hkdf",
+    "net/core/",
+    "net/ipv4/udp_tunnel",
+    "net/ipv6/ip6_udp_tunnel",
+    "net/psample/",
+    "net/tls/",
+    "net/xfrm/xfrm_algo",
 )
 """The modules to include, by the beginning of their path below `kernel/`."""
 UNWANTED = (
-    *("drivers/net/ethernet/mellanox/mlxsw/", "drivers/net/ethernet/marvell/prestera/"),  # switches
-    *("drivers/scsi/bfa/", "drivers/scsi/elx/", "drivers/scsi/lpfc/", "drivers/scsi/qla"),  # Fibre Channel
+    "drivers/net/ethernet/mellanox/mlxsw/",
+    "drivers/net/ethernet/marvell/prestera/",  # switches
+    "drivers/scsi/bfa/",
+    "drivers/scsi/elx/",
+    "drivers/scsi/lpfc/",
+    "drivers/scsi/qla",  # Fibre Channel
 )
 LARGE_FIRMWARE = ("netronome/", "liquidio/")
 """Firmware that is left out: tens of megabytes for rare NICs."""

@@ -64,7 +64,7 @@ def on(client: Client, key_file: Path, new_key: bool) -> None:
     if key_file != STDOUT and key_file.exists():
         raise Failed(f"{key_file} exists. Name another file for the key")
     key = client.post(f"{PATH}/key", returns=views.RecoveryKeyView)
-    command = ["recovery", "on", *["--new-key"] * new_key]
+    command = ["recovery", "on", *(["--new-key"] if new_key else [])]
     with writing(key_file, command, is_text=True, replaces=False) as file:
         file.write(key["file"].encode())
     click.echo(f"Wrote the recovery key to {describe_file(key_file)}. Keep it outside the cluster", err=True)

@@ -95,7 +95,9 @@ def start_inspection(client: Client, host: str, server_type: str | None) -> view
                 f"/api/sightings/{mac}/inspect", {"server_type": server_type}, returns=views.OperationView
             )
         except WrongUse as exc:
-            raise WrongUse(exc.message + ". Name it with --type" * (exc.field == "server_type")) from exc
+            raise WrongUse(
+                exc.message + (". Name it with --type" if exc.field == "server_type" else "")
+            ) from exc
     else:
         started = client.post(f"/api/hosts/{client.host(host)['id']}/inspect", returns=views.OperationView)
     return started

@@ -204,7 +204,7 @@ def _change_hardware(host: views.HostView, choices: Json, *, verbose: bool) -> N
 
     is_down = host["health"] is not None and host["health"]["status"] == "offline"
     command = find("host recover" if is_down else "host move")
-    words = [host["hostname"], "--wait", *["--verbose"] * verbose]
+    words = [host["hostname"], "--wait", *(["--verbose"] if verbose else [])]
     if not is_down:
         words += [
             f"--{key.replace('_', '-')}" for key in ("restart_guests", "back_up_guests") if key in choices

@@ -66,4 +66,8 @@ def root_password(report: views.PreflightView | views.ReplacementView) -> dict[s
         return {}
     password = report["root_password"]
     offer = password["can_keep"] and not password["is_kept"]
-    return {"Password": [password["message"] + " To keep the old one, use --keep-root-password." * offer]}
+    return {
+        "Password": [
+            password["message"] + (" To keep the old one, use --keep-root-password." if offer else "")
+        ]
+    }

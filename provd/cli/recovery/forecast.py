@@ -226,7 +226,9 @@ def _guest_remark(guest: GuestForecast) -> str:
     volumes = [
         f"{volume.key} ({volume.name}) is {words.exposure(volume)}." for volume in words.remarkable(guest)
     ]
-    return " ".join([*volumes, *words.notes(guest), *["Marked as expendable."] * guest.is_expendable])
+    return " ".join(
+        [*volumes, *words.notes(guest), *(["Marked as expendable."] if guest.is_expendable else [])]
+    )
 
 
 def _merged(node: NodeForecast, items: Callable[[Scenario], Collection[T]]) -> Iterator[tuple[T, str]]:

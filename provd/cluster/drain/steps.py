@@ -42,7 +42,7 @@ async def _start_maintenance(context: Context) -> None:
         moving = ", ".join(service.sid for service in services if not service.stays)
         effect = f", so HA keeps {moving} on other nodes" if moving else ""
         await context.mark_unfinished(
-            END_MAINTENANCE.name, f"The node is in {'HA ' * bool(moving)}maintenance{effect}."
+            END_MAINTENANCE.name, f"The node is in {'HA ' if moving else ''}maintenance{effect}."
         )
     await context.services[ClusterLeave].drain(context)
 

@@ -277,8 +277,17 @@ async def _remove_former_provds(context: Context, session: Session) -> None:
 
 
 OF_THE_OLD_CLUSTER = (
-    *("renew_key", "remove_dead", "revoke_keys", "share_key", "forget_ceph", "start_ceph", "wait_for_ceph"),
-    *("restore_votes", "connect_qdevice", "end_maintenance"),
-    *(unfinished_steps.RETURN_GUESTS, unfinished_steps.RESUME_REPLICATION),
+    "renew_key",
+    "remove_dead",
+    "revoke_keys",
+    "share_key",
+    "forget_ceph",
+    "start_ceph",
+    "wait_for_ceph",
+    "restore_votes",
+    "connect_qdevice",
+    "end_maintenance",
+    unfinished_steps.RETURN_GUESTS,
+    unfinished_steps.RESUME_REPLICATION,
 )
 """The names of the steps that need other nodes."""

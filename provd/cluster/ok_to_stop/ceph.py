@@ -83,7 +83,7 @@ def ceph(stop_request: StopRequest, facts: StopFacts) -> Check | None:
         message = objection(facts, answer)
         if facts.others_away and not facts.others_off:
             return waiting(title, f"{message} provd waits until it agrees.")
-        advice = f"End the maintenance of {listed(sorted(facts.others_off))}. " * bool(facts.others_off)
+        advice = f"End the maintenance of {listed(sorted(facts.others_off))}. " if facts.others_off else ""
         advice += "Check `ceph status`. If it is healthy, it may be too small: see `provd manual small-ceph`."
         if stop_request.purpose is Purpose.REBUILD and not stop_request.is_due:
             advice += " A forced rebuild still waits until Ceph agrees."

@@ -101,8 +101,8 @@ def paths_of(line: Line) -> Iterator[str]:
         yield value
     if key.startswith("hostpci"):
         for address in filter(None, config.options(key, "host").get("host", "").lower().split(";")):
-            domain = "0000:" * (address.count(":") < 2)
-            function = ".0" * ("." not in address)
+            domain = "0000:" if address.count(":") < 2 else ""
+            function = ".0" if "." not in address else ""
             yield f"/sys/bus/pci/devices/{domain}{address}{function}"
 
 

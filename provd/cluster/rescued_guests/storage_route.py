@@ -138,7 +138,9 @@ def _how_to_share(migration: Migration, stored: StoredGuest, home: HomeNode) -> 
         words += [f"--{disk.key}", ",".join([*parts, "shared=1"])]
     if not words:
         return ""
-    command = f"pct set {stored.vmid} {shlex.join(words)}" + f" && pct reboot {stored.vmid}" * migration.runs
+    command = f"pct set {stored.vmid} {shlex.join(words)}" + (
+        f" && pct reboot {stored.vmid}" if migration.runs else ""
+    )
     return (
         f"Mount the same share there on {home.node}. If that is not enough, run `{command}` on {stored.node}"
     )

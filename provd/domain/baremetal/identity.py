@@ -32,8 +32,20 @@ _PLACEHOLDER_UUIDS = frozenset(
 
 _PLACEHOLDER_SERIALS = frozenset(
     {
-        *("tobefilledbyoem", "defaultstring", "notspecified", "notapplicable", "notavailable", "notsettable"),
-        *("none", "null", "unknown", "invalid", "empty", "standard", "systemname", "systemproductname"),
+        "tobefilledbyoem",
+        "defaultstring",
+        "notspecified",
+        "notapplicable",
+        "notavailable",
+        "notsettable",
+        "none",
+        "null",
+        "unknown",
+        "invalid",
+        "empty",
+        "standard",
+        "systemname",
+        "systemproductname",
     }
 )
 """Texts that mainboards report in place of a serial number, as `_plain` returns them."""

@@ -315,10 +315,33 @@ PowerDriver = HostPowerDriver | Commands
 
 SAFE_FENCE_OPTIONS = frozenset(
     {
-        *("ipport", "ssl", "ssl_secure", "ssl_insecure", "notls", "tls1.0", "ssh", "secure", "method"),
-        *("lanplus", "auth", "cipher", "privlvl", "hexadecimal_kg", "target"),
-        *("community", "snmp_version", "snmp_sec_level", "snmp_auth_prot", "snmp_priv_prot"),
-        *("inet4_only", "inet6_only", "switch", "delay", "power_wait", "power_timeout", "login_timeout"),
+        "ipport",
+        "ssl",
+        "ssl_secure",
+        "ssl_insecure",
+        "notls",
+        "tls1.0",
+        "ssh",
+        "secure",
+        "method",
+        "lanplus",
+        "auth",
+        "cipher",
+        "privlvl",
+        "hexadecimal_kg",
+        "target",
+        "community",
+        "snmp_version",
+        "snmp_sec_level",
+        "snmp_auth_prot",
+        "snmp_priv_prot",
+        "inet4_only",
+        "inet6_only",
+        "switch",
+        "delay",
+        "power_wait",
+        "power_timeout",
+        "login_timeout",
     }
 )
 """The options of fence agents that the API accepts. Others choose programs, files or arguments of ssh."""

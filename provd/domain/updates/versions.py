@@ -87,7 +87,7 @@ def _runs(part: str) -> list[tuple[list[int], int]]:
     """
     return [
         (
-            [-1 if char == "~" else ord(char) + 256 * (not char.isalpha()) for char in text] + [0],
+            [-1 if char == "~" else ord(char) + (0 if char.isalpha() else 256) for char in text] + [0],
             int(digits or 0),
         )
         for text, digits in re.findall(r"([^0-9]*)([0-9]{0,100})", part)

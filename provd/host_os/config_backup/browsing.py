@@ -137,7 +137,9 @@ async def find(
             return listing
     where = label_of(among[0]) if len(among) == 1 else "the saved files"
     matches = await search(files, among, path, MOST_SIMILAR) if hints else Matches({}, [])
-    similar = ", ".join(f"/{escaped(other)}" for other in matches.paths) + " and more" * matches.has_more
+    similar = ", ".join(f"/{escaped(other)}" for other in matches.paths) + (
+        " and more" if matches.has_more else ""
+    )
     hint = similar and f". These have its name: {similar}"
     if not hint and path.partition("/")[0] != "etc" and "archive" not in map(kind_of, among):
         hint = ". Files outside the configuration are only in the archive of a rebuild"

@@ -210,7 +210,7 @@ def _add_disk_items(preview: RestorePreview, items: Iterable[tuple[str, DiskItem
     for group, sizes in groups.items():
         has_sizes = group.coverage is not Coverage.BACK
         # The largest come first, by whole MiB, if sizes are shown.
-        ordered = sorted(sizes, key=lambda name: (-(sizes[name] >> 20) * has_sizes, name))
+        ordered = sorted(sizes, key=lambda name: (-(sizes[name] >> 20) if has_sizes else 0, name))
         names = []
         for name in ordered:
             shows_size = has_sizes and len(sizes) > 1 and sizes[name] >= 1 << 20

@@ -36,8 +36,11 @@ LOG_EVERY = 10
 REPORTED = {
     str(state): state
     for state in (
-        *(DiskState.WAITING, DiskState.ERASING, DiskState.VERIFYING),
-        *(DiskState.ERASED, DiskState.FAILED),
+        DiskState.WAITING,
+        DiskState.ERASING,
+        DiskState.VERIFYING,
+        DiskState.ERASED,
+        DiskState.FAILED,
     )
 }
 """The disk states that the live system may report, by their names."""

@@ -113,18 +113,31 @@ CHECKS: tuple[Callable[[RebuildFacts], Check | None], ...] = (
 
 INSTALLING = frozenset(
     {
-        *(disks.disks, layout.layout, boot.boot, old_system.unknown_system, only_node.dhcp),
-        *(image.image, image.first_use, image.download, processor.processor, cluster.release),
-        *(installation.network_boot, installation.boot_evidence, installation.memory_size),
-        *(installation.answer, installation.power, secure_boot.secure_boot, network.nic),
-        *(installation.boot_entry, installation.boot_servers, installation.kernel_arguments),
-        *(
-            reachability.vlan,
-            reachability.guest_network,
-            reachability.uplink,
-            reachability.cable,
-            reachability.bond,
-        ),
+        disks.disks,
+        layout.layout,
+        boot.boot,
+        old_system.unknown_system,
+        only_node.dhcp,
+        image.image,
+        image.first_use,
+        image.download,
+        processor.processor,
+        cluster.release,
+        installation.network_boot,
+        installation.boot_evidence,
+        installation.memory_size,
+        installation.answer,
+        installation.power,
+        secure_boot.secure_boot,
+        network.nic,
+        installation.boot_entry,
+        installation.boot_servers,
+        installation.kernel_arguments,
+        reachability.vlan,
+        reachability.guest_network,
+        reachability.uplink,
+        reachability.cable,
+        reachability.bond,
     }
 )
 """The checks about the PXE boot and the installer."""

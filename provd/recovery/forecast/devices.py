@@ -53,7 +53,7 @@ class NodeDevices:
         named = self.mappings.get(f"{bus}:{options.get('mapping', '')}") or [options.get("host", "")]
         for device in filter(None, ";".join(named).lower().replace("0x", "").split(";")):
             if bus == "pci":
-                yield from self._at("0000:" * (device.count(":") < 2) + device)
+                yield from self._at(("0000:" if device.count(":") < 2 else "") + device)
             elif device in self.usb_disks:
                 yield DiskCarrier.USB_DISK, device
 

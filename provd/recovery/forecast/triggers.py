@@ -21,14 +21,17 @@ Each early run within a day triples it, because a run wakes the disks with the b
 DAY = timedelta(days=1)
 
 _CHANGES = (
-    *(Event.OPERATION_DONE, Event.OPERATION_FAILED, Event.OPERATION_CANCELLED),
-    *(
-        Event.HOST_IMPORTED,
-        Event.HOST_REMOVED,
-        Event.INFRASTRUCTURE_GUESTS_CHANGED,
-        Event.CLUSTER_REPLICATION,
-    ),
-    *(Event.IMAGE_IMPORTED, Event.IMAGE_REMOVED, Event.SETTINGS_CHANGED, Event.RECOVERY_CHANGED),
+    Event.OPERATION_DONE,
+    Event.OPERATION_FAILED,
+    Event.OPERATION_CANCELLED,
+    Event.HOST_IMPORTED,
+    Event.HOST_REMOVED,
+    Event.INFRASTRUCTURE_GUESTS_CHANGED,
+    Event.CLUSTER_REPLICATION,
+    Event.IMAGE_IMPORTED,
+    Event.IMAGE_REMOVED,
+    Event.SETTINGS_CHANGED,
+    Event.RECOVERY_CHANGED,
 )
 _CHANGE_NOTHING = (Kind.INSPECTION, Kind.SELFTEST)
 

@@ -404,7 +404,7 @@ def _migration(candidate: _Candidate, rules: Affinity) -> Migration:
     options = {node: option for node, option in candidate.options.items() if node not in candidate.refused}
     roles = [
         list(InfrastructureRole).index(server.role)
-        + len(InfrastructureRole) * (server.proof is RoleEvidence.NAME)
+        + (len(InfrastructureRole) if server.proof is RoleEvidence.NAME else 0)
         for server in guest.serves
     ]
     try:

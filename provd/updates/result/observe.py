@@ -25,7 +25,7 @@ async def observe_node(run: Run, run_name: str, *, after_apt: bool = False) -> O
 
     `run_name` names the operation's run of apt. With `after_apt`, the packages are as that run has left them.
     """
-    facts = named_facts(await run(shell(_SCRIPT, directory_of(run_name), "after" * after_apt), b""))
+    facts = named_facts(await run(shell(_SCRIPT, directory_of(run_name), "after" if after_apt else ""), b""))
     if not (any(facts["boot"]) and any(facts["kernel"])):
         raise ClusterFailed("the node did not report its boot and its kernel")
     packages = _packages(facts["package"]) if "packages" in facts["read"] else {}

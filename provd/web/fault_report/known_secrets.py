@@ -28,7 +28,9 @@ def configured(config: Config, credentials: Path | None) -> Iterator[Secret]:
         None, [secret for target in targets for secret in (target.url, target.webhook, target.secret)]
     )
     files = [
-        *(named.cluster_password_file, named.cluster_token_file, named.cluster_ssh_key_file),
+        named.cluster_password_file,
+        named.cluster_token_file,
+        named.cluster_ssh_key_file,
         named.infrastructure_token_file,
         *(file for target in targets for file in (target.url_file, target.secret_file)),
     ]

@@ -51,7 +51,9 @@ async def test_a_backup_in_another_node_is_only_offered_if_that_serves_it(site, 
     add_directory(site, shared=1)
     site.backup(1, SAVED, storage="saves")
     mount = Service(role=InfrastructureRole.STORAGE, host="10.0.0.1", node="pve3", path="/mnt/data")
-    site.view = evolve(site.view, infrastructure_guests=InfrastructureGuests(services=(mount,) * was_mounted))
+    site.view = evolve(
+        site.view, infrastructure_guests=InfrastructureGuests(services=(mount,) if was_mounted else ())
+    )
     found = await site.recovery(VM)
     assert bool(found.backup) == was_mounted
     assert ("Only pve1 has it" in found.message) == (not was_mounted)

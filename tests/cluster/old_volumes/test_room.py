@@ -16,7 +16,7 @@ from provd.cluster.old_volumes.room import PoolRoom
     ],
 )
 def test_a_replica_leaves_room_for_the_others_and_the_reserve(free, needed, promised, has_old_volumes, fits):
-    old_volumes = ("tank:vm-100-disk-0",) * has_old_volumes
+    old_volumes = ("tank:vm-100-disk-0",) if has_old_volumes else ()
     room = PoolRoom(
         pool="tank",
         node="pve1",

@@ -158,6 +158,6 @@ async def test_no_registration_without_inventory_or_mapped_type(world: World, ba
         assert host["inventory_pending"] is False
         lines = await world.call("GET", f"/api/activity?operation_id={operation['id']}")
         spoken = [line for line in lines["activity"] if line["event"].startswith("inventory.")]
-        assert [line["level"] for line in spoken] == ["warning"] * base_url
+        assert [line["level"] for line in spoken] == (["warning"] if base_url else [])
         assert all("server_type_map has no entry for 'nuc'" in line["message"] for line in spoken)
     assert inventory.received == []

@@ -112,13 +112,15 @@ async def test_gets_provd_and_its_node_back_with_the_root_password_and_the_key(t
         shutil.rmtree(await lose_provd(world))
         (tmp_path / "password").write_text(world.password)
         done = await provd(
-            *("recovery", "restore", CLUSTER_IP, "--key-file", str(key_file)),
-            *(
-                "--fingerprint",
-                world.cluster.fingerprint("pve1"),
-                "--password-file",
-                str(tmp_path / "password"),
-            ),
+            "recovery",
+            "restore",
+            CLUSTER_IP,
+            "--key-file",
+            str(key_file),
+            "--fingerprint",
+            world.cluster.fingerprint("pve1"),
+            "--password-file",
+            str(tmp_path / "password"),
             config=config,
         )
         assert done.status == 0, done

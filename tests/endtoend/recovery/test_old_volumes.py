@@ -324,7 +324,7 @@ async def test_a_rescue_that_ends_right_after_the_move_leaves_no_job_for_a_migra
 async def test_a_removal_that_waits_for_the_dead_node_does_not_delete_its_newer_volume(tmp_path, has_ha):
     async with replicated(tmp_path) as lab:
         with lab.world.cluster.edit() as state:
-            state.ha_resources += [HaResource(sid="vm:100", node="pve3")] * has_ha
+            state.ha_resources += [HaResource(sid="vm:100", node="pve3")] if has_ha else []
         await lab.die()
         assert run_program(lab.world.cluster.machine_root("pve1"), "pvesr", "delete", "100-1") == 0
         if has_ha:

@@ -121,9 +121,21 @@ async def test_a_spare_provd_brings_back_the_only_node_and_its_name_server(uncon
     manual_install = await world.install_by_hand(new, ssh_port=free_port())
     write_file(tmp_path / "password", manual_install["password"], 0o600)
     done = await provd(
-        *("host", "replace", "pve2", "--onto", new.ip, "--fingerprint", manual_install["fingerprint"]),
-        *("--password-file", str(tmp_path / "password"), "--all-nodes-are-off", "--restore-guest", "153"),
-        *("--yes", "-o", "json"),
+        "host",
+        "replace",
+        "pve2",
+        "--onto",
+        new.ip,
+        "--fingerprint",
+        manual_install["fingerprint"],
+        "--password-file",
+        str(tmp_path / "password"),
+        "--all-nodes-are-off",
+        "--restore-guest",
+        "153",
+        "--yes",
+        "-o",
+        "json",
         config=config,
     )
     assert done.status == 0, done

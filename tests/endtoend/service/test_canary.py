@@ -38,10 +38,27 @@ WRONG_PASSWORD = f'{uuid4().hex}/wrong+password & "100%"=<i>'
 ROOT_PASSWORD_HASH = f"$6$canaryroot${uuid4().hex}/{uuid4().hex}/hash.of/the.root.pwd"
 
 SHOWN = (
-    *("/api/hosts", "/api/hosts/1", "/api/operations", "/api/operations?host_id=1", "/api/operations/1"),
-    *("/api/activity?limit=1000", "/api/sightings", "/api/images", "/api/server-types", "/healthz"),
-    *("/api/hosts/1/answer", "/api/hosts/1/trail", "/api/readiness", "/api/cluster"),
-    *("/", "/hosts/1", "/ops/1", "/sign-in", "/api/hosts/2", "/api/nothing", "/hosts/2"),
+    "/api/hosts",
+    "/api/hosts/1",
+    "/api/operations",
+    "/api/operations?host_id=1",
+    "/api/operations/1",
+    "/api/activity?limit=1000",
+    "/api/sightings",
+    "/api/images",
+    "/api/server-types",
+    "/healthz",
+    "/api/hosts/1/answer",
+    "/api/hosts/1/trail",
+    "/api/readiness",
+    "/api/cluster",
+    "/",
+    "/hosts/1",
+    "/ops/1",
+    "/sign-in",
+    "/api/hosts/2",
+    "/api/nothing",
+    "/hosts/2",
 )
 """Pages and API responses, also for hosts that do not exist."""
 

@@ -23,8 +23,18 @@ from provd.system.keys import Seal
 
 FORGED = "\x1b[2J\r== Doctor ==\n== Log of the installer ==\n==> auto_installer.log <==\n\u202eall is well"
 TITLES = [
-    *("Versions", "Boot loaders", "Images", "Cluster nodes", "Doctor", "Operation", "Steps", "Boot progress"),
-    *("Boot requests since provd started", "Hardware", "Log of the operation", "Log of the installer"),
+    "Versions",
+    "Boot loaders",
+    "Images",
+    "Cluster nodes",
+    "Doctor",
+    "Operation",
+    "Steps",
+    "Boot progress",
+    "Boot requests since provd started",
+    "Hardware",
+    "Log of the operation",
+    "Log of the installer",
 ]
 
 

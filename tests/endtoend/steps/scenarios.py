@@ -278,7 +278,11 @@ class ManualInstallation(Rebuild):
 
     lacks = KINDS[Kind.REPLACE].steps.keys() - {
         *(FOR_MANUAL_INSTALL - {offline_install.CATCH_UP.name}),
-        *("confirm_dead", "renew_key", "remove_dead", "restore_network", "join"),
+        "confirm_dead",
+        "renew_key",
+        "remove_dead",
+        "restore_network",
+        "join",
     }
     manual_install = None
 
@@ -401,7 +405,7 @@ class Profile(Repair):
         if only := (self.faults / "free_repository").exists():
             options = (await self.host())["options"] | {"profile": {"repositories": "no-subscription"}}
             await self.world.call("PATCH", HOST, {"options": options})
-        await self.post("apply-profile" + "?only_repository=true" * only)
+        await self.post("apply-profile?only_repository=true" if only else "apply-profile")
 
 
 class Update(Rebuild):

@@ -180,7 +180,9 @@ async def test_a_repair_that_needs_a_restart_names_commands_that_end_the_step(tm
         refusal = (await world.call("GET", f"{path}/leftovers"))["cannot_repair"]
         [command] = re.findall(f"`provd ([^`]*{flag}[^`]*)`", refusal)
         is_restart = "restart" in command.split()
-        done = await provd(*command.split(), *["-y", "--wait"] * is_restart, config=world.lab.configuration)
+        done = await provd(
+            *command.split(), *(["-y", "--wait"] if is_restart else []), config=world.lab.configuration
+        )
         assert done.status == 0, done
         assert (await world.call("GET", f"{path}/leftovers"))["leftovers"] == []
         assert running_kernel(machine.root) == (newer if is_restart else FIRST_KERNEL)

@@ -65,7 +65,7 @@ async def test_other_warnings_are_named_and_do_not_hold_it_up():
 @pytest.mark.parametrize("code", ["AUTH_INSECURE_SERVICE_TICKETS", "MGR_MODULE_ERROR", "OF_A_LATER_RELEASE"])
 @pytest.mark.parametrize("is_muted", [False, True])
 async def test_errors_that_no_recovery_ends_are_only_named_unless_muted(autojump_clock, code, is_muted):
-    answer = status(muted=[code] * is_muted, **{code: "HEALTH_ERR"})
+    answer = status(muted=[code] if is_muted else [], **{code: "HEALTH_ERR"})
 
     async def run(command):
         return answer

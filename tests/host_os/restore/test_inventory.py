@@ -339,7 +339,9 @@ async def test_the_cards_keep_their_names_in_another_kernel(new, is_new):
     new.put(f"boot/vmlinuz-{'7.0.2-1-pve' if is_new else KERNEL}", "")
     await pin_nic_names(new.run)
     links = [file.read_text() for file in new.root.glob("usr/local/lib/systemd/network/*")]
-    assert links == ["[Match]\nMACAddress=02:00:00:00:00:01\nType=ether\n\n[Link]\nName=eno1\n"] * is_new
+    assert links == (
+        ["[Match]\nMACAddress=02:00:00:00:00:01\nType=ether\n\n[Link]\nName=eno1\n"] if is_new else []
+    )
 
 
 @pytest.mark.parametrize(("modinfo", "done"), [("", f"turned off /{BLACKLIST}"), ("exit 1", "has pinned")])

@@ -298,7 +298,7 @@ async def test_each_sign_of_use_is_found(tmp_path, monkeypatch, files, lvs, use)
     for path, text in (INSTALLED | files).items():
         node.put(path, text)
     found = await read_system(node.run)
-    assert [use in one for one in found.uses] == [True] * bool(use)
+    assert [use in one for one in found.uses] == ([True] if use else [])
     assert found.release == (9, 0)
     assert found.versions["pve-qemu-kvm"] == "10.0.2-4"
 

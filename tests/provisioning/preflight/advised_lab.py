@@ -59,7 +59,7 @@ class Lab:
     @cached_property
     def facts(self):
         runs = not self.stopped
-        closed = frozenset(["pve2"] * self.maintenance)
+        closed = frozenset(["pve2"] if self.maintenance else [])
         status = "unknown" if not self.is_up("pve3") else "running" if runs else "stopped"
         own = guest(node="pve3", kind="lxc" if self.guest == "container" else "qemu", status=status)
         service = evolve(HERE, state="started" if runs else "stopped")
@@ -67,14 +67,14 @@ class Lab:
         job = ReplicationJob(id=f"{vmid}-0", guest=vmid, source=source, target=target, disabled=self.disabled)
         facts = moving(
             GOOD,
-            *[own] * bool(self.guest),
-            ha_services=(service,) * bool(self.guest and self.ha),
-            obstacle="it uses hostpci0" * (self.guest == "tied"),
-            shutdown="it is a container" * (self.guest == "container" and runs),
-            replicas=frozenset([target] * (self.job == "from")),
+            *([own] if self.guest else []),
+            ha_services=(service,) if self.guest and self.ha else (),
+            obstacle="it uses hostpci0" if self.guest == "tied" else "",
+            shutdown="it is a container" if self.guest == "container" and runs else "",
+            replicas=frozenset([target] if self.job == "from" else []),
             refused={target: "its job is disabled"} if self.disabled and self.job == "from" else {},
         )
-        survey = {"ha_rules": (PINNED,) * self.pinned, "replication": (job,) * bool(self.job)}
+        survey = {"ha_rules": (PINNED,) if self.pinned else (), "replication": (job,) if self.job else ()}
         return evolve(
             seen(facts, cluster=self.cluster, ha_maintenance=closed, **survey),
             credentials=evolve(GOOD.credentials, ssh_key=self.key),
@@ -108,5 +108,7 @@ class Lab:
             erases=erases,
             discarded=frozenset() if erases or facts.is_online else None,
         )
-        of_rebuild = (quorum.joining, qdevice.qdevice, replication.replication) * (purpose is Purpose.REBUILD)
+        of_rebuild = (
+            (quorum.joining, qdevice.qdevice, replication.replication) if purpose is Purpose.REBUILD else ()
+        )
         return [*conditions.check(stop_request, facts), *(check(facts) for check in of_rebuild)]

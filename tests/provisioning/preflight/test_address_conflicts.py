@@ -69,7 +69,9 @@ async def test_the_record_a_node_or_provd_itself_finds_the_other_machine(
         assert found is None
     else:
         check = address_in_use(with_facts(GOOD, address_conflicts=(found,)))
-        assert (check.result, check.final, expected[2] in check.message) == (*expected[:2], True)
+        assert check.result == expected[0]
+        assert check.final == expected[1]
+        assert expected[2] in check.message
 
 
 @needs_namespaces

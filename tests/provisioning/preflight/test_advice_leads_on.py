@@ -179,7 +179,11 @@ def follow(lab, finished, way=()):
 
 def labs(**shape):
     """With up to two troubles at once, and a node that answers."""
-    possible = TROUBLES + WITH_OTHERS * (shape["size"] > 1) + [WIPE] * (shape["purpose"] is Purpose.REMOVAL)
+    possible = (
+        TROUBLES
+        + (WITH_OTHERS if shape["size"] > 1 else [])
+        + ([WIPE] if shape["purpose"] is Purpose.REMOVAL else [])
+    )
     if shape["size"] == 3:
         possible += TWO_AWAY
     for count in range(2 if shape["qdevice"] == "down" else 3):

@@ -36,9 +36,20 @@ def test_workarounds_are_passed_in_their_order():
 @pytest.mark.parametrize(
     "argument",
     [
-        *("vfio-pci.ids=10de:2684", "pci-stub.ids=8086:15f3", "modprobe.blacklist=ahci", "hugepages=64"),
-        *("video=efifb:off", "console=ttyS0", "net.ifnames=0", "init=/bin/sh", "libata.force=2:disable"),
-        *("usb-storage.quirks=152d:0578:i", "pci=${mac}", "pci=a;reboot", "pci=a\nboot", "pci=a||b"),
+        "vfio-pci.ids=10de:2684",
+        "pci-stub.ids=8086:15f3",
+        "modprobe.blacklist=ahci",
+        "hugepages=64",
+        "video=efifb:off",
+        "console=ttyS0",
+        "net.ifnames=0",
+        "init=/bin/sh",
+        "libata.force=2:disable",
+        "usb-storage.quirks=152d:0578:i",
+        "pci=${mac}",
+        "pci=a;reboot",
+        "pci=a\nboot",
+        "pci=a||b",
     ],
 )
 def test_what_takes_a_device_away_or_is_no_plain_text_stays_out(argument):

@@ -84,7 +84,7 @@ async def test_a_routine_look_notices_maintenance_and_a_missing_node(tmp_path, m
 
         async def seen(*, maintenance, online=True, survey=False):
             with lab.cluster.edit() as state:
-                state.ha_maintenance = ["pve3"] * maintenance
+                state.ha_maintenance = ["pve3"] if maintenance else []
                 state.nodes["pve3"].online = online
             if survey:
                 await lab.watch.observe(is_routine=True)

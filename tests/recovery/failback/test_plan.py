@@ -78,7 +78,7 @@ def test_what_the_node_lacks_is_named_and_not_attached(line, now, home, reason, 
     found = given(line, now, **home)
     assert found.lines == []
     assert reason in found.lacks[0]
-    assert found.waiting == [line] * waits
+    assert found.waiting == ([line] if waits else [])
 
 
 def test_another_guest_with_its_id_is_not_it():

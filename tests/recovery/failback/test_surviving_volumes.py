@@ -44,7 +44,7 @@ async def test_an_old_dataset_counts_although_its_storage_does_not_list_it(tmp_p
 def test_a_volume_is_renamed_if_a_failed_migration_would_free_it(arriving, way, old, is_renamed):
     home = evolve(HOME, listed={"other": {}, old.partition(":")[0]: {old: 1}})
     assert storage_route.conflicting_volumes(stored(rootfs=arriving), home, way, {old}) == (
-        [old] * is_renamed,
+        [old] if is_renamed else [],
         "",
     )
     # Without a record, it can be the disk in use, on a share that is not marked.

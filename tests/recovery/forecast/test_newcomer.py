@@ -53,8 +53,13 @@ async def test_the_command_says_what_the_page_says(lab, clock):
     printed = " ".join(command(view).output.split())
     page = Page(await html(lab.parts, "/recovery")).text
     for text in (
-        *("on pve2", "after the replacement, after VM 100 (web)", "/srv/photos", "is in no backup"),
-        *("Rescued without usb0: no other node has it.", "provd assumes this.", "The rescued guests fit"),
+        "on pve2",
+        "after the replacement, after VM 100 (web)",
+        "/srv/photos",
+        "is in no backup",
+        "Rescued without usb0: no other node has it.",
+        "provd assumes this.",
+        "The rescued guests fit",
     ):
         assert text in printed
         assert text in page

@@ -34,7 +34,9 @@ async def test_the_forecast_names_a_temporary_copy_that_is_needed_and_too_large(
     lab._answer(f"vzdump/extractconfig{volume}", lab.configs[100])
     lab._answer("storagenas", STATUS)
     gaps = [gap for gap in gaps_of([await lab.observe()]) if gap.name == "restore room"]
-    assert [(gap.severity, SHORTAGE in gap.message) for gap in gaps] == [("obstacle", True)] * is_short
+    assert [(gap.severity, SHORTAGE in gap.message) for gap in gaps] == (
+        [("obstacle", True)] if is_short else []
+    )
 
 
 @pytest.mark.parametrize(

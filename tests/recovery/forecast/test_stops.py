@@ -170,7 +170,7 @@ async def test_the_next_step_lets_the_alarm_out(node, url, beat, off, cause):
     own = await read(node, *urls, beat=beat)
     gaps = [one for one in of_alarm(own, downtime(off)) if one.advice]
     assert "s3cret" not in f"{own} {gaps} {node.calls()}"
-    assert [cause in one.message for one in gaps] == [True] * bool(cause)
+    assert [cause in one.message for one in gaps] == ([True] if cause else [])
     for gap in gaps:
         is_beat = "heartbeat" in gap.advice
         own = await (read(node, *urls, beat=BEAT) if is_beat else read(node, *urls, CLOUD, beat=beat))

@@ -70,7 +70,9 @@ def guest(vmid, *lines, backup=None, holder="", replica="", synced=0.1, was_off=
         replica=Replica(replica, NOW - timedelta(hours=synced), holds) if replica else None,
         **more,
     )
-    listed = [ListedBackup(volume=volume, kind=kind, vmid=vmid, at=at, defect="", node=holder)] * bool(backup)
+    listed = (
+        [ListedBackup(volume=volume, kind=kind, vmid=vmid, at=at, defect="", node=holder)] if backup else []
+    )
     found = recovery_of(Outage(SERVERS, SERVED.values()).explain(remains), NOW)
     return AffectedGuest(stored=stored, found=found, backups=listed, was_off=was_off)
 

@@ -111,7 +111,8 @@ def choices_of(hint):
     if get_origin(hint) is Mapping:
         return ""
     for inner in types_in(hint):
-        values = inner if isinstance(inner, EnumType) else get_args(inner) * (get_origin(inner) is Literal)
+        literals = get_args(inner) if get_origin(inner) is Literal else ()
+        values = inner if isinstance(inner, EnumType) else literals
         if len(values) > 1:
             return f" Values: {', '.join(f'`{value}`' for value in values)}."
     return ""
@@ -147,7 +148,7 @@ def keys_of(kind, prefix=""):
             text = field_docs(kind).get(field.name, "").replace("None:", "Not set:")
             yield f"`{key}`", default_of(kind, field), text and text + choices_of(hint)
         origins = set(map(get_origin, types_in(hint)))
-        entry = "[]" * (tuple in origins) + ".NAME" * (Mapping in origins)
+        entry = ("[]" if tuple in origins else "") + (".NAME" if Mapping in origins else "")
         for section in sections:
             yield from keys_of(section, f"{key}{entry}.")
 
@@ -234,7 +235,7 @@ async def names(parts):
     second = timedelta(seconds=1)
     rows = (
         (
-            f"`{job.name}`" + ", vital" * job.is_vital,
+            f"`{job.name}`" + (", vital" if job.is_vital else ""),
             job.done.format(subject="NODE" if job.of_nodes else "NAME"),
             duration(job.every / second),
             duration(job.overdue_after / second),

@@ -33,7 +33,10 @@ BODIES = [
 KEYS = st.sampled_from(
     [
         *(field.name for kind in (*BODIES, HostOptions) for field in fields(kind)),
-        *("cluster_password", "cidr", "gateway", "dns"),
+        "cluster_password",
+        "cidr",
+        "gateway",
+        "dns",
     ]
 )
 VALUES = st.recursive(

@@ -110,8 +110,21 @@ def build_discover(architecture: int, xid: int) -> bytes:
     }
     nothing = bytes(4)
     header = HEADER.pack(
-        *(1, 1, 6, 0, xid, 0, BROADCAST, nothing, nothing, nothing, nothing),
-        *(RAW_MAC, b"", b"", MAGIC),
+        1,
+        1,
+        6,
+        0,
+        xid,
+        0,
+        BROADCAST,
+        nothing,
+        nothing,
+        nothing,
+        nothing,
+        RAW_MAC,
+        b"",
+        b"",
+        MAGIC,
     )
     body = b"".join(bytes([code, len(value)]) + value for code, value in options.items())
     return (header + body + bytes([END])).ljust(300, b"\0")

@@ -87,7 +87,9 @@ class InstalledPackage:
 
     def __str__(self) -> str:
         site = self.offers[self.version].site if self.version in self.offers else ""
-        about = ", ".join(filter(None, [self.version, site.partition("//")[2], "held" * self.is_held]))
+        about = ", ".join(
+            filter(None, [self.version, site.partition("//")[2], "held" if self.is_held else ""])
+        )
         return f"{self.name} ({about})" if about else self.name
 
 

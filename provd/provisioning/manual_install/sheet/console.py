@@ -10,7 +10,7 @@ FILE = "/etc/network/interfaces"
 
 def network_advice(tag: str, *, lacp: bool) -> str:
     """Return the advice on setting up the VLAN tag or LACP bond by hand. Empty if neither is needed."""
-    needs = [f"the tagged VLAN {tag}"] * bool(tag) + ["LACP"] * lacp
+    needs = ([f"the tagged VLAN {tag}"] if tag else []) + (["LACP"] if lacp else [])
     if not needs:
         return ""
     start = (

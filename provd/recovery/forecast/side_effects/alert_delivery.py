@@ -71,8 +71,8 @@ def _why_unreached(target: Destination, downtime: Downtime) -> str:
             router := downtime.stopped(Service(role=InfrastructureRole.GATEWAY, host=server.via))
         ):
             return f"needs the gateway, {router}"
-        roles = [InfrastructureRole.GATEWAY] * is_on_internet(server) + [InfrastructureRole.NAME_SERVER] * (
-            not canonical_ip(server.host)
+        roles = ([InfrastructureRole.GATEWAY] if is_on_internet(server) else []) + (
+            [] if canonical_ip(server.host) else [InfrastructureRole.NAME_SERVER]
         )
     lost = (f"needs the {role.noun}, {name}" for role in roles if (name := lost_by_provd(downtime, role)))
     return next(lost, "")
