@@ -39,7 +39,7 @@ def old_words(text):
     text = re.sub(r"`[^`]*`|provd selftest", "", " ".join(text.split()))
     for phrase in AS_IN_PROXMOX:
         text = text.replace(phrase, "")
-    return [text[max(0, one.start() - 40) : one.end() + 20] for one in OLD_WORDS.finditer(text)]
+    return [text[max(0, match.start() - 40) : match.end() + 20] for match in OLD_WORDS.finditer(text)]
 
 
 def messages(file):
@@ -68,15 +68,15 @@ def prose(file):
 def test_no_text_has_an_old_word(pattern, read):
     files = list(ROOT.glob(pattern))
     assert files
-    assert [(file.name, one) for file in files for text in read(file) for one in old_words(text)] == []
+    assert [(file.name, word) for file in files for text in read(file) for word in old_words(text)] == []
 
 
 def descriptions(value):
-    for key, one in value.items() if isinstance(value, dict) else enumerate(value):
-        if isinstance(one, dict | list):
-            yield from descriptions(one)
-        elif key in ("help", "description", "summary") and one:
-            yield one
+    for key, inner in value.items() if isinstance(value, dict) else enumerate(value):
+        if isinstance(inner, dict | list):
+            yield from descriptions(inner)
+        elif key in ("help", "description", "summary") and inner:
+            yield inner
 
 
 async def test_no_docstring_that_users_read_has_an_old_word(parts):  # noqa: F811
@@ -85,7 +85,7 @@ async def test_no_docstring_that_users_read_has_an_old_word(parts):  # noqa: F81
         commands = context.to_info_dict()
     for texts in (list(descriptions(commands)), list(descriptions(document(create_app(parts), "")))):
         assert len(texts) > 100
-        assert [one for text in texts for one in old_words(text)] == []
+        assert [word for text in texts for word in old_words(text)] == []
 
 
 @pytest.mark.parametrize("name", CHECKS)

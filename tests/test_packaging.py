@@ -214,7 +214,7 @@ REPLICATE = ("--storage", "tank", "--replicate", "pve2")
 
 def pvecm(*votes, quorum, absent=0):
     """Its status has the format of Proxmox VE 9.2."""
-    nodes = "".join(f"0x{node:08x} {each:10} 192.0.2.{node}\n" for node, each in enumerate(votes, 1))
+    nodes = "".join(f"0x{node:08x} {vote:10} 192.0.2.{node}\n" for node, vote in enumerate(votes, 1))
     return f"""echo 'Quorum provider:  corosync_votequorum
 Node ID:          0x00000001
 Expected votes:   {sum(votes) + absent}

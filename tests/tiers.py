@@ -61,7 +61,7 @@ TIERS = ("quick", "full", *SOAK)
 
 def needs(*programs):
     """Skips a test without these programs. Each test can rely on git, curl, openssl and OpenSSH's client."""
-    missing = [one for one in programs if shutil.which(one) is None]
+    missing = [program for program in programs if shutil.which(program) is None]
     return pytest.mark.skipif(bool(missing), reason=f"missing: {', '.join(missing)}")
 
 

@@ -414,7 +414,7 @@ async def serve_files(
 def swap_system_disks(machine: Machine) -> None:
     """Put blank disks into a machine that is off. It still has them when the lab resumes."""
     assert machine.hardware is not None
-    for disk in [one for one in machine.hardware.disks if machine.holds_system(one)]:
+    for disk in [disk for disk in machine.hardware.disks if machine.holds_system(disk)]:
         serial = f"S6B0NX{random.randrange(10**8):08}"
         machine.replace_disk(disk.slot, serial=serial)
         (machine.directory / f"{disk.slot}.serial").write_text(serial)
@@ -423,7 +423,7 @@ def swap_system_disks(machine: Machine) -> None:
 def _with_swapped_disks(hardware: Hardware, directory: Path) -> Hardware:
     new = {file.stem: file.read_text() for file in directory.glob("*.serial")}
     disks = (
-        evolve(one, serial=new[one.slot], wwn=None) if one.slot in new else one for one in hardware.disks
+        evolve(disk, serial=new[disk.slot], wwn=None) if disk.slot in new else disk for disk in hardware.disks
     )
     return evolve(hardware, disks=tuple(disks))
 

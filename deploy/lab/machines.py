@@ -35,7 +35,7 @@ MACHINES = (
 )
 
 ALL_NODES = (
-    *(evolve(one, plug=one.server_type == "gpu-node") for one in MACHINES),
+    *(evolve(machine, plug=machine.server_type == "gpu-node") for machine in MACHINES),
     LabMachine(mac="02:00:00:00:00:05", ip="127.77.0.1", server_type="nuc", register=True, hostname="pve1"),
     LabMachine(mac="02:00:00:00:00:06", ip="127.77.0.2", server_type="nuc", register=True, hostname="pve2"),
 )
@@ -47,5 +47,5 @@ BARE = tuple(evolve(machine, register=True, hostname=None) for machine in MACHIN
 NEW = tuple(evolve(machine, register=False) for machine in BARE)
 """The same, and provd knows none of them."""
 
-UNKNOWN = tuple(evolve(one, register=False) for one in ALL_NODES if one.hostname or not one.register)
+UNKNOWN = tuple(evolve(node, register=False) for node in ALL_NODES if node.hostname or not node.register)
 """A cluster and one new machine, none of which provd knows."""

@@ -78,7 +78,9 @@ class Operator:
 
     async def work(self) -> None:
         """Check the hosts in provd regularly, for ever. Waits while provd is not available."""
-        with_plug = {spec.mac: one for one, spec in zip(self.machines, self.specs, strict=True) if spec.plug}
+        with_plug = {
+            spec.mac: machine for machine, spec in zip(self.machines, self.specs, strict=True) if spec.plug
+        }
         if with_plug:
             await self.nursery.start(plugs.serve_plugs, with_plug, self._power_on, self.plug_port)
         introduced = False

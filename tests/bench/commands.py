@@ -26,7 +26,9 @@ def cpu_seconds(checkout, socket, command):
 def main(socket, other):
     checkouts = (Path(__file__).parents[2], other)
     for command in COMMANDS:
-        rounds = [[cpu_seconds(one, socket, command) for one in checkouts] for _ in range(ROUNDS + 1)]
+        rounds = [
+            [cpu_seconds(checkout, socket, command) for checkout in checkouts] for _ in range(ROUNDS + 1)
+        ]
         ours, theirs = map(median, zip(*rounds[1:], strict=True))
         print(f"{command}: {ours:.2f} s against {theirs:.2f} s, {ours / theirs:.2f} times")
 

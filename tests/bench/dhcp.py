@@ -115,7 +115,7 @@ def measure(servers: dict[str, Server]) -> None:
         pairs = zip(rows["provd"], rows["dnsmasq"], strict=True)
         ratios = " ".join(f"{mine / other:.2f}" for mine, other in pairs if other)
         for name, row in rows.items():
-            again = sum(each.asked_again for each in storms[name]) / rounds
+            again = sum(storm.asked_again for storm in storms[name]) / rounds
             numbers = " ".join(f"{value:9.2f}" for value in row)
             print(f"{size:>7} {name:>8} {numbers} {again:12.1f}   {ratios if name == 'provd' else ''}")
 
@@ -123,9 +123,9 @@ def measure(servers: dict[str, Server]) -> None:
 def summary(storms: list[Storm]) -> tuple[float, float, float]:
     """Medians of the times, and means of CPU ticks of 10 ms."""
     return (
-        statistics.median(each.all_ms for each in storms),
-        statistics.median(each.p99_ms for each in storms),
-        statistics.fmean(each.cpu_us for each in storms),
+        statistics.median(storm.all_ms for storm in storms),
+        statistics.median(storm.p99_ms for storm in storms),
+        statistics.fmean(storm.cpu_us for storm in storms),
     )
 
 

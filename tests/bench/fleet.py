@@ -240,7 +240,7 @@ def cost(daemon: Daemon, method: str, path: str, *, count: int = 20, before_each
 
 def ratio(mine: Callable[[], float], peer: Callable[[], float], rounds: int) -> float:
     pairs = [(mine(), peer()) for _ in range(rounds)]
-    return statistics.median(one / other for one, other in pairs)
+    return statistics.median(measured / other for measured, other in pairs)
 
 
 def constant(daemon: Daemon, size: int) -> Callable[[], float]:

@@ -69,11 +69,11 @@ class Footprint:
 
 def cpu_seconds(processes: Sequence[psutil.Process]) -> float:
     """In nanoseconds' precision, by the clock of clock_getcpuclockid(3), which Python does not offer."""
-    return sum(time.clock_gettime(~one.pid << 3 | 2) for one in processes)
+    return sum(time.clock_gettime(~process.pid << 3 | 2) for process in processes)
 
 
 def memory(processes: Sequence[psutil.Process]) -> float:
-    return sum(one.memory_info().rss for one in processes) / (1 << 20)
+    return sum(process.memory_info().rss for process in processes) / (1 << 20)
 
 
 async def idle(processes: Sequence[psutil.Process], start: float, seconds: float) -> Footprint:

@@ -29,7 +29,9 @@ def main():
     for some in (guests[:5], guests[:50]):
         began = time.monotonic()
         output = run(f"{migrations_command(node, some)}\ntimes")
-        movable = sum(not one.obstacle for one in parse_migrations(Answers(output, node), some).each)
+        movable = sum(
+            not migration.obstacle for migration in parse_migrations(Answers(output, node), some).each
+        )
         took = time.monotonic() - began
         used = sum(60 * int(m) + float(s) for m, s in re.findall(r"(\d+)m([\d.]+)s", output.splitlines()[-1]))
         print(

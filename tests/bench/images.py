@@ -245,7 +245,7 @@ def compare(
     while len(rounds) < given.most_rounds:
         order = sorted(servers, reverse=bool(len(rounds) % 2))
         rounds.append(Round(**{name: measure(file, clients, servers[name], given, core) for name in order}))
-        ratios = [each.provd.rate / each.nginx.rate for each in rounds]
+        ratios = [entry.provd.rate / entry.nginx.rate for entry in rounds]
         if len(rounds) >= given.rounds and notch(ratios) < PRECISION * statistics.median(ratios):
             break
     return rounds
@@ -297,11 +297,11 @@ def main() -> None:
 def report(label: str, clients: int, rounds: list[Round]) -> None:
     median = statistics.median
     shown = [
-        f"{median(each.rate for each in taken):5.2f} GB/s {median(each.cpu for each in taken):.3f}"
-        for taken in ([each.nginx for each in rounds], [each.provd for each in rounds])
+        f"{median(sample.rate for sample in taken):5.2f} GB/s {median(sample.cpu for sample in taken):.3f}"
+        for taken in ([entry.nginx for entry in rounds], [entry.provd for entry in rounds])
     ]
-    rates = [each.provd.rate / each.nginx.rate for each in rounds]
-    cpu = median(each.provd.cpu / each.nginx.cpu for each in rounds)
+    rates = [entry.provd.rate / entry.nginx.rate for entry in rounds]
+    cpu = median(entry.provd.cpu / entry.nginx.cpu for entry in rounds)
     print(
         f"{label:8}{clients:8}  {shown[0]:>16}  {shown[1]:>16}  {median(rates):6.2f}{notch(rates):5.2f}"
         f"  {cpu:9.2f}  {len(rounds):6}  {os.getloadavg()[0]:4.1f}",

@@ -86,10 +86,10 @@ async def measure(directory, nodes):
                 found = await world.call("POST", "/api/recovery/check", {})
                 after, memory = used_by(world.daemon.pid)
                 outcomes = [
-                    one["outcome"]
+                    guest["outcome"]
                     for node in found["nodes"]
-                    for it in node["scenarios"][:1]
-                    for one in it["guests"]
+                    for scenario in node["scenarios"][:1]
+                    for guest in scenario["guests"]
                 ]
                 assert sorted(outcomes) == ["comes_back"] * (guests - nodes) + ["lost"] * nodes, found["gaps"]
                 cost = (after - before) / guests

@@ -69,8 +69,10 @@ async def attack(daemon: Daemon, per_second: float, statuses: Counter[int]) -> N
         address = f"127.2.1.{number % 2 + 1}"
         while True:
             with suppress(OSError, trio.BrokenResourceError):
-                async with await trio.open_tcp_stream("127.0.0.1", daemon.port, local_address=address) as it:
-                    await it.receive_some(1)
+                async with await trio.open_tcp_stream(
+                    "127.0.0.1", daemon.port, local_address=address
+                ) as stream:
+                    await stream.receive_some(1)
             await trio.sleep(1)
 
     async with trio.open_nursery() as nursery:

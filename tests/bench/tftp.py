@@ -275,9 +275,9 @@ def compare(rounds: int, cases: list[Case]) -> None:
                     results[name].append(measure(SERVERS[name][0], pids[name], case))
             line = f"{case!s:35}"
             for kind in ("wall", "cpu"):
-                theirs, ours = (min(getattr(each, kind) for each in results[name]) for name in SERVERS)
+                theirs, ours = (min(getattr(result, kind) for result in results[name]) for name in SERVERS)
                 line += f"{theirs * 1000:8.1f}{ours * 1000:8.1f}{ours / theirs:8.2f}"
-            theirs, ours = (sum(each.resent for each in results[name]) for name in SERVERS)
+            theirs, ours = (sum(result.resent for result in results[name]) for name in SERVERS)
             print(f"{line}{theirs:8}{ours:6}", flush=True)
 
 

@@ -57,7 +57,7 @@ class QuirkyBmc(Device):
             system["@Redfish.Settings"] = {"SettingsObject": {"@odata.id": PENDING}}
         members = [GPU_BOARD, SYSTEM] if self.gpu_board else [SYSTEM]
         documents = {
-            SYSTEMS: {"Members": [{"@odata.id": one} for one in members]},
+            SYSTEMS: {"Members": [{"@odata.id": node} for node in members]},
             SYSTEM: system | {"Actions": {"#ComputerSystem.Reset": reset}},
             GPU_BOARD: {"Id": "HGX_Baseboard_0"},
             INFO: {"Parameters": [{"Name": "ResetType", "AllowableValues": self.kinds}]},

@@ -92,7 +92,7 @@ class Screenshots:
             if found or self.all_pages:
                 page.screenshot(path=picture, full_page=True)
             if found:
-                wrong += [f"{width} px, {theme} ({picture}):", *(f"  - {it}" for it in found)]
+                wrong += [f"{width} px, {theme} ({picture}):", *(f"  - {finding}" for finding in found)]
         assert not wrong, "\n".join([f"{name}:", *wrong])
 
 

@@ -73,7 +73,9 @@ class BrowserErrors:
     def verify(self) -> None:
         """At the end of a test."""
         complaints = [f"- {complaint}" for complaint in self.complaints]
-        silent = [f"- announced, but never heard: {it}" for it, came in self.announced.items() if not came]
+        silent = [
+            f"- announced, but never heard: {text}" for text, came in self.announced.items() if not came
+        ]
         assert not complaints + silent, "\n".join(["the browser complained:", *complaints, *silent])
 
     def _on_message(self, message: ConsoleMessage) -> None:
@@ -99,7 +101,7 @@ class BrowserErrors:
                     f"not caught in a worker: {details.get('exception', {}).get('description', details)}"
                 )
             case "Runtime.consoleAPICalled" if told["type"] in SERIOUS:
-                words = [str(it.get("value", it.get("description"))) for it in told["args"]]
+                words = [str(arg.get("value", arg.get("description"))) for arg in told["args"]]
                 self._note(f"{told['type']} in a worker: {' '.join(words)}")
             case "Log.entryAdded" if (entry := told["entry"])["level"] in SERIOUS:
                 self._note(f"{entry['level']} in a worker: {entry['text']} ({entry.get('url')})")

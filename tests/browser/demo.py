@@ -97,7 +97,7 @@ def install_new_machine(page: Page) -> None:
 
 
 def host_page(page: Page) -> str:
-    [host] = (one for one in page.request.get("/api/hosts").json()["hosts"] if one["hostname"] == "pve3")
+    [host] = (host for host in page.request.get("/api/hosts").json()["hosts"] if host["hostname"] == "pve3")
     return f"/hosts/{host['id']}"
 
 

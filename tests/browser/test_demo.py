@@ -16,15 +16,18 @@ def running(cluster):
     """The node and the data of each guest that runs."""
     state = cluster.read()
     return {
-        one.name: (one.node, *(contents.read(state, one.node, it) for it in contents.named(one).values()))
-        for one in state.guests
-        if one.status == "running"
+        guest.name: (
+            guest.node,
+            *(contents.read(state, guest.node, volid) for volid in contents.named(guest).values()),
+        )
+        for guest in state.guests
+        if guest.status == "running"
     }
 
 
 def write_to_all(cluster, data):
     with cluster.edit() as state:
-        for guest in (one for one in state.guests if one.status == "running"):
+        for guest in (guest for guest in state.guests if guest.status == "running"):
             contents.write(state, guest.node, *contents.named(guest).values(), f"{guest.name} {data}")
 
 
@@ -43,9 +46,9 @@ def test_a_visitor_lets_a_node_die_and_gets_everything_back(tmp_path, chromium, 
 
         demo.enter(page, link)
         demo.wait_for_forecast(page)
-        assert [one["guests"] for one in get("recovery/forecast")["gaps"]] == [[113]]
+        assert [gap["guests"] for gap in get("recovery/forecast")["gaps"]] == [[113]]
         assert get("health")["attention"] == []
-        assert [one["pending_updates"] for one in get("health")["nodes"]] == [4, 4, 4]
+        assert [node["pending_updates"] for node in get("health")["nodes"]] == [4, 4, 4]
         assert get("readiness")["ready"]
         last_night = running(cluster)
         write_to_all(cluster, "today")

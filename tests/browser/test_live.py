@@ -115,8 +115,8 @@ def advance(operation_id, db):
 
 
 def end(db):
-    for one in operations.active(db):
-        operations.close(db, one.id, Outcome.DONE, UNEXPLAINED, now())
+    for operation in operations.active(db):
+        operations.close(db, operation.id, Outcome.DONE, UNEXPLAINED, now())
     rollouts.end(db, now())
 
 
@@ -148,6 +148,6 @@ def test_pages_and_their_numbers_follow_the_cluster(dashboard, tabs):
 def test_no_page_is_left_out(dashboard):
     for rule in create_app(dashboard.parts).url_map.iter_rules():
         path = re.sub("<.*?>", "{}", rule.rule)
-        route = next(one for one in ROUTES if re.fullmatch(one.rules, path))
+        route = next(route for route in ROUTES if re.fullmatch(route.rules, path))
         if route.page and route.plane is Plane.OPERATOR:
             assert re.fullmatch("|".join(PAGES + FIXED), path.replace("{}", "1"))

@@ -49,15 +49,19 @@ def test_each_page_shows_its_answer_and_its_action(tmp_path, visit, nodes):
             tab_to(page, f"nav a[href='{path}']")
             page.keyboard.press("Enter")
             page.wait_for_url(dashboard.url + path)
-            hidden = [it for it in ("main .lead", action) if not page.locator(it).first.evaluate(IN_SIGHT)]
-            found = [f"{it} is out of sight" for it in hidden] + page.evaluate(STICKING_OUT)
+            hidden = [
+                selector
+                for selector in ("main .lead", action)
+                if not page.locator(selector).first.evaluate(IN_SIGHT)
+            ]
+            found = [f"{finding} is out of sight" for finding in hidden] + page.evaluate(STICKING_OUT)
             tab_to(page, action)
             page.evaluate(UNCOVER)
             page.evaluate(AXE_SCRIPT)
             for theme, rules in zip(THEMES, (ALL_RULES, COLOURS), strict=True):
                 page.emulate_media(color_scheme=theme)
                 found += violations(page, rules)
-            wrong += [f"{path} at {screen['width']} px: {it}" for it in found]
+            wrong += [f"{path} at {screen['width']} px: {finding}" for finding in found]
             page.locator(".skip").focus()
     assert not wrong, "\n".join(wrong)
 
@@ -73,7 +77,7 @@ def test_the_first_page_is_small_and_follows_a_dying_node(tmp_path, visit):
         print(f"{len(loaded)} requests, {sent} bytes transferred, {plain} bytes uncompressed")
         assert sent < MOST_BYTES
         with never_loaded_again(page):
-            moved = [evolve(one, node="pve1") if one.name == "wiki" else one for one in guests_of(30)]
+            moved = [evolve(guest, node="pve1") if guest.name == "wiki" else guest for guest in guests_of(30)]
             dashboard.do(see, moved, dead=["pve3"])
             expect(page.locator("#state")).to_contain_text("29 of 30 nodes online, 3 guests down")
             expect(tile(page, {"id": 1})).to_contain_text("wiki")

@@ -17,7 +17,9 @@ def test_an_administrator_sets_provd_up(tmp_path, visit, browser_errors, screens
         open_page(page, "/settings")
 
         def stored(key):
-            return {one["key"]: one["value"] for one in lab.call("GET", "/api/settings")["settings"]}.get(key)
+            return {
+                setting["key"]: setting["value"] for setting in lab.call("GET", "/api/settings")["settings"]
+            }.get(key)
 
         def press(within, name):
             within.get_by_role("button", name=name).click()

@@ -106,4 +106,4 @@ def test_a_member_is_updated_and_emptied(tmp_path, visit, screenshots):
         assert lab.call("GET", path)["options"] == {**options, "profile": profile}
         [last] = lab.call("GET", "/api/operations?limit=1")["operations"]
         applied = lab.call("GET", f"/api/operations/{last['id']}/progress")["profile"]
-        assert [one["title"] for one in applied] == ["package repositories"]
+        assert [step["title"] for step in applied] == ["package repositories"]

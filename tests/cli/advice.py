@@ -68,7 +68,10 @@ def texts_of(file: str, content: str) -> Iterator[Text]:
     for number, part in enumerate(content.split("```")):
         if number % 2:
             lines = part.replace("\\\n", " ").splitlines()
-            yield from (Text(file, line + offset, one, is_code=True) for offset, one in enumerate(lines))
+            yield from (
+                Text(file, line + offset, listed_line, is_code=True)
+                for offset, listed_line in enumerate(lines)
+            )
         else:
             for found in re.finditer(r"(?:.+\n?)+", part):  # A code span can continue on the next line.
                 yield Text(file, line + part.count("\n", 0, found.start()), found[0])
@@ -129,8 +132,8 @@ def every_command(command: click.Command = provd, path: str = "") -> dict[str, c
 
 def options_of(command: click.Command) -> dict[str, click.Option]:
     parameters = command.get_params(click.Context(command, help_option_names=["-h", "--help"]))
-    options = [one for one in parameters if isinstance(one, click.Option)]
-    return {name: one for one in options for name in (*one.opts, *one.secondary_opts)}
+    options = [parameter for parameter in parameters if isinstance(parameter, click.Option)]
+    return {name: option for option in options for name in (*option.opts, *option.secondary_opts)}
 
 
 def has_flag(command: click.Command, flag: str, *, hidden: bool = False) -> bool:
@@ -169,14 +172,18 @@ def problem_of(advice: Advice) -> str:
 def _problem_of_arguments(command: click.Command, given: Sequence[str], advice: Advice) -> str:
     if not given and (not advice.source.is_code or "--help" in advice.words):
         return ""  # It only names the command.
-    wanted = [one for one in command.params if isinstance(one, click.Argument)]
-    if len(given) < sum(one.required for one in wanted) and not {"…", "..."} & set(given):
+    wanted = [param for param in command.params if isinstance(param, click.Argument)]
+    if len(given) < sum(parameter.required for parameter in wanted) and not {"…", "..."} & set(given):
         return "an argument is missing"
-    if len(given) > len(wanted) and all(one.nargs == 1 for one in wanted) and not {"…", "..."} & set(given):
+    if (
+        len(given) > len(wanted)
+        and all(parameter.nargs == 1 for parameter in wanted)
+        and not {"…", "..."} & set(given)
+    ):
         return "it has too many arguments"
     for argument, word in zip(wanted, given, strict=False):
         if not any(
-            _fits(argument, one) for one in (given if isinstance(argument.type, WordOrHost) else [word])
+            _fits(argument, value) for value in (given if isinstance(argument.type, WordOrHost) else [word])
         ):
             return f"{argument.human_readable_name} cannot be {word}"
     return ""
@@ -185,7 +192,7 @@ def _problem_of_arguments(command: click.Command, given: Sequence[str], advice: 
 def _fits(parameter: click.Parameter, value: str) -> bool:
     if not isinstance(parameter.type, click.Choice) or _is_placeholder(value):
         return True
-    return all(one in parameter.type.choices for one in re.split(r"\\?\|", value))
+    return all(part in parameter.type.choices for part in re.split(r"\\?\|", value))
 
 
 def _is_placeholder(word: str) -> bool:

@@ -105,7 +105,7 @@ def texts() -> list[Text]:
 def test_each_advised_command_exists() -> None:
     found = [advice for text in texts() for advice in commands_in(text)]
     for suffix, least in ((".py", 120), (".md", 120), (".html", 3)):
-        assert sum(one.source.file.endswith(suffix) for one in found) >= least, suffix
+        assert sum(advice.source.file.endswith(suffix) for advice in found) >= least, suffix
     wrong = [f"{advice}: {problem}" for advice in found if (problem := problem_of(advice))]
     assert not wrong, "\n".join(wrong)
 
@@ -130,12 +130,12 @@ def test_each_advised_command_exists() -> None:
     ],
 )
 def test_finds_wrong_advice(file: str, content: str, problem: str) -> None:
-    [advice] = [one for text in texts_of(file, content) for one in commands_in(text)]
+    [advice] = [command for text in texts_of(file, content) for command in commands_in(text)]
     assert problem_of(advice) == problem
 
 
 def missing_flags(text: Text) -> Iterator[str]:
-    commands = [one for place, names in PRINTED_BY.items() if text.file.startswith(place) for one in names]
+    commands = [name for place, names in PRINTED_BY.items() if text.file.startswith(place) for name in names]
     for flag in set(bare_flags_in(text)) - OTHER_PROGRAMS:
         if not commands:
             yield f"{flag} needs an entry in PRINTED_BY"
@@ -145,9 +145,9 @@ def missing_flags(text: Text) -> Iterator[str]:
 
 
 def test_a_flag_in_a_check_exists_on_each_command_that_prints_the_check() -> None:
-    ours = [one for one in texts() if re.match(r"provd/(?!cli/|deprecated/|setup/).*\.py", one.file)]
-    assert sum(len(bare_flags_in(one)) for one in ours) >= 15
-    wrong = [f"{one.file}:{one.line}: {problem}" for one in ours for problem in missing_flags(one)]
+    ours = [text for text in texts() if re.match(r"provd/(?!cli/|deprecated/|setup/).*\.py", text.file)]
+    assert sum(len(bare_flags_in(text)) for text in ours) >= 15
+    wrong = [f"{text.file}:{text.line}: {problem}" for text in ours for problem in missing_flags(text)]
     assert not wrong, "\n".join(wrong)
 
 
@@ -172,7 +172,7 @@ def cli_modules_of(module: str) -> frozenset[str]:
     """This module of provd.cli, and those from which it imports."""
     tree = ast.parse((ROOT / f"{module.replace('.', '/')}.py").read_text())
     return frozenset(
-        {module, *(one.module or "" for one in ast.walk(tree) if isinstance(one, ast.ImportFrom))}
+        {module, *(node.module or "" for node in ast.walk(tree) if isinstance(node, ast.ImportFrom))}
     )
 
 
@@ -184,17 +184,17 @@ def test_a_flag_in_a_message_of_a_command_exists_there() -> None:
         return str(callback.__module__)
 
     wrong = []
-    for text in (one for one in texts() if one.file.startswith("provd/cli/")):
+    for text in (text for text in texts() if text.file.startswith("provd/cli/")):
         if text.file.startswith("provd/cli/deprecated/"):  # It wraps the commands of other modules.
             continue
         module = text.file.removesuffix(".py").replace("/", ".")
         for flag in bare_flags_in(text):
             users = [
-                one
-                for one in every_command().values()
-                if flag == "--help" or module in cli_modules_of(module_of(one))
+                command
+                for command in every_command().values()
+                if flag == "--help" or module in cli_modules_of(module_of(command))
             ]
-            if not any(has_flag(one, flag) for one in users):
+            if not any(has_flag(user, flag) for user in users):
                 wrong.append(f"{text.file}:{text.line}: {flag}")
     assert not wrong, "\n".join(wrong)
 
@@ -208,13 +208,13 @@ def test_a_flag_in_the_manual_or_on_a_page_exists_on_a_command_or_a_script() -> 
         if text.file.endswith((".md", ".html")) and not text.file.endswith(HISTORY)
         for flag in bare_flags_in(text)
         if flag not in of_scripts | OTHER_PROGRAMS
-        and not any(has_flag(one, flag) for one in every_command().values())
+        and not any(has_flag(command, flag) for command in every_command().values())
     ]
     assert not wrong, "\n".join(wrong)
 
 
 def test_the_manual_gives_no_value_to_a_flag_that_takes_none() -> None:
-    options = [one for command in every_command().values() for one in options_of(command).items()]
+    options = [option for command in every_command().values() for option in options_of(command).items()]
     with_value = {flag for flag, option in options if not option.is_flag}
     switches = {flag for flag, _ in options} - with_value
     assert "--force" in switches

@@ -25,7 +25,7 @@ def on_the_map() -> list[str]:
     found = []
     for line in (line for job in ROOT_SECTIONS for line in job.lines):
         first, *others = line.split(", ")
-        found += [first, *(" ".join([*first.split()[:-1], one]) for one in others)]
+        found += [first, *(" ".join([*first.split()[:-1], other]) for other in others)]
     return found
 
 
@@ -71,7 +71,8 @@ def test_no_help_cuts_a_line_off() -> None:
 
 def completions(*words: str) -> list[str]:
     return [
-        one.value for one in ShellComplete(provd, {}, "provd", "").get_completions([*words[:-1]], words[-1])
+        completion.value
+        for completion in ShellComplete(provd, {}, "provd", "").get_completions([*words[:-1]], words[-1])
     ]
 
 
@@ -96,7 +97,7 @@ def test_an_alias_is_the_same_command_but_is_not_listed(alias: str, path: str) -
 )
 def test_an_old_flag_sets_the_same_value(path: str, old: str, new: str) -> None:
     without, with_old, with_new = (
-        find(path).make_context("", ["pve1", *one]).params for one in ([], [old], [new])
+        find(path).make_context("", ["pve1", *words]).params for words in ([], [old], [new])
     )
     assert with_old == with_new != without
     assert old.partition("=")[0] not in help_of(path)

@@ -91,4 +91,4 @@ def test_a_refusal_names_what_blocks_each_node():
     last = node("pve3", "blocked", boot="warning", quorum="blocked", guests="blocked")
     with pytest.raises(Blocked, match=r"^pve1\. pve3\.$") as raised:
         raise_if_blocked([first, node("pve2", "ok", ha="ok"), last])
-    assert [one["name"] for one in raised.value.checks] == ["image", "quorum", "guests"]
+    assert [check["name"] for check in raised.value.checks] == ["image", "quorum", "guests"]

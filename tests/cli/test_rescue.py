@@ -67,7 +67,7 @@ def run(guests, *words, lowers_votes=False):
 def test_a_script_accepts_only_what_it_names(guests, words, code, accepted):
     status, request = run(guests, *words)
     assert status == code
-    assert (request and [one.without for one in request.guests]) == accepted
+    assert (request and [guest.without for guest in request.guests]) == accepted
 
 
 def test_the_votes_are_lowered_again_when_no_guest_is_left():
@@ -79,8 +79,8 @@ def test_one_question_names_each_consent_and_confirms_the_shown_plan(monkeypatch
     monkeypatch.setattr("sys.stdin", Mock(isatty=lambda: True))
     monkeypatch.setattr("click.confirm", asked := Mock())
     status, request = run([WHOLE, PARTIAL], lowers_votes=True)
-    [question] = (one.args[0] for one in asked.call_args_list)
-    assert all(one in question for one in ("Is pve2 off", "lowers the expected votes", "without usb0"))
+    [question] = (call.args[0] for call in asked.call_args_list)
+    assert all(phrase in question for phrase in ("Is pve2 off", "lowers the expected votes", "without usb0"))
     assert "101: to pve1, from a backup, 9 h old" in capsys.readouterr().err
     assert status == 0
     assert request.only_chosen is True

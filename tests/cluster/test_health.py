@@ -66,15 +66,15 @@ def said(found: Survey | None, access: Access = EQUIPPED, failure: str = "") -> 
 
 
 def only(checks: list[Check], check: str) -> Check:
-    [found] = [each for each in checks if each.name == check and each.result is not Result.OK]
+    [found] = [other for other in checks if other.name == check and other.result is not Result.OK]
     return found
 
 
 def test_a_healthy_cluster_has_no_findings() -> None:
     """Three members, a token, and an SSH key that works everywhere."""
     checks = said(survey(cluster()))
-    assert {each.result for each in checks} == {Result.OK}
-    assert "3 of 3 votes present, 2 needed" in [each.evidence for each in checks]
+    assert {check.result for check in checks} == {Result.OK}
+    assert "3 of 3 votes present, 2 needed" in [check.evidence for check in checks]
 
 
 @pytest.mark.parametrize(
@@ -123,12 +123,12 @@ def test_failed_ssh_logins(error, advice) -> None:
     assert "pve2" in only(some, "SSH").message
     assert advice in only(some, "SSH").advice
     none = said(survey(cluster()), evolve(EQUIPPED, ssh_results={"pve2": error("no")}))
-    assert [advice in each.advice for each in none if each.result is Result.BLOCKED] == [True]
+    assert [advice in check.advice for check in none if check.result is Result.BLOCKED] == [True]
 
 
 def test_a_single_node_without_corosync_has_no_others_to_doubt():
     found = said(survey(cluster(1, quorate=False)))
-    assert {each.result for each in found if each.name == "members"} == {Result.OK}
+    assert {check.result for check in found if check.name == "members"} == {Result.OK}
     assert only(found, "quorum").result is Result.BLOCKED
 
 
@@ -144,7 +144,7 @@ def test_data_that_cannot_be_read() -> None:
     """After a rebuild, some members do not accept the new certificate yet. That is no missing permission."""
     found = said(survey(cluster(), unseen={"releases": "status 596"}))
     assert only(found, "cluster data").evidence == "status 596"
-    assert all(each.name != "permissions" for each in found)
+    assert all(check.name != "permissions" for check in found)
 
 
 @pytest.mark.parametrize(
@@ -154,9 +154,9 @@ def test_certificates_that_expire(days: int, date: str | None) -> None:
     """Four weeks before, with the name of the node."""
     certificate = Certificate(node="pve2", fingerprint="2", not_after=NOW + timedelta(days=days))
     found = survey(cluster(), certificates=(Certificate(node="pve1", fingerprint=PIN), certificate))
-    checks = [each for each in said(found) if each.name == "certificates"]
+    checks = [line for line in said(found) if line.name == "certificates"]
     assert bool(checks) is (date is not None)
-    assert all(date in each.message and "pve2" in each.message for each in checks if date)
+    assert all(date in check.message and "pve2" in check.message for check in checks if date)
 
 
 def test_the_configuration_names_a_former_member() -> None:
@@ -165,15 +165,15 @@ def test_the_configuration_names_a_former_member() -> None:
     moved = evolve(cluster(), nodes=nodes(3)[1:])
     assert only(said(survey(moved, certificates=())), "proxmox.existing_node")
     away = survey(moved, certificates=()).with_back({"pve1"})
-    assert "proxmox.existing_node" not in {each.name for each in said(away)}, "it is being rebuilt"
+    assert "proxmox.existing_node" not in {line.name for line in said(away)}, "it is being rebuilt"
     checks = said(survey(cluster(), certificates=changed))
-    [found] = [each for each in checks if each.name == "proxmox.join_fingerprint"]
+    [found] = [check for check in checks if check.name == "proxmox.join_fingerprint"]
     assert PIN in found.evidence
     assert OTHER in found.evidence
     assert found.result == Result.OK
     assert found.advice == ""
     inside = tuple(evolve(node, address=None, links={0: f"192.168.9.{node.nodeid}"}) for node in nodes(3))
-    assert Result.WARNING not in {each.result for each in said(survey(evolve(cluster(), nodes=inside)))}
+    assert Result.WARNING not in {line.result for line in said(survey(evolve(cluster(), nodes=inside)))}
 
 
 def test_other_findings() -> None:
@@ -187,7 +187,7 @@ def test_other_findings() -> None:
         )
     )
     text = " ".join(
-        f"{each.name} {each.message} {each.evidence}" for each in found if each.result is Result.WARNING
+        f"{check.name} {check.message} {check.evidence}" for check in found if check.result is Result.WARNING
     )
     assert all(fact in text for fact in ("pve2 8.4.14", "HA pve3", "vm:100", "QDevice"))
 

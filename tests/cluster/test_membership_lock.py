@@ -61,7 +61,7 @@ class World:
 
     def operation(self, number: int) -> Operation:
         return next(
-            one for one in self.app_state.store.read(operations.active) if one.hostname == f"nuc{number}"
+            host for host in self.app_state.store.read(operations.active) if host.hostname == f"nuc{number}"
         )
 
     async def close(self, operation: Operation) -> None:
@@ -140,9 +140,9 @@ async def test_one_holder_at_a_time(tmp_path: Path) -> None:
         done.append(operation.hostname)
 
     async with open_world(tmp_path) as world:
-        each = [await world.begin(number) for number in range(1, 6)]
+        begun = [await world.begin(number) for number in range(1, 6)]
         async with trio.open_nursery() as nursery:
-            for operation in each:
+            for operation in begun:
                 nursery.start_soon(change_nodes, world, operation)
         assert most == 1
         assert sorted(done) == [f"nuc{number}" for number in range(1, 6)]
@@ -347,9 +347,9 @@ async def test_a_cancelled_check_does_not_take_the_lock(tmp_path: Path) -> None:
 async def test_the_lock_survives_a_restart(tmp_path: Path) -> None:
     """Its operation continues at once, and the others still wait."""
     async with open_world(tmp_path) as world:
-        one = await world.begin(1, State.JOINING)
+        operation = await world.begin(1, State.JOINING)
         await world.begin(2)
-        await world.take(one)
+        await world.take(operation)
     async with open_world(tmp_path) as world, trio.open_nursery() as nursery:
         assert world.holder() == "nuc1"
         nursery.start_soon(world.take, world.operation(2))

@@ -74,7 +74,7 @@ async def open_lab(directory: Path) -> AsyncIterator[Lab]:
 
 
 def of(look: ClusterReport, check: str) -> list[Check]:
-    return [each for each in look.checks if each.name == check]
+    return [other for other in look.checks if other.name == check]
 
 
 # --- the watch -------------------------------------------------------------------------------------
@@ -85,7 +85,7 @@ async def test_a_healthy_cluster(tmp_path: Path) -> None:
     async with open_lab(tmp_path) as lab:
         look = await lab.observe()
         view = cluster_report_view(look, ())
-    assert Result.BLOCKED not in {each.result for each in look.checks}
+    assert Result.BLOCKED not in {check.result for check in look.checks}
     assert view["name"] == "lab"
     assert view["votes"] == 3
     assert view["spare_votes"] == 1
@@ -264,7 +264,7 @@ async def test_tests_ssh_and_pins_host_keys(tmp_path: Path) -> None:
             assert of(look, "SSH")[0].result == Result.WARNING
             assert "pve3" in of(look, "SSH")[0].message
             assert any("host key SHA256:" in line for line in lab.told())
-            pinned = {one.name: one.ssh_host_keys for one in lab.store.read(nodes.everyone)}
+            pinned = {node.name: node.ssh_host_keys for node in lab.store.read(nodes.everyone)}
             assert len(pinned["pve1"]) == 1
             assert pinned["pve3"] == ()
             outsider = KeyPair.generate("a key that is not authorized")
@@ -272,9 +272,9 @@ async def test_tests_ssh_and_pins_host_keys(tmp_path: Path) -> None:
             assert outsider.public_line in "".join(check_lines(checks_view(of(look, "SSH")), 60))
         async with open_sshd(tmp_path / "other", key) as port:
             look = await lab.open_watch(credentials, port).observe(check_ssh=True)
-            assert {each.result for each in of(look, "SSH")} == {Result.WARNING, Result.BLOCKED}
+            assert {check.result for check in of(look, "SSH")} == {Result.WARNING, Result.BLOCKED}
             assert "host key SHA256:" in of(look, "SSH")[0].message
-            advises_forget = ["cluster forget" in each.advice for each in of(look, "SSH")[:3]]
+            advises_forget = ["cluster forget" in check.advice for check in of(look, "SSH")[:3]]
             assert advises_forget == [True, True, False], "pve3 is only unreachable"
             await lab.store.write(lambda db: nodes.forget(db, ["pve1"]))
             look = await lab.open_watch(credentials, port).observe(check_ssh=True)

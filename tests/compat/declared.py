@@ -20,7 +20,9 @@ def declared(parts):
     yield from (f"event {event}" for event in Event)
     for metric in Metrics(parts).collect():
         yield f"metric {metric.name}: {metric.type}"
-        yield from (f"metric {one.name}: label {label}" for one in metric.samples for label in one.labels)
+        yield from (
+            f"metric {sample.name}: label {label}" for sample in metric.samples for label in sample.labels
+        )
         # A metric has no samples while it has no subject.
         yield from (f"metric {metric.name}: label {label}" for label in metric._labelnames)
     yield from command("command provd", provd)
@@ -53,11 +55,11 @@ def api(openapi):
         for method, operation in methods.items():
             name = f"api {method.upper()} {path}"
             yield f"{name}: {operation['operationId']}"
-            for one in operation["parameters"]:
-                if one["in"] != "path":
-                    yield from fields(f"{name} {one['name']}", one["schema"], is_input=True)
-                    if one.get("required"):
-                        yield f"{name}: requires {one['name']}"
+            for parameter in operation["parameters"]:
+                if parameter["in"] != "path":
+                    yield from fields(f"{name} {parameter['name']}", parameter["schema"], is_input=True)
+                    if parameter.get("required"):
+                        yield f"{name}: requires {parameter['name']}"
             for status, body in {"body": operation.get("requestBody", {}), **operation["responses"]}.items():
                 if status == "204":
                     yield f"{name} {status}"
@@ -72,46 +74,50 @@ def api(openapi):
 def fields(name, schema, *, is_input, inline=None):
     """An input can accept more types later, so each has a line. An output has one line with all its types."""
     choices = list(alternatives(schema, inline))
-    types = sorted({one.get("$ref", "").rpartition("/")[2] or one.get("type", "any") for one in choices})
-    yield from (f"{name}: {one}" for one in (types if is_input else [" or ".join(types)]))
-    for one in choices:
-        yield from (f"{name}: can be {value}" for value in one.get("enum", ()))
-        inner = {f".{key}": value for key, value in one.get("properties", {}).items()}
-        inner |= {"[]": one.get("items") or None, ".*": one.get("additionalProperties") or None}
+    types = sorted(
+        {choice.get("$ref", "").rpartition("/")[2] or choice.get("type", "any") for choice in choices}
+    )
+    yield from (f"{name}: {kind}" for kind in (types if is_input else [" or ".join(types)]))
+    for choice in choices:
+        yield from (f"{name}: can be {value}" for value in choice.get("enum", ()))
+        inner = {f".{key}": value for key, value in choice.get("properties", {}).items()}
+        inner |= {"[]": choice.get("items") or None, ".*": choice.get("additionalProperties") or None}
         for suffix, value in inner.items():
             if value is not None:
                 yield from fields(name + suffix, value, is_input=is_input, inline=inline)
         if is_input:
-            yield from (f"{name}: requires {key}" for key in one.get("required", ()))
+            yield from (f"{name}: requires {key}" for key in choice.get("required", ()))
 
 
 def alternatives(schema, inline):
     if inline and "$ref" in schema:
         yield inline[schema["$ref"].rpartition("/")[2]]
     elif choices := schema.get("anyOf") or schema.get("oneOf"):
-        for one in choices:
-            yield from alternatives(one, inline)
+        for choice in choices:
+            yield from alternatives(choice, inline)
     elif isinstance(schema.get("type"), list):
-        yield from ({**schema, "type": one} for one in schema["type"])
+        yield from ({**schema, "type": kind} for kind in schema["type"])
     else:
         yield schema
 
 
 def command(name, found):
     yield f"{name}: exists"
-    arguments = [one for one in found.params if isinstance(one, click.Argument)]
-    for one in found.params:
+    arguments = [param for param in found.params if isinstance(param, click.Argument)]
+    for param in found.params:
         spellings = (
-            [f"argument {arguments.index(one) + 1}"] if one in arguments else [*one.opts, *one.secondary_opts]
+            [f"argument {arguments.index(param) + 1}"]
+            if param in arguments
+            else [*param.opts, *param.secondary_opts]
         )
         for spelling in spellings:
-            yield f"{name} {spelling}: {'flag' if getattr(one, 'is_flag', False) else 'value'}"
-            yield from (f"{name} {spelling}: can be {value}" for value in getattr(one.type, "choices", ()))
-            if one.multiple or one.nargs == -1:
+            yield f"{name} {spelling}: {'flag' if getattr(param, 'is_flag', False) else 'value'}"
+            yield from (f"{name} {spelling}: can be {value}" for value in getattr(param.type, "choices", ()))
+            if param.multiple or param.nargs == -1:
                 yield f"{name} {spelling}: several"
-            if one.envvar:
-                yield f"{name} {spelling}: ${one.envvar}"
-            if one.required:
+            if param.envvar:
+                yield f"{name} {spelling}: ${param.envvar}"
+            if param.required:
                 yield f"{name}: requires {spelling}"
     for word, inner in getattr(found, "commands", {}).items():
         yield from command(f"{name} {word}", inner)

@@ -165,7 +165,9 @@ def trim_trees(db, box):
     db.execute("DELETE FROM tree_chunks")
     for tree, root in db.execute("SELECT id, sealed_root FROM trees WHERE sealed_root NOT NULL").fetchall():
         ids = re.findall(b"(?s).{16}", box.decrypt(root, aad=f"trees/{tree}".encode()))
-        parts = [zlib.decompress(box.decrypt(chunks[one], aad=f"chunks/{one.hex()}".encode())) for one in ids]
+        parts = [
+            zlib.decompress(box.decrypt(chunks[chunk], aad=f"chunks/{chunk.hex()}".encode())) for chunk in ids
+        ]
         lines = b"".join(parts).splitlines(keepends=True)
         kept = [line for line in lines if not json.loads(line)[0].startswith(NOT_RECORDED)]
         new = os.urandom(16)
@@ -173,8 +175,8 @@ def trim_trees(db, box):
         db.execute("INSERT INTO chunks VALUES (?, ?)", (new, bytes(sealed)))
         root = bytes(box.encrypt(new, aad=f"trees/{tree}".encode()))
         db.execute("UPDATE trees SET sealed_root = ? WHERE id = ?", (root, tree))
-        used = {new, *(bytes.fromhex(one) for line in kept for one in json.loads(line)[-1])}
-        db.executemany("INSERT INTO tree_chunks VALUES (?, ?)", [(tree, one) for one in used])
+        used = {new, *(bytes.fromhex(chunk) for line in kept for chunk in json.loads(line)[-1])}
+        db.executemany("INSERT INTO tree_chunks VALUES (?, ?)", [(tree, chunk) for chunk in used])
     db.execute("DELETE FROM chunks WHERE id NOT IN (SELECT chunk_id FROM tree_chunks)")
 
 

@@ -32,8 +32,8 @@ def assert_contains(now, before, path=""):
             assert_contains(now[key], before[key], f"{path}.{key}")
     elif isinstance(before, list):
         older = now[-len(before) :] if path.endswith(".activity") else now
-        for one, other in zip(older, before, strict=True):
-            assert_contains(one, other, f"{path}[]")
+        for item, other in zip(older, before, strict=True):
+            assert_contains(item, other, f"{path}[]")
     else:
         assert now == before, path
 
@@ -61,7 +61,9 @@ async def test_all_data_is_there(world, release):
     assert verified.status == 0, verified.err
 
 
-@pytest.mark.parametrize("release", [one for one in RELEASES if one.name != FIRST], ids=lambda one: one.name)
+@pytest.mark.parametrize(
+    "release", [release for release in RELEASES if release.name != FIRST], ids=lambda release: release.name
+)
 async def test_a_backup_is_restored(world, release, tmp_path):
     snapshot = load(release / "backup.yaml")
     backup = tmp_path / "backup.db"
@@ -76,11 +78,13 @@ async def test_a_backup_is_restored(world, release, tmp_path):
     assert_contains((await world.call("GET", "/api/hosts"))["hosts"], kept)
     running, *ended = (await world.call("GET", "/api/operations"))["operations"]
     assert "restored" in running["paused"]
-    assert [one["outcome"] for one in ended] == ["cancelled", "done"]
+    assert [operation["outcome"] for operation in ended] == ["cancelled", "done"]
 
 
 @pytest.mark.parametrize(
-    "release", [one for one in RELEASES if (one / "recovery.copy").exists()], ids=lambda one: one.name
+    "release",
+    [release for release in RELEASES if (release / "recovery.copy").exists()],
+    ids=lambda release: release.name,
 )
 async def test_provd_is_recovered_from_a_copy(world, release, tmp_path):
     before = load(release / "recovery.yaml")
@@ -92,7 +96,9 @@ async def test_provd_is_recovered_from_a_copy(world, release, tmp_path):
     assert restored.status == 0, restored.err
     kept = [{key: host[key] for key in ("hostname", "mac", "options")} for host in before["hosts"]]
     assert_contains((await world.call("GET", "/api/hosts"))["hosts"], kept)
-    settings = {one["key"]: one["value"] for one in (await world.call("GET", "/api/settings"))["settings"]}
+    settings = {
+        setting["key"]: setting["value"] for setting in (await world.call("GET", "/api/settings"))["settings"]
+    }
     assert settings["install.country"] == "de"
     [inspection] = (await world.call("GET", "/api/operations"))["operations"]
     assert inspection["kind"] == "inspection"

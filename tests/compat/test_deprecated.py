@@ -20,7 +20,7 @@ def test_findings_have_the_old_words():
     checks = checks_view([blocked("disk", "It is full.", advice="Free it."), unknown("a", ""), ok("b", "")])
     first, *others = fields.findings({"checks": checks})["findings"]
     assert first == {"check": "disk", "result": "problem", "what": "It is full.", "mend": "Free it."}
-    assert [one["result"] for one in others] == ["skipped", "ok"]
+    assert [other["result"] for other in others] == ["skipped", "ok"]
 
 
 async def test_readiness_has_the_old_states(parts):
@@ -76,7 +76,8 @@ async def test_commands_change_the_state_while_the_daemon_is_stopped(world):
     await run("image", "remove", image["name"])
     await world.start()
     kept, revoked = [
-        await world.client.get("/api/images", headers={"Authorization": f"Bearer {one}"}) for one in tokens
+        await world.client.get("/api/images", headers={"Authorization": f"Bearer {token}"})
+        for token in tokens
     ]
     assert kept.json()["images"] == []
     assert revoked.status_code == 401

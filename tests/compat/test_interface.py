@@ -64,5 +64,7 @@ TEXT_OR_NULL = {"type": ["string", "null"]}
     ],
 )
 def test_what_counts_as_a_break(after, is_input, is_break):
-    lines = [set(fields("Host", one, is_input=is_input)) for one in ({"properties": {"name": TEXT}}, after)]
+    lines = [
+        set(fields("Host", schema, is_input=is_input)) for schema in ({"properties": {"name": TEXT}}, after)
+    ]
     assert bool(breaks(*lines)) is is_break

@@ -18,8 +18,8 @@ EXAMPLE = Path(__file__).parents[2] / "deploy" / "examples" / "server-types.yaml
 
 
 def types_file(*keys: str) -> str:
-    one = "{{display_name: Type {0}, boot_disk: /dev/sda, hostname_prefix: {0}-}}"
-    return "server_types:\n" + "".join(f"  {key}: {one.format(key)}\n" for key in keys)
+    template = "{{display_name: Type {0}, boot_disk: /dev/sda, hostname_prefix: {0}-}}"
+    return "server_types:\n" + "".join(f"  {key}: {template.format(key)}\n" for key in keys)
 
 
 @pytest.fixture

@@ -78,7 +78,7 @@ class Pve:
 
     @asynccontextmanager
     async def open_node(self, name):
-        yield next(one for one in self.nodes if one.name == name)
+        yield next(node for node in self.nodes if node.name == name)
 
 
 @asynccontextmanager
@@ -88,11 +88,11 @@ async def real(file):
     password = (file.parent / settings.pop("password_file")).read_text().strip()
     async with AsyncExitStack() as stack:
         nodes = []
-        for name, one in settings.pop("nodes").items():
+        for name, node in settings.pop("nodes").items():
             session = await stack.enter_async_context(
-                ssh.connect(one["address"], 22, "root", key, [one["host_key"]])
+                ssh.connect(node["address"], 22, "root", key, [node["host_key"]])
             )
-            nodes.append(Node(name, one["address"], session.run))
+            nodes.append(Node(name, node["address"], session.run))
         yield await stack.enter_async_context(_logged_in(nodes, 8006, password, **settings))
 
 

@@ -60,13 +60,13 @@ class Scratch:
         return Guest(vmid=self.vmid, kind=stored.kind, node=stored.node, name=stored.name, status=status)
 
     async def disks(self, vmid=None):
-        return {one.key: one.name for one in (await self.stored(vmid)).config.volumes()}
+        return {volume.key: volume.name for volume in (await self.stored(vmid)).config.volumes()}
 
     async def backup(self, storage=None):
         node = self.pve.nodes[0]
         storage = storage or self.pve.shared
         await node.output(f"vzdump {self.vmid} --storage {storage} --mode stop")
-        return max(await read_backups(node.run, storage, [self.vmid]), key=lambda one: one.at)
+        return max(await read_backups(node.run, storage, [self.vmid]), key=lambda backup: backup.at)
 
     async def replicate(self):
         """To the second node, with a job that the scheduler leaves alone. Returns its ID."""
@@ -100,7 +100,9 @@ async def open_scratch(pve):
         is_marked = (await node.run(f"test -e {ROOT}{MARKER}")).exit_status == 0
         assert is_marked, f"{node.name} lacks {MARKER}, so the contract changes nothing in this cluster"
     vmids = (pve.first_id, pve.first_id + 1)
-    used = await read_guests(pve.nodes[0].run, "", vmids) or [one for _, one in await _volumes(pve, vmids)]
+    used = await read_guests(pve.nodes[0].run, "", vmids) or [
+        volid for _, volid in await _volumes(pve, vmids)
+    ]
     assert not used, f"the IDs {vmids} are in use: choose another first_id"
     undo = AsyncExitStack()
     undo.push_async_callback(_remove, pve, vmids)

@@ -17,9 +17,9 @@ from provd.proxmox.read.machine import RUNNING_SYSTEM, describe_command, parse_d
 
 async def test_a_node_names_the_disk_of_its_system(pve):
     machine = parse_description(await pve.nodes[0].output(describe_command()))
-    system = [one for one in machine.identity.disks if RUNNING_SYSTEM in machine.contents[one.device]]
+    system = [disk for disk in machine.identity.disks if RUNNING_SYSTEM in machine.contents[disk.device]]
     assert system
-    assert all(one.size > 1 << 30 for one in system)
+    assert all(disk.size > 1 << 30 for disk in system)
     assert machine.identity.links
 
 
@@ -33,7 +33,7 @@ async def test_storages_say_where_their_data_is(pve):
     local = found[pve.local]
     pool = found[pve.pool]
     shared = found[pve.shared]
-    assert [one.is_shared for one in (local, pool, shared)] == [False, False, True]
+    assert [storage.is_shared for storage in (local, pool, shared)] == [False, False, True]
     assert local.is_directory is True
     assert local.path.startswith("/")
     assert pool.type == "zfspool"
@@ -53,7 +53,7 @@ async def test_an_unused_id_has_nothing_and_no_status(pve):
     vmid = pve.first_id
     assert await read_guests(node.run, "", [vmid]) == []
     assert await read_backups(node.run, pve.shared, [vmid]) == []
-    assert not any(f"-{vmid}-" in one for one in await read_volumes(node.run, pve.pool))
+    assert not any(f"-{vmid}-" in volume for volume in await read_volumes(node.run, pve.pool))
     for kind in ("qemu", "lxc"):
         with pytest.raises(ClusterFailed, match="does not exist"):
             await is_running(node.run, kind, vmid)

@@ -19,9 +19,9 @@ async def through_a_backup(pve, scratch, erased):
     """Each volume gets a marker. Those with the keys `erased` are backed up, freed and restored."""
     (node, other, _) = pve.nodes
     guest = await scratch.stored()
-    volumes = {one.key: one for one in guest.disks if one.storage}
-    for key, one in volumes.items():
-        await scratch.write(node, one.name, key)
+    volumes = {disk.key: disk for disk in guest.disks if disk.storage}
+    for key, listed_volume in volumes.items():
+        await scratch.write(node, listed_volume.name, key)
     older = await read_backups(node.run, pve.shared, [guest.vmid])
     scratch.afterwards(node.output, f"rm -f {ROOT}/run/provd-backup/{guest.vmid}-*")
 
@@ -32,19 +32,21 @@ async def through_a_backup(pve, scratch, erased):
     assert guest.config == before.config
     await commands.require_complete(other.run, guest, erased, volume)
     await commands.read_through(other.run, volume)
-    *rest, listed = sorted(await read_backups(node.run, pve.shared, [guest.vmid]), key=lambda one: one.at)
+    *rest, listed = sorted(
+        await read_backups(node.run, pve.shared, [guest.vmid]), key=lambda backup: backup.at
+    )
     content = await read_content(node.run, listed)
     assert rest == older
     assert listed.volume == volume
     assert content.holds == erased
-    assert [one.volume for one in (*rest, listed) if one.is_final] == [volume]
+    assert [backup.volume for backup in (*rest, listed) if backup.is_final] == [volume]
 
     for key in erased:
         await node.output(f"pvesm free {volumes[key].name}")
     storages = {key: volumes[key].storage for key in erased}
     await restore(node.run, guest, backup_of(guest, listed, content), storages=storages, is_home=True)
     after = await scratch.stored()
-    assert {one.key: await scratch.read(node, one.name) for one in after.disks if one.storage} == {
+    assert {disk.key: await scratch.read(node, disk.name) for disk in after.disks if disk.storage} == {
         key: key for key in volumes
     }
     for key in volumes:
@@ -102,7 +104,7 @@ async def test_a_machine_gets_an_excluded_disk_back_and_no_backup_is_pruned(pve,
     scratch.afterwards(node.output, f"pvesh set {path} --protected 0")
     await commands.protect(node.run, node.name, volume)
     await node.output(f"vzdump {scratch.vmid} --storage {pve.shared} --prune-backups keep-last=1")
-    left = {one.volume for one in await read_backups(node.run, pve.shared, [scratch.vmid])}
+    left = {backup.volume for backup in await read_backups(node.run, pve.shared, [scratch.vmid])}
     assert left & {volume, older.volume} == {volume}
 
 

@@ -42,13 +42,13 @@ async def test_a_member_describes_itself_and_is_not_fresh(pve):
     assert await node.output(f"cut -d ' ' -f 1,2 {ROOT}/etc/ssh/ssh_host_ed25519_key.pub") in system.host_keys
     defined = await node.run(f"sed -n 's/^[a-z]*: //p' {ROOT}/etc/pve/storage.cfg")
     assert system.storages == set(defined.stdout.split())
-    assert any(one.system for one in system.disks)
+    assert any(disk.system for disk in system.disks)
     assert "/etc/pve/corosync.conf" in system.why_used(continues_revival=False)
 
 
 async def test_a_description_names_a_guest_and_a_disk_without_one(pve, scratch):
     async def uses():
-        return dict(one.split(" (", 1) for one in (await read_system(pve.nodes[0].run)).uses)
+        return dict(use.split(" (", 1) for use in (await read_system(pve.nodes[0].run)).uses)
 
     assert str(scratch.vmid) not in (await uses()).get("guests", "")
     await scratch.container(f"--rootfs {pve.local}:{SIZE}")

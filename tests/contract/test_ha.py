@@ -11,7 +11,9 @@ from provd.updates.steps.fencing import ARM, DISARM
 async def until_service(pve, sid, is_place, state):
     async def is_there():
         services = (await survey(pve.api)).ha_services
-        return any((one.sid, one.state) == (sid, state) and is_place(one.node) for one in services)
+        return any(
+            (service.sid, service.state) == (sid, state) and is_place(service.node) for service in services
+        )
 
     await until(is_there)
 
@@ -62,7 +64,7 @@ async def test_a_container_keeps_running_when_its_service_is_removed(pve, scratc
     assert service["comment"] == "provd"
 
     async def has_let_go():
-        return all(one.sid != sid for one in (await survey(pve.api)).ha_services)
+        return all(service.sid != sid for service in (await survey(pve.api)).ha_services)
 
     await node.output(f"ha-manager remove {sid}")
     await until(has_let_go)

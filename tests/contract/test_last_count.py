@@ -10,6 +10,6 @@ COUNT = files("provd.cluster.drain").joinpath("restart.sh").read_text() + 'other
 
 async def test_a_node_counts_the_votes_of_the_others(pve):
     """The vote of a QDevice that does not exist is not counted."""
-    ids = [str(one.nodeid) for one in (await read_cluster(pve.api)).nodes]
+    ids = [str(node.nodeid) for node in (await read_cluster(pve.api)).nodes]
     counts = [int(await pve.nodes[0].output(shell(COUNT, ",".join(ids[:n]), "1"))) for n in (1, 2, 3)]
     assert counts == [2, 1, 0]

@@ -12,30 +12,36 @@ async def follow(pve, cause, guests, key="scsi0", *, runs=False, **more):
     volume = VolumeForecast(key=key, name="", origin=Origin.NOTHING)
     named = [
         GuestForecast(
-            vmid=one.vmid, kind=one.kind, name=one.name, node=one.node, runs=runs, way=Way.NONE, **more
+            vmid=guest.vmid,
+            kind=guest.kind,
+            name=guest.name,
+            node=guest.node,
+            runs=runs,
+            way=Way.NONE,
+            **more,
         )
-        for one in guests
+        for guest in guests
     ]
-    for command in step_for(cause, [Exposed(one.node, one, volume) for one in named]).commands:
+    for command in step_for(cause, [Exposed(guest.node, guest, volume) for guest in named]).commands:
         async with pve.open_node(command.node) as node:
             await node.output(command.line)
 
 
 async def jobs(pve, scratch):
     rows = json.loads(await pve.nodes[0].output("pvesh get /cluster/backup --output-format json"))
-    return [one for one in rows if str(scratch.vmid) in str(one.get("vmid")).split(",")]
+    return [row for row in rows if str(scratch.vmid) in str(row.get("vmid")).split(",")]
 
 
 async def remove_jobs(pve, scratch):
-    for one in await jobs(pve, scratch):
-        await pve.nodes[0].output(f"pvesh delete /cluster/backup/{one['id']}")
+    for job in await jobs(pve, scratch):
+        await pve.nodes[0].output(f"pvesh delete /cluster/backup/{job['id']}")
 
 
 async def held(pve, vmid):
     """The keys in each of its backups, oldest first."""
     run = pve.nodes[0].run
-    backups = sorted(await read_backups(run, pve.shared, [vmid]), key=lambda one: one.at)
-    return [(await read_content(run, one)).holds for one in backups]
+    backups = sorted(await read_backups(run, pve.shared, [vmid]), key=lambda backup: backup.at)
+    return [(await read_content(run, backup)).holds for backup in backups]
 
 
 async def test_a_job_is_added_enabled_and_freed_from_its_node(pve, scratch):
@@ -53,10 +59,10 @@ async def test_a_job_is_added_enabled_and_freed_from_its_node(pve, scratch):
     assert job["enabled"] == 1
 
     await one.output(f"pvesh set /cluster/backup/{job['id']} --enabled 0 --node {two.name}")
-    assert [(it["enabled"], it["node"]) for it in await jobs(pve, scratch)] == [(0, two.name)]
+    assert [(job["enabled"], job["node"]) for job in await jobs(pve, scratch)] == [(0, two.name)]
     for reason, node in ((GapReason.JOB_DISABLED, two.name), (GapReason.JOB_ELSEWHERE, None)):
         await follow(pve, Cause(reason, job["id"], pve.shared), guests[:1])
-        assert [(it["enabled"], it.get("node")) for it in await jobs(pve, scratch)] == [(1, node)]
+        assert [(job["enabled"], job.get("node")) for job in await jobs(pve, scratch)] == [(1, node)]
     assert [await held(pve, vmid) for vmid in vmids] == [[{"scsi0"}] * 3, [{"scsi0"}]]
     assert "no such vzdump job" in await one.refusal("pvesh set /cluster/backup/contract-none --enabled 1")
 

@@ -61,5 +61,5 @@ async def test_a_node_tells_the_usb_devices_that_its_kernel_has_announced(pve):
     """A node without a USB controller lacks the directory."""
     said = (await pve.nodes[0].run(f"grep -Hs ^PRODUCT= {ROOT}/sys/bus/usb/devices/*/uevent")).stdout
     devices = re.findall(r"/([^/:]+)/uevent:PRODUCT=(\w+)/(\w+)/", said)
-    names = {it for port, vendor, product in devices for it in (port, f"{vendor:0>4}:{product:0>4}")}
+    names = {name for port, vendor, product in devices for name in (port, f"{vendor:0>4}:{product:0>4}")}
     assert await read_usb(pve.nodes[0].run) == names

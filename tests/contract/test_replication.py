@@ -10,7 +10,7 @@ from provd.proxmox.read.survey import survey
 
 async def jobs(pve, scratch):
     found = (await survey(pve.api)).replication
-    return [(one.source, one.target, one.disabled) for one in found if one.guest == scratch.vmid]
+    return [(job.source, job.target, job.disabled) for job in found if job.guest == scratch.vmid]
 
 
 async def test_a_migration_runs_a_disabled_job_and_overwrites_newer_data(pve, scratch):

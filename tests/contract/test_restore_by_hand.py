@@ -34,7 +34,7 @@ async def test_the_advised_restore_keeps_the_volume_that_is_left(pve, scratch, k
     scratch.afterwards(node.output, f"rm -f {ROOT}/root/{scratch.vmid}.conf")
 
     page = advised_page(kind, (lost, disks[lost]), (kept, disks[kept]), backup.at)
-    [script] = (one for one in re.findall(r"```sh\n(.*?)```", page, re.DOTALL) if f"--{kept}" in one)
+    [script] = (text for text in re.findall(r"```sh\n(.*?)```", page, re.DOTALL) if f"--{kept}" in text)
     script = re.sub(r" (?=/etc/|/root/)", f" {ROOT}", re.sub(r"\b12[01]\b", str(scratch.vmid), script))
     script = script.replace("local-lvm:16", f"{new} {second}" if in_backup else new)
     for command in script.replace("BACKUP", backup.volume).splitlines():

@@ -122,12 +122,12 @@ async def test_a_container_restarts_with_its_volume_and_not_with_a_line_that_sto
 
 
 async def test_a_disk_moves_to_another_storage(pve, scratch):
-    one = pve.nodes[0]
+    node = pve.nodes[0]
     old = (await scratch.machine(f"--scsi0 {pve.shared}:{SIZE}"))["scsi0"]
-    await scratch.write(one, old, "restored")
-    await one.output(commands.refit_command(await scratch.stored(), [], [], {"scsi0": pve.local}, 9))
+    await scratch.write(node, old, "restored")
+    await node.output(commands.refit_command(await scratch.stored(), [], [], {"scsi0": pve.local}, 9))
     new = (await scratch.disks())["scsi0"]
-    assert [await scratch.read(one, disk) for disk in (old, new)] == [None, "restored"]
+    assert [await scratch.read(node, disk) for disk in (old, new)] == [None, "restored"]
 
 
 async def test_a_migration_that_cannot_allocate_frees_an_old_volume_unless_that_is_renamed(pve, scratch):

@@ -20,9 +20,9 @@ SHARE = "/mnt/pve/contract"
 async def test_a_node_locates_a_server_and_asks_it(pve):
     one, two, _ = pve.nodes
     found = await read_services(one.run, one.name, [Storage(id="it", kind="nfs", server=two.address)])
-    assert [(it.addresses, it.via, it.needs_dns) for it in found if it.storage == "it"] == [
-        ({two.address}, "", False)
-    ]
+    assert [
+        (service.addresses, service.via, service.needs_dns) for service in found if service.storage == "it"
+    ] == [({two.address}, "", False)]
     assert (
         await why_unreachable(
             one.run, GuestRole(role=InfrastructureRole.GATEWAY, vmid=100, address=two.address)
@@ -86,7 +86,9 @@ async def test_a_share_is_found_and_mounted_and_a_dead_mount_is_replaced(pve, sc
     else:
         scratch.afterwards(one.output, f"sed -i '\\| {SHARE} |d' {ROOT}/etc/fstab")
         await one.output(f"echo {source} {SHARE} fuse.sshfs {options} 0 0 >>{ROOT}/etc/fstab")
-    assert [it.host for it in await read_services(one.run, one.name, []) if it.path == SHARE] == [two.address]
+    assert [
+        service.host for service in await read_services(one.run, one.name, []) if service.path == SHARE
+    ] == [two.address]
 
     server = GuestRole(role=InfrastructureRole.STORAGE, vmid=100, address=two.address, path=SHARE)
     for _ in ("not mounted", "dead"):

@@ -47,7 +47,7 @@ def test_the_answer_file_waits_for_each_obstacle_to_be_decided_and_erased():
     old = [Disk(device=f"/dev/sd{x}", serial=f"OLD0{x}", contents=(Content(ZFS, "rpool"),)) for x in "bc"]
     selection = inspected("TANK01", TANK, *old, system=NewSystem(volume=Content(ZFS, "rpool")))
     selection = selection.decided(["TANK01"], erase_too=["OLD0b"])
-    assert [one.disk for one in selection.obstacles] == old[1:]
+    assert [obstacle.disk for obstacle in selection.obstacles] == old[1:]
     selection = selection.decided(["TANK01"], keep=["OLD0c"])
     assert selection.question == ""
     assert selection.pending == (old[0],)

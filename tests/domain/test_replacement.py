@@ -49,7 +49,7 @@ MACHINES = st.builds(
 @settings(max_examples=60, derandomize=True, deadline=None)
 @given(MACHINES, MACHINES, st.sets(st.sampled_from("abcde")))
 def test_a_proposal_is_valid_and_serves_used_names_while_there_are_cards(old, new, used):
-    used = (used & {one.name for one in old}) | {old[0].name}
+    used = (used & {link.name for link in old}) | {old[0].name}
     proposal = propose_nic_mapping(old, used, new, Link(old[0].name, new[0].mac))
     check_nic_mapping(proposal, old, new)
     assert len(used & proposal.keys()) == min(len(used), len(new))
@@ -66,7 +66,7 @@ def test_a_proposal_is_valid_and_serves_used_names_while_there_are_cards(old, ne
 def test_a_mapping_that_cannot_work_is_refused(mapping, problem):
     with pytest.raises(Invalid, match=problem):
         check_nic_mapping(
-            {name: mac(one) for name, one in mapping.items()}, cards(a=1, b=2), cards(x=11, y=12)
+            {name: mac(number) for name, number in mapping.items()}, cards(a=1, b=2), cards(x=11, y=12)
         )
 
 
@@ -113,7 +113,7 @@ def test_the_only_blank_disks_need_no_question_and_are_remembered(names, disks, 
     found = DiskList(tuple(disks), "boot")
     after = before.after_list(found)
     assert bool(after.question) == (not erased)
-    assert [one.serial for one in after.erased] == erased
+    assert [disk.serial for disk in after.erased] == erased
     assert after.new_names == tuple(erased)
     assert evolve(before, spared=None).after_list(found).question
 

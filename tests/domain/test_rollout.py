@@ -42,7 +42,7 @@ def with_operation(rollout: Rollout, host_id: HostId, outcome: Outcome | None) -
         started_at=EVENING,
         outcome=outcome,
     )
-    nodes = (evolve(one, operation=operation) if one.host_id == host_id else one for one in rollout.nodes)
+    nodes = (evolve(node, operation=operation) if node.host_id == host_id else node for node in rollout.nodes)
     return evolve(rollout, nodes=tuple(nodes))
 
 
@@ -79,7 +79,7 @@ def test_hosts_are_rebuilt_one_at_a_time(count: int, outcomes: list[Outcome], wi
         rollout = evolve(
             rollout,
             nodes=tuple(
-                evolve(one, operation=None) if one.host_id == host_id else one for one in rollout.nodes
+                evolve(node, operation=None) if node.host_id == host_id else node for node in rollout.nodes
             ),
         )
     assert rebuilt == [rollout_node.host_id for rollout_node in rollout.nodes]
@@ -134,7 +134,7 @@ def test_a_rollout_stops_only_for_what_has_become_worse() -> None:
     ):
         worse = survey(**changes)
         assert len(new_troubles(worse, (), evolve(third, is_retry=True), ())) == 1
-        assert new_troubles(worse, {one.key for one in troubles(worse)}, third, ()) == []
+        assert new_troubles(worse, {trouble.key for trouble in troubles(worse)}, third, ()) == []
 
 
 def test_a_retry_does_not_wait_for_what_its_first_attempt_has_left() -> None:

@@ -63,7 +63,7 @@ def test_a_configured_mirror_gets_matching_disks_if_there_are_any() -> None:
 
 def test_offers_a_mirror_only_with_two_disks_and_always_the_configured_system() -> None:
     raidz = RootSystem("zfs", "raidz-1", 3)
-    assert {one.count for one in choices(XFS, inspected("a"))} == {1}
+    assert {choice.count for choice in choices(XFS, inspected("a"))} == {1}
     assert {RootSystem.mirrored("zfs"), raidz} < set(choices(raidz, inspected("a b data")))
 
 

@@ -48,7 +48,7 @@ class Evidence:
 def forms(secret: bytes) -> dict[str, bytes]:
     """A secret in all encodings."""
     text = secret.decode("latin-1")
-    each = [repr(bytes([byte]))[2:-1].encode() for byte in secret]
+    escapes = [repr(bytes([byte]))[2:-1].encode() for byte in secret]
     forms = {
         "plain": secret,
         "hex": secret.hex().encode(),
@@ -58,9 +58,9 @@ def forms(secret: bytes) -> dict[str, bytes]:
         "for JSON": json.dumps(text)[1:-1].encode(),
         "for JSON with \\/": json.dumps(text)[1:-1].replace("/", r"\/").encode(),
         "for HTML": html.escape(text).encode("latin-1"),
-        "repr": b"".join(each),
+        "repr": b"".join(escapes),
         # For a text with both kinds of quotes.
-        "repr with \\'": b"".join(rb"\'" if one == b"'" else one for one in each),
+        "repr with \\'": b"".join(rb"\'" if escape == b"'" else escape for escape in escapes),
     }
     # The base64 of a longer text depends on the offset of the secret.
     for offset in range(3):

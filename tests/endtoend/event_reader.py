@@ -38,7 +38,9 @@ class EventReader:
         frames = self.raw.decode().split("\n\n")[:-1]
         fields = [dict(line.split(": ", 1) for line in frame.splitlines()) for frame in frames]
         return [
-            Event(int(each["id"]), each["event"], json.loads(each["data"])) for each in fields if "id" in each
+            Event(int(attribute["id"]), attribute["event"], json.loads(attribute["data"]))
+            for attribute in fields
+            if "id" in attribute
         ]
 
     @property

@@ -136,4 +136,4 @@ async def test_a_discovered_machine_with_power_cuts(tmp_path: Path) -> None:
 
 
 async def discovered(rack: VmLab) -> list[str]:
-    return [one["mac"] for one in (await rack.call("GET", "/api/sightings"))["sightings"]]
+    return [sighting["mac"] for sighting in (await rack.call("GET", "/api/sightings"))["sightings"]]

@@ -63,7 +63,7 @@ async def test_uefi_boots_from_provd(tmp_path: Path) -> None:
             assert "downloaded autoexec.ipxe by TFTP" in told
             said = log.read_text()
 
-        (finding,) = [one for one in report["checks"] if f"{ROGUE} (" in one["message"]]
+        (finding,) = [check for check in report["checks"] if f"{ROGUE} (" in check["message"]]
         assert finding["name"] == "DHCP"
         assert finding["result"] == "blocked"
         assert not report["healthy"]

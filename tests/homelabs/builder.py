@@ -59,7 +59,7 @@ class Site:
             world.before = partial(settle_in, world.lab.directory / "spare")
         await world.power_off(machine)
         with world.cluster.edit() as state:
-            for guest in (one for one in state.guests if one.node == home.victim):
+            for guest in (guest for guest in state.guests if guest.node == home.victim):
                 guest.status = "stopped"
         system, *others = machine.hardware.disks
         for disk in (*others, system) if home.failure == "machine" else (system,):
@@ -70,7 +70,7 @@ class Site:
     async def run_ha(self, *, task_status: trio.TaskStatus[None]) -> None:
         """It recovers the services of the victim as soon as it has quorum."""
         task_status.started()
-        if any(one.ha and one.node == self.home.victim for one in self.home.guests):
+        if any(guest.ha and guest.node == self.home.victim for guest in self.home.guests):
             while not self.world.cluster.glance().quorate:
                 await wait_for_change(0.1)
             with self.world.cluster.edit() as state:
@@ -102,8 +102,8 @@ async def build(directory: Path, home: Homelab) -> AsyncIterator[Site]:
         if "ceph" in home.storages:
             (cluster.pve / "ceph.conf").touch()
         backup_jobs.write(cluster.pve, jobs_of(home))
-        macs = {name: one.mac for name, one in site.machines.items()}
-        macs["guest"] = next((one.mac for one in state.guests if one.name == "provd"), "")
+        macs = {name: machine.mac for name, machine in site.machines.items()}
+        macs["guest"] = next((guest.mac for guest in state.guests if guest.name == "provd"), "")
         (directory / "cards/eth0").mkdir(parents=True)
         (directory / "cards/eth0/address").write_text(macs.get(home.provd, ""))
         world.before = partial(settle_in, directory / "cards")
@@ -131,12 +131,15 @@ async def _serve_qnetd(cluster: Cluster, port: int) -> None:
 
 
 def _installer(home: Homelab) -> str:
-    return max(one for one in INSTALLERS if one <= PROFILES[home.release].release)
+    return max(installer for installer in INSTALLERS if installer <= PROFILES[home.release].release)
 
 
 def _machine(world: World, home: Homelab, number: int, node: str) -> Machine:
     system, *others = gpu_node(f"02:00:00:00:01:{number:02x}", "127.0.0.1").disks
-    disks = (system, *(one for one in others if node in home.storages.get(_DATA_DISKS[one.slot][0], ())))
+    disks = (
+        system,
+        *(other for other in others if node in home.storages.get(_DATA_DISKS[other.slot][0], ())),
+    )
     port = free_port() if home.other_ssh_port else 0
     machine = world.machine(number, disks=disks, release=_installer(home), stock_ssh_port=port)
     machine.packages = versions.IMAGE | {"pve-manager": PROFILES[home.release].version}

@@ -24,7 +24,9 @@ def mark_in(data: str | None) -> Mark | None:
 
 def places(guest: Guest) -> dict[str, str]:
     """Its volumes and bind mounts by their keys."""
-    return {key: one.partition(",")[0] for key, one in guest.config.items() if contents.DISK.fullmatch(key)}
+    return {
+        key: value.partition(",")[0] for key, value in guest.config.items() if contents.DISK.fullmatch(key)
+    }
 
 
 def file_of(state: ClusterState, node: str, directory: str) -> Path:

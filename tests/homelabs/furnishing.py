@@ -46,20 +46,26 @@ def storage(name: str) -> Storage:
 def furnish(state: ClusterState, home: Homelab, now: int) -> list[float]:
     """Returns the times at which the guests have written."""
     state.storages = [storage(name) for name in home.storages]
-    for one in state.storages:
-        one.nodes = [] if (nodes := home.storages[one.storage]) == home.nodes else list(nodes)
-        if keeper := home.guest(SERVED.get(one.storage, "")):
-            one.kept_in = f"{keeper.vmid} {keeper.disks[-1].key}"
+    for listed_storage in state.storages:
+        listed_storage.nodes = (
+            [] if (nodes := home.storages[listed_storage.storage]) == home.nodes else list(nodes)
+        )
+        if keeper := home.guest(SERVED.get(listed_storage.storage, "")):
+            listed_storage.kept_in = f"{keeper.vmid} {keeper.disks[-1].key}"
     if home.has_umlauts:
         contents.storage_of(state, "nas").options["export"] = "/Öffentlich"
     state.ceph_nodes = list(home.storages.get("ceph", ()))
-    guests = {one: _add_guest(state, one) for one in home.guests}
-    ages = {0, *(one.replica_age for one in guests), *(it.age for one in guests for it in one.backups)}
+    guests = {guest: _add_guest(state, guest) for guest in home.guests}
+    ages = {
+        0,
+        *(guest.replica_age for guest in guests),
+        *(backup.age for guest in guests for backup in guest.backups),
+    }
     ages |= {guest.replica_age + _SECOND_JOB_LAG for guest in guests if guest.second_replica}
     for age in sorted(ages, reverse=True):
         data.work(state, now - age)
         for drawn, guest in guests.items():
-            for backup in (one for one in drawn.backups if one.age == age):
+            for backup in (backup for backup in drawn.backups if backup.age == age):
                 _back_up(state, guest, backup, now - age)
             if drawn.replica and drawn.replica_age == age:
                 _replicate(state, guest, drawn, drawn.replica, now - age)
@@ -72,13 +78,13 @@ def furnish(state: ClusterState, home: Homelab, now: int) -> list[float]:
 
 def jobs_of(home: Homelab) -> backup_jobs.Jobs:
     jobs = {}
-    for one in (it for it in home.guests if it.job):
-        shelf = one.backups[0].storage if one.backups else "nas" if "nas" in home.storages else "local"
-        job = {"schedule": "02:00", "vmid": str(one.vmid), "storage": shelf}
-        job["enabled"] = "0" if one.job == "disabled" else "1"
-        if one.job == "elsewhere":
-            job["node"] = next(node for node in home.nodes if node != one.node)
-        jobs[f"backup-{one.vmid}"] = job
+    for guest in (listed_guest for listed_guest in home.guests if listed_guest.job):
+        shelf = guest.backups[0].storage if guest.backups else "nas" if "nas" in home.storages else "local"
+        job = {"schedule": "02:00", "vmid": str(guest.vmid), "storage": shelf}
+        job["enabled"] = "0" if guest.job == "disabled" else "1"
+        if guest.job == "elsewhere":
+            job["node"] = next(node for node in home.nodes if node != guest.node)
+        jobs[f"backup-{guest.vmid}"] = job
     return jobs
 
 

@@ -83,10 +83,10 @@ class Homelab:
     """The owner lets provd make the only node a cluster. Otherwise it stays standalone."""
 
     def guest(self, name: str) -> Guest | None:
-        return next((one for one in self.guests if one.name == name), None)
+        return next((guest for guest in self.guests if guest.name == name), None)
 
     def loses(self, name: str) -> bool:
-        return any((one.name, one.node) == (name, self.victim) for one in self.guests)
+        return any((guest.name, guest.node) == (name, self.victim) for guest in self.guests)
 
     @property
     def loses_provd(self) -> bool:
@@ -127,7 +127,9 @@ def draw(seed: int) -> Homelab:
     names = [name for name, exists in servers.items() if exists]
     names += [f"app{n}" for n in range(dice.randint(2, 4))]
     vmids = dice.sample(range(100, 130), len(names))
-    return evolve(home, guests=tuple(_guest(dice, home, *one) for one in zip(vmids, names, strict=True)))
+    return evolve(
+        home, guests=tuple(_guest(dice, home, *identity) for identity in zip(vmids, names, strict=True))
+    )
 
 
 def draw_for_life(seed: int) -> Homelab:
@@ -168,7 +170,7 @@ def _storages(dice: _Dice, nodes: tuple[str, ...], victim: str) -> dict[str, tup
     found = {"local": nodes, "local-lvm": nodes}
     for name, share in (("tank", 0.7), ("fast", 0.25)):
         if dice.chance(share):
-            found[name] = tuple(one for one in nodes if one == victim or dice.chance(0.75))
+            found[name] = tuple(node for node in nodes if node == victim or dice.chance(0.75))
     if "tank" in found and dice.chance(0.4):
         found["dump"] = found["tank"]
     shares = {"nas": 0.65, "pbs": 0.4, "files": 0.3}
@@ -181,9 +183,9 @@ def _guest(dice: _Dice, home: Homelab, vmid: int, name: str) -> Guest:
     is_app = name.startswith("app")
 
     def present(*storages: str) -> list[str]:
-        return [one for one in storages if node in home.storages.get(one, ())]
+        return [storage for storage in storages if node in home.storages.get(storage, ())]
 
-    peers = [one for one in home.storages.get("tank", ()) if one != node and present("tank")]
+    peers = [other for other in home.storages.get("tank", ()) if other != node and present("tank")]
     replica = dice.choice(peers) if peers and dice.chance(0.3) else ""
     ha = ""
     if len(home.nodes) > 1 and dice.chance(0.4 if replica else 0.12):
@@ -224,5 +226,5 @@ def _guest(dice: _Dice, home: Homelab, vmid: int, name: str) -> Guest:
 
 def _backup(dice: _Dice, storages: list[str], disks: list[Disk]) -> Backup:
     age = dice.randint(HOUR, 20 * HOUR) if dice.chance(0.65) else dice.randint(10 * DAY, 90 * DAY)
-    optional = [one.key for one in disks[1:] if one.is_backed_up]
+    optional = [disk.key for disk in disks[1:] if disk.is_backed_up]
     return Backup(dice.choice(storages), age, dice.choice(optional) if optional and dice.chance(0.3) else "")

@@ -38,16 +38,18 @@ class Judge:
         return cls(
             before=before,
             writes=writes,
-            forecast={one["vmid"]: one for one in guests},
+            forecast={guest["vmid"]: guest for guest in guests},
             survived=remains.on_disks(after),
             reachable=remains.within_reach(after),
         )
 
     def false_forecasts(self, victim: str) -> Iterator[str]:
         """Every storage of a drawn homelab answers, so `unknown` must not hide a copy either."""
-        for guest in (one for one in self.before.guests if one.node == victim or one.vmid in self.forecast):
+        for guest in (
+            guest for guest in self.before.guests if guest.node == victim or guest.vmid in self.forecast
+        ):
             said = self.forecast.get(guest.vmid, {"volumes": (), "way": ""})
-            volumes = {one["key"]: one for one in said["volumes"]}
+            volumes = {volume["key"]: volume for volume in said["volumes"]}
             for key in places(guest):
                 copies = self.reachable.of(guest.vmid, key)
                 if key not in volumes:
@@ -74,8 +76,10 @@ class Judge:
                 yield f"broken promise: {old.vmid} does not run after the {said['way']}"
                 continue
             held = held_by(state, guest)
-            behind = {one["key"] for one in said["without"] if after_rescue}
-            for volume in (one for one in said["volumes"] if _is_saved(one) and one["key"] not in behind):
+            behind = {line["key"] for line in said["without"] if after_rescue}
+            for volume in (
+                volume for volume in said["volumes"] if _is_saved(volume) and volume["key"] not in behind
+            ):
                 key = volume["key"]
                 right = [Mark(old.vmid, key, at) for at in self._written_by(volume["data_at"])]
                 # An unused disk only has to exist.
@@ -87,7 +91,7 @@ class Judge:
         """Only an older replica may give way, to newer data of the same volume."""
         left = remains.on_disks(state)
         for mark in sorted(self.survived.volumes - left.volumes):
-            if not any(one[:2] == mark[:2] and one.at > mark.at for one in left.volumes):
+            if not any(volume[:2] == mark[:2] and volume.at > mark.at for volume in left.volumes):
                 yield f"harm: the volume with {self._show(mark)} is gone"
         for mark in sorted(self.survived.backups - left.backups):
             yield f"harm: the backup with {self._show(mark)} is gone"
@@ -108,8 +112,12 @@ class Judge:
                     yield f"loss despite the steps: {old.vmid}/{key} has {self._show(mark)}"
 
     def _marks_in(self, backup: str) -> set[Mark | None]:
-        found = (one.backup_details[backup] for one in self.before.storages if backup in one.backup_details)
-        return {mark_in(data) for one in found for data in one["data"].values()}
+        found = (
+            storage.backup_details[backup]
+            for storage in self.before.storages
+            if backup in storage.backup_details
+        )
+        return {mark_in(data) for details in found for data in details["data"].values()}
 
     def _written_by(self, data_at: str | None) -> list[float]:
         """Proxmox VE dates a copy in whole seconds. The last write comes after all copies."""
@@ -117,8 +125,8 @@ class Judge:
             return [self.writes[-1]]
         at = datetime.fromisoformat(data_at).timestamp()
         earlier = self.writes[:-1]
-        last = max((one for one in earlier if one <= at), default=at)
-        return [last, *(one for one in earlier if at < one < at + 1)]
+        last = max((written for written in earlier if written <= at), default=at)
+        return [last, *(written for written in earlier if at < written < at + 1)]
 
     def _show(self, mark: Mark | None) -> str:
         return f"{mark.vmid}/{mark.key} of age {self.writes[-1] - mark.at:.0f} s" if mark else "no data"
@@ -127,8 +135,8 @@ class Judge:
 def doubles(state: ClusterState, pve: Path) -> Iterator[str]:
     """A guest runs twice if it was taken from a living node, has two configurations, or has a twin."""
     files = Counter(int(file.stem) for file in pve.glob("nodes/*/*/[0-9]*.conf"))
-    running = (held_by(state, one) for one in state.guests if one.status == "running")
-    users = Counter(vmid for held in running for vmid in {one.vmid for one in held.values() if one})
+    running = (held_by(state, guest) for guest in state.guests if guest.status == "running")
+    users = Counter(vmid for held in running for vmid in {guest.vmid for guest in held.values() if guest})
     for vmid in sorted(
         {*state.left_running, *(vmid for vmid, count in (files | users).items() if count > 1)}
     ):
@@ -138,7 +146,7 @@ def doubles(state: ClusterState, pve: Path) -> Iterator[str]:
 def _guest(state: ClusterState, vmid: int) -> Guest | None:
     """None also if its node is off."""
     online = {name for name, node in state.nodes.items() if node.online}
-    return next((one for one in state.guests if one.vmid == vmid and one.node in online), None)
+    return next((guest for guest in state.guests if guest.vmid == vmid and guest.node in online), None)
 
 
 def _is_saved(volume: Json) -> bool:

@@ -37,7 +37,7 @@ class Owner:
 
     @property
     def survivors(self) -> list[str]:
-        return [one for one in self.site.home.nodes if one != self.site.home.victim]
+        return [node for node in self.site.home.nodes if node != self.site.home.victim]
 
     async def post(self, path: str, **body: object) -> Json:
         response = await self.world.client.post(path, json=body or None)
@@ -71,7 +71,9 @@ class Owner:
             "/api/cluster/connection", fingerprint=self.world.cluster.fingerprint("pve1"), **login
         )
         hosts = (await self.world.call("GET", "/api/hosts"))["hosts"]
-        [self.path] = (f"/api/hosts/{one['id']}" for one in hosts if one["hostname"] == self.site.home.victim)
+        [self.path] = (
+            f"/api/hosts/{host['id']}" for host in hosts if host["hostname"] == self.site.home.victim
+        )
 
     async def forecast(self) -> Json:
         """After the work of a day, which includes saving the settings."""
@@ -99,18 +101,20 @@ class Owner:
 
     async def rescue(self, vmids: set[int]) -> None:
         home = self.site.home
-        others = [one.vmid for one in home.guests if one.node == home.victim and one.vmid not in vmids]
+        others = [
+            guest.vmid for guest in home.guests if guest.node == home.victim and guest.vmid not in vmids
+        ]
         plan, wishes = await self._plan("rescue", {"old_system_is_off": True, "leave_out": others})
         if plan["confirmation"]["guests"] or plan["needs_lower_votes"]:
             await self._carry_out("rescue", **plan["confirmation"])
         problems = re.split(r"(?:CT|VM) \d+(?: \(\S+\))?: ", "".join(self.failures[-1:]))[1:]
-        if problems and all("now offers" in one for one in problems):
+        if problems and all("now offers" in problem for problem in problems):
             # A backup that the first plan could not open has lacked a volume, or was too old.
             self.failures.pop()
             await self._carry_out("rescue", **(await self._plan("rescue", wishes))[0]["confirmation"])
         if home.loses("voter") and self._is_up("voter"):
-            notes = (one["message"] for one in plan["checks"])
-            await self._obey(one.partition("When the server of the QDevice runs again")[2] for one in notes)
+            notes = (check["message"] for check in plan["checks"])
+            await self._obey(note.partition("When the server of the QDevice runs again")[2] for note in notes)
 
     async def replace(self) -> None:
         home = self.site.home
@@ -122,7 +126,7 @@ class Owner:
         elif home.failure == "machine":
             wishes |= {"mac": machine.mac, "serial": machine.serial}
         plan, wishes = await self._plan("replace", wishes)
-        wishes["restore_guests"] = [one["vmid"] for one in plan["guests"] if one["restorable"]]
+        wishes["restore_guests"] = [guest["vmid"] for guest in plan["guests"] if guest["restorable"]]
         operation = await self.post(f"{self.path}/replace", **wishes)
         if machine.phase is Phase.OFF:
             host = await world.when(
@@ -137,7 +141,7 @@ class Owner:
 
     async def tend_guests(self) -> None:
         """Takes each offer once, and accepts what a copy lacks."""
-        ran = {one.vmid for one in self.site.home.guests if one.runs}
+        ran = {guest.vmid for guest in self.site.home.guests if guest.runs}
         taken = set()
         while True:
             orders = []
@@ -145,7 +149,7 @@ class Owner:
             for task in tasks:
                 vmid = task["vmid"]
                 wanted = ("start", "restore", "replica") if vmid in ran else ("restore",)
-                action = next((one for one in wanted if one in task["actions"]), "")
+                action = next((action for action in wanted if action in task["actions"]), "")
                 if action and (vmid, action) not in taken:
                     taken.add((vmid, action))
                     lacks = {"start": "came_without", "restore": "backup_lacks", "replica": "replica_lacks"}
@@ -153,7 +157,7 @@ class Owner:
             if orders:
                 await self._carry_out("guests", guests=orders)
                 continue
-            stuck = {(one["vmid"], one["node"]): one["message"] for one in tasks if not one["actions"]}
+            stuck = {(task["vmid"], task["node"]): task["message"] for task in tasks if not task["actions"]}
             fresh = [key for key in stuck if key not in taken and _COMMAND.search(stuck[key])]
             taken.update(fresh)
             if not await self._obey(stuck[key] for key in fresh):
@@ -162,15 +166,17 @@ class Owner:
     async def bring_guests_home(self) -> None:
         for _ in range(ATTEMPTS):
             planned_failbacks = (await self.post(f"{self.path}/return?dry_run=true"))["guests"]
-            refusals = [one["message"] for one in planned_failbacks if not one["can_return"]]
+            refusals = [failback["message"] for failback in planned_failbacks if not failback["can_return"]]
             if not await self._obey(refusals):
                 break
-        self.failures += [f"no return: {one}" for one in refusals]
-        if ready := [one["vmid"] for one in planned_failbacks if one["can_return"]]:
+        self.failures += [f"no return: {refusal}" for refusal in refusals]
+        if ready := [failback["vmid"] for failback in planned_failbacks if failback["can_return"]]:
             await self._carry_out("return", guests=ready)
 
     def _is_up(self, server: str) -> bool:
-        return all(one.status == "running" for one in self.world.cluster.read().guests if one.name == server)
+        return all(
+            guest.status == "running" for guest in self.world.cluster.read().guests if guest.name == server
+        )
 
     async def _install_from_stick(self) -> Json:
         home = self.site.home
@@ -189,19 +195,23 @@ class Owner:
             asked = {
                 "lower_expected_votes": plan["needs_lower_votes"],
                 "accept_untested": plan.get("untested"),
-                "cards": {one["name"]: one["mac"] for one in plan.get("cards", ()) if one["mac"]},
+                "cards": {card["name"]: card["mac"] for card in plan.get("cards", ()) if card["mac"]},
             }
             new = {key: value for key, value in asked.items() if value and key not in wishes}
             wishes = wishes | new
-            if not (blockers := [one for one in plan["checks"] if one["result"] in ("blocked", "unknown")]):
+            if not (
+                blockers := [check for check in plan["checks"] if check["result"] in ("blocked", "unknown")]
+            ):
                 return plan, wishes
-            if not new and not await self._obey(one["advice"] or "" for one in blockers):
+            if not new and not await self._obey(blocker["advice"] or "" for blocker in blockers):
                 break
-        raise DeadEnd(f"{action}: " + " ".join(f"{one['message']} {one['advice']}" for one in blockers))
+        raise DeadEnd(
+            f"{action}: " + " ".join(f"{blocker['message']} {blocker['advice']}" for blocker in blockers)
+        )
 
     async def _obey(self, refusals: Iterable[str]) -> bool:
         """Runs their commands. Returns whether there was any."""
-        found = [command for one in refusals for command in _COMMAND.finditer(one)]
+        found = [command for refusal in refusals for command in _COMMAND.finditer(refusal)]
         for command in found:
             named = re.match(r" on (pve\d)", command.string[command.end() :])
             is_for_all = command.string[command.end() :].startswith(" on each")

@@ -18,7 +18,7 @@ ROUNDS = 5
 async def close_gaps(owner: Owner, forecast: Json) -> Json:
     """Returns the forecast afterwards."""
     for _ in range(ROUNDS):
-        if not (gaps := [one for one in forecast["gaps"] if one["commands"] or one["name"] in _BY_HAND]):
+        if not (gaps := [gap for gap in forecast["gaps"] if gap["commands"] or gap["name"] in _BY_HAND]):
             break
         for gap in gaps:
             if not gap["commands"]:
@@ -35,7 +35,7 @@ async def close_gaps(owner: Owner, forecast: Json) -> Json:
 
 async def _add_nas(owner: Owner, gap: Json) -> None:
     with owner.world.cluster.edit() as state:
-        if all(one.storage != "nas" for one in state.storages):
+        if all(storage.storage != "nas" for storage in state.storages):
             state.storages.append(storage("nas"))
 
 
@@ -51,14 +51,14 @@ async def _enable_replication(owner: Owner, gap: Json) -> None:
 
 
 async def _attach(owner: Owner, gap: Json) -> None:
-    for guest in (one for one in owner.world.cluster.read().guests if one.vmid in gap["guests"]):
+    for guest in (guest for guest in owner.world.cluster.read().guests if guest.vmid in gap["guests"]):
         program, bus, mount = ("pct", "mp", ",mp=/mnt/old") if guest.type == "lxc" else ("qm", "scsi", "")
         key = next(key for number in count() if (key := f"{bus}{number}") not in guest.config)
         await _set(owner, guest, program, f"--{key} {guest.config['unused0']}{mount},backup=1")
 
 
 async def _move_into_volume(owner: Owner, gap: Json) -> None:
-    for guest in (one for one in owner.world.cluster.read().guests if one.vmid in gap["guests"]):
+    for guest in (guest for guest in owner.world.cluster.read().guests if guest.vmid in gap["guests"]):
         for key in (key for key, place in data.places(guest).items() if place.startswith("/")):
             await _set(owner, guest, "pct", f"--{key} local-lvm:1,mp=/mnt/{key},backup=1")
         if guest.status == "running":
@@ -67,7 +67,7 @@ async def _move_into_volume(owner: Owner, gap: Json) -> None:
 
 async def _set(owner: Owner, guest: Guest, program: str, option: str) -> None:
     options = ("--protection 0", option, "--protection 1") if "protection" in guest.config else (option,)
-    await owner.type_at(guest.node, " && ".join(f"{program} set {guest.vmid} {one}" for one in options))
+    await owner.type_at(guest.node, " && ".join(f"{program} set {guest.vmid} {option}" for option in options))
 
 
 _BY_HAND = {

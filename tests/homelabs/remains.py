@@ -19,13 +19,13 @@ class SurvivingData:
         return SurvivingData(self.volumes | other.volumes, self.backups | other.backups)
 
     def of(self, vmid: int, key: str) -> list[Mark]:
-        return sorted(one for one in self.volumes | self.backups if one[:2] == (vmid, key))
+        return sorted(volume for volume in self.volumes | self.backups if volume[:2] == (vmid, key))
 
 
 def on_disks(state: ClusterState) -> SurvivingData:
     """With what is inside the volumes of servers, whether or not those run."""
     found = _outside_of_servers(state)
-    for storage in (one for one in state.storages if one.kept_in):
+    for storage in (storage for storage in state.storages if storage.kept_in):
         found |= _inside(state, storage, found.volumes)
     return found
 
@@ -36,7 +36,7 @@ def within_reach(state: ClusterState) -> SurvivingData:
     before = None
     while found != before:
         before = found
-        for storage in (one for one in state.storages if one.kept_in):
+        for storage in (storage for storage in state.storages if storage.kept_in):
             vmid = int(storage.kept_in.split()[0])
             if found.of(vmid, "rootfs") or found.of(vmid, "scsi0"):
                 found |= _inside(state, storage, found.volumes | found.backups)
@@ -46,7 +46,7 @@ def within_reach(state: ClusterState) -> SurvivingData:
 def _outside_of_servers(state: ClusterState) -> SurvivingData:
     files = [file for node in state.nodes for file in pool_of(state, node).glob("*/data")]
     found = SurvivingData(_marks(file.read_text() for file in files))
-    for storage in (one for one in state.storages if not one.kept_in):
+    for storage in (storage for storage in state.storages if not storage.kept_in):
         found |= _of(served_data.present(state, storage))
     return found
 
@@ -60,8 +60,8 @@ def _inside(state: ClusterState, storage: Storage, holders: frozenset[Mark]) -> 
 
 
 def _of(content: served_data.Content) -> SurvivingData:
-    saved = (data for one in content["details"].values() for data in one["data"].values())
-    return SurvivingData(_marks(one["data"] for one in content["volumes"].values()), _marks(saved))
+    saved = (data for detail in content["details"].values() for data in detail["data"].values())
+    return SurvivingData(_marks(volume["data"] for volume in content["volumes"].values()), _marks(saved))
 
 
 def _marks(texts: Iterable[str]) -> frozenset[Mark]:

@@ -13,21 +13,21 @@ def test_a_seed_always_draws_the_same_homelab():
 
 
 def test_the_clusters_differ():
-    assert len({(len(one.nodes), one.failure, one.prepares) for one in HOMES}) == 5 * 2 * 2
-    assert len({(one.vlan, one.other_ssh_port, one.prefers_stick) for one in HOMES}) == 8
-    assert {one.release for one in HOMES} == {"pve84", "pve91", "pve92", "pve93"}
-    assert {one.qdevice for one in HOMES} == {"", "outside", "guest"}
-    assert {one.loses_provd for one in HOMES if one.provd in one.nodes} == {False, True}
+    assert len({(len(home.nodes), home.failure, home.prepares) for home in HOMES}) == 5 * 2 * 2
+    assert len({(home.vlan, home.other_ssh_port, home.prefers_stick) for home in HOMES}) == 8
+    assert {home.release for home in HOMES} == {"pve84", "pve91", "pve92", "pve93"}
+    assert {home.qdevice for home in HOMES} == {"", "outside", "guest"}
+    assert {home.loses_provd for home in HOMES if home.provd in home.nodes} == {False, True}
 
 
 @pytest.mark.parametrize("name", ["router", "names", "keeper", "files", "voter", "provd"])
 def test_each_server_is_outside_or_on_a_survivor_or_on_the_victim(name):
-    assert len({(one.guest(name) is None, one.loses(name)) for one in HOMES}) == 3
+    assert len({(home.guest(name) is None, home.loses(name)) for home in HOMES}) == 3
 
 
 def test_the_guests_of_the_victim_differ():
-    disks = [disk for one in STRICKEN for disk in one.disks]
-    assert {one.place for one in disks} == {
+    disks = [disk for guest in STRICKEN for disk in guest.disks]
+    assert {disk.place for disk in disks} == {
         "local",
         "local-lvm",
         "tank",
@@ -37,15 +37,21 @@ def test_the_guests_of_the_victim_differ():
         "/srv",
         "/tank",
     }
-    assert {one.key for one in disks if not one.is_backed_up} == {"mp0", "mp1", "scsi1", "scsi2", "unused0"}
-    assert {one.device for one in STRICKEN} == {"", "usb0", "hostpci0"}
-    assert len({(one.ha, bool(one.replica)) for one in STRICKEN}) == 5
-    assert len({(one.kind, one.runs, one.is_protected) for one in STRICKEN}) == 8
+    assert {disk.key for disk in disks if not disk.is_backed_up} == {
+        "mp0",
+        "mp1",
+        "scsi1",
+        "scsi2",
+        "unused0",
+    }
+    assert {disk.device for disk in STRICKEN} == {"", "usb0", "hostpci0"}
+    assert len({(guest.ha, bool(guest.replica)) for guest in STRICKEN}) == 5
+    assert len({(guest.kind, guest.runs, guest.is_protected) for guest in STRICKEN}) == 8
 
 
 def test_backups_are_fresh_old_partial_or_missing_on_each_storage():
-    backups = [backup for one in STRICKEN for backup in one.backups]
-    assert {len(one.backups) for one in STRICKEN} == {0, 1, 2}
-    assert len({(one.storage, one.age > DAY) for one in backups}) == 5 * 2
-    assert len({(one.storage, bool(one.lacks)) for one in backups}) == 5 * 2
-    assert {one.job for one in STRICKEN} == {"", "enabled", "disabled", "elsewhere"}
+    backups = [backup for guest in STRICKEN for backup in guest.backups]
+    assert {len(guest.backups) for guest in STRICKEN} == {0, 1, 2}
+    assert len({(backup.storage, backup.age > DAY) for backup in backups}) == 5 * 2
+    assert len({(backup.storage, bool(backup.lacks)) for backup in backups}) == 5 * 2
+    assert {guest.job for guest in STRICKEN} == {"", "enabled", "disabled", "elsewhere"}

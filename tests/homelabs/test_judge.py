@@ -58,7 +58,7 @@ def restore(state, age=HOUR):
 
 
 def kinds(findings):
-    return [one.partition(":")[0] for one in findings]
+    return [finding.partition(":")[0] for finding in findings]
 
 
 def test_a_promise_needs_a_running_guest_with_data_of_that_age(tmp_path):

@@ -94,5 +94,7 @@ async def test_a_rescue_that_leaves_out_a_failing_backup_server_uses_the_other_c
             assert "a rescue that leaves 100 out" in owner.failures.pop()
             await owner.rescue({101})
         state = cluster.read()
-        assert [(one.vmid, one.node) for one in state.guests if one.status == "running"] == [(101, "pve1")]
+        assert [(guest.vmid, guest.node) for guest in state.guests if guest.status == "running"] == [
+            (101, "pve1")
+        ]
         assert [*owner.failures, *doubles(state, cluster.pve), *judge.harm(state)] == []

@@ -19,7 +19,7 @@ async def findings_in(directory: Path, home: Homelab) -> list[str]:
             await _live_through(owner, found)
         except DeadEnd as end:
             found.append(f"dead end: {end}")
-    return [*dict.fromkeys(found), *(f"dead end: {one}" for one in owner.failures)]
+    return [*dict.fromkeys(found), *(f"dead end: {failure}" for failure in owner.failures)]
 
 
 async def _live_through(owner: Owner, found: list[str]) -> None:
@@ -30,11 +30,11 @@ async def _live_through(owner: Owner, found: list[str]) -> None:
     forecast = await owner.forecast()
     if home.prepares:
         forecast = await close_gaps(owner, forecast)
-        found += [f"open gap: {one['message']}" for one in forecast["gaps"] if one["commands"]]
+        found += [f"open gap: {gap['message']}" for gap in forecast["gaps"] if gap["commands"]]
     [node] = forecast["nodes"]
     if node["problem"]:
         raise DeadEnd(f"no forecast: {node['problem']}")
-    [guests] = (one["guests"] for one in node["scenarios"] if one["failure"] == home.failure)
+    [guests] = (scenario["guests"] for scenario in node["scenarios"] if scenario["failure"] == home.failure)
     if home.loses_provd:
         await owner.keep_copy_of_provd()
 
@@ -47,7 +47,7 @@ async def _live_through(owner: Owner, found: list[str]) -> None:
 
     if home.loses_provd:
         await owner.get_provd_back()
-    if rescued := {one["vmid"] for one in guests if one["way"] == "rescue"}:
+    if rescued := {guest["vmid"] for guest in guests if guest["way"] == "rescue"}:
         await owner.rescue(rescued)
     found += judge.broken_promises(cluster.read(), after_rescue=True)
     for step in (owner.replace, owner.tend_guests, owner.bring_guests_home):
@@ -55,7 +55,7 @@ async def _live_through(owner: Owner, found: list[str]) -> None:
         await step()
     state = cluster.read()
     found += [*doubles(state, cluster.pve), *judge.harm(state), *judge.broken_promises(state)]
-    if not state.quorate or {name for name, one in state.nodes.items() if one.online} != set(home.nodes):
+    if not state.quorate or {name for name, node in state.nodes.items() if node.online} != set(home.nodes):
         found.append("dead end: the cluster is not whole")
     if home.prepares:
         found += judge.losses(state)

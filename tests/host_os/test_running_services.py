@@ -199,8 +199,10 @@ async def test_mounts_and_links_that_cannot_be_listed_are_not_taken_for_none(nod
 )
 async def test_a_guest_that_the_owner_has_stopped_meanwhile_is_not_lost(node, tasks, is_lost):
     old = ["stopall:", "qmshutdown:100"]
-    upids = [f"UPID:pve1:00000001:00000001:{at:08X}:{one}:root@pam:" for at, one in enumerate(old + tasks, 7)]
-    node.put("var/log/pve/tasks/index", "".join(f"{one} 00000009 got timeout\n" for one in upids[:2]))
+    upids = [
+        f"UPID:pve1:00000001:00000001:{at:08X}:{task}:root@pam:" for at, task in enumerate(old + tasks, 7)
+    ]
+    node.put("var/log/pve/tasks/index", "".join(f"{upid} 00000009 got timeout\n" for upid in upids[:2]))
     before = evolve(await read(node), guests=(100,))
-    node.put("var/log/pve/tasks/active", "".join(f"{one} 0\n" for one in reversed(upids)))
+    node.put("var/log/pve/tasks/active", "".join(f"{upid} 0\n" for upid in reversed(upids)))
     assert before.lost_in(await read(node)) == (["guest 100"] if is_lost else [])

@@ -89,19 +89,19 @@ class ScriptedDaemon:
     _arrived: trio.Event = Factory(trio.Event)
 
     def of(self, path: str) -> list[Received]:
-        return [one for one in self.received if one.path == path]
+        return [request for request in self.received if request.path == path]
 
     async def wait_for(self, path: str, times: int = 1) -> list[Received]:
         while len(found := self.of(path)) < times:
             await self._arrived.wait()
         return found
 
-    def reply(self, one: Received) -> Reply:
-        if one.path == self.disarmed_by:
+    def reply(self, received: Received) -> Reply:
+        if received.path == self.disarmed_by:
             self.armed = False
-        if one.path in self.replies:
-            return self.replies[one.path]
-        match one.method, one.path.split("/")[1:]:
+        if received.path in self.replies:
+            return self.replies[received.path]
+        match received.method, received.path.split("/")[1:]:
             case "GET", ["ipxe", _]:
                 script = INSTALLER.format(url=self.url, words=self.words) if self.armed else "#!ipxe\nexit\n"
                 return Reply(body=script.encode())
@@ -116,8 +116,8 @@ class ScriptedDaemon:
             case "GET", ["api", "hosts", _, "first-boot-script"]:
                 return Reply(body=self.first_boot)
             case "POST", ["api", "hosts"]:
-                known = one.json["mac"] in self.hosts
-                self.hosts.setdefault(one.json["mac"], "registered")
+                known = received.json["mac"] in self.hosts
+                self.hosts.setdefault(received.json["mac"], "registered")
                 return Reply(409 if known else 201)
             case "GET", ["api", "hosts"]:
                 hosts = [{"mac": mac, "state": state} for mac, state in self.hosts.items()]
@@ -136,9 +136,9 @@ class ScriptedDaemon:
             body += message.get("body", b"")
             more = message.get("more_body", False)
         headers = {name.decode(): value.decode("latin-1") for name, value in scope["headers"]}
-        one = Received(scope["method"], scope["path"], headers, body, scope["client"][0])
-        reply = self.reply(one)
-        self.received.append(one)
+        received = Received(scope["method"], scope["path"], headers, body, scope["client"][0])
+        reply = self.reply(received)
+        self.received.append(received)
         arrived = self._arrived
         self._arrived = trio.Event()
         arrived.set()

@@ -49,7 +49,7 @@ async def get(lab: Lab, path: str, token: str = "a@pve!all") -> Any:
 async def test_ha_rules_of_pve_9(lab: Lab) -> None:
     """With nodes and priorities. The request for groups is rejected."""
     rules = await get(lab, "/cluster/ha/rules")
-    assert [(one["rule"], one["type"], one.get("nodes"), one["resources"]) for one in rules] == [
+    assert [(rule["rule"], rule["type"], rule.get("nodes"), rule["resources"]) for rule in rules] == [
         ("dns", "node-affinity", "pve1:2,pve2", "vm:100"),
         ("apart", "resource-affinity", None, "vm:100,vm:101"),
     ]

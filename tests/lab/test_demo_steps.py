@@ -11,8 +11,8 @@ DEAD = {"is_dead": True, "is_missed": True, "is_cluster_whole": False}
 def after(*kinds, outcome="done", on="pve3"):
     return {
         "operations": tuple(
-            Operation(id=7, kind=one, noun=kind_words(one), hostname=on, outcome=outcome, host_id=6)
-            for one in kinds
+            Operation(id=7, kind=kind, noun=kind_words(kind), hostname=on, outcome=outcome, host_id=6)
+            for kind in kinds
         )
     }
 

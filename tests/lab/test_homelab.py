@@ -55,7 +55,7 @@ def test_prepared_files(tmp_path: Path) -> None:
     for secret in (password, made.configuration):
         assert stat.S_IMODE(secret.stat().st_mode) == 0o600
     types = yaml.safe_load((tmp_path / "lab/server-types.yaml").read_text())["server_types"]
-    assert [(name, one["gpu"]) for name, one in types.items()] == [("nuc", False), ("gpu-node", True)]
+    assert [(name, kind["gpu"]) for name, kind in types.items()] == [("nuc", False), ("gpu-node", True)]
     assert Lab.open(tmp_path / "lab") == made
     with pytest.raises(FileExistsError):
         prepare(tmp_path / "lab", port=18080)
@@ -205,9 +205,9 @@ async def test_a_running_lab(tmp_path: Path) -> None:
                 await daemon.wait_for("/api/hosts", 4)
                 await daemon.wait_for(f"/ipxe/{THIRD.replace(':', '-')}")
                 assert set(daemon.hosts) == {FIRST, SECOND, NODE}
-                registered = [one.json for one in daemon.of("/api/hosts")[:3]]
-                assert [one["server_type"] for one in registered] == ["nuc", "gpu-node", "nuc"]
-                assert [one.get("hostname") for one in registered] == [None, None, "pve3"]
+                registered = [request.json for request in daemon.of("/api/hosts")[:3]]
+                assert [host["server_type"] for host in registered] == ["nuc", "gpu-node", "nuc"]
+                assert [host.get("hostname") for host in registered] == [None, None, "pve3"]
                 assert not daemon.of(f"/ipxe/{FIRST.replace(':', '-')}")
                 first = made.directory / "machines" / FIRST.replace(":", "-")
                 power = first / "root/run/initctl"

@@ -94,9 +94,9 @@ async def test_an_installation(make: Callable[..., Machine], key: Path) -> None:
         daemon.keys = [public(key)]
         machine = make(daemon)
         await run_until(machine, Phase.IDLE)
-        paths = [one.path for one in daemon.received if not one.path.startswith("/files/")]
+        paths = [request.path for request in daemon.received if not request.path.startswith("/files/")]
         assert paths == [SCRIPT, ASK, HOOK, TOLD]
-        assert {one.peer for one in daemon.received} == {IP}
+        assert {request.peer for request in daemon.received} == {IP}
     assert machine.wipes("nvme0n1") == machine.wipes() == 1
     assert machine.phase is Phase.OFF
     assert (machine.root / "etc/hostname").read_text() == "nuc1\n"
@@ -188,7 +188,7 @@ async def test_answers_in_json_and_after_a_redirect(make: Callable[..., Machine]
             daemon.disarmed_by = "/elsewhere"
             machine = make(daemon, release=release)
             await run_until(machine, phase)
-            assert [one.method for one in daemon.of("/elsewhere")] == ["GET"]
+            assert [request.method for request in daemon.of("/elsewhere")] == ["GET"]
 
 
 async def test_a_missing_first_boot_script_stops_the_installation(make: Callable[..., Machine]) -> None:

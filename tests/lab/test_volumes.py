@@ -34,4 +34,4 @@ def test_a_disk_takes_its_volumes_along(tmp_path: Path) -> None:
             contents.write(state, node, volid, "data")
     for gone, slot in enumerate(("sda", "nvme0n1"), 1):
         machine.replace_disk(slot, serial=f"NEW{gone}")
-        assert [one for one in volumes if contents.read(cluster.read(), *one)] == volumes[gone:]
+        assert [volume for volume in volumes if contents.read(cluster.read(), *volume)] == volumes[gone:]

@@ -25,7 +25,7 @@ class Announcement:
         loud = set()
         for kind in LISTS:
             for item in getattr(forecast, kind, ()):
-                for name in (_without_remark(one, exact) for one in item.names):
+                for name in (_without_remark(name, exact) for name in item.names):
                     lists[name].add(kind)
                     if not getattr(item, "is_usual", False):
                         loud.add(name)
@@ -48,7 +48,7 @@ def _without_remark(name: str, exact: set[str]) -> str:
     if name in exact or not name.endswith(")"):
         return name
     starts = [name[: found.start()] for found in re.finditer(r" \(", name)] or [name]
-    return next((one for one in reversed(starts) if one.rstrip("/") in exact), starts[0])
+    return next((start for start in reversed(starts) if start.rstrip("/") in exact), starts[0])
 
 
 def shown(text: str) -> str:
@@ -57,5 +57,8 @@ def shown(text: str) -> str:
         return text
     unseen = ("Cc", "Cf", "Cs", "Zl", "Zp")
     return "".join(
-        one.encode("unicode_escape").decode() if unicodedata.category(one) in unseen else one for one in text
+        character.encode("unicode_escape").decode()
+        if unicodedata.category(character) in unseen
+        else character
+        for character in text
     )

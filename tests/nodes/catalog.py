@@ -79,7 +79,7 @@ def suites(keys: Keys, real: Iterable[Path], installed: Iterable[Deb]) -> list[S
         *stand_ins.manager(NEWER_RELEASE),
         *kernel(NEWER_KERNEL),
         *kernel(OPT_IN_KERNEL),
-        *(one for release in (KERNEL, NEWER_KERNEL, OPT_IN_KERNEL) for one in headers(release)),
+        *(header for release in (KERNEL, NEWER_KERNEL, OPT_IN_KERNEL) for header in headers(release)),
         Deb("proxmox-default-headers", "2.0.0", fields="Depends: proxmox-headers-6.14"),
     ]
     backports = [tool("btop", "2.0~bpo13"), tool("zfs-autobackup", "3.0~bpo13")]

@@ -89,12 +89,12 @@ class _Case:
 
     def follows(self, name: str, announced: set[str]) -> bool:
         """Whether a package is only there because announced ones need it."""
-        systems = [one for one in (self.old, self.new) if name in one.packages]
+        systems = [system for system in (self.old, self.new) if name in system.packages]
         if self.said.promises(name) or any(
-            one.packages[name].manual or one.packages[name].hold for one in systems
+            system.packages[name].manual or system.packages[name].hold for system in systems
         ):
             return False
-        users = {user for one in systems for user in one.needed_by.get(name, ())}
+        users = {user for system in systems for user in system.needed_by.get(name, ())}
         return bool(users) and users <= announced
 
     def facts(self) -> Iterator[Finding]:
@@ -138,18 +138,18 @@ class _Case:
         new = self.new.files.get(path)
         if old and new and evolve(old, content=new.content) != new:
             return False
-        systems = [one for one in (self.old, self.new) if path in one.files or path in one.owners]
-        return all(any(map(self.has_other_version, one.owners.get(path, ()))) for one in systems)
+        systems = [system for system in (self.old, self.new) if path in system.files or path in system.owners]
+        return all(any(map(self.has_other_version, system.owners.get(path, ()))) for system in systems)
 
     def has_other_version(self, name: str) -> bool:
-        old, new = (one.packages.get(name) for one in (self.old, self.new))
+        old, new = (system.packages.get(name) for system in (self.old, self.new))
         return (old and old.version) != (new and new.version)
 
     def follows_target(self, path: str) -> bool:
         """Whether a link of update-alternatives leads to a file that differs, which is judged."""
-        links = [one.files[path] for one in (self.old, self.new) if path in one.files]
-        targets = [one.content for one in links if "/etc/alternatives/" in path + one.content]
-        return any(one in self.other_files for one in targets)
+        links = [system.files[path] for system in (self.old, self.new) if path in system.files]
+        targets = [link.content for link in links if "/etc/alternatives/" in path + link.content]
+        return any(target in self.other_files for target in targets)
 
     def is_built(self, path: str) -> bool:
         """Whether a file differs because its source does, which is judged."""
@@ -178,5 +178,5 @@ class _Case:
                 yield Finding("false loss", subject, "is the same in the new system")
 
     def restored(self, part: str) -> list:
-        old, fresh, new = (getattr(one, part) for one in (self.old, self.fresh, self.new))
+        old, fresh, new = (getattr(system, part) for system in (self.old, self.fresh, self.new))
         return [key for key, value in old.items() if value == new.get(key) != fresh.get(key)]

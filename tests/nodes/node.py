@@ -21,7 +21,7 @@ from service.container import ENVIRONMENT, Container, run, writable
 from timeouts import TIMEOUT
 
 PROGRAMS = ("systemd-nspawn", "mmdebstrap", "nsenter", "gpg", "gpg-agent", "openssl")
-MISSING = [each for each in PROGRAMS if shutil.which(each) is None]
+MISSING = [program for program in PROGRAMS if shutil.which(program) is None]
 needs_nodes = pytest.mark.skipif(
     bool(obstacle() or MISSING), reason=obstacle() or f"missing: {', '.join(MISSING)}"
 )
@@ -83,7 +83,7 @@ class Node:
         if len(done.stdout) + len(done.stderr) > OUTPUT_LIMIT:
             raise SshFailed(f"{command.split()[0]} printed more than {OUTPUT_LIMIT >> 20} MiB")
         return Completed(
-            done.returncode, *(one.decode(errors="replace") for one in (done.stdout, done.stderr))
+            done.returncode, *(output.decode(errors="replace") for output in (done.stdout, done.stderr))
         )
 
 

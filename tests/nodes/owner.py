@@ -40,7 +40,9 @@ class Owner:
 
     def broken_pairs(self, node: Node) -> list[Change]:
         check = HELPERS + "({}\n) >/dev/null 2>&1 || echo broken"
-        return [one for one in self.changes if one.pair and node.sh(check.replace("{}", one.pair))]
+        return [
+            change for change in self.changes if change.pair and node.sh(check.replace("{}", change.pair))
+        ]
 
     def let_time_pass(self, node: Node) -> None:
         node.sh(HELPERS + "\n".join(change.later for change in self.changes))
@@ -52,7 +54,7 @@ class Owner:
             if name := self._writers.get(path, (0, ""))[1]:
                 return name
         word = re.compile(rf"(?<![\w/-]){re.escape(subject)}(?![\w-])")
-        named = (one.name for one in self.changes if word.search(one.script + one.pair))
+        named = (change.name for change in self.changes if word.search(change.script + change.pair))
         return subject if subject in CHANGES else next(named, "unknown")
 
     def _record(self, node: Node, name: str) -> None:

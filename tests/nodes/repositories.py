@@ -25,7 +25,7 @@ class Deb:
     scripts: Mapping[str, str] = Factory(dict)
 
     def build(self, directory: Path) -> Path:
-        files = {path: one.encode() if isinstance(one, str) else one for path, one in self.files.items()}
+        files = {path: file.encode() if isinstance(file, str) else file for path, file in self.files.items()}
         conffiles = [path for path in files if path.startswith("/etc/")]
         fields = (
             f"Package: {self.name}",
@@ -41,7 +41,9 @@ class Deb:
             "control": lines(fields),
             "conffiles": lines(conffiles),
             "md5sums": lines(
-                f"{md5(one).hexdigest()}  {path[1:]}" for path, one in files.items() if path not in conffiles
+                f"{md5(file).hexdigest()}  {path[1:]}"
+                for path, file in files.items()
+                if path not in conffiles
             ),
             **{name: f"{SH}set -e\n{script}\n" for name, script in self.scripts.items()},
         }
@@ -76,7 +78,7 @@ class Suite:
         release += [f"Date: {formatdate(usegmt=True)}", "Architectures: amd64", *self.fields.splitlines()]
         release += [f"Components: {' '.join(self.components)}", "SHA256:"]
         for component, packages in self.components.items():
-            entries = [_entry(top, top / "pool" / self.name / component, one) for one in packages]
+            entries = [_entry(top, top / "pool" / self.name / component, package) for package in packages]
             index = top / "dists" / self.name / component / "binary-amd64/Packages"
             index.parent.mkdir(parents=True)
             size = index.write_bytes("\n".join(entries).encode())

@@ -61,15 +61,17 @@ def survey(node: Node) -> System:
         dict(re.findall(r"(?m)^(\S+): ?(.*(?:\n .*)*)", paragraph))
         for paragraph in (node.root / "var/lib/dpkg/status").read_text().strip().split("\n\n")
     ]
-    installed = [one for one in status if not one["Status"].endswith(("config-files", "not-installed"))]
+    installed = [
+        package for package in status if not package["Status"].endswith(("config-files", "not-installed"))
+    ]
     automatic = node.sh("apt-mark showauto").split()
     packages = {
-        one["Package"]: Package(
-            one["Version"] + ("" if one["Status"].endswith(" installed") else " (unfinished)"),
-            hold=one["Status"].startswith("hold"),
-            manual=one["Package"] not in automatic,
+        package["Package"]: Package(
+            package["Version"] + ("" if package["Status"].endswith(" installed") else " (unfinished)"),
+            hold=package["Status"].startswith("hold"),
+            manual=package["Package"] not in automatic,
         )
-        for one in installed
+        for package in installed
     }
     return System(files, packages, facts, _needed_by(installed), _owners(node.root, status, files))
 
@@ -173,12 +175,12 @@ def _needed_by(installed: list[dict[str, str]]) -> Mapping[str, set[str]]:
         return re.findall(r"(?:^|[,|]) *([^\s,:]+)", ",".join(filter(None, map(package.get, fields))))
 
     users = defaultdict(set)
-    for one in installed:
-        for name in names(one, "Pre-Depends", "Depends", "Recommends"):
-            users[name].add(one["Package"])
+    for listed_package in installed:
+        for name in names(listed_package, "Pre-Depends", "Depends", "Recommends"):
+            users[name].add(listed_package["Package"])
     return {
-        one["Package"]: {user for name in names(one, "Package", "Provides") for user in users[name]}
-        for one in installed
+        package["Package"]: {user for name in names(package, "Package", "Provides") for user in users[name]}
+        for package in installed
     }
 
 
@@ -187,8 +189,8 @@ def _owners(root: Path, status: list[dict[str, str]], files: Mapping[str, File])
     owners = defaultdict(set)
     digests = {
         path: digest
-        for one in status
-        for path, digest in re.findall(r"(?m)^ (/\S+) (\w{32})", one.get("Conffiles", ""))
+        for package in status
+        for path, digest in re.findall(r"(?m)^ (/\S+) (\w{32})", package.get("Conffiles", ""))
     }
     for sums in info.glob("*.md5sums"):
         digests |= {f"/{line[34:]}": line[:32] for line in sums.read_text().splitlines()}

@@ -15,7 +15,7 @@ HALF = System({path: file for path, file in APP.files.items() if path != "/opt/a
 
 def verdict(old, new, fresh=EMPTY, **lists):
     forecast = SimpleNamespace(**{kind: [SimpleNamespace(names=names)] for kind, names in lists.items()})
-    return [f"{one.kind} {one.subject}" for one in judge(old, fresh, new, forecast)]
+    return [f"{finding.kind} {finding.subject}" for finding in judge(old, fresh, new, forecast)]
 
 
 @pytest.mark.parametrize(
@@ -100,4 +100,6 @@ def test_an_account_is_announced_by_its_name():
 
 def test_a_file_of_the_owner_must_not_be_among_the_usual_ones():
     usual = SimpleNamespace(lost=[SimpleNamespace(names=["/opt/app/"], is_usual=True)])
-    assert [(one.kind, one.subject) for one in judge(APP, EMPTY, HALF, usual)] == [("hidden", "/opt/app/b")]
+    assert [(finding.kind, finding.subject) for finding in judge(APP, EMPTY, HALF, usual)] == [
+        ("hidden", "/opt/app/b")
+    ]

@@ -11,7 +11,9 @@ pytestmark = needs_nodes
 
 async def test_a_container_is_ready_until_its_files_change():
     async def results():
-        return [(one.name, one.result) for one in check_next_boot("pve3", await read_next_boot(node.run))]
+        return [
+            (check.name, check.result) for check in check_next_boot("pve3", await read_next_boot(node.run))
+        ]
 
     async def other_releases():
         return parse_updates(await node.run(commands.read_command(refresh=False))).other_releases

@@ -48,14 +48,16 @@ def test_each_difference_was_announced(number, choice, capfd):
         errors = trio.run(rebuild.restore, node, plan)
         findings = judge(old, fresh, survey(node), forecast)
         findings += [Finding("failed step", step, error) for step, error in errors.items()]
-        findings += [Finding("half of a pair", one.name, one.pair) for one in owner.broken_pairs(node)]
+        findings += [Finding("half of a pair", pair.name, pair.pair) for pair in owner.broken_pairs(node)]
         owner.let_time_pass(node)
         reported = trio.run(rebuild.differences, node, plan)
         findings += apt_errors(node, may_need_subscription=choice == "clean" and not connected)
 
     if not findings:
         findings = [
-            Finding("false difference", one, kind) for kind, every in reported.items() for one in every
+            Finding("false difference", difference, kind)
+            for kind, every in reported.items()
+            for difference in every
         ]
     if findings:
         capfd.readouterr()  # The journals would hide the findings.
@@ -79,7 +81,7 @@ def describe(findings, owner):
         return f"{finding.kind} [{owner.cause(finding.subject)}]"
 
     for start, group in groupby(sorted(findings, key=heading), heading):
-        lines = [f"{start} {shown(one.subject)}: {' '.join(one.detail.split())}" for one in group]
+        lines = [f"{start} {shown(finding.subject)}: {' '.join(finding.detail.split())}" for finding in group]
         yield from lines[:MOST_LINES]
         if lines[MOST_LINES:]:
             yield f"{start} and {len(lines) - MOST_LINES} more"

@@ -30,8 +30,14 @@ def test_sees_the_changes_of_an_owner_and_nothing_else():
     findings = judge(old, new, new, forecast=None)
 
     for subject, detail in EXPECTED.values():
-        assert [one for one in findings if one.subject == subject and detail in one.detail], subject
+        assert [finding for finding in findings if finding.subject == subject and detail in finding.detail], (
+            subject
+        )
     assert old.files["/etc/aliases.db"] != new.files["/etc/aliases.db"]
     assert ":backup:4" in old.files["/usr/local/etc/reports/today"].attributes[0]
     assert old.files["/usr/local/bin/pack"].hard_links == ("/usr/local/bin/unpack",)
-    assert [one for one in findings if one.subject[0] == "/" and owner.cause(one.subject) == "unknown"] == []
+    assert [
+        finding
+        for finding in findings
+        if finding.subject[0] == "/" and owner.cause(finding.subject) == "unknown"
+    ] == []

@@ -40,12 +40,12 @@ class OnDirectory(Context):
 
     def log(self):
         return "\n".join(
-            one.message for one in self.app_state.store.read(lambda db: activity.latest(db, 100))
+            line.message for line in self.app_state.store.read(lambda db: activity.latest(db, 100))
         )
 
     def unfinished(self):
         found = self.app_state.store.read(lambda db: unfinished_steps.of(db, self.host_id))
-        return {one.step: one.message for one in found}
+        return {step.step: step.message for step in found}
 
 
 async def context_on(parts, machine):

@@ -31,12 +31,12 @@ TANK = Disk(device="/dev/sdb", serial="TANK01", contents=(Content(ZFS, "tank"),)
 async def test_a_running_operation_keeps_the_settings_that_it_will_restore(parts):
     def choose(change):
         db = change.db
-        one = hosts.register(db, "pve3", Mac("02:00:00:00:00:03"), "compute", HostOptions(), change.at)
-        unfinished_steps.list_paused_replication(db, one.id, 103, [], "It is set aside.")
-        operation = operations.open_(db, one, Kind.REPLACE, "a test", change.at)
-        config_backup.pin(db, one.id, config_backup.add(db, one.id, operation.id, NodeFacts(), change.at))
-        dismiss(REGISTRY, change, one.id, unfinished_steps.paused_replication_step(103), "a test")
-        return unfinished_steps.of(db, one.id), config_backup.pinned(db, one.id) is not None
+        host = hosts.register(db, "pve3", Mac("02:00:00:00:00:03"), "compute", HostOptions(), change.at)
+        unfinished_steps.list_paused_replication(db, host.id, 103, [], "It is set aside.")
+        operation = operations.open_(db, host, Kind.REPLACE, "a test", change.at)
+        config_backup.pin(db, host.id, config_backup.add(db, host.id, operation.id, NodeFacts(), change.at))
+        dismiss(REGISTRY, change, host.id, unfinished_steps.paused_replication_step(103), "a test")
+        return unfinished_steps.of(db, host.id), config_backup.pinned(db, host.id) is not None
 
     assert await parts.app_state.change(choose) == ([], True)
 

@@ -215,7 +215,7 @@ async def test_without_an_ssh_key(lab: Lab, change: str) -> None:
 
 async def test_skips_offline_members(lab: Lab) -> None:
     """If all are offline, the error names each of them."""
-    first, second, third = (one.name for one in lab.connection.remembered())
+    first, second, third = (node.name for node in lab.connection.remembered())
     await lab.off(first)
     await lab.admin.expect_votes(2, avoid=third)  # by the second
     await lab.off(second)
@@ -261,7 +261,7 @@ async def test_a_wrong_password(lab: Lab) -> None:
 
 
 def pinned(lab: Lab) -> dict[str, tuple[str, ...]]:
-    return {one.name: one.ssh_host_keys for one in lab.connection.remembered()}
+    return {node.name: node.ssh_host_keys for node in lab.connection.remembered()}
 
 
 async def test_a_host_key_is_pinned_at_the_first_contact(lab: Lab) -> None:

@@ -45,7 +45,7 @@ class Lab:
         return node.node_name
 
     def remembered(self) -> dict[str, tuple[str, str]]:
-        return {one.name: (one.address, one.fingerprint) for one in self.connection.remembered()}
+        return {node.name: (node.address, node.fingerprint) for node in self.connection.remembered()}
 
     def told(self) -> list[str]:
         return [line.message for line in self.store.read(lambda db: activity.after(db, 0, 100))]
@@ -360,7 +360,7 @@ async def test_follows_the_connected_node_if_it_answers_at_a_new_address(tmp_pat
     async with open_lab(tmp_path) as lab:
         await lab.served_by()
         [first] = [
-            evolve(one, address=f"{NET}.99") for one in lab.connection.remembered() if one.name == "pve1"
+            evolve(node, address=f"{NET}.99") for node in lab.connection.remembered() if node.name == "pve1"
         ]
         key = Seal(bytes(32)).seal(KeyPair.generate("a test").seed, "created_cluster/key")
         created = CreatedCluster(
@@ -418,11 +418,11 @@ async def test_keeps_pinned_host_keys(tmp_path: Path) -> None:
         await lab.served_by()
         assert lab.connection.remembered() == before
 
-        long_ago = [evolve(one, seen_at=now() - timedelta(hours=1)) for one in before]
+        long_ago = [evolve(node, seen_at=now() - timedelta(hours=1)) for node in before]
         await lab.store.write(lambda db: nodes.remember(db, long_ago))
         await lab.served_by()
-        after = {one.name: one for one in lab.connection.remembered()}
-        assert all(now() - one.seen_at < timedelta(minutes=1) for one in after.values())
+        after = {node.name: node for node in lab.connection.remembered()}
+        assert all(now() - node.seen_at < timedelta(minutes=1) for node in after.values())
         assert after["pve2"].ssh_host_keys == ("ssh-ed25519 AAAA",)
 
 
@@ -435,7 +435,7 @@ async def test_another_cluster_is_configured(tmp_path: Path) -> None:
         assert lab.connection.remembered() == ()
         await lab.served_by()
         assert sorted(lab.remembered()) == ["pve1", "pve2"]
-        assert all(one.ssh_host_keys == () for one in lab.connection.remembered())
+        assert all(node.ssh_host_keys == () for node in lab.connection.remembered())
 
 
 async def test_the_configured_member_was_removed(tmp_path: Path) -> None:
@@ -456,6 +456,6 @@ async def test_forget_drops_a_member_with_its_host_keys(tmp_path: Path) -> None:
         for name in ("pve1", "pve2"):
             await lab.store.write(lambda db, name=name: nodes.pin_host_keys(db, name, ["ssh-rsa AA"]))
             await lab.connection.known.forget(name.upper())
-        assert [(one.name, one.ssh_host_keys) for one in lab.store.read(nodes.everyone)] == [("pve1", ())]
+        assert [(node.name, node.ssh_host_keys) for node in lab.store.read(nodes.everyone)] == [("pve1", ())]
         with pytest.raises(NotFound, match="known nodes: pve1"):
             await lab.connection.known.forget("pve2")

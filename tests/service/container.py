@@ -56,7 +56,11 @@ ENVIRONMENT = {
     "PIP_FIND_LINKS": f"{LIBRARIES_INSIDE} {BACKEND_INSIDE}",
 }
 
-MISSING = [each for each in ("systemd-nspawn", "mmdebstrap", "nsenter", "curl") if shutil.which(each) is None]
+MISSING = [
+    program
+    for program in ("systemd-nspawn", "mmdebstrap", "nsenter", "curl")
+    if shutil.which(program) is None
+]
 needs_containers = pytest.mark.skipif(
     bool(obstacle() or MISSING), reason=obstacle() or f"missing: {', '.join(MISSING)}"
 )
@@ -294,8 +298,8 @@ def writable(system: Path) -> Iterator[Path]:
 
         mount("tmpfs", directory, "size=2G")  # on a busy disk, deleting a version of provd takes seconds
         root, changes, work = (Path(directory, name) for name in ("root", "changes", "work"))
-        for each in (root, changes, work):
-            each.mkdir()
+        for listed_directory in (root, changes, work):
+            listed_directory.mkdir()
         # With xino, all files are on one device, as on a disk.
         mount("overlay", str(root), f"lowerdir={system},upperdir={changes},workdir={work},xino=on")
         yield root

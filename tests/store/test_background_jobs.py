@@ -37,9 +37,9 @@ def start(store, job=DAILY, **more):
 
 
 async def verdict(app_state):
-    [one] = app_state.background_jobs.statuses()
+    [status] = app_state.background_jobs.statuses()
     await app_state.background_jobs.save()
-    return one.verdict
+    return status.verdict
 
 
 @pytest.mark.parametrize(
@@ -121,7 +121,7 @@ async def test_a_subject_that_hangs_delays_only_itself_and_one_that_is_gone_is_f
     try:
         await clock.run(60 * HOUR, 120)
         assert sorted(tried) == ["nas", "pve1", "pve1", "pve1"]
-        assert [one.verdict for one in app_state.background_jobs.statuses()] == [
+        assert [status.verdict for status in app_state.background_jobs.statuses()] == [
             JobVerdict.OVERDUE,
             JobVerdict.ON_TIME,
         ]

@@ -49,7 +49,7 @@ def test_one_snapshot_is_kept_for_each_week_and_month_and_some_before_a_loss(db)
         if 0 < day < 8:
             config_backup.set_lost(db, new, ["/etc/fstab"], new - 1)
         config_backup.prune(db)
-    assert " ".join(f"{one.taken_at:%m-%d}" for one in config_backup.history(db, host.id)) == (
+    assert " ".join(f"{entry.taken_at:%m-%d}" for entry in config_backup.history(db, host.id)) == (
         "12-31 12-30 12-29 12-28 12-27 12-21 12-14 11-30 10-31 09-30 08-31 07-31 "
         "01-07 01-06 01-05 01-04 01-03"
     )

@@ -48,7 +48,7 @@ def test_one_entry_for_each_difference(tmp_path: Path) -> None:
 def test_begins_with_the_last_installation(tmp_path: Path) -> None:
     """Of hosts that are ready when provd is updated."""
     path = tmp_path / "provd.db"
-    earlier = list(takewhile(lambda one: "hardware_history" not in one, migrations()))
+    earlier = list(takewhile(lambda migration: "hardware_history" not in migration, migrations()))
     with closing(sqlite3.connect(path, isolation_level=None)) as db:
         migrate(db, earlier)
         for number, state in enumerate(("ready", "installing"), start=1):

@@ -28,7 +28,7 @@ def test_earlier_runs_keep_their_nodes_and_their_order():
             insert(db, "operations", **run, **times, host_id=number, hostname=name, outcome="done")
         insert(db, "scheduled_runs", opening="1", at=at(25), result="up_to_date", message="")
         migrate(db, migrations())
-        assert [(one.key, len(one.attempts), one.not_reached) for one in history(db).runs] == [
+        assert [(run.key, len(run.attempts), run.not_reached) for run in history(db).runs] == [
             ("operation-4", 1, ()),
             ("window-1", 0, ()),
             ("rollout-1", 2, ("pve2",)),

@@ -121,4 +121,4 @@ def test_earlier_rebuilds_prove_their_images(tmp_path):
                 (kind, outcome, number),
             )
     with open_store(path) as store:
-        assert [one.proven_by for one in store.read(images.everything)] == [1, None, None, 1]
+        assert [image.proven_by for image in store.read(images.everything)] == [1, None, None, 1]

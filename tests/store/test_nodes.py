@@ -36,5 +36,5 @@ async def test_returns_the_number_of_deleted_members(store: Store) -> None:
     await store.write(lambda db: nodes.pin_host_keys(db, "pve1", ["ssh-ed25519 AAAA"]))
     assert await store.write(lambda db: nodes.forget(db, ["PVE1", "pve9"])) == 1
     await store.write(lambda db: nodes.remember(db, [cluster_node("pve1")]))
-    assert {one.name: one.ssh_host_keys for one in store.read(nodes.everyone)} == {"pve1": (), "pve2": ()}
+    assert {node.name: node.ssh_host_keys for node in store.read(nodes.everyone)} == {"pve1": (), "pve2": ()}
     assert await store.write(lambda db: nodes.forget(db, [])) == 0

@@ -19,7 +19,7 @@ def renew_first(db, *, nodes=2, network=Outcome.DONE, kind=Kind.REBUILD):
     ]
     rollouts.start(
         db,
-        [one.id for one in known],
+        [host.id for host in known],
         started_by="a test",
         restart_guests=False,
         window=None,
@@ -91,7 +91,9 @@ def test_a_pause_of_release_0_6_keeps_its_meaning(db, reason, following):
     rollouts.pause(db, reason)
     for column in ("accepted_troubles", "paused_for_troubles", "paused_for_operation"):
         db.execute(f"ALTER TABLE renewals DROP COLUMN {column}")
-    for statement in statements(next(one for one in migrations() if "paused_for_operation" in one)):
+    for statement in statements(
+        next(migration for migration in migrations() if "paused_for_operation" in migration)
+    ):
         db.execute(statement)
     rollouts.resume(db)
     assert isinstance(step(db), following)
@@ -100,7 +102,7 @@ def test_a_pause_of_release_0_6_keeps_its_meaning(db, reason, following):
 def attempt(db, kind, outcome, *done):
     operation = operations.open_(db, hosts.get(db, 1), kind, "a test", now())
     steps.put(
-        db, operation.id, [StepRow(name=one, title=one, phase="", outcome=Outcome.DONE) for one in done]
+        db, operation.id, [StepRow(name=name, title=name, phase="", outcome=Outcome.DONE) for name in done]
     )
     operations.close(db, operation.id, outcome, Reason(), now())
 

@@ -85,7 +85,7 @@ def test_places_of_copies(db):
     for name, problem in {"a": "", "b": "it is offline", "c": "it is full"}.items():
         insert(db, "copy_places", name=name, kind="node", is_elsewhere=1, problem=problem)
     migrate(db, migrations())
-    found = [(one.is_offline, one.has_failed) for one in self_backup.places(db)]
+    found = [(place.is_offline, place.has_failed) for place in self_backup.places(db)]
     assert found == [(False, False), (True, False), (False, True)]
 
 

@@ -271,12 +271,12 @@ def test_selects_the_format_for_stderr(tmp_path: Path, journal: Journal) -> None
 def logging_restored() -> Iterator[None]:
     """Restores the global logging configuration."""
     loggers = [logging.getLogger(), *map(logging.getLogger, FOREIGN_LEVELS)]
-    before = [(one, one.level, one.handlers[:], one.propagate) for one in loggers]
+    before = [(logger, logger.level, logger.handlers[:], logger.propagate) for logger in loggers]
     yield
-    for one, level, handlers, propagate in before:
-        one.setLevel(level)
-        one.handlers[:] = handlers
-        one.propagate = propagate
+    for logger, level, handlers, propagate in before:
+        logger.setLevel(level)
+        logger.handlers[:] = handlers
+        logger.propagate = propagate
 
 
 @pytest.mark.usefixtures("logging_restored")

@@ -37,4 +37,4 @@ async def test_a_stuck_thread_gets_no_successor_and_takes_no_shared_place(tmp_pa
 
 def test_only_one_module_abandons_threads():
     sources = Path(provd.__file__).parent.rglob("*.py")
-    assert [one.name for one in sources if "abandon_on_cancel" in one.read_text()] == ["threads.py"]
+    assert [source.name for source in sources if "abandon_on_cancel" in source.read_text()] == ["threads.py"]

@@ -56,7 +56,7 @@ def test_no_pin_ends_without_a_way_back():
 @pytest.mark.parametrize(("failed", "is_worse"), [({}, False), ({NEW: "pve3"}, True)])
 def test_only_the_successor_of_a_failed_kernel_is_news(failed, is_worse):
     later = evolve(PINNED, packages=(Package("proxmox-kernel-6.17.13-1-pve-signed", new="1"),))
-    before, after = (pin_alert(GOOD.host, one.pin, failed).facts for one in (PINNED, later))
+    before, after = (pin_alert(GOOD.host, updates.pin, failed).facts for updates in (PINNED, later))
     assert bool(after - before) is is_worse
 
 
@@ -76,7 +76,7 @@ async def test_a_pinned_node_is_not_up_to_date(parts):
     assert pending["summary"] == "Kernel held back"
     assert pending["pin"]["holds_back"] == NEW
     health = await (await get(parts, "/api/health")).get_json()
-    assert "pinned_kernel" in [one["name"] for one in health["attention"]]
+    assert "pinned_kernel" in [alert["name"] for alert in health["attention"]]
     assert "No updates, kernel pinned" in await html(parts, "/")
     await report(NoAnswer("no response"))
     assert Unseen(name="pinned_kernel", subject="pve1") in parts.store.read(kernel_findings)

@@ -40,7 +40,7 @@ async def happened(node, tasks, /, guest=GUEST, *, kept_running=False, meanwhile
     first = await observe_node(node.run, "1")
     meanwhile()
     (node.root / INDEX).rename(node.root / f"{INDEX}.1")
-    node.put(INDEX, "".join(task(*one) for one in tasks))
+    node.put(INDEX, "".join(task(*listed_task) for listed_task in tasks))
     ran = (guest,) if guest.status == "running" else ()
     looks = Observations(
         node="pve1", run_name="1", first=first, last=await observe_node(node.run, "1"), guests=ran
@@ -123,5 +123,5 @@ async def test_foreign_packages_and_files_of_ucf_and_outside_etc_count(node):
     for name in ("etc/ssh/sshd_config.ucf-dist", "opt/app.ini.dpkg-dist"):
         node.put(name, "")
     result = with_packages(UpdateResult(), first, await observe_node(node.run, "1"))
-    assert [one.name for one in result.packages] == ["libc6", "libc6:i386"]
+    assert [package.name for package in result.packages] == ["libc6", "libc6:i386"]
     assert result.kept_files == ("/etc/ssh/sshd_config", "/opt/app.ini")

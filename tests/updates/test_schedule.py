@@ -119,7 +119,7 @@ class Lab:
         report, facts = await self.check_node(host_id, options)
         report.raise_if_blocked()
         operation = await self.app_state.change(
-            lambda it: operations.open_(it.db, facts.host, Kind.UPDATE, by, it.at)
+            lambda change: operations.open_(change.db, facts.host, Kind.UPDATE, by, change.at)
         )
         self.started.append((report.hostname, options.restart_hosts))
         self.nursery.start_soon(self.update, operation)
@@ -127,7 +127,7 @@ class Lab:
     async def update(self, operation):
         await trio.sleep(self.update_seconds)
         await self.app_state.change(
-            lambda it: operations.close(it.db, operation.id, self.outcome, Reason(), it.at)
+            lambda change: operations.close(change.db, operation.id, self.outcome, Reason(), change.at)
         )
 
     @asynccontextmanager
@@ -377,7 +377,7 @@ async def test_no_window_follows_a_failure_until_a_person_resumes(lab, autojump_
     await lab.run_until(WEEK + DAY)
     assert lab.started == BOTH[:1]
     assert lab.result == "not_started"
-    assert [(one.partition(":")[0], "schedule resume" in one) for one in lab.notified] == [
+    assert [(message.partition(":")[0], "schedule resume" in message) for message in lab.notified] == [
         ("failed", True),
         ("attention", True),
     ]

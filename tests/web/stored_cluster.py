@@ -74,7 +74,9 @@ async def open_cluster(
 
 def guests_of(nodes: int) -> list[Guest]:
     """`windows` is stopped, `test` has no backup, and pve4 has 15 guests."""
-    more = [[f"app{node}-{it}" for it in range(15 if node == 4 else 4)] for node in range(4, nodes + 1)]
+    more = [
+        [f"app{node}-{number}" for number in range(15 if node == 4 else 4)] for node in range(4, nodes + 1)
+    ]
     homes = [(name, node) for node, names in enumerate([*NAMES, *more][:nodes], start=1) for name in names]
     status = {"windows": "stopped"}
     return [
@@ -85,10 +87,10 @@ def guests_of(nodes: int) -> list[Guest]:
 
 async def see(parts: Parts, guests: Sequence[Guest] | None = None, *, dead: Sequence[str] = ()) -> None:
     """Store a look at the cluster. As in Proxmox VE, the guests of a dead node have no name and no state."""
-    names = [one.hostname for one in parts.store.read(hosts.everyone)]
+    names = [host.hostname for host in parts.store.read(hosts.everyone)]
     listed = tuple(
-        evolve(one, name="", status="unknown") if one.node in dead else one
-        for one in (guests_of(len(names)) if guests is None else guests)
+        evolve(guest, name="", status="unknown") if guest.node in dead else guest
+        for guest in (guests_of(len(names)) if guests is None else guests)
     )
     report = report_of(*names)
     at = now()
@@ -154,7 +156,7 @@ async def _fill(parts: Parts, nodes: int) -> None:
                 at = change.at - timedelta(days=days, minutes=-8 * host.id)
                 update = operations.open_(db, host, Kind.UPDATE, "the schedule", at)
                 operations.close(db, update.id, Outcome.DONE, UNEXPLAINED, at + timedelta(minutes=7))
-        forecast.replace_all(db, [_forecast(one.hostname, guests_of(nodes)) for one in registered])
+        forecast.replace_all(db, [_forecast(host.hostname, guests_of(nodes)) for host in registered])
 
     await parts.app_state.change(write)
     await see(parts)
@@ -166,6 +168,10 @@ def _forecast(node: str, guests: Sequence[Guest]) -> NodeForecast:
         "mail": (Origin.REPLICA, 5),
         "test": (Origin.NOTHING, 0, Cause(GapReason.NO_JOB, storage="nas")),
     }
-    own = (one for one in guests if one.node == node)
-    found = (made_up.guest(one.vmid, one.name, *copies.get(one.name, (Origin.BACKUP, 540))) for one in own)
-    return made_up.node(node, *(evolve(one, target="pve1" if node == "pve2" else "pve2") for one in found))
+    own = (guest for guest in guests if guest.node == node)
+    found = (
+        made_up.guest(guest.vmid, guest.name, *copies.get(guest.name, (Origin.BACKUP, 540))) for guest in own
+    )
+    return made_up.node(
+        node, *(evolve(guest, target="pve1" if node == "pve2" else "pve2") for guest in found)
+    )

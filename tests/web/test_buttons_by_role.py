@@ -55,7 +55,7 @@ async def test_each_role_sees_only_its_buttons(tmp_path, nodes, is_paused):
         if nodes:
             await see(parts, dead=["pve3"])
         hosts = [await host_in(parts, state, f"host{n}", n) for n, state in enumerate(State, start=10)]
-        [failed] = [one for one in hosts if one.state is State.FAILED]
+        [failed] = [host for host in hosts if host.state is State.FAILED]
         [last] = parts.store.read(lambda db: operations.latest_of_each(db, 1, (failed.id,)))[failed.id]
         key = operations.SealedKey(public_line="ssh-ed25519 AAAA", sealed=b"sealed")
         retry = rejoins.Retry(operation_id=last.id, key=key, expires_at=now() + timedelta(hours=1))
@@ -66,7 +66,7 @@ async def test_each_role_sees_only_its_buttons(tmp_path, nodes, is_paused):
             *PAGES,
             f"/hosts/{hosts[0].id}/add",
             *(f"/hosts/{number + 1}" for number in range(hosts[-1].id)),
-            *(f"/ops/{one.id}" for one in parts.store.read(lambda db: operations.latest(db, 10))),
+            *(f"/ops/{operation.id}" for operation in parts.store.read(lambda db: operations.latest(db, 10))),
         ]
         viewer, operator, admin = [await buttons(parts, role, paths) for role in Role]
     assert viewer == set()

@@ -23,7 +23,7 @@ async def test_generated_client(parts, tmp_path, monkeypatch):
     sources = {path.stem: path.read_text() for path in tmp_path.glob("provd_client/api/*/*.py")}
     for path in openapi["paths"].values():
         # A machine calls the boot routes, and the generator does not know their media types.
-        for operation in (one for one in path.values() if "boot" not in one["tags"]):
+        for operation in (operation for operation in path.values() if "boot" not in operation["tags"]):
             for status in operation["responses"].keys() - {"default"}:
                 assert f"status_code == {status}" in sources[operation["operationId"]]
 

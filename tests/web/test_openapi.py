@@ -82,14 +82,20 @@ async def test_every_endpoint_is_documented(parts: Parts) -> None:
         f"Add @endpoint, types and a docstring to the function of {', '.join(missing)}, "
         "as in the example in provd/web/http/endpoints.py."
     )
-    ids = [one["operationId"] for path in document(app, "1")["paths"].values() for one in path.values()]
+    ids = [
+        operation["operationId"]
+        for path in document(app, "1")["paths"].values()
+        for operation in path.values()
+    ]
     assert len(ids) == len(set(ids)), "Two endpoints have functions with the same name."
 
 
 async def test_page_describes_all_endpoints_and_types(parts: Parts) -> None:
     page = Page(await html(parts, "/api/docs"))
     openapi = await (await get(parts, "/api/openapi.json")).get_json()
-    endpoints = {one["operationId"] for path in openapi["paths"].values() for one in path.values()}
+    endpoints = {
+        operation["operationId"] for path in openapi["paths"].values() for operation in path.values()
+    }
     types = {f"type-{name}" for name in openapi["components"]["schemas"]}
     assert endpoints | types <= set(page.all("id"))
     links = {link.removeprefix("#") for link in page.all("href") if link.startswith("#")}
@@ -124,10 +130,12 @@ def send_requests(url: str, existing: Mapping[str, object]) -> None:
     operations = [found.ok() for found in schema.get_all_operations()]
     with requests.Session() as session:
         # First those that change nothing.
-        for operation in sorted(operations, key=lambda one: one.method != "get"):
+        for operation in sorted(operations, key=lambda operation: operation.method != "get"):
             if operation.path not in NOT_SENT:
                 known = {
-                    one.name: existing[one.name] for one in operation.path_parameters if one.name in existing
+                    parameter.name: existing[parameter.name]
+                    for parameter in operation.path_parameters
+                    if parameter.name in existing
                 }
                 valid: dict[str, object] = {"path_parameters": known} if known else {}
                 if operation.method in ("post", "put") and operation.path in BODIES:

@@ -106,9 +106,9 @@ async def test_all_text_is_escaped(parts: Parts) -> None:
     """From machines, the database and requests."""
     host = await host_in(parts, State.FAILED)
     other = await host_in(parts, State.INSTALLING, "pve2", 2)
-    for one in (host, other):
+    for subject in (host, other):
         for level in Level:
-            await note(parts, EVIL, one, level)
+            await note(parts, EVIL, subject, level)
     await sighted(parts, Mac.parse("52:54:00:aa:00:01"), EVIL, EVIL)
 
     def poison(change: Change) -> None:
@@ -138,8 +138,10 @@ async def test_pages_have_no_inline_scripts_or_styles(parts: Parts) -> None:
         assert not [text for tag, text in page.texts if tag in ("script", "style") and text.strip()]
         for tag, attributes in page.elements:
             assert tag not in ("style", "iframe", "object", "base"), name
-            assert not [one for one in attributes if one == "style" or one.startswith("on")], name
-            for link in (attributes.get(one) for one in ("href", "src", "action")):
+            assert not [
+                attribute for attribute in attributes if attribute == "style" or attribute.startswith("on")
+            ], name
+            for link in (attributes.get(name) for name in ("href", "src", "action")):
                 assert link is None or re.match(r"/(?!/)|#", link), f"{name}: {link}"
                 if link and link.startswith("/static/"):
                     assert link.removeprefix("/static/") in known
@@ -153,7 +155,9 @@ async def test_pages_show_no_secret(parts: Parts) -> None:
     sources = await every_page(parts)
     parts.proxmox.passwords.give(OperationId(1), Secret("correct-horse"))
     sources["again"] = await html(parts, "/ops/1")
-    keys = parts.store.read(lambda db: [operations.key(db, one.id) for one in operations.active(db)])
+    keys = parts.store.read(
+        lambda db: [operations.key(db, operation.id) for operation in operations.active(db)]
+    )
     lines = [key.public_line for key in keys if key is not None]
     assert lines
     for source in sources.values():

@@ -354,6 +354,8 @@ async def test_a_dry_run_says_that_provd_changes_no_machine(parts):
             await create_app(parts).test_client().post(f"/api/hosts/{host.id}/{kind}?dry_run=true", json={})
         )
         blocking = [
-            one["message"] for one in (await response.get_json())["checks"] if one["result"] == "blocked"
+            check["message"]
+            for check in (await response.get_json())["checks"]
+            if check["result"] == "blocked"
         ]
         assert "it has an older state." in blocking, kind

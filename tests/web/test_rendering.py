@@ -80,7 +80,7 @@ async def test_the_header_marks_the_current_section(
     source = await html(parts, path)
     nav = Page("".join(re.findall(r"<nav.*?</nav>", source.partition("</header>")[0], re.DOTALL)))
     links = [attributes for tag, attributes in nav.elements if tag == "a"]
-    assert [link["href"] for link in links] == [*(one.href for one in NAVIGATION), *MENU]
+    assert [link["href"] for link in links] == [*(entry.href for entry in NAVIGATION), *MENU]
     assert [(link["href"], link["aria-current"]) for link in links if "aria-current" in link] == [
         (section, current)
     ]

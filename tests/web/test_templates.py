@@ -14,7 +14,7 @@ def test_a_template_imports_the_macros_that_it_calls(name):
     called = {call.node.name for call in tree.find_all(nodes.Call) if isinstance(call.node, nodes.Name)}
     own = {macro.name for macro in tree.find_all(nodes.Macro)} | {"caller", "super"}
     for statement in tree.find_all(nodes.FromImport):
-        own |= {one if isinstance(one, str) else one[1] for one in statement.names}
+        own |= {name if isinstance(name, str) else name[1] for name in statement.names}
     assert (called - own) & meta.find_undeclared_variables(tree) == set()
 
 

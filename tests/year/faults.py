@@ -78,7 +78,7 @@ async def working_nas(home):
     yield None
 
 
-OF_NODES = {one.__name__: one for one in (unfinished_step, dead_node, failing_repository)} | {
+OF_NODES = {fault.__name__: fault for fault in (unfinished_step, dead_node, failing_repository)} | {
     f"{job}_{how}": partial(troubled_job, job, how) for job in COMMANDS for how in ("hangs", "fails")
 }
 OF_THE_NAS = (hanging_nas, unmounted_nas, working_nas)

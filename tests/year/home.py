@@ -59,7 +59,7 @@ class Node:
 
 class Home:
     def __init__(self, directory, simulation, patch, nursery):
-        specs = sorted((one for one in ALL_NODES if one.hostname), key=lambda one: one.hostname)
+        specs = sorted((node for node in ALL_NODES if node.hostname), key=lambda host: host.hostname)
         self.lab = homelab.prepare(directory, port=homelab.free_port(), nodes=0, specs=tuple(specs))
         self.state_dir = directory / "state"
         self.runtime_dir = directory / "run"
@@ -143,7 +143,9 @@ class Home:
         if self.parts is None:
             return False
         active = self.parts.store.read_cached(operations.active)
-        return any(not one.paused for one in active) or self.parts.admin.self_backup.handover.is_due
+        return (
+            any(not operation.paused for operation in active) or self.parts.admin.self_backup.handover.is_due
+        )
 
     async def request(self, method, path, body=None):
         headers = {"authorization": f"Bearer {TOKEN}"}

@@ -150,25 +150,28 @@ class Oracle:
 
     def _is_hindered(self, kind, subject):
         return Gap(OLD_STATE) in self.gaps or any(
-            Gap(one, subject) in self.gaps for one in (kind, NODE, PAUSE)
+            Gap(name, subject) in self.gaps for name in (kind, NODE, PAUSE)
         )
 
     def _check_notifications(self, is_calm):
         now = self.clock.now
         received = self.home.target.notifications
-        for one in received[self._read :]:
-            print(f"{one['at']:%F %R}   {one['event']} {(one['concern'] or {}).get('id', '')}: {one['text']}")
-            if is_alarm(one):
-                is_true = not is_calm or (self._window_was_troubled and Gap(WINDOW).is_told_by(one))
-                self.require(is_true, f"false alarm: {one['text']}")
-                self._alarms[one["text"]] += 1
-                self._bound("equal alarms", self._alarms[one["text"]])
+        for line in received[self._read :]:
+            print(
+                f"{line['at']:%F %R}   {line['event']} "
+                f"{(line['concern'] or {}).get('id', '')}: {line['text']}"
+            )
+            if is_alarm(line):
+                is_true = not is_calm or (self._window_was_troubled and Gap(WINDOW).is_told_by(line))
+                self.require(is_true, f"false alarm: {line['text']}")
+                self._alarms[line["text"]] += 1
+                self._bound("equal alarms", self._alarms[line["text"]])
             for gap in self.gaps.keys() - self._told:
                 # An outdated provd makes no copies at all, and says so.
-                if gap.is_told_by(one) or (gap.kind == COPIES and Gap(OLD_STATE).is_told_by(one)):
+                if gap.is_told_by(line) or (gap.kind == COPIES and Gap(OLD_STATE).is_told_by(line)):
                     self._told.add(gap)
                     self.gaps_told += 1
-                    delay = one["at"] - max(self.gaps[gap], self.can_tell_since)
+                    delay = line["at"] - max(self.gaps[gap], self.can_tell_since)
                     self.longest_delay = max(self.longest_delay, delay)
         self._read = len(received)
         if self.can_tell_since is not None and now >= self.can_tell_since:

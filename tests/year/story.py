@@ -126,7 +126,7 @@ class Story:
         """It lands in a window of the schedule, with or without a restart."""
         await self._pass(self._random.randint(1, 4) * STRIDE)
         errors = (about + number * STRIDE for number in count())
-        error = next(one for one in errors if is_in_window(self.clock.now + one))
+        error = next(error for error in errors if is_in_window(self.clock.now + error))
         async with self._random.choice([self._stopped, AsyncExitStack])():
             self._say(f"provd's clock is wrong by {error}")
             self.clock.set_error(error)

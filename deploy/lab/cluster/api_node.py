@@ -68,7 +68,10 @@ def packages(request: Request) -> Any:
 
 def dns(request: Request) -> Any:
     text = "".join(file.read_text() for file in _files(request, "etc/resolv.conf"))
-    servers = {f"dns{number}": one for number, one in enumerate(re.findall(r"nameserver (\S+)", text), 1)}
+    servers = {
+        f"dns{number}": listed_text
+        for number, listed_text in enumerate(re.findall(r"nameserver (\S+)", text), 1)
+    }
     return dict(re.findall(r"(search) (\S+)", text)) | servers
 
 
@@ -86,7 +89,7 @@ def content(request: Request) -> Any:
     name = request.arguments["storage"]
     files = _files(request, "var/lib/vz/dump/vzdump-*.zst") if name == "local" else []
     rows = [{"volid": f"local:backup/{file.name}", "content": "backup"} for file in files]
-    for storage in (one for one in request.state.storages if one.storage == name):
+    for storage in (storage for storage in request.state.storages if storage.storage == name):
         if not request.state.serves(storage):
             raise ApiError(500, f"storage '{name}' is not online")
         rows += volumes.content(request.state, node, storage)

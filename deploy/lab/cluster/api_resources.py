@@ -122,9 +122,9 @@ def _ceph_nodes(request: Request, asked: str) -> list[str]:
 def storages(request: Request) -> Any:
     """Inaccessible ones are omitted silently."""
     return [
-        node_offer.sent_definition(one) | {"digest": "0" * 40}
-        for one in request.state.storages
-        if request.caller.may("Datastore.Audit", f"/storage/{one.storage}")
+        node_offer.sent_definition(storage) | {"digest": "0" * 40}
+        for storage in request.state.storages
+        if request.caller.may("Datastore.Audit", f"/storage/{storage.storage}")
     ]
 
 

@@ -106,7 +106,7 @@ def guest_config(request: Request) -> Any:
 def guest_cards(request: Request) -> Any:
     """As its running system reports them."""
     guest_config(request)
-    guest = next(one for one in request.state.guests if str(one.vmid) == request.arguments["vmid"])
+    guest = next(guest for guest in request.state.guests if str(guest.vmid) == request.arguments["vmid"])
     addresses = [{"ip-address": guest.address}] if guest.address else []
     cards = [{"name": "eth0", "hardware-address": guest.mac.lower(), "ip-addresses": addresses}]
     if guest.type == "lxc":
@@ -119,9 +119,9 @@ def guest_cards(request: Request) -> Any:
 def tasks(request: Request) -> Any:
     """Those of other users are omitted silently without Sys.Audit on /."""
     return [
-        {"node": one.node, "type": one.type, "id": one.id, "user": "root@pam", "starttime": 1}
-        | ({"endtime": 2, "status": "OK"} if one.ended else {})
-        for one in request.state.tasks
+        {"node": task.node, "type": task.type, "id": task.id, "user": "root@pam", "starttime": 1}
+        | ({"endtime": 2, "status": "OK"} if task.ended else {})
+        for task in request.state.tasks
         if request.caller.may("Sys.Audit")
     ]
 
@@ -165,8 +165,10 @@ def ha_manager(request: Request) -> Any:
         "manager_status": {
             "node_status": ha.manager_status(request.state),
             "service_status": {
-                one.sid: {"maintenance_node": one.maintenance_node} if one.maintenance_node else {}
-                for one in request.state.ha_resources
+                resource.sid: {"maintenance_node": resource.maintenance_node}
+                if resource.maintenance_node
+                else {}
+                for resource in request.state.ha_resources
             },
             "node_request": {
                 name: {"maintenance": 1}

@@ -56,7 +56,7 @@ def pvesh(machine: Machine, words: list[str]) -> int:
         raise Refused("no such vzdump job" if verb == "set" else f"id: No such job '{name}'")
     match verb:
         case "get":
-            print(json.dumps(next(one for one in rows(pve) if one["id"] == name) if name else rows(pve)))
+            print(json.dumps(next(row for row in rows(pve) if row["id"] == name) if name else rows(pve)))
             return 0
         case "create":
             if (name := options.pop("id", str(uuid4()))) in jobs:
@@ -66,7 +66,7 @@ def pvesh(machine: Machine, words: list[str]) -> int:
             jobs[name] = {"enabled": "1"} | options
         case "set":
             gone = options.pop("delete", "").split(",")
-            gone += [one for key in options for one in _SELECTIONS.get(key, ())]
+            gone += [option for key in options for option in _SELECTIONS.get(key, ())]
             jobs[name] = {key: value for key, value in jobs[name].items() if key not in gone} | options
         case "delete":
             del jobs[name]

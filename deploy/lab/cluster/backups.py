@@ -33,7 +33,7 @@ STUB_WITH_IDENTITY = (
 def visible(storage: Storage, node: str) -> dict[str, dict[str, Any]]:
     """The details of the backups that this node sees, by volume ID."""
     details = {volid: storage.backup_details.get(volid, {}) for volid in storage.backups}
-    return {volid: one for volid, one in details.items() if one.get("node", node) == node}
+    return {volid: detail for volid, detail in details.items() if detail.get("node", node) == node}
 
 
 def vzdump(machine: Machine, words: list[str]) -> int:
@@ -44,7 +44,7 @@ def vzdump(machine: Machine, words: list[str]) -> int:
         storage = find_storage(state, node, options.get("storage", "local"))
         if "backup" not in storage.content:
             raise Refused(f"can't use storage '{storage.storage}' for backups - wrong content type")
-        for guest in (one for one in state.guests if one.node == node and str(one.vmid) in vmids):
+        for guest in (guest for guest in state.guests if guest.node == node and str(guest.vmid) in vmids):
             require_unlocked(guest)
             if guest.lost:
                 raise Refused(f"ERROR: Backup of VM {guest.vmid} failed - no such volume '{guest.lost[0]}'")
@@ -83,9 +83,11 @@ def add(storage: Storage, guest: Guest, at: float, *, is_compressed: bool) -> st
 def _prune(storage: Storage, guest: Guest, retention: str) -> None:
     """It only knows `keep-last`."""
     if kept := re.search(r"keep-last=([1-9]\d*)", retention):
-        free = (volid for volid, one in visible(storage, guest.node).items() if not one.get("protected"))
+        free = (
+            volid for volid, details in visible(storage, guest.node).items() if not details.get("protected")
+        )
         own = sorted(
-            (one for one in free if contents.guest_in(one) == guest.vmid), key=storage.backups.__getitem__
+            (name for name in free if contents.guest_in(name) == guest.vmid), key=storage.backups.__getitem__
         )
         for volid in own[: -int(kept[1])]:
             del storage.backups[volid], storage.backup_details[volid]
@@ -172,7 +174,7 @@ def _restore(
                 for key, value in saved.config.items()
                 if key in only or not contents.DISK.fullmatch(key)
             }
-        old = next((one for one in state.guests if one.vmid == vmid), saved)
+        old = next((guest for guest in state.guests if guest.vmid == vmid), saved)
         guest = evolve(old, vmid=vmid, node=node, type=saved.type, status="stopped")
         guest.config = {}
         guest.pending = {}
@@ -282,14 +284,14 @@ def _container(
     The old volumes are freed after the new ones were made. Returns the new ones.
     """
     storage = options.pop("storage", "local")
-    before = {one.volid for one in contents.owned_by(state, guest.node, guest.vmid)}
+    before = {volume.volid for volume in contents.owned_by(state, guest.node, guest.vmid)}
     if "rootfs" in options:
         guest.config = {key: value for key, value in saved.config.items() if not contents.DISK.fullmatch(key)}
     elif any(map(contents.DISK.fullmatch, options)):
         raise Refused("mount points configured, but 'rootfs' not set - aborting")
     else:
         guest.config = dict(saved.config)
-        for key, volid in sorted(contents.named(saved).items(), key=lambda one: (one[0] != "rootfs", one)):
+        for key, volid in sorted(contents.named(saved).items(), key=lambda item: (item[0] != "rootfs", item)):
             made = virtual_machines.allocate(state, guest, storage, contents.size_of(saved.config[key]))
             guest.config[key] = saved.config[key].replace(volid, made)
     virtual_machines.configure(cluster, state, guest, options)

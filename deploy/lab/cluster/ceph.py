@@ -42,7 +42,7 @@ def ceph(machine: Machine, words: list[str]) -> int:
                 return BUSY
         case ["mon", "dump"]:
             state = cluster_of(machine).read()
-            for rank, name in enumerate(one for one in state.ceph_nodes if one in state.nodes):
+            for rank, name in enumerate(node for node in state.ceph_nodes if node in state.nodes):
                 address = state.nodes[name].ring0_addr
                 print(f"{rank}: [v2:{address}:3300/0,v1:{address}:6789/0] mon.{name}")
         case ["mon", "remove", _] | ["auth", "rm", _]:
@@ -81,7 +81,7 @@ def _services(state: ClusterState) -> dict[str, dict[str, list[str]]]:
     found: dict[str, dict[str, list[str]]] = {"mon": {}, "mgr": {}, "osd": {}}
     for number, name in enumerate(state.ceph_nodes):
         root = state.nodes[name].root if name in state.nodes else None
-        on_disks = [one.removeprefix("ceph-") for one in _osds(Machine(Path(root)))] if root else []
+        on_disks = [osd.removeprefix("ceph-") for osd in _osds(Machine(Path(root)))] if root else []
         found["mon"][name] = [name]
         found["osd"][name] = on_disks or [str(number)]
         if name in state.nodes and state.nodes[name].online:  # Ceph forgets a manager after 30 s.

@@ -35,13 +35,15 @@ def overwrite(state: ClusterState, volume: Volume, data: str) -> None:
 def erase(state: ClusterState, node: str, storages: list[str]) -> None:
     """The disk that has held these storages of the node is gone."""
     realize(state)
-    for storage in (one for one in state.storages if one.storage in storages and not is_shared(one)):
+    for storage in (
+        storage for storage in state.storages if storage.storage in storages and not is_shared(storage)
+    ):
         for volume in on_storage(state, node, storage.storage):
             free(state, node, volume.volid)
-        for backup in [name for name, one in storage.backup_details.items() if one.get("node") == node]:
+        for backup in [name for name, detail in storage.backup_details.items() if detail.get("node") == node]:
             del storage.backups[backup], storage.backup_details[backup]
     describe(state)
-    for guest in (one for one in state.guests if one.node == node and one.lost):
+    for guest in (guest for guest in state.guests if guest.node == node and guest.lost):
         guest.status = "stopped"
 
 
@@ -60,7 +62,7 @@ def realize(state: ClusterState) -> None:
             for volid, at in times.items():
                 _realize_replica(state, guest, node, volid, at)
         for storage in state.storages:
-            for backup in (one for one in storage.backups if guest_in(one) == guest.vmid):
+            for backup in (backup for backup in storage.backups if guest_in(backup) == guest.vmid):
                 details = storage.backup_details.setdefault(backup, {})
                 details.setdefault("config", dict(guest.config))
                 details.setdefault("name", guest.name)
@@ -71,11 +73,11 @@ def realize(state: ClusterState) -> None:
 def describe(state: ClusterState) -> None:
     replicas = _replicas(state)
     for guest in state.guests:
-        guest.lost = [one for one in named(guest).values() if not find(state, guest.node, one)]
+        guest.lost = [volid for volid in named(guest).values() if not find(state, guest.node, volid)]
         guest.replicas = {}
-        for one in replicas.get(guest.vmid, []):
-            if one.node != guest.node:
-                guest.replicas.setdefault(one.node, {})[one.volid] = max(one.snapshots.values())
+        for volume in replicas.get(guest.vmid, []):
+            if volume.node != guest.node:
+                guest.replicas.setdefault(volume.node, {})[volume.volid] = max(volume.snapshots.values())
 
 
 def _replicas(state: ClusterState) -> dict[int, list[Volume]]:
@@ -90,7 +92,7 @@ def _realize_replica(state: ClusterState, guest: Guest, node: str, volid: str, a
     source = find(state, guest.node, volid)
     replica = ensure(state, node, volid, source.size if source else 0)
     if at not in replica.snapshots.values():
-        jobs = (one.id for one in state.replication if (one.guest, one.target) == (guest.vmid, node))
+        jobs = (job.id for job in state.replication if (job.guest, job.target) == (guest.vmid, node))
         replica.snapshots = {next(jobs, f"{guest.vmid}-0"): at}
     if source and source.is_declared:
         source.snapshots |= replica.snapshots
@@ -135,9 +137,9 @@ def free(state: ClusterState, node: str, volid: str) -> None:
 
 def free_name(state: ClusterState, node: str, storage: Storage, guest: Guest, size: int) -> str:
     """The ID for a new volume, with the lowest number that this storage does not have."""
-    own = " ".join(one.volid for one in on_storage(state, node, storage.storage))
+    own = " ".join(volume.volid for volume in on_storage(state, node, storage.storage))
     taken = re.findall(rf"-{guest.vmid}-disk-(\d+)", own)
-    name = f"{guest.vmid}-disk-{next(one for one in count() if str(one) not in taken)}"
+    name = f"{guest.vmid}-disk-{next(number for number in count() if str(number) not in taken)}"
     if not has_files(storage):
         kind = "subvol" if (guest.type, storage.type) == ("lxc", "zfspool") else "vm"
         return f"{storage.storage}:{kind}-{name}"
@@ -151,7 +153,11 @@ def on_storage(state: ClusterState, node: str, storage: str) -> list[Volume]:
 
 
 def owned_by(state: ClusterState, node: str, vmid: int) -> list[Volume]:
-    return [one for one in state.volumes.values() if one.node in (node, "") and owner_of(one.volid) == vmid]
+    return [
+        volume
+        for volume in state.volumes.values()
+        if volume.node in (node, "") and owner_of(volume.volid) == vmid
+    ]
 
 
 def key_of(state: ClusterState, node: str, volid: str) -> str:
@@ -165,7 +171,7 @@ def _place(state: ClusterState, node: str, volid: str) -> str:
 def storage_of(state: ClusterState, volid: str) -> Storage:
     """A storage that the test has not defined is a local directory."""
     name = volid.partition(":")[0]
-    return next((one for one in state.storages if one.storage == name), Storage(storage=name))
+    return next((storage for storage in state.storages if storage.storage == name), Storage(storage=name))
 
 
 def is_shared(storage: Storage) -> bool:

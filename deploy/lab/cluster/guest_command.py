@@ -65,7 +65,7 @@ def find_guest(state: ClusterState, node: str, kind: str, vmid: str) -> Guest:
 
 
 def find_storage(state: ClusterState, node: str, name: str) -> Storage:
-    storage = next((one for one in state.storages if one.storage == name), None)
+    storage = next((storage for storage in state.storages if storage.storage == name), None)
     if storage is None:
         raise Refused(f"storage '{name}' does not exist")
     if storage.nodes and node not in storage.nodes:

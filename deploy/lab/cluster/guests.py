@@ -86,7 +86,7 @@ def start_all(machine: Machine, vmids: list[str] | None = None, *, force: bool =
     if vmids is None and not state.nodes[node].online:
         machine.path(AWAITS_QUORUM).touch()
         return []
-    managed = {one.sid.partition(":")[2] for one in state.ha_resources}
+    managed = {resource.sid.partition(":")[2] for resource in state.ha_resources}
     for guest in _in_start_order(state):
         vmid = str(guest.vmid)
         is_chosen = vmid not in managed if vmids is None else vmid in vmids
@@ -132,7 +132,7 @@ def _get(machine: Machine, state: ClusterState, path: str, options: dict[str, st
         case backup_jobs.PATH:
             return backup_jobs.rows(cluster_of(machine).pve)
         case "/storage":
-            return [node_offer.sent_definition(one) for one in state.storages]
+            return [node_offer.sent_definition(listed_storage) for listed_storage in state.storages]
         case "/cluster/ha/status/current":
             return ha.status_rows(state, machine.read().hostname)
         case "/cluster/replication":
@@ -146,10 +146,10 @@ def _get(machine: Machine, state: ClusterState, path: str, options: dict[str, st
         case "/cluster/ha/groups":
             raise Refused("cannot index groups: ha groups have been migrated to rules")
         case "/cluster/mapping/pci" | "/cluster/mapping/usb" | "/cluster/mapping/dir":
-            return [{"id": key, "map": [f"node={one}" for one in on]} for key, on in state.mappings.items()]
+            return [{"id": key, "map": [f"node={name}" for name in on]} for key, on in state.mappings.items()]
     if asked := re.fullmatch(r"/nodes/([^/]+)/storage", path):
-        one = find_storage(state, asked[1], options["--storage"])
-        return [{"storage": one.storage, "active": 1, **space.status(state, asked[1], one)}]
+        storage = find_storage(state, asked[1], options["--storage"])
+        return [{"storage": storage.storage, "active": 1, **space.status(state, asked[1], storage)}]
     if listed := re.fullmatch(r"/nodes/([^/]+)/storage/([^/]+)/content", path):
         rows = volumes.content(state, listed[1], find_storage(state, listed[1], listed[2]))
         return [row for row in rows if options.get("--content", row["content"]) == row["content"]]
@@ -159,7 +159,8 @@ def _get(machine: Machine, state: ClusterState, path: str, options: dict[str, st
         vmid = int(options["--vmid"])
         numbers = range(state.starts.count(vmid), 0, -1)[: int(options["--limit"])]
         return [
-            {"upid": f"UPID:{node}:{one:08X}:00000000:00000000:{kind}:{vmid}:root@pam:"} for one in numbers
+            {"upid": f"UPID:{node}:{number:08X}:00000000:00000000:{kind}:{vmid}:root@pam:"}
+            for number in numbers
         ]
     if path.endswith("/vzdump/extractconfig"):
         return backups.extract_config(state, path.split("/")[2], options["--volume"])
@@ -182,7 +183,7 @@ def _guest_at(state: ClusterState, path: str) -> tuple[Guest, str]:
 
 def _change_rule(machine: Machine, verb: str, name: str, options: dict[str, str]) -> None:
     with cluster_of(machine).edit() as state:
-        rule = next(one for one in state.ha_rules if one.rule == name)
+        rule = next(rule for rule in state.ha_rules if rule.rule == name)
         if verb == "delete":
             state.ha_rules.remove(rule)
         else:
@@ -209,10 +210,13 @@ def _in_start_order(state: ClusterState) -> list[Guest]:
 
 
 def _list(machine: Machine, kind: str) -> None:
-    for one in cluster_of(machine).read().guests:
-        if (one.node, one.type) == (machine.read().hostname, kind):
-            name = one.name or f"VM {one.vmid}"
-            print(one.vmid, f"{one.status} {name}" if kind == "lxc" else f"{name} {one.status} 2048 8.00 0")
+    for guest in cluster_of(machine).read().guests:
+        if (guest.node, guest.type) == (machine.read().hostname, kind):
+            name = guest.name or f"VM {guest.vmid}"
+            print(
+                guest.vmid,
+                f"{guest.status} {name}" if kind == "lxc" else f"{name} {guest.status} 2048 8.00 0",
+            )
 
 
 def _run(machine: Machine, kind: str, words: list[str]) -> int:
@@ -233,7 +237,8 @@ def _change(machine: Machine, node: str, kind: str, words: list[str]) -> None:
     with cluster_of(machine).edit() as state:
         guest = find_guest(state, node, kind, vmid)
         is_managed = any(
-            one.sid.endswith(f":{vmid}") and one.state == "started" for one in state.ha_resources
+            resource.sid.endswith(f":{vmid}") and resource.state == "started"
+            for resource in state.ha_resources
         )
         match verb:
             case "status":
@@ -284,7 +289,7 @@ def _migrate(state: ClusterState, guest: Guest, target: str, options: dict[str, 
     mapped = transfers.mapped(state, guest, dict(re.findall(r"([^,:]+):([^,]+)", pairs)))
     arriving = {key: f"{name}:{guest.config[key].partition(':')[2]}" for key, name in mapped.items()}
     for key, value in arriving.items():
-        kinds = [contents.storage_of(state, one).type for one in (guest.config[key], value)]
+        kinds = [contents.storage_of(state, setting).type for setting in (guest.config[key], value)]
         if not online and kinds.count("zfspool") == 1:
             raise Refused(f"ERROR: cannot migrate from storage type '{kinds[0]}' to '{kinds[1]}'")
     there = evolve(guest, config=guest.config | arriving)

@@ -63,8 +63,10 @@ def fence(state: ClusterState, node: str) -> None:
 def recover(state: ClusterState, node: str) -> None:
     """HA has fenced this node. It chooses targets without looking at their disks (Manager.pm)."""
     fence(state, node)
-    for resource in [one for one in state.ha_resources if (one.node, one.state) == (node, "fence")]:
-        guest = next(one for one in state.guests if resource.sid.endswith(f":{one.vmid}"))
+    for resource in [
+        resource for resource in state.ha_resources if (resource.node, resource.state) == (node, "fence")
+    ]:
+        guest = next(guest for guest in state.guests if resource.sid.endswith(f":{guest.vmid}"))
         if (target := best_target(state, resource)) is None:
             resource.state = "recovery"
             continue
@@ -100,7 +102,7 @@ def best_target(state: ClusterState, leaving: HaResource) -> str | None:
 
 def _can_move(state: ClusterState, resource: HaResource, target: str) -> bool:
     """HA migrates virtual machines live. If that fails, they stay and it tries again (Manager.pm)."""
-    guest = next((one for one in state.guests if resource.sid.endswith(f":{one.vmid}")), None)
+    guest = next((guest for guest in state.guests if resource.sid.endswith(f":{guest.vmid}")), None)
     return guest is None or not migration.refusal(
         state, guest, target, online=guest.type == "qemu", force=False
     )

@@ -60,10 +60,10 @@ def _set_disarmed(machine: Machine, *, disarmed: bool) -> int:
 
 def _add(machine: Machine, sid: str, comment: str) -> int:
     with cluster_of(machine).edit() as state:
-        guest = next((one for one in state.guests if sid.endswith(f":{one.vmid}")), None)
+        guest = next((guest for guest in state.guests if sid.endswith(f":{guest.vmid}")), None)
         if guest is None:
             return _die(f"resource '{sid}' does not exist in cluster")
-        if any(one.sid == sid for one in state.ha_resources):
+        if any(resource.sid == sid for resource in state.ha_resources):
             return _die(f"create resource failed: resource ID '{sid}' already defined")
         state.ha_resources.append(HaResource(sid=sid, node=guest.node, state="stopped", comment=comment))
     return 0
@@ -71,9 +71,9 @@ def _add(machine: Machine, sid: str, comment: str) -> int:
 
 def _remove(machine: Machine, sid: str) -> int:
     with cluster_of(machine).edit() as state:
-        if all(one.sid != sid for one in state.ha_resources):
+        if all(resource.sid != sid for resource in state.ha_resources):
             return _die(f"cannot delete service '{sid}', not HA managed!")
-        state.ha_resources = [one for one in state.ha_resources if one.sid != sid]
+        state.ha_resources = [resource for resource in state.ha_resources if resource.sid != sid]
     return 0
 
 
@@ -84,7 +84,7 @@ def _set_state(machine: Machine, sid: str, wanted: str) -> int:
                 if resource.state == "error" and wanted != "disabled":
                     return _die(f"service '{sid}' in error state, must be disabled and fixed first")
                 resource.state = wanted
-                for guest in (one for one in state.guests if sid.endswith(f":{one.vmid}")):
+                for guest in (guest for guest in state.guests if sid.endswith(f":{guest.vmid}")):
                     if wanted in ("stopped", "disabled"):
                         guest.status = "stopped"
                     elif guest.starts_on and guest.node not in guest.starts_on:

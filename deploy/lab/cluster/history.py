@@ -81,7 +81,11 @@ def _with_master(state: ClusterState, now: float) -> tuple[str, ...]:
 
 def watched_nodes(state: ClusterState) -> tuple[str, ...]:
     """The running nodes with an HA service. They update their watchdog only while they have quorum."""
-    busy = {one.node for one in state.ha_resources if one.state != "ignored" and not state.ha_disarmed}
+    busy = {
+        resource.node
+        for resource in state.ha_resources
+        if resource.state != "ignored" and not state.ha_disarmed
+    }
     return tuple(name for name, node in state.nodes.items() if node.online and name in busy)
 
 

@@ -60,23 +60,23 @@ def storage_rows(state: ClusterState) -> list[dict[str, Any]]:
     """The response of GET /cluster/resources?type=storage."""
     return [
         {
-            "id": f"storage/{node}/{one.storage}",
+            "id": f"storage/{node}/{storage.storage}",
             "type": "storage",
-            "storage": one.storage,
+            "storage": storage.storage,
             "node": node,
-            "plugintype": one.type,
-            "content": one.content,
-            "shared": int(one.shared),
+            "plugintype": storage.type,
+            "content": storage.content,
+            "shared": int(storage.shared),
             "status": "available"
             if state.nodes[node].online
-            and not state.is_silent(one.options.get("server", ""))
-            and one.storage not in state.faults.inactive_storages
+            and not state.is_silent(storage.options.get("server", ""))
+            and storage.storage not in state.faults.inactive_storages
             else "unknown",
-            "maxdisk": space.total(state, node, one),
-            "disk": space.status(state, node, one)["used"],
+            "maxdisk": space.total(state, node, storage),
+            "disk": space.status(state, node, storage)["used"],
         }
-        for one in state.storages
-        for node in one.nodes or state.nodes
+        for storage in state.storages
+        for node in storage.nodes or state.nodes
         if node in state.nodes
     ]
 
@@ -166,7 +166,7 @@ def _lacking(state: ClusterState, guest: Guest, node: str) -> dict[str, list[str
     storages = [contents.storage_of(state, volume) for volume, _ in _volumes(guest)]
     found = {
         "unavailable_storages": sorted(
-            {one.storage for one in storages if one.nodes and node not in one.nodes}
+            {storage.storage for storage in storages if storage.nodes and node not in storage.nodes}
         ),
         "unavailable-resources": [
             key for key, name in _mapped(guest).items() if node not in state.mappings.get(name, ())

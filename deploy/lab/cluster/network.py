@@ -37,7 +37,7 @@ def ifreload(machine: Machine, words: list[str]) -> int:
     }
     with machine.edit() as state:
         if state.by_hand and not state.joined and state.ip not in addresses:
-            state.ip = next((one for one in addresses if ip_address(one).is_loopback), state.ip)
+            state.ip = next((address for address in addresses if ip_address(address).is_loopback), state.ip)
         state.addresses = [address for address in addresses if address != state.ip]
         own = addresses.get(state.ip)
     port = switch.port_of(machine.root.parent)

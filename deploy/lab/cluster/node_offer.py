@@ -13,7 +13,9 @@ def memory(state: ClusterState, node: str) -> tuple[int, int]:
     """All bytes, and those that its guests use."""
     file = _file(state, node, "/proc/meminfo")
     total = int(file.read_text().split()[1]) << 10 if file else 32 << 30
-    return total, sum(_memory_of(one) for one in state.guests if one.node == node and one.status != "stopped")
+    return total, sum(
+        _memory_of(guest) for guest in state.guests if guest.node == node and guest.status != "stopped"
+    )
 
 
 def path_of(storage: str) -> str:
@@ -44,12 +46,14 @@ def definition(storage: Storage) -> dict[str, Any]:
 
 def start_problems(state: ClusterState, guest: Guest, node: str) -> Iterator[str]:
     """A live migration also starts the guest on its target."""
-    for volume in (one for key, one in contents.named(guest).items() if not key.startswith("unused")):
+    for volume in (volid for key, volid in contents.named(guest).items() if not key.startswith("unused")):
         if volume in guest.lost:
             yield f"volume '{volume}' does not exist"
-        for one in state.storages:
-            if volume.startswith(f"{one.storage}:") and state.is_silent(one.options.get("server", "")):
-                yield f"storage '{one.storage}' is not online"
+        for listed_storage in state.storages:
+            if volume.startswith(f"{listed_storage.storage}:") and state.is_silent(
+                listed_storage.options.get("server", "")
+            ):
+                yield f"storage '{listed_storage.storage}' is not online"
     storage, _, script = guest.config.get("hookscript", "").partition(":")
     if script and not _file(state, node, f"{path_of(storage)}/{script}"):
         yield f"hookscript error for {guest.vmid} on pre-start: script '{storage}:{script}' does not exist"

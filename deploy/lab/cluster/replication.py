@@ -23,15 +23,15 @@ def pvesr(machine: Machine, words: list[str]) -> int:
     (verb, *arguments), options = split(words)
     if verb == "status":
         print("JobID Enabled Target")
-        for one in cluster_of(machine).read().replication:
-            if one.source == machine.read().hostname:
-                print(one.id, "No" if one.disable else "Yes", f"local/{one.target}")
+        for listed_job in cluster_of(machine).read().replication:
+            if listed_job.source == machine.read().hostname:
+                print(listed_job.id, "No" if listed_job.disable else "Yes", f"local/{listed_job.target}")
         return 0
     name = options.get("id") or arguments[0]
     problem = ""
     with changing(machine) as state:
-        job = next((one for one in state.replication if one.id == name), None)
-        guest = next((one for one in state.guests if name.startswith(f"{one.vmid}-")), None)
+        job = next((job for job in state.replication if job.id == name), None)
+        guest = next((guest for guest in state.guests if name.startswith(f"{guest.vmid}-")), None)
         if verb == "create-local-job":
             _configure(_create(state, guest, name, arguments[1]), options)
         elif job is None:

@@ -21,7 +21,7 @@ class Content(TypedDict):
 
 
 def present(state: ClusterState, storage: Storage) -> Content:
-    volumes = {key: asdict(one) for key, one in state.volumes.items() if f" {storage.storage}:" in key}
+    volumes = {key: asdict(volume) for key, volume in state.volumes.items() if f" {storage.storage}:" in key}
     return Content(volumes=volumes, backups=storage.backups, details=storage.backup_details)
 
 
@@ -34,7 +34,7 @@ def versions(state: ClusterState, storage: Storage) -> dict[str, Content]:
 @contextmanager
 def writing(state: ClusterState) -> Iterator[None]:
     """In this block, new data in the volume of a server is its own work, so its storage loses nothing."""
-    served = [one for one in state.storages if one.kept_in]
+    served = [storage for storage in state.storages if storage.kept_in]
     for storage in served:
         storage.earlier[storage.shown] = json.dumps(present(state, storage))
     yield
@@ -43,7 +43,7 @@ def writing(state: ClusterState) -> Iterator[None]:
 
 
 def follow(state: ClusterState) -> None:
-    for storage in (one for one in state.storages if one.kept_in):
+    for storage in (storage for storage in state.storages if storage.kept_in):
         if (data := _data(state, storage)) is None or data == storage.shown:
             continue
         old = present(state, storage)
@@ -52,16 +52,18 @@ def follow(state: ClusterState) -> None:
         storage.shown = data
         storage.backups = new["backups"]
         storage.backup_details = new["details"]
-        state.volumes = {key: one for key, one in state.volumes.items() if key not in old["volumes"]}
-        state.volumes |= {key: Volume(**one) for key, one in new["volumes"].items()}
+        state.volumes = {key: volume for key, volume in state.volumes.items() if key not in old["volumes"]}
+        state.volumes |= {key: Volume(**volume) for key, volume in new["volumes"].items()}
         contents.describe(state)
-        for guest in (one for one in state.guests if any(f" {it}" in old["volumes"] for it in one.lost)):
+        for guest in (
+            guest for guest in state.guests if any(f" {item}" in old["volumes"] for item in guest.lost)
+        ):
             guest.status = "stopped"
 
 
 def _data(state: ClusterState, storage: Storage) -> str | None:
     """None: its server is off."""
     vmid, key = storage.kept_in.split()
-    for guest in (one for one in state.guests if one.vmid == int(vmid) and one.status == "running"):
+    for guest in (guest for guest in state.guests if guest.vmid == int(vmid) and guest.status == "running"):
         return contents.read(state, guest.node, contents.named(guest).get(key, "")) or ""
     return None

@@ -25,8 +25,10 @@ def server(vmid: int, name: str, node: str, ip: str, **config: str) -> Guest:
 
 def neighbours(state: ClusterState) -> list[str]:
     """The lines of `ip neighbour`."""
-    macs = {one.options["server"]: OUTSIDE_MAC for one in state.storages if "server" in one.options}
-    macs |= {one.address: one.mac.lower() for one in state.guests if one.address}
+    macs = {
+        storage.options["server"]: OUTSIDE_MAC for storage in state.storages if "server" in storage.options
+    }
+    macs |= {guest.address: guest.mac.lower() for guest in state.guests if guest.address}
     links = {address for node in state.nodes.values() for address in node.links.values()}
     return [
         f"{ip} dev vmbr0 " + ("FAILED" if state.is_silent(ip) else f"lladdr {mac} REACHABLE")
@@ -36,7 +38,7 @@ def neighbours(state: ClusterState) -> list[str]:
 
 
 def write_files(directory: Path, state: ClusterState) -> None:
-    addresses = [one.address for one in state.guests if one.address]
+    addresses = [guest.address for guest in state.guests if guest.address]
     if addresses or (directory / SILENT).exists():
         replace_file(
             directory / SILENT, "".join(f"{ip}\n" for ip in addresses if state.is_silent(ip)).encode()

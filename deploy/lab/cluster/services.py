@@ -88,7 +88,7 @@ def start(machine: Machine, unit: str) -> bool:
         start_corosync(machine)  # pve-cluster.service starts it, even if it is disabled
     else:
         with machine.edit() as own:
-            own.stopped_units = [one for one in own.stopped_units if one != unit]
+            own.stopped_units = [other for other in own.stopped_units if other != unit]
     return True
 
 
@@ -99,7 +99,7 @@ def stop(machine: Machine, unit: str) -> None:
         stop_pve_cluster(machine)
     else:
         with machine.edit() as own:
-            own.stopped_units = [*(one for one in own.stopped_units if one != unit), unit]
+            own.stopped_units = [*(other for other in own.stopped_units if other != unit), unit]
 
 
 def is_active(machine: Machine, unit: str) -> bool:
@@ -329,7 +329,7 @@ def _forget_dead_cluster(cluster: Cluster, machine: Machine) -> None:
     """A lab has one cluster. Of the former one, only the guests stay whose files the machine has."""
     with cluster.edit() as state:
         assert not any(node.online for node in state.nodes.values()), "a second cluster beside a living one"
-        state.guests = [one for one in state.guests if (machine.pve / "nodes" / path_of(one)).exists()]
+        state.guests = [guest for guest in state.guests if (machine.pve / "nodes" / path_of(guest)).exists()]
         for guest in state.guests:
             guest.status = "stopped"
         state.name = None

@@ -167,7 +167,7 @@ class HaRule:
     nofailback: bool = False  # only of a group
 
     def allows(self, node: str) -> bool:
-        return (node in {one.partition(":")[0] for one in self.nodes}) == (self.affinity == "positive")
+        return (node in {node.partition(":")[0] for node in self.nodes}) == (self.affinity == "positive")
 
     def priority(self, node: str) -> int:
         """Return how much its resources prefer this node. One that it does not allow comes last."""
@@ -275,7 +275,9 @@ class ClusterState:
         if (node := self.nodes.get(name)) is None:
             return self.release
         version = installed(node.root).get("pve-manager")
-        updated = (one for one in PROFILES.values() if one.version == version != IMAGE["pve-manager"])
+        updated = (
+            profile for profile in PROFILES.values() if profile.version == version != IMAGE["pve-manager"]
+        )
         return next(updated, PROFILES[node.profile or self.profile])
 
     @property
@@ -298,14 +300,16 @@ class ClusterState:
 
     def is_silent(self, address: str) -> bool:
         """Whether it belongs to a guest that is off, or whose node is."""
-        owners = [one for one in self.guests if address and one.address == address]
+        owners = [guest for guest in self.guests if address and guest.address == address]
         online = {name for name, node in self.nodes.items() if node.online}
-        return bool(owners) and not any(one.status == "running" and one.node in online for one in owners)
+        return bool(owners) and not any(
+            owner.status == "running" and owner.node in online for owner in owners
+        )
 
     def serves(self, storage: Storage) -> bool:
         """False: its server is a node or a guest that is off."""
         server = storage.options.get("server", "")
-        is_off = any(not one.online and server in one.links.values() for one in self.nodes.values())
+        is_off = any(not node.online and server in node.links.values() for node in self.nodes.values())
         return not is_off and not self.is_silent(server)
 
     @property
@@ -324,7 +328,7 @@ class ClusterState:
 
     def stop_corosync(self, name: str) -> None:
         """The node loses its quorum, but its pmxcfs keeps listing the nodes that were online."""
-        self.faults.frozen_lists[name] = [one for one, node in self.nodes.items() if node.online]
+        self.faults.frozen_lists[name] = [name for name, node in self.nodes.items() if node.online]
         self.nodes[name].online = False
 
     def shows_quorum(self, now: float, lag: float, me: str = "") -> bool:
@@ -336,7 +340,7 @@ class ClusterState:
 
     def dump(self) -> bytes:
         """As JSON. `asdict` would take several times as long."""
-        return json.dumps(self, default=lambda one: asdict(one, recurse=False)).encode()
+        return json.dumps(self, default=lambda value: asdict(value, recurse=False)).encode()
 
     @classmethod
     def load(cls, document: dict[str, Any]) -> "ClusterState":

@@ -60,7 +60,7 @@ def log_guest_task(state: ClusterState, guest: Guest, verb: str) -> None:
 
 def log_migrations(before: ClusterState, after: ClusterState) -> None:
     """Also those of HA. A guest that leaves an offline node is recovered, which is no task there."""
-    places = {one.vmid: one.node for one in after.guests}
+    places = {guest.vmid: guest.node for guest in after.guests}
     for guest in before.guests:
         source = after.nodes.get(guest.node)
         if source is not None and source.online and places.get(guest.vmid, guest.node) != guest.node:

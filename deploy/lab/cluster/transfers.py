@@ -10,7 +10,7 @@ from deploy.lab.cluster.state import ClusterState, Guest, ReplicationJob
 
 def job_to(state: ClusterState, guest: Guest, target: str) -> ReplicationJob | None:
     """A migration runs this job even if it is disabled."""
-    return next((one for one in state.replication if (one.guest, one.target) == (guest.vmid, target)), None)
+    return next((job for job in state.replication if (job.guest, job.target) == (guest.vmid, target)), None)
 
 
 def replicated(state: ClusterState, guest: Guest) -> list[str]:
@@ -72,7 +72,7 @@ def replicate(state: ClusterState, guest: Guest, job: ReplicationJob, now: float
 
 
 def migration_problem(state: ClusterState, guest: Guest, target: str) -> str:
-    if missing := [one for one in _local(state, guest).values() if one in guest.lost]:
+    if missing := [volid for volid in _local(state, guest).values() if volid in guest.lost]:
         return f"Problem found while scanning volumes - volume '{missing[0]}' does not exist"
     for volid in _local(state, guest).values():
         if "-cloudinit" in volid and contents.find(state, target, volid):

@@ -40,7 +40,7 @@ def run(machine: Machine, kind: str, words: list[str]) -> int:
         if options.get("current") != "1":
             shown.config |= shown.pending
         lines = guest_files.text_of(shown).partition("\n[")[0]
-        print(*sorted(one for one in lines.splitlines() if not one.startswith("#")), sep="\n")
+        print(*sorted(line for line in lines.splitlines() if not line.startswith("#")), sep="\n")
         return 0
     with changing(machine) as state:
         require_quorum(machine, state)
@@ -85,7 +85,7 @@ def register(machine: Machine, state: ClusterState, guest: Guest) -> None:
 
 
 def put_guest(state: ClusterState, guest: Guest) -> None:
-    state.guests = list(({one.vmid: one for one in state.guests} | {guest.vmid: guest}).values())
+    state.guests = list(({guest.vmid: guest for guest in state.guests} | {guest.vmid: guest}).values())
 
 
 def configure(cluster: Cluster, state: ClusterState, guest: Guest, options: dict[str, str]) -> None:
@@ -96,17 +96,19 @@ def configure(cluster: Cluster, state: ClusterState, guest: Guest, options: dict
         guest.config.pop(key, None)
         if key in before and (is_forced or key.startswith("unused")):
             free_own(state, guest, [before.pop(key)])
-    for key, value in sorted(options.items(), key=lambda one: (one[0] != "rootfs", one[0])):
+    for key, value in sorted(options.items(), key=lambda option: (option[0] != "rootfs", option[0])):
         is_disk = contents.DISK.fullmatch(key) and re.match(r"[\w.-]+:", value)
         value = _disk(cluster, state, guest, key, value) if is_disk else value
         guest.pending.pop(key, None)
         is_mounted = guest.status == "running" and key.startswith("mp") and key in guest.config
         (guest.pending if is_mounted and value != guest.config[key] else guest.config)[key] = value
-    _keep_as_unused(guest, [one for one in before.values() if contents.owner_of(one) == guest.vmid])
+    _keep_as_unused(guest, [volid for volid in before.values() if contents.owner_of(volid) == guest.vmid])
 
 
 def rescan(state: ClusterState, guest: Guest) -> None:
-    _keep_as_unused(guest, sorted(one.volid for one in contents.owned_by(state, guest.node, guest.vmid)))
+    _keep_as_unused(
+        guest, sorted(volume.volid for volume in contents.owned_by(state, guest.node, guest.vmid))
+    )
 
 
 def free_own(state: ClusterState, guest: Guest, volids: list[str]) -> None:
@@ -134,7 +136,7 @@ def _disk(cluster: Cluster, state: ClusterState, guest: Guest, key: str, value: 
     storage, _, name = volid.partition(":")
     if re.fullmatch(r"[\d.]+", name):
         size = int(float(name) * (1 << 30))
-        for source in [one for one in options if one.startswith("import-from=")]:
+        for source in [option for option in options if option.startswith("import-from=")]:
             options.remove(source)
             (directory := directory_of(cluster, guest.vmid)).mkdir(parents=True, exist_ok=True)
             size = Path(shutil.copy(source.partition("=")[2], directory / key)).stat().st_size
@@ -143,8 +145,8 @@ def _disk(cluster: Cluster, state: ClusterState, guest: Guest, key: str, value: 
         raise Refused(f"volume '{volid}' does not exist")
     if key.startswith("unused"):
         return volid
-    unit = next(one for one in reversed(contents.UNITS) if volume.size % contents.UNITS[one] == 0)
-    options = [one for one in options if not one.startswith("size=")]
+    unit = next(unit for unit in reversed(contents.UNITS) if volume.size % contents.UNITS[unit] == 0)
+    options = [option for option in options if not option.startswith("size=")]
     return ",".join([volid, *options, f"size={volume.size // contents.UNITS[unit]}{unit}"])
 
 
@@ -159,8 +161,8 @@ def _keep_as_unused(guest: Guest, volids: list[str]) -> None:
 def _destroy(state: ClusterState, guest: Guest, options: dict[str, str]) -> None:
     """Replicas on other nodes stay."""
     name = f"{noun(guest)} {guest.vmid}"
-    services = [one for one in state.ha_resources if one.sid.endswith(f":{guest.vmid}")]
-    jobs = [one for one in state.replication if one.guest == guest.vmid]
+    services = [resource for resource in state.ha_resources if resource.sid.endswith(f":{guest.vmid}")]
+    jobs = [job for job in state.replication if job.guest == guest.vmid]
     if guest.config.get("protection") == "1":
         raise Refused(f"can't remove {name} - protection mode enabled")
     if services and options.get("purge") != "1":
@@ -173,5 +175,5 @@ def _destroy(state: ClusterState, guest: Guest, options: dict[str, str]) -> None
         rescan(state, guest)
     free_own(state, guest, list(contents.named(guest).values()))
     state.guests.remove(guest)
-    state.ha_resources = [one for one in state.ha_resources if one not in services]
-    state.replication = [one for one in state.replication if one not in jobs]
+    state.ha_resources = [resource for resource in state.ha_resources if resource not in services]
+    state.replication = [job for job in state.replication if job not in jobs]

@@ -21,10 +21,10 @@ SYSTEM_DISK = {"pve", "rpool", "var"}
 def content(state: ClusterState, node: str, storage: Storage) -> list[dict[str, Any]]:
     """The response of GET /nodes/NODE/storage/STORAGE/content."""
     return [
-        *(_volume_row(state, one) for one in contents.on_storage(state, node, storage.storage)),
+        *(_volume_row(state, volume) for volume in contents.on_storage(state, node, storage.storage)),
         *(
-            _backup_row(volid, storage.backups[volid], one)
-            for volid, one in backups.visible(storage, node).items()
+            _backup_row(volid, storage.backups[volid], details)
+            for volid, details in backups.visible(storage, node).items()
         ),
     ]
 
@@ -32,7 +32,7 @@ def content(state: ClusterState, node: str, storage: Storage) -> list[dict[str, 
 def _volume_row(state: ClusterState, volume: Volume) -> dict[str, Any]:
     if not (vmid := contents.owner_of(volume.volid)):
         return {"content": "iso", "format": "iso", "size": volume.size, "volid": volume.volid}
-    is_container = any((one.vmid, one.type) == (vmid, "lxc") for one in state.guests)
+    is_container = any((guest.vmid, guest.type) == (vmid, "lxc") for guest in state.guests)
     return {
         "content": "rootdir" if is_container else "images",
         "format": "subvol" if "subvol-" in volume.volid else "raw",
@@ -68,7 +68,7 @@ def erase(machine: Machine, names: set[str]) -> None:
         places = {
             row["storage"]: row.get("pool") or row.get("vgname") or row.get("path", "")[1:] for row in rows
         }
-        contents.erase(state, node, [one for one, place in places.items() if place.split("/")[0] in names])
+        contents.erase(state, node, [name for name, place in places.items() if place.split("/")[0] in names])
 
 
 def rename_script(machine: Machine, words: list[str]) -> int:

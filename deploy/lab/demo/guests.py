@@ -51,7 +51,7 @@ def add_replicated(cluster: Cluster) -> None:
 
 
 def _select(cluster: Cluster) -> None:
-    vmids = ",".join(str(one.vmid) for one in cluster.read().guests if one.vmid != FORGOTTEN)
+    vmids = ",".join(str(guest.vmid) for guest in cluster.read().guests if guest.vmid != FORGOTTEN)
     job = {"schedule": "03:00", "enabled": "1", "storage": "nas", "vmid": vmids}
     backup_jobs.write(cluster.pve, {"nightly": job})
 
@@ -60,7 +60,7 @@ def back_up(cluster: Cluster) -> None:
     """Make last night's backups. Simulated jobs never run, and a lab may resume after weeks."""
     vmids = _selected(cluster)
     with cluster.edit() as state:
-        for guest in (one for one in state.guests if str(one.vmid) in vmids and not one.lost):
+        for guest in (guest for guest in state.guests if str(guest.vmid) in vmids and not guest.lost):
             _add_backup(state, guest, BACKUP_AGE)
 
 
@@ -98,7 +98,7 @@ def is_gone(state: ClusterState, guest: Guest) -> bool:
 def set_up_again(cluster: Cluster) -> None:
     """Give the guests that are gone a new system, as their owner would in Proxmox VE."""
     with cluster.edit() as state:
-        for guest in (one for one in state.guests if is_gone(state, one)):
+        for guest in (guest for guest in state.guests if is_gone(state, guest)):
             for volid in list(guest.lost):
                 contents.write(state, guest.node, volid, "a new system")
             guest.status = "running"

@@ -76,8 +76,8 @@ class Facts:
 
 
 def next_step(facts: Facts) -> Step:
-    active = [one for one in facts.operations if one.outcome is None]
-    if facts.page and facts.is_dead and all(one.hostname != MORTAL for one in active):
+    active = [operation for operation in facts.operations if operation.outcome is None]
+    if facts.page and facts.is_dead and all(host.hostname != MORTAL for host in active):
         return _while_dead(facts)
     if facts.rollout:
         page = "/updates" if facts.rollout == Kind.UPDATE else "/cluster"
@@ -133,7 +133,9 @@ def _suggestion(facts: Facts) -> Step:
     if last and last.host_id and (last.kind, last.outcome) == (Kind.INSPECTION, "done"):
         text = f"provd has read the disks of {last.hostname}, and can install it now."
         return Step(text, "Install it", f"/hosts/{last.host_id}/add")
-    done = {(one.kind, one.hostname) for one in facts.operations if one.outcome == "done"}
+    done = {
+        (operation.kind, operation.hostname) for operation in facts.operations if operation.outcome == "done"
+    }
     if facts.has_discovered and not any(kind in (Kind.REBUILD, Kind.REPLACE) for kind, _ in done):
         return Step(
             "A new machine has booted by PXE. Install it, and it joins the cluster.", "Add it", "/add"

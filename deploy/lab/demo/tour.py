@@ -102,7 +102,7 @@ class Tour:
     def _machine(self) -> Machine | None:
         """A replacement can give the node another one."""
         node = self.cluster.read().nodes.get(MORTAL)
-        return next((one for one in self.machines if node and str(one.root) == node.root), None)
+        return next((machine for machine in self.machines if node and str(machine.root) == node.root), None)
 
     async def _let_die(self) -> None:
         """The machine stays off, with a blank disk in place of the dead one."""
@@ -112,7 +112,7 @@ class Tour:
         await machine.wait_phase(Phase.OFF)
         swap_system_disks(machine)
         with self.cluster.edit() as state:
-            for guest in (one for one in state.guests if one.node == MORTAL):
+            for guest in (guest for guest in state.guests if guest.node == MORTAL):
                 guest.status = "stopped"
             ha.recover(state, MORTAL)
 
@@ -124,21 +124,22 @@ class Tour:
         nodes = health["nodes"]
         state = self.cluster.read()
         machine = self._machine()
-        node = next((one for one in nodes if one["node"] == MORTAL and one["host_id"]), None)
-        off = [one for one in state.guests if one.node == MORTAL and one.status != "running"]
+        node = next((node for node in nodes if node["node"] == MORTAL and node["host_id"]), None)
+        off = [guest for guest in state.guests if guest.node == MORTAL and guest.status != "running"]
         return Facts(
             page=f"/hosts/{node['host_id']}" if node else "",
             is_dead=machine is not None and not machine.has_system,
             is_missed=node is not None and not node["online"],
-            down=tuple(one.name for one in off if not guests.is_gone(state, one)),
-            gone=tuple(one.name for one in off if guests.is_gone(state, one)),
-            awaits_guests=any(one["name"] == "return" for one in health["attention"]),
+            down=tuple(guest.name for guest in off if not guests.is_gone(state, guest)),
+            gone=tuple(guest.name for guest in off if guests.is_gone(state, guest)),
+            awaits_guests=any(alert["name"] == "return" for alert in health["attention"]),
             operations=tuple(
-                Operation(**{name: one[name] for name in fields_dict(Operation)}) for one in operations
+                Operation(**{name: operation[name] for name in fields_dict(Operation)})
+                for operation in operations
             ),
             rollout=rollout["kind"] if rollout and not rollout["ended_at"] else "",
-            is_cluster_whole=len(nodes) >= 3 and all(one["status"] == "well" for one in nodes),
-            has_updates=any(one["pending_updates"] for one in nodes),
+            is_cluster_whole=len(nodes) >= 3 and all(node["status"] == "well" for node in nodes),
+            has_updates=any(node["pending_updates"] for node in nodes),
             has_discovered=bool(sightings),
             has_forecast=self._has_forecast,
             without_backup_job=guests.without_job(self.cluster),

@@ -101,6 +101,6 @@ def _check_mirror_sizes(raid: str, disks: list[Disk]) -> None:
         "raid1": [(disks[0], disk) for disk in disks[1:]],
         "raid10": list(zip(disks[::2], disks[1::2], strict=True)) if raid == "raid10" else [],
     }
-    for one, other in pairs.get("raid1" if raid.startswith("raidz") else raid, []):
-        if abs(one.size - other.size) * 10 > one.size:
+    for listed_disk, other in pairs.get("raid1" if raid.startswith("raidz") else raid, []):
+        if abs(listed_disk.size - other.size) * 10 > listed_disk.size:
             raise InstallerRefused("disk-setup: mirrored disks must have the same size, within 10 %")

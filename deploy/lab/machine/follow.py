@@ -36,5 +36,5 @@ def _reloads(root: Path) -> int:
 
 
 def _added_ports(root: Path) -> set[int]:
-    added = "".join(one.read_text() for one in root.glob("etc/ssh/sshd_config.d/*.conf"))
+    added = "".join(path.read_text() for path in root.glob("etc/ssh/sshd_config.d/*.conf"))
     return set(map(int, re.findall(r"(?m)^Port (\d+)$", added))) - {22}

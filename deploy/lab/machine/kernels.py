@@ -158,7 +158,7 @@ def _shell(root: Path, script: str, *words: str) -> None:
 
 
 def _numbers(release: str) -> list[int]:
-    return [int(one) for one in re.findall(r"\d+", release)]
+    return [int(text) for text in re.findall(r"\d+", release)]
 
 
 def _text(file: Path) -> str:

@@ -14,15 +14,15 @@ def kill_tree(pid: int) -> None:
     doomed: list[int] = []
     fresh = {pid}
     while fresh:
-        for one in fresh:
+        for listed_pid in fresh:
             with suppress(ProcessLookupError):
-                os.kill(one, signal.SIGSTOP)
+                os.kill(listed_pid, signal.SIGSTOP)
         doomed.extend(fresh)
         parents = _parents()
         fresh = {child for child, parent in parents.items() if parent in doomed} - set(doomed)
-    for one in doomed:
+    for listed_pid in doomed:
         with suppress(ProcessLookupError):
-            os.kill(one, signal.SIGKILL)
+            os.kill(listed_pid, signal.SIGKILL)
 
 
 async def kill_process_tree(process: trio.Process) -> None:

@@ -85,8 +85,8 @@ async def _address() -> Obtained | None:
         while not read_leases(LEASES):  # noqa: ASYNC110 - udhcpc is another process
             await trio.sleep(0.1)
     leases = read_leases(LEASES)
-    for one in leases:
-        say(f"has {one.lease.cidr} on {one.link}")
+    for lease in leases:
+        say(f"has {lease.lease.cidr} on {lease.link}")
     if not leases:
         say("got no address from DHCP")
     return leases[0] if leases else None
@@ -129,9 +129,9 @@ async def _write(order: InstallOrder, first_boot: bytes | None) -> tuple[str, di
     """Erase the disks and install on the first one. Returns machine id and public host keys."""
     first = order.disks[0]
     layout = disk.Layout.of(first.size)
-    for one in order.disks:
-        say(f"wipes {one.device}")
-        disk.wipe(Path(one.device), one.size)
+    for listed_disk in order.disks:
+        say(f"wipes {listed_disk.device}")
+        disk.wipe(Path(listed_disk.device), listed_disk.size)
     disk_id = await disk.partition(Path(first.device), layout, ISO / "lab")
     with disk.mounted(disk.partitions(Path(first.device))[1], "ext4") as target:
         machine_id = write_system(

@@ -137,8 +137,8 @@ def _no_storage(plan: BackupPlan) -> tuple[str, str]:
         why = reasons.get(plan.storage, f"{facts.name} has no such storage for backups")
         message = f"The backups cannot go to {one_line(plan.storage)}: {why}."
     else:
-        each = "".join(f" {name}: {why}." for name, why in reasons.items())
-        message = f"No storage can take the backups.{each}"
+        details = "".join(f" {name}: {why}." for name, why in reasons.items())
+        message = f"No storage can take the backups.{details}"
     if plan.choices:
         return message, f"Choose another storage, like `--backup-storage {next(iter(plan.choices))}`."
     return message, "In Proxmox VE, add a storage for backups on another machine, a data disk or a USB disk."

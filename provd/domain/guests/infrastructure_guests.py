@@ -248,8 +248,10 @@ class InfrastructureGuests:
                 for other in self.services
                 if (other.role, other.node) == (InfrastructureRole.NAME_SERVER, service.node)
             )
-            if service.needs_dns and all(each := [self.of_service(resolver) for resolver in resolvers]):
-                found += [server for servers in each for server in servers]
+            if service.needs_dns and all(
+                alternatives := [self.of_service(resolver) for resolver in resolvers]
+            ):
+                found += [server for servers in alternatives for server in servers]
         return _ordered(found)
 
     def of_service(self, service: Service) -> tuple[GuestRole, ...]:
@@ -355,11 +357,15 @@ class InfrastructureGuests:
         }
         # Drop each guest that has a backup which none of the remaining guests has to serve.
         while free := [
-            vmid for vmid, each in needs.items() if any(needed.isdisjoint(needs) for needed in each)
+            vmid
+            for vmid, alternatives in needs.items()
+            if any(needed.isdisjoint(needs) for needed in alternatives)
         ]:
             del needs[free[0]]
         # Drop each guest that only waits for others, and that no remaining backup needs.
-        while idle := needs.keys() - {vmid for each in needs.values() for needed in each for vmid in needed}:
+        while idle := needs.keys() - {
+            vmid for alternatives in needs.values() for needed in alternatives for vmid in needed
+        }:
             del needs[idle.pop()]
         return tuple(self.candidates[vmid] for vmid in sorted(needs))
 

@@ -184,8 +184,8 @@ async def read_migrations(open_node: OpenNode, node: str, guests: Sequence[Guest
     nodes = [row.node for row in resources if row.type == "node" and row.status != "offline"]
     paths = {path for move in found.each for path in move.needs.paths}
     capacities = await read_capacities(open_node, nodes, snippets, paths)
-    each = [_without_unused_paths(move, capacities.get(node)) for move in found.each]
-    return evolve(found, each=each, capacities=capacities)
+    moves = [_without_unused_paths(move, capacities.get(node)) for move in found.each]
+    return evolve(found, each=moves, capacities=capacities)
 
 
 def snippet_paths(answers: Answers, names: Iterable[str]) -> Mapping[str, str]:
@@ -209,8 +209,10 @@ def _without_unused_paths(move: Migration, home: Capacity | NoAnswer | None) -> 
 
 def migrations_command(node: str, guests: Sequence[Guest], more: Iterable[str] = ()) -> str:
     """Return the command that asks `node` how its guests can move, and for `more` paths of the API."""
-    each = [*map(_preconditions_path, guests), *more]
-    return shell(_ASK, GET_ALL, node, _RESOURCES, _STORAGES, HA_STATUS, _REPLICATION, *_HA_RULES, *each)
+    preconditions = [*map(_preconditions_path, guests), *more]
+    return shell(
+        _ASK, GET_ALL, node, _RESOURCES, _STORAGES, HA_STATUS, _REPLICATION, *_HA_RULES, *preconditions
+    )
 
 
 def _preconditions_path(guest: Guest) -> str:
@@ -231,9 +233,9 @@ def parse_migrations(answers: Answers, guests: Sequence[Guest]) -> Migrations:
     jobs = [row.job(answers.asked) for row in answers.table(JobRow, _REPLICATION)]
     try:
         services = affinities(answers.table(StatusRow, HA_STATUS), rules)
-        each = (_migration(guest, answers, storages, used.get(guest.vmid, 0), jobs) for guest in guests)
+        moves = (_migration(guest, answers, storages, used.get(guest.vmid, 0), jobs) for guest in guests)
         return Migrations(
-            each=[_with_refusals(move, answers, services.get(move.guest.vmid, Affinity())) for move in each],
+            each=[_with_refusals(move, answers, services.get(move.guest.vmid, Affinity())) for move in moves],
             room={(row.node, row.storage): max(row.maxdisk - row.disk, 0) for row in storages},
             inactive=frozenset((row.node, row.storage) for row in storages if row.status != "available"),
             services=services,

@@ -192,7 +192,7 @@ class Planner:
     ) -> dict[int, PlannedFailback]:
         """Return the plans of the migrating guests with placement, storage route, renames and obstacle."""
         observation = self.observation
-        each = []
+        moves = []
         ways = {}
         placed = {}
         for direct in migrations.each:
@@ -205,14 +205,14 @@ class Planner:
                 observation.view.jobs_of(vmid),
                 migrations.room,
             )
-            each.append(migration)
+            moves.append(migration)
         short = {
             migration.guest.vmid
-            for migration in each
+            for migration in moves
             for storage, size in migration.copied.items()
             if not migration.obstacle and size > migrations.room.get((observation.home.node, storage), size)
         }
-        for placement in plan_return(evolve(migrations, each=each), observation.home.node):
+        for placement in plan_return(evolve(migrations, each=moves), observation.home.node):
             vmid = placement.guest.vmid
             obstacle = placement.reason if placement.way is MigrationMode.STAYS else ""
             if obstacle and vmid in short:
@@ -293,9 +293,9 @@ class Planner:
 
     def _servers_of(self, guest: StoredGuest) -> set[int]:
         """Return the IDs of the guests that serve this guest's disks or bind mounts."""
-        each = (
+        alternatives = (
             self.infrastructure_guests.of_storage(disk.storage)
             or self.infrastructure_guests.of_path(disk.name, guest.node)
             for disk in guest.disks
         )
-        return {server.vmid for servers in each for server in servers}
+        return {server.vmid for servers in alternatives for server in servers}

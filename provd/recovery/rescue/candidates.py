@@ -143,7 +143,7 @@ def _option(
     )
     return Option(
         copy=copy,
-        losses=tuple(Loss(key, ", and ".join(each), key not in ejected) for key, each in reasons.items()),
+        losses=tuple(Loss(key, ", and ".join(reason), key not in ejected) for key, reason in reasons.items()),
         needs_consent=bool(unaccepted),
         volumes=[_new_volume(facts, affected, copy, disk, choice, node) for disk in restored],
         drawbacks=(*copy.data.sort_key(lost), len(unaccepted), len(reasons)),

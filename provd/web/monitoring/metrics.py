@@ -112,13 +112,13 @@ def about_health(parts: Parts) -> Iterator[Metric]:
     )
     alerts = alerts_of(parts)
     yield GaugeMetricFamily("provd_attention", "Things that need a person.", len(alerts))
-    each = GaugeMetricFamily(
+    by_alert = GaugeMetricFamily(
         "provd_concern", "1 for a condition that needs a person, 0 if accepted.", labels=["name", "subject"]
     )
     accepted = {(alert["name"], alert["subject"]): 0 for alert in accepted_views(parts)}
     for labels, value in (accepted | {(alert.name, alert.subject): 1 for alert in alerts}).items():
-        each.add_metric(labels, value)
-    yield each
+        by_alert.add_metric(labels, value)
+    yield by_alert
 
 
 def about_forecast(parts: Parts) -> Iterator[Metric]:

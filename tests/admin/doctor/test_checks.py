@@ -69,7 +69,7 @@ async def test_a_failing_check_does_not_affect_others(autojump_clock: MockClock)
 
     probes = [DoctorProbe(name=look.__name__, seconds=5, run=look) for look in (stumble, hang, fine)]
     found = await run(probes)
-    assert [(each.name, each.result) for each in found] == [
+    assert [(check.name, check.result) for check in found] == [
         ("stumble", Result.UNKNOWN),
         ("hang", Result.UNKNOWN),
         ("fine", Result.OK),
@@ -170,9 +170,9 @@ def test_warns_about_two_dhcp_servers_and_a_wrong_subnet() -> None:
     found = judged(
         ("192.168.1.1", [PLAIN]), ("192.168.1.2", [evolve(PLAIN, address=IPv4Address("10.0.0.9"))])
     )
-    warnings = [each.message for each in found if each.result is Result.WARNING]
-    assert any("10.0.0.9" in each for each in warnings)
-    assert any("2 DHCP servers" in each and "192.168.1.2" in each for each in warnings)
+    warnings = [check.message for check in found if check.result is Result.WARNING]
+    assert any("10.0.0.9" in warning for warning in warnings)
+    assert any("2 DHCP servers" in warning and "192.168.1.2" in warning for warning in warnings)
 
 
 # --- this machine ---------------------------------------------------------------------------------
@@ -342,7 +342,7 @@ def test_a_readable_password_file_is_a_problem(tmp_path: Path) -> None:
     file.chmod(0o644)
     bad = list(storage.check_credentials(section, None))
     assert str(file) in only(bad, Result.BLOCKED).message
-    assert not any("s3cret" in each.message + each.advice for each in [*good, *bad])
+    assert not any("s3cret" in check.message + check.advice for check in [*good, *bad])
 
 
 # --- addresses and the cluster --------------------------------------------------------------------
@@ -471,8 +471,8 @@ def doctor(
     answer = inside(namespace, *command)
     assert answer.stdout, answer.stderr
     return answer.returncode, [
-        Check(each["name"], Result(each["result"]), each["message"], each["evidence"], each["advice"])
-        for each in json.loads(answer.stdout)["checks"]
+        Check(check["name"], Result(check["result"]), check["message"], check["evidence"], check["advice"])
+        for check in json.loads(answer.stdout)["checks"]
     ]
 
 
@@ -528,7 +528,7 @@ def test_reaches_a_running_provd_from_the_lan_address(lan: Lan) -> None:
     _, checks = doctor(lan, here)
     assert results(of(checks, "server.public_url")) == [Result.OK]
     assert results(of(checks, "DHCP")) == [Result.OK]
-    assert Result.OK in [each.result for each in of(checks, "ports") if "TCP port 8080" in each.message]
+    assert Result.OK in [check.result for check in of(checks, "ports") if "TCP port 8080" in check.message]
     assert only(of(checks, "server.image_url"), Result.BLOCKED)
     _, elsewhere = doctor(lan, here, url=ROUTER, options=["--no-probe"])
     assert only(of(elsewhere, "server.public_url"), Result.BLOCKED)

@@ -67,7 +67,7 @@ def test_kea_settings_are_json_with_exclusive_classes() -> None:
     """Every class except that of iPXE excludes iPXE."""
     classes = json.loads("{" + snippet_for("kea").text + "}")["client-classes"]
     assert classes[0]["name"] == "provd-ipxe"
-    assert all(each["test"].startswith("not member('provd-ipxe') and ") for each in classes[1:])
+    assert all(kind["test"].startswith("not member('provd-ipxe') and ") for kind in classes[1:])
 
 
 def test_escapes_dollar_signs_for_mikrotik() -> None:
@@ -82,12 +82,12 @@ def test_dnsmasq_selects_the_right_file(tmp_path: Path) -> None:
         router = lan.add(ROUTER)
         machine = lan.add(PROVD)
         lan.dnsmasq(router, "dhcp-range=10.77.0.100,10.77.0.200,1h", snippet_for("dnsmasq").text)
-        seen = {each["firmware"]: each for each in ask(machine, offers=3)}
-    assert {name: each["file"] for name, each in seen.items()} == {
+        seen = {offer["firmware"]: offer for offer in ask(machine, offers=3)}
+    assert {name: offer["file"] for name, offer in seen.items()} == {
         "BIOS": "undionly.kpxe",
         "UEFI x64": "snponly.efi",
         "UEFI x64 by HTTP": "http://192.168.1.10:8080/loaders/snponly.efi",
     }
-    assert {each["next"] for each in seen.values()} == {"192.168.1.10"}
+    assert {offer["next"] for offer in seen.values()} == {"192.168.1.10"}
     assert seen["UEFI x64 by HTTP"]["class"] == "HTTPClient"
     assert seen["UEFI x64"]["class"] in ("", "PXEClient")

@@ -33,7 +33,7 @@ from provd.store.database import now, open_store
 )
 def test_one_cause_is_one_concern(tmp_path, days, place, is_outdated, expected):
     parts = recovery_with(tmp_path, days, place, is_outdated)
-    assert {one.id: one.event for one in backup_alerts(parts) if isinstance(one, Alert)} == expected
+    assert {alert.id: alert.event for alert in backup_alerts(parts) if isinstance(alert, Alert)} == expected
 
 
 async def test_a_failing_node_that_goes_offline_is_not_solved(tmp_path, lab, mock_clock):
@@ -69,4 +69,4 @@ def test_only_a_concern_that_names_the_directory_covers_its_duty(tmp_path, faili
         late = JobStatus(
             job=COPY_DIRECTORY, subject="/nas", record=Record(due_since=now()), verdict=JobVerdict.OVERDUE
         )
-        assert [isinstance(one, Alert) for one in of_background_jobs([late], [], others)] == [is_shown]
+        assert [isinstance(job, Alert) for job in of_background_jobs([late], [], others)] == [is_shown]

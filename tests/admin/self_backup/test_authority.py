@@ -114,7 +114,7 @@ async def test_who_decides_that_provd_is_locked_out(autojump_clock, monkeypatch,
         return node.answer
 
     monkeypatch.setattr(Lockout, "ask", ask)
-    known = [SimpleNamespace(name=f"pve{n}", answer=one) for n, one in enumerate(nodes, 1)]
+    known = [SimpleNamespace(name=f"pve{n}", answer=node) for n, node in enumerate(nodes, 1)]
     app_state = AsyncMock(store=Mock(read=lambda _: {"pve4"}))
     assert (
         await Lockout(Mock(), Mock(remembered=lambda: known), Mock(), Mock(), app_state).observe()

@@ -23,5 +23,5 @@ async def test_a_damaged_copy_is_dropped_and_replaces_no_older_one(tmp_path, mon
 
     monkeypatch.setattr(shutil, "copyfile", lambda _, target: target.write_bytes(b"wrong"))
     with pytest.raises(StoreError, match="differs when it is read back"):
-        await directory.put_copy(share, copy, [one.name for one in share.glob("*.copy")])
+        await directory.put_copy(share, copy, [path.name for path in share.glob("*.copy")])
     assert set(share.iterdir()) == before

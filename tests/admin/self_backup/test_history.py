@@ -41,7 +41,7 @@ async def after(store, *names, place=ANYWHERE, **state):
 
 @pytest.mark.parametrize("day", [1.5, 2, 400], ids=["earlier", "the same second", "later"])
 async def test_a_copy_of_a_lost_state_is_noticed_and_kept(store, day):
-    own = [named(one) for one in range(5)]
+    own = [named(number) for number in range(5)]
     lost = named(day)
     names = [*own, lost, lost + HEAD, file_name(AT, "ffffffff")]
     known = await after(store, *own)

@@ -66,7 +66,7 @@ async def test_a_superseded_provd_only_names_what_is_left(parts, monkeypatch):
     parts.app_state.authority = NotYetKnown()
     left = str(await parts.sequencer.undo(operation, Outcome.CANCELLED, Reason("cancelled")))
     assert [call.args[1].name for call in undo.call_args_list] == ["snapshot"]
-    assert all(one in left for one in ("noout", "pvecm delnode pve1", "systemctl enable"))
+    assert all(command in left for command in ("noout", "pvecm delnode pve1", "systemctl enable"))
     assert "undoes nothing" in parts.sequencer.cancel_effects(operation)[0]
 
 

@@ -44,5 +44,5 @@ def test_only_a_recent_copy_on_another_machine_counts(tmp_path, kind, days, is_e
 
 def test_only_a_mounted_share_is_another_machine():
     mounts = "a / ext4\nsystemd-1 /mnt/my\\040nas autofs\nnas:/x /mnt/my\\040nas nfs4\nr/x /mnt/b zfs"
-    found = [is_remote(Path(one), mounts) for one in ("/mnt/my nas/provd", "/mnt/my nas2", "/mnt/b")]
+    found = [is_remote(Path(path), mounts) for path in ("/mnt/my nas/provd", "/mnt/my nas2", "/mnt/b")]
     assert found == [True, False, False]

@@ -43,7 +43,8 @@ class Api:
 
     async def settings(self):
         return {
-            one["key"]: one for one in json.loads((await self.call("GET", "/api/settings"))[1])["settings"]
+            setting["key"]: setting
+            for setting in json.loads((await self.call("GET", "/api/settings"))[1])["settings"]
         }
 
 
@@ -198,7 +199,7 @@ async def test_rebuilds_are_blocked_without_network_and_root_password(opened):
         host = await host_in(api.parts, State.REGISTERED)
         status, text = await api.call("POST", f"/api/hosts/{host.id}/rebuild", {})
         assert status == 409
-        assert {"network boot", "root password"} <= {one["name"] for one in json.loads(text)["checks"]}
+        assert {"network boot", "root password"} <= {check["name"] for check in json.loads(text)["checks"]}
 
 
 async def test_the_export_is_read_back(opened, tmp_path):
@@ -245,7 +246,7 @@ async def test_example_values_are_not_active(opened, tmp_path):
         assert gpu.addresses is None
         checks = json.loads((await api.call("GET", "/api/readiness"))[1])["checks"]
         assert {"Network", "Root password", "Example values"} <= {
-            one["name"] for one in checks if one["result"] != "ok"
+            check["name"] for check in checks if check["result"] != "ok"
         }
         assert (await api.call("PUT", "/api/settings/root-password", {"password": "12345678"}))[0] == 204
 

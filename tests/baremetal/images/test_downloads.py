@@ -97,7 +97,7 @@ async def test_tracks_each_machine_and_file_separately() -> None:
     downloads.open("vmlinuz")
     downloads.open("iso")
     downloads.begin(HostId(2), OperationId(8), "iso", 5, "192.0.2.10").advance(5)
-    assert [(each.host_id, each.name, each.sent) for each in downloads.current()] == [
+    assert [(download.host_id, download.name, download.sent) for download in downloads.current()] == [
         (1, "vmlinuz", 0),
         (1, "iso", 0),
         (2, "iso", 5),
@@ -111,9 +111,9 @@ def test_a_file_is_complete_only_without_gaps(ranges: list[tuple[int, int, bool]
     async def main() -> None:
         downloads = Watched()
         sent: set[int] = set()
-        for one, other, breaks in ranges:
-            start = min(one, other)
-            stop = max(one, other)
+        for span, other, breaks in ranges:
+            start = min(span, other)
+            stop = max(span, other)
             if start == stop:
                 continue
             part = downloads.open(total=20, start=start, stop=stop)
@@ -190,7 +190,7 @@ async def test_old_downloads_are_forgotten() -> None:
     going_on = downloads.open("first")
     for number in range(KEPT * 2):
         downloads.open(f"file {number}").end()
-    assert [each.name for each in downloads.current()] == ["first"]
+    assert [download.name for download in downloads.current()] == ["first"]
     going_on.advance(100 * MIB)
     assert downloads.current()[0].complete
     assert len(downloads._files) <= KEPT + 2

@@ -210,7 +210,7 @@ async def test_no_iso_matches_an_unknown_or_mixed_cluster(
     api: Api, processors: list[Processor], doubt: str
 ) -> None:
     api.release = "9.2.4"
-    api.processors = {f"pve-{one}": one for one in processors}
+    api.processors = {f"pve-{processor}": processor for processor in processors}
     assert await recommended(api) == [("amd64", f"for amd64; the cluster has 9.2.4, but {doubt}")]
 
 

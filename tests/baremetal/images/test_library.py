@@ -395,7 +395,7 @@ async def test_jobs_import_and_verify_an_image(jobs: ImageJobs, iso: Path) -> No
     job = await over(jobs.start_verify(NAME, "anna"))
     assert job.state == JobState.DONE
     assert job.image == NAME
-    assert [one.id for one in jobs.everything()] == [2, 1]
+    assert [job.id for job in jobs.everything()] == [2, 1]
 
 
 async def test_a_failed_job_has_the_reason(jobs: ImageJobs, tmp_path: Path) -> None:

@@ -140,7 +140,7 @@ def test_a_static_address_selects_the_nic(nic: int) -> None:
 def test_every_nic_keeps_its_name(release: str, address: StaticAddress | None, nic: str | None) -> None:
     """Bridges and storage networks refer to these names."""
     order = accepted(evolve(PLAN, address=address, management_nic=nic), release)
-    assert [order.network.pins.get(each.mac, each.name) for each in TOWER.nics] == ["enp2s0", "enp3s0"]
+    assert [order.network.pins.get(nic.mac, nic.name) for nic in TOWER.nics] == ["enp2s0", "enp3s0"]
 
 
 @pytest.mark.parametrize("release", ["8.2", "8.3", "7.4"])

@@ -73,7 +73,7 @@ def test_selects_known_disks_without_a_list_of_this_boot(filesystem, raid, count
         slots, reported = install(selection, lab.in_boot(machine, boot, "seed"), filesystem, raid)
         assert slots == {disk.slot for disk in shown}
         assert selection.is_confirmed_by(reported)
-        assert not selection.is_confirmed_by(tuple(evolve(one, system=not one.system) for one in reported))
+        assert not selection.is_confirmed_by(tuple(evolve(disk, system=not disk.system) for disk in reported))
 
 
 ODD_SERIALS = ["", "000000000", "SERIAL1", "SERIAL10", "serial1", "S*", "S[EX]RIAL1", "TWO WORDS", " PADDED1"]

@@ -38,7 +38,7 @@ def ways(node):
     assert node.read("active") == node.read(MAIN)
     system = SystemFiles({MAIN: Entry.of(node.read(MAIN))})
     assert network.static_address(system).gateway == ip_address("192.0.2.1")
-    return {(one.card, one.tag, one.lacp) for one in network.management_uplinks(system, None)}
+    return {(uplink.card, uplink.tag, uplink.lacp) for uplink in network.management_uplinks(system, None)}
 
 
 def answer_if(node, condition):

@@ -187,7 +187,9 @@ async def test_a_machine_that_passes_its_tests(image: Path, tmp_path: Path) -> N
     assert "installer: files bin dev init proxmox.iso root" in console
     assert {(path, secret) for path, secret, _ in web.reports} == {("/report/progress", "bearer secret")}
     info = parse_live_info(web.inspection.encode())
-    assert [(one.serial, one.size, one.disk.blank) for one in info.disks] == [("PROVD-DISK", 64 << 20, True)]
+    assert [(disk.serial, disk.size, disk.disk.blank) for disk in info.disks] == [
+        ("PROVD-DISK", 64 << 20, True)
+    ]
     assert [str(link.mac) for link in info.connected] == [MAC]
     assert 400 < info.memory_mib < 512
     texts = [text for _, _, text in web.reports]

@@ -37,7 +37,7 @@ def inspect(machine, sleep=":", field="contents"):
     """
     command = [find_program("chroot"), machine.root, "/bin/sh", "-c", script]
     output = subprocess.check_output(command, env={"PATH": "/bin"}, timeout=TIMEOUT)
-    return {one.device: getattr(one.disk, field) for one in parse_live_info(output).disks}
+    return {disk.device: getattr(disk.disk, field) for disk in parse_live_info(output).disks}
 
 
 def add(machine, name, start=b"", end=b""):

@@ -254,7 +254,7 @@ def test_ata_secure_erase(machine: Machine, *, frozen: bool, enhanced: bool) -> 
     commands = (machine.root / "tmp/hdparm").read_text().splitlines()
     erase = "--security-erase-enhanced" if enhanced else "--security-erase"
     erased = ["--security-set-pass provd /dev/sda", f"{erase} provd /dev/sda"]
-    assert [one for one in commands if "security" in one] == ([] if frozen else erased)
+    assert [command for command in commands if "security" in command] == ([] if frozen else erased)
 
 
 def test_a_drive_that_only_pretends(machine: Machine) -> None:

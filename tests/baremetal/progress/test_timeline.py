@@ -61,7 +61,7 @@ def test_warnings_precede_the_timeout() -> None:
     booted = [expected_after(hop, SETTING) for hop in (Hop.SCRIPT, Hop.KERNEL, Hop.INITRD)]
     assert first is not None
     assert first.seconds <= 60
-    assert sum(one.seconds for one in booted if one is not None) < 15 * 60
+    assert sum(step.seconds for step in booted if step is not None) < 15 * 60
 
 
 @pytest.mark.parametrize(

@@ -177,7 +177,7 @@ async def test_an_unregistered_machine_is_listed_once(world: World) -> None:
     assert seen.times == 3
     assert len(world.lines("machine.sighted")) == 1
     assert world.boot_tracker.contacts_of(UNKNOWN_MACHINE)[1].contact.message == r"read snponly.efi\nand more"
-    assert [one.contact.hop for one in world.boot_tracker.contacts_of(UNKNOWN_MACHINE)] == [
+    assert [contact.contact.hop for contact in world.boot_tracker.contacts_of(UNKNOWN_MACHINE)] == [
         Hop.DISCOVER,
         Hop.LOADER,
         Hop.IPXE,

@@ -74,7 +74,7 @@ async def test_pxe_unknown_decides_whether_unregistered_machines_are_reported(
     boot_policy = policy_of(store, Unknown(unknown), seen.append)
     for mac in (MAC, UNKNOWN_MACHINE):
         boot_policy.on_contact(contact(mac))
-    assert [one.mac for one in seen] == told
+    assert [sighting.mac for sighting in seen] == told
 
 
 async def test_answers_the_probe_of_the_doctor_without_reporting_it(store: Store) -> None:

@@ -36,7 +36,10 @@ async def test_writes_many_machines_in_one_transaction(store: Store) -> None:
     assert await discovered_machines.write()
     assert await discovered_machines.write()
     assert commits.count("BEGIN IMMEDIATE") == 1
-    seen = {one.mac: (one.times, one.via, one.firmware) for one in store.read(hosts.sightings)}
+    seen = {
+        sighting.mac: (sighting.times, sighting.via, sighting.firmware)
+        for sighting in store.read(hosts.sightings)
+    }
     assert seen == {mac(number): (3, f"asked {number}", "BIOS" if number else "") for number in range(7)}
     assert told(store) == [f"7 unknown machines: {', '.join(str(mac(n)) for n in range(5))} and others"]
 
@@ -67,7 +70,10 @@ async def test_keeps_the_batch_while_the_database_is_locked(store: Store) -> Non
         discovered_machines.sighted(mac(1), "192.0.2.7", "again")
         discovered_machines.sighted(mac(2), "192.0.2.7", "second")
     assert await discovered_machines.write()
-    assert {one.mac: one.via for one in store.read(hosts.sightings)} == {mac(1): "again", mac(2): "second"}
+    assert {sighting.mac: sighting.via for sighting in store.read(hosts.sightings)} == {
+        mac(1): "again",
+        mac(2): "second",
+    }
 
 
 async def test_skips_machines_that_were_registered_in_the_meantime(store: Store) -> None:
@@ -87,5 +93,5 @@ async def test_shutdown_writes_pending_contacts(tmp_path: Path) -> None:
         parts.baremetal.boot_tracker.discovered_machines.sighted(mac(1), "192.0.2.7", "first")
         parts.app_state.note_soon(NewActivity(event="x", message="last words"))
     with open_store(config.paths.database) as store:
-        assert [one.mac for one in store.read(hosts.sightings)] == [mac(1)]
+        assert [sighting.mac for sighting in store.read(hosts.sightings)] == [mac(1)]
         assert "last words" in told(store)

@@ -26,15 +26,15 @@ def test_finds_loopback_with_index_and_address() -> None:
 
 def test_lists_all_interfaces() -> None:
     """Including those without an address."""
-    assert {(each.index, each.name) for each in interfaces()} == set(socket.if_nameindex())
+    assert {(interface.index, interface.name) for interface in interfaces()} == set(socket.if_nameindex())
 
 
 def test_the_error_for_a_missing_interface_lists_the_available_ones() -> None:
     """The error contains the requested name and all others except loopback."""
     with pytest.raises(ConfigError, match="'nope0'") as caught:
         find("nope0")
-    for each in interfaces():
-        assert each.loopback or each.name in str(caught.value)
+    for interface in interfaces():
+        assert interface.loopback or interface.name in str(caught.value)
 
 
 LOOK = """

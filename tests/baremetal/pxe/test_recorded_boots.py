@@ -85,13 +85,13 @@ def exchanges(file: str) -> Iterator[tuple[Captured, list[Captured]]]:
     """Each packet of the machine with provd's replies to it."""
     asked: Captured | None = None
     answers: list[Captured] = []
-    for each in captured(file):
-        if each.source[0] == SERVER:
-            answers.append(each)
+    for packet in captured(file):
+        if packet.source[0] == SERVER:
+            answers.append(packet)
             continue
         if asked is not None:
             yield asked, answers
-        asked = each
+        asked = packet
         answers = []
     assert asked is not None
     yield asked, answers

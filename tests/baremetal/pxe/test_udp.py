@@ -49,7 +49,7 @@ async def test_truncates_long_datagrams(client: trio.socket.SocketType) -> None:
         for length in (100, 101, 60_000, 1):
             await client.sendto(b"x" * length, server.getsockname())
         seen = [await receive(server, 100) for _ in range(4)]
-        assert [(len(each.data), each.whole) for each in seen] == [
+        assert [(len(datagram.data), datagram.whole) for datagram in seen] == [
             (100, True),
             (100, False),
             (100, False),

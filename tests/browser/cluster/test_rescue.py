@@ -82,7 +82,9 @@ def test_the_alarm_leads_to_a_plan_that_the_owner_changes_and_confirms(tmp_path,
         expect(page.locator("#progress-103")).to_contain_text(MARKUP)
         expect(page.locator("#result")).to_contain_text("Guests rescued: 2 of 3")
         expect(page.get_by_role("link", name="What is left to do")).to_have_attribute("href", "/hosts/1")
-        moved = {one.vmid: one.status for one in lab.world.cluster.read().guests if one.node == "pve1"}
+        moved = {
+            guest.vmid: guest.status for guest in lab.world.cluster.read().guests if guest.node == "pve1"
+        }
         assert moved == {101: "running", 102: "running"}
         assert any(OLD in line for line in lab.messages({"id": 1}))
 

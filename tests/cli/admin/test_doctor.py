@@ -47,9 +47,9 @@ def test_a_problem_sets_the_exit_code(config: Path, capsys: pytest.CaptureFixtur
     document = json.loads(capsys.readouterr().out)
     assert document["healthy"] is False
     assert {"name", "result", "message", "evidence", "advice"} == document["checks"][0].keys()
-    wrong = {each["name"] for each in document["checks"] if each["result"] == "blocked"}
+    wrong = {check["name"] for check in document["checks"] if check["result"] == "blocked"}
     assert {"server.public_url", "cluster"} <= wrong
-    checked = {each["name"] for each in document["checks"]}
+    checked = {check["name"] for check in document["checks"]}
     assert {"interface", "ports", "privileges", "DHCP", "loaders", "images", "disk", "clock"} <= checked
 
 

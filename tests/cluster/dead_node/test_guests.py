@@ -75,7 +75,9 @@ class Lab:
             node.put(path, text)
 
     def has(self, storage, *names, nodes=None):
-        self.answer(f"storage/{storage}/contentjson", [{"volid": f"{storage}:{one}"} for one in names], nodes)
+        self.answer(
+            f"storage/{storage}/contentjson", [{"volid": f"{storage}:{name}"} for name in names], nodes
+        )
 
     def backup(self, hours, config, kind="qemu", storage="nas", **row):
         volume = f"{storage}:backup/vzdump-{kind}-100-{hours}.zst"
@@ -89,7 +91,7 @@ class Lab:
 
     def replicate(self, *datasets):
         self.view = evolve(self.view, jobs=[JOB])
-        names = " ".join(f"{one}@__replicate_100-0_{NOW - 300}__" for one in datasets)
+        names = " ".join(f"{dataset}@__replicate_100-0_{NOW - 300}__" for dataset in datasets)
         self.nodes["pve2"].program("zfs", f"printf '%s\\n' {names}")
 
     async def run(self, node, command):
@@ -100,7 +102,7 @@ class Lab:
         return await self.nodes[node].run(command)
 
     async def recoveries(self, *configs, kind="qemu-server", node="pve3", **more):
-        self.answer("/storagejson", [{"storage": name, **one} for name, one in self.storages.items()])
+        self.answer("/storagejson", [{"storage": name, **storage} for name, storage in self.storages.items()])
         for vmid, config in enumerate(configs, 100):
             self.put(f"etc/pve/nodes/{node}/{kind}/{vmid}.conf", config)
         dead = DeadNode(OLD, None, frozenset({"10.0.0.3"}))
@@ -172,7 +174,7 @@ async def test_a_storage_that_hangs_spoils_no_other_guest(lab, monkeypatch):
     lab.hangs = "slow"
     lab.refuses = "pve1"
     found = await lab.recoveries("scsi0: slow:a\n", "scsi0: nas:vm-100-disk-0\n")
-    assert [one.recovery_option for one in found] == ["unknown", "shared"]
+    assert [recovery.recovery_option for recovery in found] == ["unknown", "shared"]
 
 
 @pytest.mark.parametrize(
@@ -468,7 +470,7 @@ async def test_the_new_node_can_be_the_only_one_to_look_from(lab):
     found = await lab.recoveries(
         VM, "scsi0: local-lvm:here\nscsi1: /srv/empty\n", "scsi0: tank:a\n", "scsi0: dump:a\n"
     )
-    assert [(one.recovery_option, finding_of(one).actions) for one in found] == [
+    assert [(recovery.recovery_option, finding_of(recovery).actions) for recovery in found] == [
         ("backup", ("restore",)),
         ("kept_disk", ("start",)),
         ("unknown", ()),

@@ -20,8 +20,8 @@ FULL = Capacity(
 
 
 def guest(vmid=100, status="running", **needs):
-    one = Guest(vmid=vmid, kind="qemu", node="pve3", name="", status=status)
-    return Migration(guest=one, nodes=frozenset(NODES), needs=Needs(**needs))
+    listed = Guest(vmid=vmid, kind="qemu", node="pve3", name="", status=status)
+    return Migration(guest=listed, nodes=frozenset(NODES), needs=Needs(**needs))
 
 
 def cluster(*guests, pve1=BARE, **more):
@@ -29,11 +29,11 @@ def cluster(*guests, pve1=BARE, **more):
 
 
 def targets(found, **options):
-    return {one.guest.vmid: one.target for one in plan(found, NODES, **options)}
+    return {placement.guest.vmid: placement.target for placement in plan(found, NODES, **options)}
 
 
 @pytest.mark.parametrize(
-    ("one", "way", "reason"),
+    ("migration", "way", "reason"),
     [
         (guest(bridges={"vmbr1"}), MigrationMode.STAYS, "pve1 lacks the bridge vmbr1"),
         (guest(status="paused", bridges={"vmbr1"}), MigrationMode.STAYS, "vmbr1"),
@@ -46,19 +46,19 @@ def targets(found, **options):
         (guest(storages={"nas"}), MigrationMode.STAYS, "nas is not active on pve1"),
     ],
 )
-def test_a_guest_goes_where_it_can_run(one, way, reason):
-    found = cluster(one, inactive={("pve1", "nas")})
+def test_a_guest_goes_where_it_can_run(migration, way, reason):
+    found = cluster(migration, inactive={("pve1", "nas")})
     assert targets(found) == {100: "pve2"}
     [only] = plan(found, ["pve1"])
     assert only.way is way
     assert reason in only.reason
 
 
-@pytest.mark.parametrize("one", [guest(status="stopped", bridges={"vmbr1"}), guest(snippets={HOOK})])
-def test_a_guest_may_wait_where_it_cannot_start_but_does_not_return_there(one):
-    assert targets(cluster(one)) == {100: "pve2"}
-    [away] = plan(cluster(one), ["pve1"])
-    [back] = plan_return(cluster(one), "pve1")
+@pytest.mark.parametrize("migration", [guest(status="stopped", bridges={"vmbr1"}), guest(snippets={HOOK})])
+def test_a_guest_may_wait_where_it_cannot_start_but_does_not_return_there(migration):
+    assert targets(cluster(migration)) == {100: "pve2"}
+    [away] = plan(cluster(migration), ["pve1"])
+    [back] = plan_return(cluster(migration), "pve1")
     assert away.way == MigrationMode.MOVES
     assert back.way == MigrationMode.STAYS
     assert back.reason == f"pve1 lacks {away.missing}"
@@ -79,9 +79,9 @@ def test_guests_share_the_free_memory(sizes, expected):
 
 def test_a_member_that_is_unknown_or_has_refused_takes_nothing():
     found = cluster(guest(), pve1=NoAnswer("no route"))
-    [one] = plan(found, NODES, refusals={(100, "pve2"): "it does not start"})
-    assert one.way == MigrationMode.STAYS
-    assert one.reason == "provd could not ask pve1 (no route), pve2: it does not start"
+    [placement] = plan(found, NODES, refusals={(100, "pve2"): "it does not start"})
+    assert placement.way == MigrationMode.STAYS
+    assert placement.reason == "provd could not ask pve1 (no route), pve2: it does not start"
 
 
 @pytest.mark.parametrize(

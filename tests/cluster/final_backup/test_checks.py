@@ -28,7 +28,7 @@ FILES = guest(160, disk("local", 160), f"net0: virtio={MAC}")
 @pytest.fixture
 def tied(read):
     async def tied(*guests, backups=("nas",), **more):
-        more = {"fixed": [one.vmid for one, _ in guests], **more}
+        more = {"fixed": [guest.vmid for guest, _ in guests], **more}
         facts = await read(CONSENT, *guests, backups=backups, **more)
         return evolve(facts, backup_room=dict.fromkeys(backups, 1 << 40), backup_rules=BackupRules())
 
@@ -36,7 +36,7 @@ def tied(read):
 
 
 def erased(facts, stop_request=CONSENT):
-    return [(one.vmid, one.erased) for one in BackupPlan.of(stop_request, facts).decided().guests]
+    return [(guest.vmid, guest.erased) for guest in BackupPlan.of(stop_request, facts).decided().guests]
 
 
 async def test_the_refusal_names_the_option_that_lets_the_guest_sit_out(tied):
@@ -117,7 +117,7 @@ async def test_no_override_lets_a_doubtful_backup_pass(tied):
         await tied(guest(100, ROOTFS, "lock: suspended", status="stopped")),
         await tied(FILMS, guest(101, "mp0: local-lvm:b")),
     ]
-    assert [found(CONSENT, one, NAME).final for one in doubtful] == [True] * len(doubtful)
+    assert [found(CONSENT, variant, NAME).final for variant in doubtful] == [True] * len(doubtful)
     assert found(evolve(CONSENT, keep_entry=True), facts, NAME).final
 
 

@@ -21,7 +21,10 @@ async def after_move(lab, backup):
     facts = evolve(
         dead(restore_guests=(100,)), move=Move(prepared_by=1, off_at=NOW), backed_up_guests=backed_up_guests
     )
-    storages = [Storage(id=name, kind=it["type"], shared="shared" in it) for name, it in lab.storages.items()]
+    storages = [
+        Storage(id=name, kind=storage["type"], shared="shared" in storage)
+        for name, storage in lab.storages.items()
+    ]
     survey = evolve(facts.survey, storages=tuple(storages))
     return evolve(facts, survey=survey, guests=await lab.recoveries(VM, backed_up_guests=backed_up_guests))
 
@@ -30,7 +33,7 @@ async def test_an_older_backup_does_not_take_the_place_of_one_on_a_data_disk(lab
     lab.storages["usb"] = {"type": "dir", "path": "/mnt/data", "content": "backup"}
     older = lab.backup(200, SAVED)
     facts = await after_move(lab, "usb:backup/vzdump-qemu-100-1.zst")
-    assert [one.backup for one in _restores(facts, ())] == [""]
+    assert [restore.backup for restore in _restores(facts, ())] == [""]
     assert older not in facts.guests[0].message
     assert guest_checks.final_backups(facts) is None
 
@@ -44,7 +47,7 @@ async def test_a_final_backup_that_is_gone_keeps_the_way_back_open(lab, final):
     assert check.blocks is True
     assert check.final is False
     assert "move pve3 --back" in check.advice
-    assert [one.backup for one in _restores(facts, ())] == [older]
+    assert [restore.backup for restore in _restores(facts, ())] == [older]
 
 
 async def test_a_final_backup_on_a_file_server_must_answer(lab):
@@ -63,5 +66,9 @@ async def test_a_plan_fixes_no_backup_while_a_data_disk_may_have_a_newer_one(lab
     ):
         lab.storages |= more
         facts = evolve(dead(restore_guests=(100,)), guests=await lab.recoveries(VM))
-        assert [(one.backup, one.shown.volume) for one in _restores(facts, ())] == [(expected, older)]
-    assert [one.backup for one in _restores(await after_move(lab, "removed:backup/a.zst"), ())] == [older]
+        assert [(restore.backup, restore.shown.volume) for restore in _restores(facts, ())] == [
+            (expected, older)
+        ]
+    assert [restore.backup for restore in _restores(await after_move(lab, "removed:backup/a.zst"), ())] == [
+        older
+    ]

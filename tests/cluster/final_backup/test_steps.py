@@ -39,27 +39,31 @@ PLANNED = BackedUpGuest(vmid=100, kind="lxc", erased=("rootfs",), uses=CONFIG.de
 @pytest.fixture
 async def context(monkeypatch):
     """Its guest is off, and has the backup `nas:first`. `answers` stands for all commands on the node."""
-    it = AsyncMock(node="pve3", run_name="first", must_leave=True, host=Mock(state=State.PXE_READY), saved={})
-    it.services = FakeServices()
-    it.safeguards = Mock(final_backup_plan=FinalBackupPlan(storage="nas", guests=(PLANNED,)))
-    it.answers.is_running.return_value = False
-    it.answers.read_guests.return_value = [GUEST]
-    it.answers.read_volumes.return_value = {VOLUME}
-    it.answers.read_last_start.return_value = "a start"
-    it.answers.back_up.side_effect = ["nas:first", "nas:second"]
-    it.answers.options_for = Mock()
+    fake = AsyncMock(
+        node="pve3", run_name="first", must_leave=True, host=Mock(state=State.PXE_READY), saved={}
+    )
+    fake.services = FakeServices()
+    fake.safeguards = Mock(final_backup_plan=FinalBackupPlan(storage="nas", guests=(PLANNED,)))
+    fake.answers.is_running.return_value = False
+    fake.answers.read_guests.return_value = [GUEST]
+    fake.answers.read_volumes.return_value = {VOLUME}
+    fake.answers.read_last_start.return_value = "a start"
+    fake.answers.back_up.side_effect = ["nas:first", "nas:second"]
+    fake.answers.options_for = Mock()
     monkeypatch.setattr(back_up, "temporary_options", AsyncMock())
-    monkeypatch.setattr(back_up, "guest_reader", it.answers)
-    monkeypatch.setattr(back_up, "_save", AsyncMock(side_effect=lambda _, one: it.saved.update({100: one})))
+    monkeypatch.setattr(back_up, "guest_reader", fake.answers)
+    monkeypatch.setattr(
+        back_up, "_save", AsyncMock(side_effect=lambda _, config: fake.saved.update({100: config}))
+    )
     for module in (back_up, restore):
-        monkeypatch.setattr(module, "commands", it.answers)
-        monkeypatch.setattr(module, "recorded", lambda _: it.saved)
-    it.has_left = it.is_answered = it.departure.keep_entry = False
-    it.with_password.return_value = it
-    it.services.admin.cluster = AsyncMock(return_value=Mock())
+        monkeypatch.setattr(module, "commands", fake.answers)
+        monkeypatch.setattr(module, "recorded", lambda _: fake.saved)
+    fake.has_left = fake.is_answered = fake.departure.keep_entry = False
+    fake.with_password.return_value = fake
+    fake.services.admin.cluster = AsyncMock(return_value=Mock())
     monkeypatch.setattr(disable, "own_record", lambda _: WayBack(operation_id=1, node="pve3"))
-    await back_up.BACK_UP_GUESTS.do(it)
-    return it
+    await back_up.BACK_UP_GUESTS.do(fake)
+    return fake
 
 
 @pytest.mark.parametrize(

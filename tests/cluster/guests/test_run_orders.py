@@ -48,20 +48,20 @@ def run(monkeypatch):
             await trio.sleep_until(started[server.vmid] + BOOT)
             return silence
 
-        def job(rank, one):
+        def job(rank, guest):
             async def bring():
-                await trio.sleep(RESTORE if one.action is GuestAction.RESTORE else 0)
-                if one.vmid in fails:
+                await trio.sleep(RESTORE if guest.action is GuestAction.RESTORE else 0)
+                if guest.vmid in fails:
                     raise ClusterFailed("no space")
                 found = SimpleNamespace(guest=SimpleNamespace(is_template=False, runs=False))
-                return SimpleNamespace(stored=SimpleNamespace(node=one.target), found=found)
+                return SimpleNamespace(stored=SimpleNamespace(node=guest.target), found=found)
 
             async def start(look):
-                started[one.vmid] = trio.current_time()
+                started[guest.vmid] = trio.current_time()
                 return look.stored.node
 
             return run_orders.QueuedOrder(
-                rank, one, AsyncMock(bring=bring, start=start, label=f"VM {one.vmid}")
+                rank, guest, AsyncMock(bring=bring, start=start, label=f"VM {guest.vmid}")
             )
 
         monkeypatch.setattr(run_orders, "wait_until_answers", wait_until_answers)
@@ -75,7 +75,9 @@ def run(monkeypatch):
             guests={},
             first=SimpleNamespace(infrastructure_guests=SERVERS, storages=storages, view=view),
         )
-        jobs = {one.vmid: job(rank, one) for rank, one in enumerate(run_orders.in_order(orders, SERVERS))}
+        jobs = {
+            guest.vmid: job(rank, guest) for rank, guest in enumerate(run_orders.in_order(orders, SERVERS))
+        }
         return started, await run_orders.OrderQueue(context, looks, jobs, {}).run()
 
     return run

@@ -177,7 +177,7 @@ def linked(*numbers: int) -> Cluster:
 
 def fitted(lab, *present, declared=(), hostname="new"):
     """The first address is the management address."""
-    addresses = host_addresses([ip_interface(f"{one}/24") for one in present], present[0], declared)
+    addresses = host_addresses([ip_interface(f"{name}/24") for name in present], present[0], declared)
     return fit_links(lab, hostname, addresses, {})
 
 

@@ -204,7 +204,11 @@ async def test_waits_for_started_ha_services_only(world: World) -> None:
     node = await world.leaver("pve2", Stage.ASKED)
     with trio.fail_after(TIMEOUT):
         await world.cluster_leave.drain(node)
-    assert [one.node == "pve2" for one in world.lab.cluster.read().ha_resources] == [False, True, True]
+    assert [resource.node == "pve2" for resource in world.lab.cluster.read().ha_resources] == [
+        False,
+        True,
+        True,
+    ]
     assert world.lab.told()[-1].endswith(": vm:101 (stopped), vm:102 (disabled)")
 
 

@@ -133,7 +133,7 @@ def read(tmp_path):
     roots = {name: node(tmp_path, name) for name in MOUNTS}
 
     async def read(stop_request, *guests, more=(), fixed=(), backups=(), **survey):
-        used = {one.storage for _, config in guests for one in config.all_volumes()} | {
+        used = {volume.storage for _, config in guests for volume in config.all_volumes()} | {
             "local",
             *more,
             *backups,
@@ -143,11 +143,11 @@ def read(tmp_path):
         storages = parse_storages(
             [row | {"content": "backup"} if row["storage"] in backups else row for row in rows], "a test"
         )
-        every = tuple(one for one, _ in guests)
-        each = [
-            Migration(guest=one, nodes={"pve1"}, obstacle="it is fixed" if one.vmid in fixed else "")
-            for one in every
-            if one.node == "pve3"
+        every = tuple(guest for guest, _ in guests)
+        moves = [
+            Migration(guest=guest, nodes={"pve1"}, obstacle="it is fixed" if guest.vmid in fixed else "")
+            for guest in every
+            if guest.node == "pve3"
         ]
         facts = StopFacts(
             name="pve3",
@@ -156,8 +156,8 @@ def read(tmp_path):
                 **{"cluster": cluster(3), "guests": every, "ha_services": (), "storages": storages, **survey},
             ),
             credentials=Credentials(password=False, token=True, ssh_key=True),
-            configs={one.vmid: config for one, config in guests},
-            migrations=Migrations(each=each, room={}, capacities={"pve1": Capacity()}),
+            configs={guest.vmid: config for guest, config in guests},
+            migrations=Migrations(each=moves, room={}, capacities={"pve1": Capacity()}),
             machine=Identity(disks=DISKS) if stop_request.erases else None,
             contents=CONTENTS if stop_request.erases else {},
         )
@@ -173,14 +173,14 @@ def read(tmp_path):
 def blocked(stop_request, facts):
     """The guests that each blocking check names."""
     return {
-        one.name: {it.vmid for it in one.guests}
-        for one in conditions.check(stop_request, facts)
-        if one.blocks
+        check.name: {guest.vmid for guest in check.guests}
+        for check in conditions.check(stop_request, facts)
+        if check.blocks
     }
 
 
 def found(stop_request, facts, name):
-    return next(one for one in conditions.check(stop_request, facts) if one.name == name)
+    return next(check for check in conditions.check(stop_request, facts) if check.name == name)
 
 
 def recovery_option(stop_request, facts):
@@ -405,7 +405,7 @@ async def test_an_override_gives_up_only_the_guests_that_it_names(read):
     due = evolve(REBUILD, is_due=True, discarded=frozenset({100, 102}))
     forced = Safeguards(overridden=("guests", "storage"), unread=())
     waited_for = conditions.obstacles(conditions.check(due, await read(due, *guests)), forced)
-    assert {one.name: [it.vmid for it in one.guests] for one in waited_for} == {
+    assert {check.name: [guest.vmid for guest in check.guests] for check in waited_for} == {
         "guests": [103],
         "storage": [101],
     }

@@ -67,7 +67,7 @@ def test_the_record_of_release_0_6_counts_and_a_suspended_job_stays_disabled(db)
     unfinished_steps.put(db, host.id, "replication_100", "")
     unfinished_steps.put_jobs(db, host.id, ["101-0", "102-0"])
     unfinished_steps.list_paused_replication(db, host.id, 101, ["101-0"], "")
-    assert [one.vmid for one in protected_volumes.copies_on("pve3", None, Away.read(db))] == [100, 101]
+    assert [copy.vmid for copy in protected_volumes.copies_on("pve3", None, Away.read(db))] == [100, 101]
     assert unfinished_steps.jobs(db, host.id) == ["102-0"]
 
 

@@ -270,7 +270,7 @@ class Play:
                     self.may_restart |= {name} if restart else set()
             case Renew(restart=restart):
                 if await self._ask("POST", ROLLOUT, {"restart_guests": restart}):
-                    for name in [one["hostname"] for one in (await self._rollout())["hosts"]]:
+                    for name in [host["hostname"] for host in (await self._rollout())["hosts"]]:
                         self.accepted[name] = self.accepted.get(name, 0) + 1
                         self.may_restart |= {name} if restart else set()
             case Rejoin(machine=number):
@@ -396,7 +396,8 @@ class Play:
                     await self._switch_on(machine)
                 continue
             events = {
-                one for (one,) in self._rows(f"SELECT event FROM activity WHERE operation_id = {operation}")
+                event
+                for (event,) in self._rows(f"SELECT event FROM activity WHERE operation_id = {operation}")
             }
             if kind == OperationKind.DECOMMISSION and Event.HOST_POWER_OFF_NEEDED in events:
                 await self.world.power_off(machine)

@@ -61,7 +61,7 @@ async def test_an_override_gives_up_only_the_guest_that_cannot_move(tmp_path):
         assert (world.cluster.pve / "nodes/pve3/qemu-server/100.conf").exists()
         assert world.rows("SELECT outcome FROM steps WHERE name = 'restore_guests'") == [("done",)]
         listed = (await world.call("GET", f"/api/hosts/{host['id']}/guests"))["guests"]
-        assert [(one["vmid"], one["fate"]) for one in listed] == [(102, "lost")]
+        assert [(guest["vmid"], guest["fate"]) for guest in listed] == [(102, "lost")]
 
 
 async def test_an_override_of_an_unreadable_cluster_names_the_last_known_guests(tmp_path):
@@ -77,7 +77,7 @@ async def test_an_override_of_an_unreadable_cluster_names_the_last_known_guests(
             await world.call("POST", f"{path}/rebuild?dry_run=true"),
             await world.call("GET", f"{path}/wipe"),
         ]
-        assert [[one["text"] for one in report["given_up"]] for report in reports] == [
+        assert [[item["text"] for item in report["given_up"]] for report in reports] == [
             ["VM 100 (db)"],
             ["VM 100 (db)"],
         ]
@@ -121,7 +121,9 @@ async def test_a_restart_waits_for_the_backup_that_locks_a_guest(tmp_path):
         with world.cluster.edit() as state:
             state.tasks.append(Task(node="pve3"))
         report = await world.call("POST", f"{path}?dry_run=true", {})
-        assert "VM 101 (guest101, running) migrates to pve2" in {one["evidence"] for one in report["checks"]}
+        assert "VM 101 (guest101, running) migrates to pve2" in {
+            check["evidence"] for check in report["checks"]
+        }
         operation = await world.call("POST", path, {}, expect=202)
         await world.reported(operation, Event.OPERATION_WAITS, "vzdump")
         assert set(places(world).values()) == {"pve3"}

@@ -59,7 +59,7 @@ async def test_wrong_choices_are_shown_before_the_start(world: World) -> None:
 
     async def warnings(**more: object) -> str:
         report = await world.call("POST", f"{path}/install?dry_run=true", request | more)
-        return " ".join(one["message"] for one in report["checks"])
+        return " ".join(check["message"] for check in report["checks"])
 
     lease = found["address"]
     assert "outside" not in await warnings(address=lease)

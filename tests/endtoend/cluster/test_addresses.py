@@ -8,7 +8,7 @@ WORD = {"old_system_is_off": True}
 
 async def checks(world, kind, body=None):
     report = await world.call("POST", f"{PATH}/{kind}?dry_run=true", body)
-    return {one["name"]: one for one in report["checks"]}
+    return {check["name"]: check for check in report["checks"]}
 
 
 def write_network(machine, ip):

@@ -36,7 +36,7 @@ async def test_a_boot_entry_or_one_network_boot_ends_the_warning(unconnected):  
     await world.power_on_node(machine)
     await world.when(
         partial(world.call, "GET", "/api/activity"),
-        lambda found: "host.script_fetched" in {one["event"] for one in found["activity"]},
+        lambda found: "host.script_fetched" in {line["event"] for line in found["activity"]},
     )
     assert await results() == []
     assert machine.wipes() == 0

@@ -13,7 +13,10 @@ async def blockers(world, host):
 
 
 async def problems(world):
-    return {one["name"]: one["message"] for one in (await world.call("GET", "/api/status"))["problems"]}
+    return {
+        problem["name"]: problem["message"]
+        for problem in (await world.call("GET", "/api/status"))["problems"]
+    }
 
 
 async def test_a_download_that_fails_after_the_checks_keeps_the_member(tmp_path):

@@ -85,7 +85,7 @@ async def test_token_and_key_belong_only_to_the_named_cluster(named):
     await world.call("POST", "/api/hosts", by_hand, expect=409)
     for key in ("gpu", "compute"):  # Only the first choice counts, as if Connect had imported nothing.
         await world.call("POST", "/api/cluster/import", {"server_type": key})
-        assert [one["server_type"] for one in (await hosts_of(world)).values()] == ["gpu"] * 3
+        assert [host["server_type"] for host in (await hosts_of(world)).values()] == ["gpu"] * 3
 
     await restart_with(world, join_fingerprint=OTHER)
     before = access_in(world)

@@ -89,7 +89,9 @@ async def test_connects_with_a_second_factor_imports_members_and_leaves_nothing(
         *command, "--fingerprint", fingerprint, "--second-factor", "123 456", "-o", "json", config=config
     )
     assert done.status == 0, done
-    assert {one["name"]: one["problem"] for one in json.loads(done.out)["members"]}["pve3"] == "it is offline"
+    assert {node["name"]: node["problem"] for node in json.loads(done.out)["members"]}[
+        "pve3"
+    ] == "it is offline"
     await connect(world, 409)
     for file in (world.log, *world.database.parent.glob("provd.db*")):
         assert world.password.encode() not in file.read_bytes()
@@ -252,7 +254,7 @@ async def test_only_the_inspected_machine_and_the_selected_disk_are_erased(uncon
     assert (await world.until_over(inspection))["outcome"] == "done"
     path = f"/api/hosts/{inspection['host_id']}"
     found = await world.call("GET", f"{path}/inspection")
-    assert [(one["key"], one["contents"], one["selected"]) for one in found["disks"]] == [
+    assert [(disk["key"], disk["contents"], disk["selected"]) for disk in found["disks"]] == [
         ("S6B0NX0", ["ZFS pool tank"], False),
         ("S6B0NX1", [], True),
     ]

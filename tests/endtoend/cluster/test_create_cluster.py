@@ -38,7 +38,7 @@ async def test_bare_machines_become_a_cluster(bare: World) -> None:
     assert bare.cluster.read().name == "homelab"
     assert Event.CLUSTER_CREATED in await bare.events(first)
     sources = [machine.root / "etc/apt/sources.list.d" for machine in machines]
-    assert [(one / "provd-no-subscription.sources").exists() for one in sources] == [True, True, False]
+    assert [(source / "provd-no-subscription.sources").exists() for source in sources] == [True, True, False]
     assert "Enabled: no" in (sources[0] / "pve-enterprise.sources").read_text()
 
     # provd's own key and token are sufficient for everything that follows.

@@ -20,12 +20,12 @@ def update_nodes(world):
 
 
 def running(world):
-    return [one.vmid for one in world.cluster.read().guests if one.status == "running"]
+    return [guest.vmid for guest in world.cluster.read().guests if guest.status == "running"]
 
 
 async def unfinished(world, host):
     found = await world.call("GET", f"/api/hosts/{host['id']}/leftovers")
-    return {one["step"]: one["message"] for one in found["leftovers"]}
+    return {step["step"]: step["message"] for step in found["leftovers"]}
 
 
 async def repair(world, host):
@@ -50,7 +50,7 @@ async def test_running_machines_stay_away_from_a_system_that_is_behind_until_a_r
             assert f"{vmid} (guest{vmid}) cannot migrate" in left[step]
             assert "pve3 has pve-qemu-kvm 10.1.2-3 instead of 11.0.0-1" in left[step]
         assert "it has the machine type pc-q35-11.0" in left["return_guests"]
-        assert [one.vmid for one in cluster.guests if one.node == "pve3"] == [102]
+        assert [guest.vmid for guest in cluster.guests if guest.node == "pve3"] == [102]
         assert cluster.ha_maintenance == ["pve3"]
 
         versions.publish(world.cluster.directory, {"broken-mirror": "1", **NEWER})
@@ -82,7 +82,7 @@ async def test_a_member_comes_back_updated_under_its_name_and_then_starts_its_gu
         with world.cluster.edit() as state:
             state.storages.append(Storage(storage="nas", type="nfs", shared=True))
             state.guests += [
-                Guest(vmid=n, node="Pve3", status="stopped", config=it) for n, it in configs.items()
+                Guest(vmid=n, node="Pve3", status="stopped", config=config) for n, config in configs.items()
             ]
 
         async def boot_slowly():

@@ -47,7 +47,7 @@ def hold_last_looks(file, names=LAST_LOOKS, *, patch):
         return await step.do(context)
 
     def held(phase):
-        steps = [evolve(one, do=partial(take, one)) if one.name in names else one for one in phase.steps]
+        steps = [evolve(step, do=partial(take, step)) if step.name in names else step for step in phase.steps]
         return evolve(phase, steps=steps)
 
     for kind, definition in operation_registry.KINDS.items():
@@ -91,18 +91,18 @@ class Lab:
             return problem is not None, problem or ""
         body = {"drain": True} if self.kind == "rebuild" else {}
         report = await self.world.call("POST", f"{path}/{self.kind}?dry_run=true", body)
-        return report["verdict"] == "blocked", " ".join(one["message"] for one in report["checks"])
+        return report["verdict"] == "blocked", " ".join(check["message"] for check in report["checks"])
 
     def set_backup(self, name):
         """A backup on pve3 keeps the operation at its last look."""
         with self.world.cluster.edit() as state:
-            state.tasks = [one for one in state.tasks if one.type != "vzdump"]
+            state.tasks = [task for task in state.tasks if task.type != "vzdump"]
             state.tasks += [Task(node="pve3", id=name)] if name else []
 
     async def own_lines(self, operation):
         """The watch of the nodes adds its line on the node's health at any time."""
         lines = await self.world.messages(operation)
-        return [one for one in lines if not one.startswith(("pve3 is being ", "pve3 enters "))]
+        return [line for line in lines if not line.startswith(("pve3 is being ", "pve3 enters "))]
 
     async def next_look(self, operation):
         """Why it waits, after a look that began after this call."""
@@ -138,7 +138,7 @@ async def test_a_restart_of_one_of_two_waits_while_ha_is_armed(tmp_path, hold):
         path = f"/api/hosts/{host['id']}/restart"
         boots = three.boots
         report, _ = await dry_run(world, path, SHUT_DOWN)
-        assert {"fencing", "shut down"} <= {one["name"] for one in report["checks"]}
+        assert {"fencing", "shut down"} <= {check["name"] for check in report["checks"]}
         operation = await world.call("POST", path, SHUT_DOWN, expect=202)
         await world.reported(operation, Event.OPERATION_WAITS, HOLDS)
         with world.cluster.edit() as state:

@@ -107,5 +107,5 @@ async def test_ha_ignores_a_service_that_is_given_up_before_its_node_leaves(tmp_
             state.timings.ha_move = 1000.0
         operation = await world.rebuild(host, drain=True, force="pve3", give_up=[102])
         await world.reported(operation, Event.CLUSTER_SERVICES_DISABLED)
-        assert [one.state for one in world.cluster.read().ha_resources] == ["ignored"]
+        assert [resource.state for resource in world.cluster.read().ha_resources] == ["ignored"]
         await world.reported(operation, Event.MAINTENANCE_DRAINED, "discarded")

@@ -32,7 +32,7 @@ async def test_guests_follow_their_bridge(tmp_path):
         add_bridge("pve2")
         over = await world.until_over(await world.rebuild(host, drain=True))
         assert "pve3 lacks the bridge vmbr7" in str(await world.messages(over))
-        assert [one.node for one in world.cluster.read().guests] == ["pve2", "pve2"]
+        assert [guest.node for guest in world.cluster.read().guests] == ["pve2", "pve2"]
         assert world.cluster.read().ha_maintenance == ["pve3"]
 
         add_bridge("pve3")

@@ -8,7 +8,7 @@ from endtoend.world import Json, World
 
 async def checks_of(world: World, host: Json) -> list[tuple[str, str]]:
     report = await world.call("POST", f"/api/hosts/{host['id']}/rebuild?dry_run=true", {})
-    return [(one["result"], one["message"]) for one in report["checks"] if one["name"] == "processor"]
+    return [(check["result"], check["message"]) for check in report["checks"] if check["name"] == "processor"]
 
 
 async def test_blocks_a_member_and_warns_a_new_machine(tmp_path: Path) -> None:

@@ -39,7 +39,7 @@ async def test_three_members_are_renewed(tmp_path: Path) -> None:
         before = {guest.vmid: guest.node for guest in world.cluster.read().guests}
         await world.call("POST", ROLLOUT, {"hosts": []}, expect=422)
         checked = await world.call("POST", f"{ROLLOUT}?dry_run=true", {})
-        assert [one["hostname"] for one in checked["hosts"]] == ["pve2", "pve3", "pve4"]
+        assert [host["hostname"] for host in checked["hosts"]] == ["pve2", "pve3", "pve4"]
         await world.call("POST", ROLLOUT, {}, expect=202)
         await world.until(hosts[0], "installing", "installed", "first_boot")
         await world.restart_killed()
@@ -50,7 +50,7 @@ async def test_three_members_are_renewed(tmp_path: Path) -> None:
         await world.call("POST", f"/api/operations/{second}/cancel")
         paused = await until(world, "paused")
         assert paused["paused"] == "the rebuild of pve3 was cancelled"
-        assert [one["state"] for one in paused["hosts"]] == ["done", "cancelled", "waiting"]
+        assert [host["state"] for host in paused["hosts"]] == ["done", "cancelled", "waiting"]
         await world.call("POST", f"{ROLLOUT}/resume")
         await until(world, "ended_at")
         assert {guest.vmid: guest.node for guest in world.cluster.read().guests} == before

@@ -33,7 +33,7 @@ def add_guests(world):
 
 
 def blockers(report):
-    return {one["name"] for one in report["checks"] if one["result"] in ("blocked", "unknown")}
+    return {check["name"] for check in report["checks"] if check["result"] in ("blocked", "unknown")}
 
 
 async def test_another_machine_takes_the_place_of_a_dead_member(tmp_path):
@@ -71,13 +71,13 @@ async def test_another_machine_takes_the_place_of_a_dead_member(tmp_path):
         new = world.machine(4, hardware=evolve(nuc(NICS[0].mac, "127.77.1.4"), nics=NICS))
         request = {**word, "mac": new.mac, "serial": new.serial}
         report = await world.call("POST", f"{path}/replace?dry_run=true", request)
-        assert {one["name"]: one["mac"] for one in report["cards"]} == {"nic0": new.mac, "nic1": None}
+        assert {card["name"]: card["mac"] for card in report["cards"]} == {"nic0": new.mac, "nic1": None}
         assert blockers(report) == {"cards"}
         assert "/opt/app/data" in json.dumps(report["forecast"]["lost"])
         assert any(
-            "/opt/app/data" in one["message"] for one in report["checks"] if one["result"] == "warning"
+            "/opt/app/data" in check["message"] for check in report["checks"] if check["result"] == "warning"
         )
-        recoveries = {one["vmid"]: one["fate"] for one in report["guests"]}
+        recoveries = {guest["vmid"]: guest["fate"] for guest in report["guests"]}
         assert recoveries == {100: "recovered", 101: "shared", 102: "backup", 103: "lost"}
         request["cards"] = {f"nic{number}": nic.mac for number, nic in enumerate(NICS)}
         await world.call("POST", f"{path}/replace", {**request, "restore_guests": [101]}, expect=422)
@@ -172,7 +172,7 @@ async def test_a_member_that_was_offline_gets_the_new_key_in_a_repair(tmp_path):
         world.power_on(machine)
         assert (await world.until_over(operation))["outcome"] == "done"
         left = (await world.call("GET", f"{path}/leftovers"))["leftovers"]
-        assert "pve4" in {one["step"]: one["message"] for one in left}["share_key"]
+        assert "pve4" in {step["step"]: step["message"] for step in left}["share_key"]
 
         await world.node_up("pve4")
         assert not world.node_states()["pve4"]

@@ -46,7 +46,7 @@ async def install(world, machine, host, operation):
     world.power_on(machine)
     assert (await world.until_over(operation))["outcome"] == "done"
     left = await world.call("GET", f"/api/hosts/{host['id']}/leftovers")
-    return {one["step"]: one["message"] for one in left["leftovers"]}
+    return {step["step"]: step["message"] for step in left["leftovers"]}
 
 
 @pytest.fixture

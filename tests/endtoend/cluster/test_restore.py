@@ -110,7 +110,7 @@ async def test_without_an_ssh_key_the_api_supplies_the_network(tmp_path):
         path = f"/api/hosts/{host['id']}/rebuild?dry_run=true"
         assert "snippets" in (await world.call("POST", path))["forecast"]["lost"][0]["names"]
         clean = await world.call("POST", path, {"restore": "clean"})
-        assert [one["name"] for one in clean["checks"] if one["result"] == "blocked"] == ["links"]
+        assert [check["name"] for check in clean["checks"] if check["result"] == "blocked"] == ["links"]
         operation = await world.rebuild(host)
         await world.until(host, "pxe_ready")
         await world.power_off(machine)

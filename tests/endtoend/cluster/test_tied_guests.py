@@ -66,8 +66,8 @@ def assert_is_whole(world):
     data = {key: contents.read(state, "pve3", volid) for key, volid in volumes(state).items()}
     assert data == {key: key for key in ("rootfs", "mp1", "mp2", "scsi0")}
     assert {key: state.guests[0].config[key] for key in FILMS} == FILMS
-    assert {(one.node, one.status) for one in state.guests} == {("pve3", "running")}
-    assert [one.state for one in state.ha_resources] == ["started"]
+    assert {(guest.node, guest.status) for guest in state.guests} == {("pve3", "running")}
+    assert [resource.state for resource in state.ha_resources] == ["started"]
     assert state.storages[-1].backups.keys() >= backup_of(140, "nas").keys()
     assert world.rows("SELECT step, failure FROM leftovers") == world.rows("SELECT * FROM guest_tasks") == []
 

@@ -50,7 +50,7 @@ def adding(lab, **more):
     yield
     with lab.world.cluster.edit() as state:
         for name, items in more.items():
-            setattr(state, name, [one for one in getattr(state, name) if one not in items])
+            setattr(state, name, [item for item in getattr(state, name) if item not in items])
 
 
 def added(**more):

@@ -63,7 +63,7 @@ async def test_it_changes_nothing_and_agrees_with_the_daemon(tmp_path, monkeypat
         before = LabDigest(world, simulation.lockstep).take()
         found = await look()
         changed = LabDigest(world, simulation.lockstep).take() ^ before
-        assert [one for one in changed if not BY_THE_LAB.search(one[0])] == []
+        assert [path for path in changed if not BY_THE_LAB.search(path[0])] == []
         assert [*temporary.iterdir()] == []
 
         await world.start()
@@ -93,7 +93,7 @@ async def test_no_secret_leaves_a_node_and_each_command_is_shown_first(site, mon
         secrets = {"cipassword": "CANARY1", "env": 'KEY="CANARY2"', "description": "CANARY3"}
         for config in (
             state.guests[1].config,
-            *(it["config"] for it in state.storages[-1].backup_details.values()),
+            *(detail["config"] for detail in state.storages[-1].backup_details.values()),
         ):
             config |= secrets | {"lxc.environment.runtime": "KEY=CANARY4"}
     for name, line in {

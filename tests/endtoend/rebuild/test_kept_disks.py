@@ -122,7 +122,7 @@ async def test_a_member_that_would_not_boot_stays_in_its_cluster(tmp_path):
         await world.power_on_node(machine)
         host = await world.register_node(machine, options=MIRROR)
         refused = await world.call("POST", f"/api/hosts/{host['id']}/rebuild", {}, expect=409)
-        [check] = (one for one in refused["checks"] if one["name"] == "boot")
+        [check] = (check for check in refused["checks"] if check["name"] == "boot")
         assert check["result"] == "blocked"
         assert THIRD in check["message"]
 

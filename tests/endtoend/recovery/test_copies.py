@@ -142,7 +142,7 @@ async def test_gets_provd_and_its_node_back_with_the_root_password_and_the_key(t
         assert over["outcome"] == "done"
         assert over["detail"] == ""
         assert changed(new, files) == {name for name in files if name.endswith(".link")}
-        await until(world, lambda now: [one["problem"] or "" for one in now["places"]] == [""] * 3)
+        await until(world, lambda now: [place["problem"] or "" for place in now["places"]] == [""] * 3)
         assert copies_on(world, "pve3")[0].is_relative_to(new.root)
 
 
@@ -260,7 +260,7 @@ async def test_keeps_few_copies_and_says_where_it_cannot_write(protected, tmp_pa
     shutil.rmtree(nas)
     nas.mkdir()
     found = await world.call("POST", f"{PATH}/copies")
-    problems = {one["name"]: one["problem"] for one in found["places"]}
+    problems = {place["name"]: place["problem"] for place in found["places"]}
     assert problems["pve1"] == ""
     assert "free, but needs" in problems["pve2"]
     assert "not mounted" in problems[str(nas)]
@@ -331,16 +331,18 @@ async def test_what_the_files_set_comes_back_as_settings(unconnected, tmp_path):
     fence = {"driver": "fence", "agent": "fence_dummy", "options": ["status_file=/x"]}
     drivers = {"bmc": ipmi, "own": fence}
     types.write_text(
-        json.dumps({"server_types": {key: common | {"power": [one]} for key, one in drivers.items()}})
+        json.dumps({"server_types": {key: common | {"power": [driver]} for key, driver in drivers.items()}})
     )
-    world.configure(lambda it: it.update(notify={"phone": {"url_file": str(secret), "events": ["hardware"]}}))
+    world.configure(
+        lambda document: document.update(notify={"phone": {"url_file": str(secret), "events": ["hardware"]}})
+    )
     await world.restart_killed()
     (tmp_path / "key").write_text(key := new_recovery_key().reveal())
     await world.call("PUT", PATH, {"recovery_key": key})
     assert (await provd("recovery", "download", str(tmp_path / "copy"), config=config)).status == 0
 
     types.unlink()
-    world.configure(lambda it: it.pop("notify"))
+    world.configure(lambda document: document.pop("notify"))
     await lose_provd(world)
     files = ("--key-file", str(tmp_path / "key"), "--file", str(tmp_path / "copy"))
     done = await provd("recovery", "restore", *files, config=config)

@@ -21,7 +21,7 @@ async def test_a_node_does_not_keep_a_copy_that_its_disk_has_damaged(protected):
     before = copies_on(world, "pve2")
     with faulty(world.nodes["pve2"].root, "cat", '""', "printf damage"):
         places = (await world.call("POST", f"{PATH}/copies"))["places"]
-    problems = {one["name"]: one["problem"] for one in places}
+    problems = {place["name"]: place["problem"] for place in places}
     assert problems["pve1"] == ""
     assert "differs when it is read back" in problems["pve2"]
     assert copies_on(world, "pve2") == before
@@ -48,7 +48,7 @@ async def test_a_recovery_does_not_interrupt_an_operation(protected):
             in (await restore(world, key, 409, replace=True))["detail"]
         )
 
-    roots = [one.root for one in world.nodes.values()]
+    roots = [node.root for node in world.nodes.values()]
     async with trio.open_nursery() as nursery, held(roots, "cat", "*.copy") as fetching:
         nursery.start_soon(refused, key)
         await fetching()

@@ -61,11 +61,11 @@ def add_guests(state):
 
 
 def data(world, vmid):
-    one = guest(world, vmid)
+    found = guest(world, vmid)
     state = world.cluster.read()
-    assert one.node == "pve3"
-    assert one.status == "running"
-    return {key: contents.read(state, "pve3", volume) for key, volume in contents.named(one).items()}
+    assert found.node == "pve3"
+    assert found.status == "running"
+    return {key: contents.read(state, "pve3", volume) for key, volume in contents.named(found).items()}
 
 
 async def run_in(machine, command):
@@ -77,7 +77,7 @@ async def run_in(machine, command):
 async def alerts(world):
     await world.call("POST", "/api/cluster")
     found = (await world.call("GET", "/api/health"))["attention"]
-    return {one["name"]: one["action"]["command"] for one in found}
+    return {alert["name"]: alert["action"]["command"] for alert in found}
 
 
 async def test_guests_return_and_both_copies_stay_until_the_owner_chooses(tmp_path):
@@ -89,9 +89,9 @@ async def test_guests_return_and_both_copies_stay_until_the_owner_chooses(tmp_pa
     async with cluster_with(tmp_path, 3, nodes=2) as (world, [three], _):
         with world.cluster.edit() as state:
             add_guests(state)
-        films = [one.root / "mnt/pve/media/films" for one in (three, *world.nodes.values())]
-        for one in films:
-            one.mkdir(parents=True)
+        films = [node.root / "mnt/pve/media/films" for node in (three, *world.nodes.values())]
+        for film in films:
+            film.mkdir(parents=True)
         await world.call("POST", f"{HOST}/snapshots")
         await world.power_off(three)
         await follow("provd host rescue pve3 --old-system-is-off --accept-missing -y --wait")
@@ -136,7 +136,7 @@ async def test_guests_return_and_both_copies_stay_until_the_owner_chooses(tmp_pa
         await follow(re.search(f"provd .* --use-old {DISK}", listed)[0] + " -y --wait")
         assert data(world, 103) == {"scsi0": "newer", "unused0": f"data of {DISK}"}
         checks = (await world.call("POST", f"{HOST}/rebuild?dry_run=true", {}))["checks"]
-        [kept] = (one for one in checks if one["name"] == "set aside")
+        [kept] = (check for check in checks if check["name"] == "set aside")
         assert kept["result"] == "blocked"
         assert kept["overridable"] is False
         discard = re.search("`(.*?)`", kept["advice"])[1]
@@ -167,12 +167,12 @@ async def test_the_advice_of_a_failed_return_works(tmp_path):
         record = partial(RescuedGuest, kind="lxc", name="", at=now(), settings={})
         with closing(sqlite3.connect(world.database, timeout=TIMEOUT)) as db, db:
             volumes = (OldVolume(key="rootfs", name=disk),)
-            for it in (
+            for rescued in (
                 record(vmid=106),
                 record(vmid=107),
                 record(vmid=108, settings={"rootfs": disk}, volumes=volumes),
             ):
-                failback.put(db, 1, it)
+                failback.put(db, 1, rescued)
             unfinished_steps.put(db, 1, "replication_100", "An older step is left.")
 
         failed = await world.until_over(await world.call("POST", f"{HOST}/return", {}, expect=202))

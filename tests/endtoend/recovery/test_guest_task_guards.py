@@ -19,7 +19,7 @@ async def begin_replica(world, vmid):
 async def test_a_guest_stays_if_its_node_returns_just_before_the_move(tmp_path):
     async with replace_steps(tmp_path) as (world, machine, _):
         await actions(world)
-        async with held([one.root for one in world.nodes.values()], "pvesr", "disable*") as disabling:
+        async with held([node.root for node in world.nodes.values()], "pvesr", "disable*") as disabling:
             operation = await begin_replica(world, 103)
             await disabling()
             await world.power_on_node(machine)
@@ -89,8 +89,8 @@ async def test_a_restore_and_a_start_count_only_if_they_had_their_effect(tmp_pat
 
         with world.cluster.edit() as state:
             state.ha_resources.append(HaResource(sid="vm:103", node="pve3", state="stopped"))
-            next(one for one in state.guests if one.vmid == 103).starts_on = ["pve1"]
+            next(guest for guest in state.guests if guest.vmid == 103).starts_on = ["pve1"]
         async with skipping_waits(world):
             assert "HA has not started it" in (await order(world, 103, "start"))["cause"]
         assert guest(world, 103).status == "stopped"
-        assert 103 in {one["vmid"] for one in (await world.call("GET", PATH))["guests"]}
+        assert 103 in {guest["vmid"] for guest in (await world.call("GET", PATH))["guests"]}

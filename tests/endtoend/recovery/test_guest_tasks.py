@@ -35,7 +35,7 @@ def add_guests(cluster):
         for vmid, config in CONFIGS.items():
             kind = "lxc" if "rootfs" in config else "qemu"
             guest = Guest(vmid=vmid, node="pve3", type=kind, status="stopped", config=config)
-            guest.lost = [one.partition(",")[0] for one in config.values() if not one.startswith("nas")]
+            guest.lost = [value.partition(",")[0] for value in config.values() if not value.startswith("nas")]
             state.guests.append(guest)
             if vmid in (101, 103):
                 guest.replicas = {"pve2": {f"pool:vm-{vmid}-disk-0": true_time() - 300}}
@@ -55,7 +55,8 @@ async def replace_steps(directory):
 
 async def actions(world, query=""):
     return {
-        one["vmid"]: one["actions"] for one in (await world.call("POST", f"{PATH}/check{query}"))["guests"]
+        guest["vmid"]: guest["actions"]
+        for guest in (await world.call("POST", f"{PATH}/check{query}"))["guests"]
     }
 
 
@@ -65,7 +66,7 @@ async def order(world, vmid, action, *, word=True, **more):
 
 
 def guest(world, vmid):
-    return next(one for one in world.cluster.read().guests if one.vmid == vmid)
+    return next(guest for guest in world.cluster.read().guests if guest.vmid == vmid)
 
 
 async def enabled_jobs(world):
@@ -79,7 +80,7 @@ async def test_a_replica_starts_before_the_replacement_only_if_that_is_safe(tmp_
         assert [vmid for vmid in CONFIGS if "replica" in offered[vmid]] == [101, 103]
         assert [vmid for vmid in CONFIGS if "rescue" not in offered[vmid]] == [104, 106]
         await world.call("POST", PATH, {"guests": [{"vmid": 102, "action": "restore"}]}, expect=409)
-        [lost] = (one for one in (await world.call("GET", PATH))["guests"] if one["vmid"] == 104)
+        [lost] = (guest for guest in (await world.call("GET", PATH))["guests"] if guest["vmid"] == 104)
         refusal = await world.call("POST", PATH, {"guests": [{"vmid": 104, "action": "replica"}]}, expect=409)
         assert lost["message"] in refusal["detail"]
         await world.call("POST", "/api/cluster")
@@ -106,7 +107,7 @@ async def test_a_replica_starts_before_the_replacement_only_if_that_is_safe(tmp_
         await world.node_down("pve1")
         assert "quorum" in (await order(world, 101, "replica", without=["scsi1"]))["cause"]
         await world.node_up("pve1")
-        assert {one.node for one in world.cluster.read().guests} == {"pve3"}
+        assert {guest.node for guest in world.cluster.read().guests} == {"pve3"}
 
         command = ("host", "guests", "pve3", "--from-replica", "101")
         offers = await provd("host", "guests", "pve3", config=world.lab.configuration)
@@ -143,7 +144,7 @@ async def test_after_the_replacement_each_guest_has_its_action(tmp_path):
         )
         assert "Its configuration was backed up" in dialog.text
         assert "DEADDISK1" not in str(plan["checks"])
-        assert [one["in_backup"] for one in plan["guests"][2]["volumes"]] == [True, False]
+        assert [volume["in_backup"] for volume in plan["guests"][2]["volumes"]] == [True, False]
         operation = await world.call("POST", "/api/hosts/1/replace", {"old_system_is_off": True}, expect=202)
         await world.until(host, "pxe_ready")
         world.power_on(machine)
@@ -151,7 +152,7 @@ async def test_after_the_replacement_each_guest_has_its_action(tmp_path):
         assert (await world.host(host))["options"]["disks"] == ["NEWDISK1"]
         await world.kill()
         await world.start()
-        assert [one["vmid"] for one in (await world.call("GET", PATH))["guests"]] == list(CONFIGS)
+        assert [guest["vmid"] for guest in (await world.call("GET", PATH))["guests"]] == list(CONFIGS)
         assert (await world.call("POST", "/api/hosts/1/snapshots"))["paused"] is None
         for page in ("/hosts/1", f"/ops/{operation['id']}"):
             assert "Start from its replica on pve2 without scsi1" in (await world.client.get(page)).text
@@ -177,7 +178,7 @@ async def test_after_the_replacement_each_guest_has_its_action(tmp_path):
 
         assert (await order(world, 103, "replica", word=False))["outcome"] == "done"
         cluster = world.cluster.read()
-        assert [(one.vmid, one.node) for one in cluster.guests[2:4] if one.status == "running"] == [
+        assert [(guest.vmid, guest.node) for guest in cluster.guests[2:4] if guest.status == "running"] == [
             (102, "pve3"),
             (103, "pve2"),
         ]

@@ -32,7 +32,7 @@ async def all_online(cluster):
     """A test begins when provd has seen all nodes online. It may have reported one that was not yet on."""
     async with cluster as (world, machines, hosts):
         nodes, _ = await health(world)
-        assert {one["online"] for one in nodes.values()} == {True}
+        assert {node["online"] for node in nodes.values()} == {True}
         [(world.activity_before,)] = world.rows("SELECT max(id) FROM activity")
         yield world, machines, hosts
 
@@ -46,7 +46,9 @@ async def health(world, *, look=True):
     if look:
         await world.call("POST", "/api/cluster")
     found = await world.call("GET", "/api/health")
-    return {one["node"]: one for one in found["nodes"]}, {one["name"]: one for one in found["attention"]}
+    return {node["node"]: node for node in found["nodes"]}, {
+        alert["name"]: alert for alert in found["attention"]
+    }
 
 
 async def until_notified(world, *events):
@@ -64,7 +66,7 @@ async def test_a_dead_node_is_noticed_and_notified_once_and_so_is_its_return(tmp
             state.guests.append(Guest(vmid=102, node="pve3", name="photos"))
         before = await world.host(host)
         nodes, attention = await health(world)
-        assert {one["status"] for one in nodes.values()} == {"well"}
+        assert {node["status"] for node in nodes.values()} == {"well"}
         assert nodes["pve3"]["settings_saved_at"]
         assert nodes["pve2"]["settings_saved_at"] is None
         assert nodes["pve1"]["host_id"] is None
@@ -82,7 +84,7 @@ async def test_a_dead_node_is_noticed_and_notified_once_and_so_is_its_return(tmp
         assert nodes["pve3"]["online"] is False
         assert next(iter(attention.values()))["action"]["command"] == "provd host recover pve3"
         [(told,)] = world.rows("SELECT message FROM activity WHERE event = 'node.offline' ORDER BY id")[-1:]
-        assert all("102 (photos)" in one for one in (told, attention["offline"]["message"]))
+        assert all("102 (photos)" in text for text in (told, attention["offline"]["message"]))
         assert "`provd host recover pve3`" in told
         assert attention["offline"]["since"] == nodes["pve3"]["since"] is not None
 
@@ -176,7 +178,7 @@ async def test_a_lost_vote_and_a_refusing_repository_need_attention_until_they_a
         await world.call("POST", "/api/cluster/updates")
         checked = await world.call("POST", "/api/cluster")
         assert checked["expected_votes"] == 3
-        assert [one["result"] for one in checked["checks"] if one["name"] == "QDevice"] == ["warning"]
+        assert [check["result"] for check in checked["checks"] if check["name"] == "QDevice"] == ["warning"]
         nodes, attention = await health(world, look=False)
         assert attention["qdevice"]["advice"] == "On pve1, run `systemctl restart corosync-qdevice`."
         assert nodes["pve3"]["updates_obstacle"] == "subscription"
@@ -206,13 +208,13 @@ async def test_nodes_that_refuse_provd_are_unknown_and_silent_ones_are_offline(t
         world.set_faults(broken_paths=["/cluster/status"])
         await until_notified(world, *[Event.NODE_UNCHECKED] * 2)
         nodes, attention = await health(world, look=False)
-        assert {(one["status"], one["online"]) for one in nodes.values()} == {("unknown", None)}
+        assert {(node["status"], node["online"]) for node in nodes.values()} == {("unknown", None)}
         assert attention["unknown"]["action"]["command"] == "provd cluster check"
 
         for machine in machines:
             await world.power_off(machine)
         await until_notified(world, *[Event.NODE_UNCHECKED] * 2, *[Event.NODE_OFFLINE] * 2)
-        names = [one["name"] for one in (await world.call("GET", "/api/health"))["attention"]]
+        names = [alert["name"] for alert in (await world.call("GET", "/api/health"))["attention"]]
         assert names.count("offline") == 1
         assert names[0] == "offline"
 

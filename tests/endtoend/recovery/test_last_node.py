@@ -33,7 +33,7 @@ async def destroy(world, machine):
     await world.power_off(machine)
     machine.replace_disk("nvme0n1", serial=f"NEW{name.upper()}")
     with world.cluster.edit() as state:
-        for guest in (one for one in state.guests if one.node == name):
+        for guest in (guest for guest in state.guests if guest.node == name):
             guest.lost = [guest.config["rootfs"]]
             guest.status = "stopped"
 
@@ -88,7 +88,7 @@ async def test_the_container_of_a_single_node_runs_again_on_a_blank_machine(unco
     assert plan["last_node"] is True
     assert blockers(plan) == {"last node"}
     assert plan["overridable"] is False
-    assert [(one["vmid"], one["fate"], one["restorable"]) for one in plan["guests"]] == [
+    assert [(guest["vmid"], guest["fate"], guest["restorable"]) for guest in plan["guests"]] == [
         (101, "unknown", True)
     ]
 
@@ -112,7 +112,7 @@ async def test_the_container_of_a_single_node_runs_again_on_a_blank_machine(unco
     assert "gets a new ID" in str(plan["checks"])
     assert "gets a new ID" in str(await world.messages(over))
     gone = old_keys - set(world.cluster.authorized_keys())
-    assert {FORMER_KEY, *(one for one in old_keys if one.endswith("root@pve2"))} <= gone
+    assert {FORMER_KEY, *(key for key in old_keys if key.endswith("root@pve2"))} <= gone
     assert (await world.call("POST", "/api/cluster"))["quorate"]
     assert (await world.host(host))["health"]["status"] == "well"
     await world.call("POST", f"{path}/snapshots")
@@ -132,7 +132,7 @@ async def test_the_other_nodes_are_replaced_as_usual_afterwards(tmp_path):
         # The word for one node is not that for all. The newest configuration is that of pve3.
         plan = await world.call("POST", f"{paths[0]}/replace?dry_run=true", {"old_system_is_off": True})
         assert blockers(plan) == {"last node"}
-        assert [one["vmid"] for one in plan["guests"]] == [102]
+        assert [guest["vmid"] for guest in plan["guests"]] == [102]
         first = await world.call("POST", f"{paths[0]}/replace", WORD, expect=202)
         await world.until(hosts[0], "pxe_ready")
         second = await world.call("POST", f"{paths[1]}/replace", WORD, expect=202)
@@ -149,7 +149,7 @@ async def test_the_other_nodes_are_replaced_as_usual_afterwards(tmp_path):
         await world.call("POST", "/api/cluster")
         attention = (await world.call("GET", "/api/health"))["attention"]
         assert {"provd host recover pve3", "provd host guests pve2"} <= {
-            one["action"]["command"] for one in attention
+            alert["action"]["command"] for alert in attention
         }
         request = {"old_system_is_off": True, "restore_guests": [103]}
         operation = await world.call("POST", f"{paths[1]}/replace", request, expect=202)
@@ -158,7 +158,7 @@ async def test_the_other_nodes_are_replaced_as_usual_afterwards(tmp_path):
         assert over["detail"] == "", await world.messages(over)
         state = world.cluster.read()
         assert {name: node.nodeid for name, node in state.nodes.items() if node.online} == ids
-        assert [one.vmid for one in state.guests if one.lost] == [102]
+        assert [guest.vmid for guest in state.guests if guest.lost] == [102]
 
 
 async def test_an_older_configuration_needs_consent(tmp_path):

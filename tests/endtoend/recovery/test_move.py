@@ -14,7 +14,7 @@ from timeouts import TIMEOUT
 
 
 def places(world):
-    return {one.node for one in world.cluster.read().guests}
+    return {guest.node for guest in world.cluster.read().guests}
 
 
 async def test_one_of_two_nodes_moves_to_another_machine(tmp_path):

@@ -58,7 +58,7 @@ async def start_with(world, state):
     rmtree(world.lab.directory / "run")
     copytree(state, world.database.parent)
     await world.start()
-    await world.when(partial(world.operation, FIRST), lambda it: it["paused"])
+    await world.when(partial(world.operation, FIRST), lambda current: current["paused"])
 
 
 async def refusal(world):
@@ -67,7 +67,7 @@ async def refusal(world):
 
 async def follow(world, advice, *words):
     """Run the command of `advice` that has the first of `words`, with the others as options."""
-    [command] = [one for one in re.findall("`provd (.*?)`", advice) if words[0] in one]
+    [command] = [text for text in re.findall("`provd (.*?)`", advice) if words[0] in text]
     done = await provd(*shlex.split(command), *words[1:], config=world.lab.configuration)
     assert done.status == 0, done
 
@@ -113,19 +113,19 @@ async def test_each_old_state_of_a_rebuild_is_compared_with_the_cluster(tmp_path
         advice = await refusal(world)
         assert "has left the cluster" in advice
         checks = (await world.call("POST", f"{path}/rebuild?dry_run=true"))["checks"]
-        [settings] = [one for one in checks if one["name"] == "settings"]
+        [settings] = [check for check in checks if check["name"] == "settings"]
         assert settings["result"] == "warning"
         assert "101" in settings["message"]
         await follow(world, advice, "cancel", "--yes")
         instead = await world.call("POST", f"{path}/replace?dry_run=true", {"old_system_is_off": True})
-        assert [one for one in instead["checks"] if one["result"] not in ("ok", "warning")] == []
+        assert [check for check in instead["checks"] if check["result"] not in ("ok", "warning")] == []
         operation = await world.rebuild(host)
         world.power_on(machine)
         over = await world.until_over(operation)
         assert over["outcome"] == "done"
         assert over["detail"] == ""
         assert (machine.root / SNIPPET).read_text() == "mine"
-        assert [one.node for one in world.cluster.read().guests] == ["pve3"]
+        assert [guest.node for guest in world.cluster.read().guests] == ["pve3"]
         assert world.rows("SELECT step FROM leftovers") == []
 
         # The node has joined since.

@@ -78,7 +78,7 @@ async def test_an_older_state_writes_nothing_and_recovers_the_newer_one_from_the
 async def test_a_node_that_returns_with_a_newer_copy_wins_a_recovery(protected):
     world, key = protected
     await lose_a_host(world)
-    newer = max(one for one in copies_on(world, "pve2") if one.suffix == ".copy")
+    newer = max(copy for copy in copies_on(world, "pve2") if copy.suffix == ".copy")
     for file in copies_on(world, "pve1"):
         file.unlink()
     await world.node_down("pve2")
@@ -106,7 +106,7 @@ async def test_three_nodes_hold_the_copies_and_a_recovery_starts_from_another(un
     key = await turn_on(world)
 
     async def holders():
-        return [one["name"] for one in (await world.call("POST", f"{PATH}/copies"))["places"]]
+        return [place["name"] for place in (await world.call("POST", f"{PATH}/copies"))["places"]]
 
     assert await holders() == ["pve1", "pve2", "pve3"]
     await world.node_down("pve1")
@@ -115,7 +115,7 @@ async def test_three_nodes_hold_the_copies_and_a_recovery_starts_from_another(un
     assert await holders() == ["pve2", "pve3", "pve4"]
 
     await lose_provd(world)
-    assert ".copy" not in {one.suffix for one in copies_on(world, "pve1")}
+    assert ".copy" not in {copy.suffix for copy in copies_on(world, "pve1")}
     for name in ("pve2", "pve3"):
         await world.node_down(name)
     assert (await restore(world, key, login=login(world)))["source"] == "pve4"

@@ -26,7 +26,7 @@ VOLUME = "local-lvm:vm-101-disk-0"
 
 def commands(check):
     """Without the forecast, which changes nothing."""
-    return [one.split() for one in re.findall(r"`provd (?!recovery check)([^`]+)`", check["advice"])]
+    return [text.split() for text in re.findall(r"`provd (?!recovery check)([^`]+)`", check["advice"])]
 
 
 async def follow(world, *words):
@@ -122,7 +122,7 @@ async def test_it_is_rebuilt_with_its_guest_after_a_failed_network_boot(tmp_path
         assert faults.CAUSE in over["cause"], await world.messages(over)
         assert machine.wipes() == 0, await world.messages(over)
         await check_whole(world, path, "first")
-        assert [one.state for one in world.cluster.read().ha_resources] == ["started"]
+        assert [resource.state for resource in world.cluster.read().ha_resources] == ["started"]
 
         write(world, "second")
         write_file(world.cluster.pve / "priv/storage/nas.pw", "a new password")
@@ -173,7 +173,9 @@ async def test_the_advised_commands_allow_its_erasure(unconnected):
     path = f"/api/hosts/{(await hosts_of(world))['pve2']['id']}/wipe"
 
     async def check():
-        return next(one for one in (await world.call("GET", path))["checks"] if one["name"] == "cluster")
+        return next(
+            check for check in (await world.call("GET", path))["checks"] if check["name"] == "cluster"
+        )
 
     disconnect, forget, erase = commands(await check())
     removal = "host remove pve2 --cluster remove --erase -y"

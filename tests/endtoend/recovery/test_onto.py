@@ -77,7 +77,7 @@ async def test_a_node_of_three_gets_its_guest_at_once_and_its_packages_later(tmp
             state.guests[-1].status = "running"
         await world.restart_killed()  # It looks at its start, and then each minute.
         listed = await world.when(
-            lambda: world.call("GET", "/api/operations"), lambda it: len(it["operations"]) == 2
+            lambda: world.call("GET", "/api/operations"), lambda current: len(current["operations"]) == 2
         )
         assert (await world.until_over(listed["operations"][0]))["outcome"] == "done"
         assert versions.installed(machine.root) == NEWER

@@ -20,7 +20,7 @@ async def test_a_guest_comes_from_a_backup_that_only_one_survivor_has(tmp_path):
         # The plan opens backups together, and not with one pvesh for each.
         with faulty(world.nodes["pve2"].root, "pvesh", "*extractconfig*", "exit 1"):
             plan = await world.call("POST", "/api/hosts/1/rescue?dry_run=true", {})
-        [row] = (one for one in plan["guests"] if one["vmid"] == 120)
+        [row] = (guest for guest in plan["guests"] if guest["vmid"] == 120)
         assert row["verdict"] == "needs_consent"
         assert row["backup"] == BACKUP
         assert row["targets"] == ["pve2"]

@@ -53,13 +53,13 @@ async def rescue(world, targets):
 
 async def until_stages(world, operation, wanted):
     def are_reached(progress):
-        return wanted.items() <= {one["vmid"]: one["stage"] for one in progress["guests"]}.items()
+        return wanted.items() <= {guest["vmid"]: guest["stage"] for guest in progress["guests"]}.items()
 
     await world.when(partial(world.call, "GET", f"/api/operations/{operation['id']}/progress"), are_reached)
 
 
 async def unfinished_work(world):
-    return [one["step"] for one in (await world.call("GET", "/api/hosts/1/leftovers"))["leftovers"]]
+    return [step["step"] for step in (await world.call("GET", "/api/hosts/1/leftovers"))["leftovers"]]
 
 
 @pytest.mark.real
@@ -162,7 +162,7 @@ async def test_a_bind_mount_is_kept_as_soon_as_the_target_mounts_its_share(tmp_p
     async def losses():
         body = {"old_system_is_off": True, "guests": [{"vmid": 100, "target": "pve2"}]}
         [row] = (await world.call("POST", "/api/hosts/1/rescue?dry_run=true", body))["guests"]
-        return [one["reason"] for one in row["losses"]]
+        return [loss["reason"] for loss in row["losses"]]
 
     async with cluster_with(tmp_path, 3, nodes=2) as (world, [three], _):
         mount(three)

@@ -20,7 +20,7 @@ from provd.domain.recovery.paused_replication import MAY_STAY_OFF
 
 async def planned(world, name):
     plan = await world.call("POST", "/api/hosts/1/rescue?dry_run=true", {"old_system_is_off": True})
-    [check] = (one for one in plan["checks"] if one["name"] == name)
+    [check] = (check for check in plan["checks"] if check["name"] == name)
     return check
 
 

@@ -18,7 +18,10 @@ async def test_a_backup_server_is_recorded_warned_of_and_corrected(tmp_path):
         async def roles(*words):
             ended = await provd("cluster", "servers", *words, "-o", "json", config=world.lab.configuration)
             assert ended.status == 0, ended.err
-            return [(one["vmid"], one["role"], one["proof"]) for one in json.loads(ended.out)["servers"]]
+            return [
+                (server["vmid"], server["role"], server["proof"])
+                for server in json.loads(ended.out)["servers"]
+            ]
 
         def add_backup(state, name, kind, address, file):
             state.storages.append(
@@ -49,7 +52,7 @@ async def test_a_backup_server_is_recorded_warned_of_and_corrected(tmp_path):
 
         assert await roles("deny", "139", "backup_server") == [(139, "gateway", "owner")]
         page = (await world.client.get("/cluster")).text
-        assert all(f'data-{one}="139"' in page for one in ("server", "denied"))
+        assert all(f'data-{kind}="139"' in page for kind in ("server", "denied"))
         assert await roles("reset", "139") == [keeper]
 
         for field, body in (("storage", {}), ("storage", {"storage": "x"}), ("address", {"address": "-f"})):

@@ -66,7 +66,7 @@ async def replace(world, machine, host, *vmids):
 
 def assert_is_whole(world, machine):
     state = world.cluster.read()
-    assert {one.status for one in state.guests} == {"running"}
+    assert {guest.status for guest in state.guests} == {"running"}
     assert state.nodes["pve2"].qdevice
     assert versions.installed(machine.root) == NEWER
     assert not (machine.root / FAILED_FETCHES).exists()

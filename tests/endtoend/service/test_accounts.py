@@ -15,7 +15,7 @@ ANNA = {"username": "anna@pve", "password": "her password"}
 
 
 async def names(world):
-    return [one["name"] for one in (await world.call("GET", "/api/accounts"))["accounts"]]
+    return [account["name"] for account in (await world.call("GET", "/api/accounts"))["accounts"]]
 
 
 async def test_the_configured_cluster_checks_passwords(world):

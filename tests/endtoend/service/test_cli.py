@@ -115,7 +115,7 @@ async def test_signals(world: World) -> None:
     types.write_text(yaml.safe_dump(document))
     await hang_up()
     known = (await world.call("GET", "/api/server-types"))["server_types"]
-    assert {one["key"] for one in known} == {"nuc", "gpu-node", "tower"}
+    assert {disk["key"] for disk in known} == {"nuc", "gpu-node", "tower"}
     world.daemon.send_signal(signal.SIGINT)
     with trio.fail_after(TIMEOUT):
         assert await world.daemon.wait() == 0

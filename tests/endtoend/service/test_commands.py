@@ -117,8 +117,10 @@ async def test_hosts_are_defined_in_a_file(world: World) -> None:
         return await run("apply", str(file), *options)
 
     # YAML 1.1 has a number that looks like this MAC address.
-    one = "hosts:\n- mac: 52:54:00:12:34:56\n  server_type: nuc\n  options:\n    timezone: Asia/Tokyo\n"
-    plan = await apply(one, "--dry-run")
+    definition = (
+        "hosts:\n- mac: 52:54:00:12:34:56\n  server_type: nuc\n  options:\n    timezone: Asia/Tokyo\n"
+    )
+    plan = await apply(definition, "--dry-run")
     assert plan.status == 5
     assert plan.out.splitlines() == [
         "HOST    SETTING           NOW  NEW",
@@ -127,14 +129,14 @@ async def test_hosts_are_defined_in_a_file(world: World) -> None:
         "        server_type       -    nuc",
         "        options.timezone  -    Asia/Tokyo",
     ]
-    unsure = await apply(one)
+    unsure = await apply(definition)
     assert unsure.status == 2
     assert "Confirm it with --yes" in unsure.err
     assert "No hosts yet" in (await run("host", "list")).err
-    assert (await apply(one, "--yes")).status == 0
-    assert (await apply(one, "--dry-run")).status == 0
+    assert (await apply(definition, "--yes")).status == 0
+    assert (await apply(definition, "--dry-run")).status == 0
 
-    invalid = await apply(one.replace("Asia/Tokyo", "Tokyo\n    raid: raid9") + "- mac: x\n", "--yes")
+    invalid = await apply(definition.replace("Asia/Tokyo", "Tokyo\n    raid: raid9") + "- mac: x\n", "--yes")
     lines = [line.removeprefix("Error: ").removeprefix(f"{file}:") for line in invalid.err.splitlines()]
     assert [line.split(": ")[:2] for line in lines] == [
         ["5", "hosts[0].options.timezone"],
@@ -142,7 +144,7 @@ async def test_hosts_are_defined_in_a_file(world: World) -> None:
         ["7", "hosts[1].mac"],
         ["7", "hosts[1].server_type"],
     ]
-    impossible = await apply(one.replace("nuc", "tower"), "--yes")
+    impossible = await apply(definition.replace("nuc", "tower"), "--yes")
     assert impossible.status == 3
     assert "server type 'tower' not found" in impossible.err
 
@@ -243,4 +245,4 @@ async def test_login_from_another_machine(world: World) -> None:
     assert "has the role view" in forbidden.err
     assert (await elsewhere("logout")).status == 0
     tokens = (await world.call("GET", "/api/tokens"))["tokens"]
-    assert [one["state"] for one in tokens if "@" in one["name"]] == ["revoked"]
+    assert [token["state"] for token in tokens if "@" in token["name"]] == ["revoked"]

@@ -56,8 +56,8 @@ async def test_cancel_without_a_database(world: World, trouble: Trouble) -> None
     with trouble():
         refused = await world.call("POST", f"/api/operations/{operation['id']}/cancel", expect=503)
         assert "its installer is no longer offered, but this is not saved yet" in refused["detail"]
-        for one in (host, other):
-            assert INSTALLER not in await script_of(world, one)
+        for checked in (host, other):
+            assert INSTALLER not in await script_of(world, checked)
         ready = await world.call("GET", "/api/readiness")
         assert "Database" in [item["name"] for item in ready["checks"] if item["result"] == "blocked"]
         assert (await world.client.get("/healthz")).status_code == 503

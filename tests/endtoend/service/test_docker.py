@@ -61,9 +61,9 @@ def test_an_interrupted_download_leaves_the_older_file(tmp_path):
     (file := tmp_path / "provd.db").write_text("older")
     with pytest.raises(KeyboardInterrupt), writing(file, ["backup"]):
         raise KeyboardInterrupt
-    assert [one.read_text() for one in tmp_path.iterdir()] == ["older"]
+    assert [path.read_text() for path in tmp_path.iterdir()] == ["older"]
 
 
 def test_no_message_assumes_that_there_is_a_journal():
-    files = [one for one in (CHECKOUT / "provd").rglob("*.py") if "journalctl -u provd" in one.read_text()]
-    assert {one.name for one in files if one.parent.name != "setup"} == {"installation.py"}
+    files = [path for path in (CHECKOUT / "provd").rglob("*.py") if "journalctl -u provd" in path.read_text()]
+    assert {file.name for file in files if file.parent.name != "setup"} == {"installation.py"}

@@ -34,8 +34,8 @@ def break_tasks(patch):
     async def serve_later(app, sockets, *, task_status, **more):
         if failures:
             failures.pop()
-            for one in sockets:
-                one.close()
+            for socket in sockets:
+                socket.close()
             task_status.started()
             await fail()
         await serve(app, sockets, task_status=task_status, **more)
@@ -44,7 +44,10 @@ def break_tasks(patch):
 
 
 async def problems(world):
-    return {one["name"]: one["message"] for one in (await world.call("GET", "/api/status"))["problems"]}
+    return {
+        problem["name"]: problem["message"]
+        for problem in (await world.call("GET", "/api/status"))["problems"]
+    }
 
 
 async def test_failing_tasks_are_shown_and_the_rest_works(world, monkeypatch):

@@ -15,7 +15,7 @@ ERRORS = {"fail": OutsideFailed, "incomplete": Incomplete}
 def install(directory, patch):
 
     def breakable(phase):
-        return evolve(phase, steps=[evolve(one, do=partial(_take, directory, one)) for one in phase.steps])
+        return evolve(phase, steps=[evolve(step, do=partial(_take, directory, step)) for step in phase.steps])
 
     for kind, definition in KINDS.items():
         patch.setitem(

@@ -111,7 +111,7 @@ class Scenario:
 
     async def unfinished(self):
         found = await self.world.call("GET", f"{HOST}/leftovers")
-        return {one["step"]: one["message"] for one in found["leftovers"]}
+        return {step["step"]: step["message"] for step in found["leftovers"]}
 
     async def post(self, action, body=None):
         await self.world.call("POST", f"{HOST}/{action}", body, expect=202)
@@ -187,8 +187,8 @@ FOR_ONLY_NODE = frozenset({"save_cluster", "restart_only_node"})
 FOR_OLD_SYSTEM = frozenset({"catch_up_old_system", "return_old_system", "mark_ready"})
 """`test_way_back.py` breaks the return of an old system."""
 FOR_MANUAL_INSTALL = frozenset(
-    one.name
-    for one in (
+    step.name
+    for step in (
         TAKE_OVER,
         *ADAPT,
         offline_install.CHECK_INTERNET,
@@ -456,9 +456,9 @@ class Update(Rebuild):
         assert cluster.ha_maintenance == []
         assert cluster.ceph_noout == []
         assert self.machine.wipes() == 0
-        assert {one.status for one in cluster.guests} == {"running"}
+        assert {guest.status for guest in cluster.guests} == {"running"}
         assert cluster.ha_disarmed is False
-        assert {one.state for one in cluster.ha_resources} == {"started"}
+        assert {resource.state for resource in cluster.ha_resources} == {"started"}
 
 
 class Restart(Update):

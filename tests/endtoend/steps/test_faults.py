@@ -28,7 +28,7 @@ from simulator.simulation import SEED
 from timeouts import TIMEOUT
 
 FAULTS = ("fail", "cancel", "kill")
-BROKEN = {kind: one for kind, one in KINDS.items() if kind is not Kind.ADD}
+BROKEN = {kind: listed_kind for kind, listed_kind in KINDS.items() if kind is not Kind.ADD}
 """An addition has only steps of a rebuild. `test_onto_commands.py` breaks it."""
 
 
@@ -54,9 +54,11 @@ def cases():
 
 
 def test_each_step_has_a_scenario():
-    needed = {name for kind, one in BROKEN.items() for name in one.steps.keys() - SCENARIOS[kind].lacks}
+    needed = {
+        name for kind, scenario in BROKEN.items() for name in scenario.steps.keys() - SCENARIOS[kind].lacks
+    }
     assert needed | FOR_OLD_SYSTEM | FOR_ONLY_NODE | FOR_MANUAL_INSTALL == {
-        name for one in KINDS.values() for name in one.steps
+        name for kind in KINDS.values() for name in kind.steps
     }
 
 
@@ -118,7 +120,9 @@ async def check_result(scenario, step, fault):
     assert operation["outcome"] == ("done" if committed else outcome)
     left = await scenario.unfinished()
     unsaid = [
-        one for one in left.values() if one not in operation["evidence"] and operation["cause"] not in one
+        message
+        for message in left.values()
+        if message not in operation["evidence"] and operation["cause"] not in message
     ]
     assert step in left if committed else not unsaid
 
@@ -149,7 +153,7 @@ async def check_promises(scenario):
         assert not cluster.ha_maintenance or "end_maintenance" in left
         assert not cluster.ceph_noout or "end_noout" in left
         assert not cluster.ha_disarmed or "arm_ha" in left
-        assert all(one.state != "ignored" for one in cluster.ha_resources) or "return_to_ha" in left
+        assert all(resource.state != "ignored" for resource in cluster.ha_resources) or "return_to_ha" in left
         assert all(job.complete and not job.disable for job in cluster.replication) or (
             "resume_replication" in left
         )

@@ -38,19 +38,19 @@ def cases():
         names = [name for name in KINDS[kind].steps if name not in ROLLOUTS[kind].lacks]
         every = [(name, fault, random.choice(["before", "after"])) for name in names for fault in FAULTS]
         if os.environ.get("PROVD_ALL_FAULTS"):
-            by_fault = [[one for one in every if one[1] == fault] for fault in FAULTS]
+            by_fault = [[case for case in every if case[1] == fault] for fault in FAULTS]
             starts = range(0, len(names), STEPS_PER_CASE)
             plans = [breaks[start : start + STEPS_PER_CASE] for breaks in by_fault for start in starts]
         else:
             # A rebuild is hardest to resume while the node is erased and out of the cluster.
             among = names[names.index("install") : names.index("join")] if kind is Kind.REBUILD else names
-            plans = [[random.choice([one for one in every if one[0] in among])]]
+            plans = [[random.choice([case for case in every if case[0] in among])]]
         yield from (pytest.param(kind, breaks, id="-".join([kind, *breaks[0]])) for breaks in plans)
 
 
 async def archives(world):
     sources = (await world.call("GET", f"{HOST}/files/sources"))["sources"]
-    return [one for one in sources if one["kind"] == "archive"]
+    return [source for source in sources if source["kind"] == "archive"]
 
 
 @pytest.mark.parametrize(("kind", "breaks"), list(cases()))
@@ -131,12 +131,12 @@ class Rollout:
     async def until_complete(self):
         rollout = await until(self.world, "ended_at", "paused")
         assert rollout["paused"] is None
-        assert [one["state"] for one in rollout["hosts"]] == ["done"]
+        assert [host["state"] for host in rollout["hosts"]] == ["done"]
         assert await self.scenario.unfinished() == {}
         await self.scenario.recover()
         await check_promises(self.scenario)
         kept = await archives(self.world)
-        assert all(one in kept for one in self.archives)
+        assert all(archive in kept for archive in self.archives)
         self.is_active = False
         self.archives = []
 

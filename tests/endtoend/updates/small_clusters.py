@@ -49,4 +49,4 @@ async def run(world, path, body=None, outcome="done"):
 async def dry_run(world, path, body=None):
     """The answer, and its checks that are not OK by name."""
     report = await world.call("POST", f"{path}?dry_run=true", body or {})
-    return report, {one["name"]: one for one in report["checks"] if one["result"] != "ok"}
+    return report, {check["name"]: check for check in report["checks"] if check["result"] != "ok"}

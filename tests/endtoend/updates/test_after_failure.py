@@ -61,7 +61,10 @@ async def test_a_repair_arms_ha_only_after_the_restart_of_the_other_member(tmp_p
         repair = await world.call("POST", f"/api/hosts/{two['id']}/repair", expect=202)
         await world.reported(repair, Event.OPERATION_WAITS, "waiting to change the cluster")
         (faults / "hold").unlink()
-        assert [(await world.until_over(one))["outcome"] for one in (restart, repair)] == ["done", "done"]
+        assert [(await world.until_over(operation))["outcome"] for operation in (restart, repair)] == [
+            "done",
+            "done",
+        ]
         assert not any(moment.watched for moment in moments(world) if not moment.quorate)
         assert not world.cluster.read().ha_disarmed
 
@@ -81,7 +84,7 @@ async def test_a_guest_that_the_owner_has_shut_down_since_stays_off(tmp_path, mo
             state.guests[0].status = state.guests[1].status = "stopped"
         await run(world, f"/api/hosts/{host['id']}/repair")
         assert running(world) == {102}
-        assert [one.state for one in world.cluster.read().ha_resources] == ["stopped", "started"]
+        assert [resource.state for resource in world.cluster.read().ha_resources] == ["stopped", "started"]
 
 
 async def test_a_member_that_cannot_run_its_services_stays_in_maintenance(tmp_path, monkeypatch):

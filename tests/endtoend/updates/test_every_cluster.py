@@ -42,10 +42,12 @@ async def test_exactly_the_guests_that_ran_start_again_in_their_order(tmp_path):
         assert places(world) == before
         assert running(world) == {100, 101, 103, 104}
         assert [vmid for vmid in state.starts if vmid != 104] == [101, 100]
-        assert {one.state for one in state.ha_resources} == {"started"}
+        assert {resource.state for resource in state.ha_resources} == {"started"}
         assert running_kernel(machine.root) == NEW_KERNEL
         guests = (await result_of(world, over))["guests"]
-        assert [(one["vmid"], one["interruption"], one["off_seconds"] is not None) for one in guests] == [
+        assert [
+            (guest["vmid"], guest["interruption"], guest["off_seconds"] is not None) for guest in guests
+        ] == [
             (100, "off", True),
             (101, "off", True),
             (104, "restarted", False),
@@ -101,7 +103,9 @@ async def test_two_members_are_updated_while_no_watchdog_is_active(tmp_path):
                 Guest(vmid=101, node="pve2"),
                 Guest(vmid=102, node="pve3"),
             ]
-            state.ha_resources += [HaResource(sid=f"vm:{one.vmid}", node=one.node) for one in state.guests]
+            state.ha_resources += [
+                HaResource(sid=f"vm:{guest.vmid}", node=guest.node) for guest in state.guests
+            ]
             state.profile = "pve91"
         before = places(world)
         for machine in machines:
@@ -114,7 +118,7 @@ async def test_two_members_are_updated_while_no_watchdog_is_active(tmp_path):
         assert "pve3 has no quorum for the minutes" in problems["quorum"]["message"]
 
         await world.call("POST", UPDATE, SHUT_DOWN, expect=202)
-        assert [one["state"] for one in (await until(world, "ended_at"))["hosts"]] == ["done", "done"]
+        assert [host["state"] for host in (await until(world, "ended_at"))["hosts"]] == ["done", "done"]
         without_quorum = [moment for moment in moments(world) if not moment.quorate]
         assert without_quorum
         assert not any(moment.watched for moment in without_quorum)
@@ -124,7 +128,7 @@ async def test_two_members_are_updated_while_no_watchdog_is_active(tmp_path):
         assert places(world) == before
         assert running(world) == set(before)
         assert state.ha_disarmed is False
-        assert {one.state for one in state.ha_resources} == {"started"}
+        assert {resource.state for resource in state.ha_resources} == {"started"}
         assert world.rows("SELECT * FROM leftovers") == []
 
 
@@ -204,7 +208,7 @@ async def test_a_cluster_is_restarted_one_member_at_a_time(tmp_path):
         assert started.status == 0, started.err
         ended = await until(world, "ended_at")
         assert ended["kind"] == "restart"
-        assert [one["state"] for one in ended["hosts"]] == ["done", "done"]
+        assert [host["state"] for host in ended["hosts"]] == ["done", "done"]
         await returned(world, before)
         assert [machine.boots for machine in machines] == boots
         assert running_kernel(machines[0].root) != NEW_KERNEL, "a reboot installs nothing"

@@ -23,4 +23,4 @@ async def test_it_asks_for_its_guest_before_that_could_be_stopped(tmp_path, monk
         answer = partial(provd, "settings", "set", "proxmox.own_guest", config=world.lab.configuration)
         assert [(await answer(value)).status for value in ("pve2", "101")] == [2, 0]
         report = await world.when(check, lambda found: not blockers(found))
-        assert any("provd runs in VM 101" in one["message"] for one in report["checks"])
+        assert any("provd runs in VM 101" in check["message"] for check in report["checks"])

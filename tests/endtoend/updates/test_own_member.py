@@ -75,7 +75,7 @@ async def test_the_member_comes_back_with_its_guests_while_provd_is_off(tmp_path
         path = f"/api/hosts/{host['id']}/update"
         offer_updates(machine.root, KERNEL)
         _, problems = await dry_run(world, path, SHUT_DOWN)
-        assert {name: one["result"] for name, one in problems.items()} == {
+        assert {name: problem["result"] for name, problem in problems.items()} == {
             "provd": "warning",
             "way to provd": "warning",
         }
@@ -106,7 +106,7 @@ async def test_the_guest_of_provd_moves_away_and_back(tmp_path, monkeypatch, kin
         body = {"restart_guests": True}
         report, problems = await dry_run(world, path, body)
         assert problems == {}
-        assert [one["result"] for one in report["checks"] if one["name"] == "provd"] == ["ok"]
+        assert [check["result"] for check in report["checks"] if check["name"] == "provd"] == ["ok"]
         if kind == "lxc":
             operation = await end_provd_in(world, own, "move_guests", path, body)
             await finish(world, operation, needs_operator=False)

@@ -65,7 +65,7 @@ async def test_a_window_updates_the_cluster_and_leaves_provd_running(tmp_path, m
 
         await open_window(world, 5)
         await last_run(world, "running")
-        assert [one["state"] for one in (await until(world, "ended_at"))["hosts"]] == ["done", "done"]
+        assert [host["state"] for host in (await until(world, "ended_at"))["hosts"]] == ["done", "done"]
         status = json.loads(await command(world, "show", "-o", "json"))
         assert status["last_run"]["result"] == "done"
         assert "pve3 was not rebooted" in status["last_run"]["message"]

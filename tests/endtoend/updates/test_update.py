@@ -60,7 +60,7 @@ async def test_a_cluster_is_updated_one_member_at_a_time(tmp_path):
         assert await blockers(world, UPDATE) == ["packages"]
         packages.lose_subscription(three.root)
         listed = (await world.call("POST", "/api/cluster/updates"))["hosts"]
-        assert [(one["summary"], one["restart_due"]) for one in listed] == [
+        assert [(pending["summary"], pending["restart_due"]) for pending in listed] == [
             ("4 updates", False),
             ("1 update", False),
         ]
@@ -86,10 +86,10 @@ async def test_a_cluster_is_updated_one_member_at_a_time(tmp_path):
         await world.call("POST", f"{ROLLOUT}/resume")
         await world.reported(await operation_of(world, hosts[1]), Event.OPERATION_WAITS, "apt is busy")
         (three.root / OFFER / "hold").unlink()
-        assert [one["state"] for one in (await until(world, "ended_at"))["hosts"]] == ["done", "done"]
+        assert [host["state"] for host in (await until(world, "ended_at"))["hosts"]] == ["done", "done"]
 
         [run] = (await world.call("GET", "/api/cluster/updates/history"))["runs"]
-        assert [one["summary"] for one in run["attempts"]] == [
+        assert [attempt["summary"] for attempt in run["attempts"]] == [
             f"3 packages updated, 1 installed; rebooted, kernel {FIRST_KERNEL} → {NEW_KERNEL}; "
             "2 guests migrated live",
             "cancelled; 2 packages updated; no reboot; no guest interrupted",
@@ -103,12 +103,12 @@ async def test_a_cluster_is_updated_one_member_at_a_time(tmp_path):
             f"Setting up {name.removesuffix('-signed')} ..." for name, _, _ in (*TOOLS, *KERNEL)
         ]
         assert [line.split()[2] for line in said if line.startswith("migrating")] == ["101", "101"]
-        assert [len(calls(one, "--force-confold dist-upgrade")) for one in (two, three)] == [1, 1]
+        assert [len(calls(machine, "--force-confold dist-upgrade")) for machine in (two, three)] == [1, 1]
         assert two.boots == boots[0] + 1
         assert three.boots == boots[1]
         assert running_kernel(two.root) == NEW_KERNEL
         listed = (await world.call("GET", "/api/cluster/updates"))["hosts"]
-        assert {(one["summary"], one["restart_due"]) for one in listed} == {("Up to date", False)}
+        assert {(pending["summary"], pending["restart_due"]) for pending in listed} == {("Up to date", False)}
         assert places(world) == before
         assert never_below_quorum(world)
         assert not any(moment.down for moment in world.cluster.history()[world.begun :])
@@ -138,7 +138,7 @@ async def test_a_member_that_does_not_come_back_pauses_the_rest(tmp_path):
         await world.call("POST", UPDATE, {}, expect=202)
         async with skipping_waits(world):
             paused = await until(world, "paused")
-        assert [one["state"] for one in paused["hosts"]] == ["failed", "waiting"]
+        assert [host["state"] for host in paused["hosts"]] == ["failed", "waiting"]
         failed = await world.operation({"id": paused["hosts"][0]["operation_id"]})
         assert "pve2 did not come back" in failed["cause"]
         result = await result_of(world, failed)

@@ -74,7 +74,7 @@ async def test_a_kernel_without_network_is_given_up(tmp_path, monkeypatch):
         assert not calls(three, "--force-confold")
         update = f"/api/hosts/{hosts[1]['id']}/update"
         checks = (await world.call("POST", f"{update}?dry_run=true", {}))["checks"]
-        assert [one["result"] for one in checks if one["message"] == refusal] == ["warning"]
+        assert [check["result"] for check in checks if check["message"] == refusal] == ["warning"]
         assert refusal in await world.messages(await run(world, update))
         assert running_kernel(three.root) == NEW_KERNEL
 
@@ -88,7 +88,7 @@ async def test_a_kernel_without_network_is_given_up(tmp_path, monkeypatch):
         assert pending["summary"] == "Up to date"
         assert pending["kernel"] == newer[-1]
         assert pending["pin"] is None
-        assert {one.name for one in two.root.glob("usr/lib/modules/*")} == {FIRST_KERNEL, *newer}
+        assert {path.name for path in two.root.glob("usr/lib/modules/*")} == {FIRST_KERNEL, *newer}
 
 
 @pytest.mark.simulated

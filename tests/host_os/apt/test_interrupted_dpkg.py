@@ -29,7 +29,7 @@ class Debian:
         (root / "apt.conf").write_text(
             f'Dir "{root}"; Dir::State::status "{root}/var/lib/dpkg/status"; APT::Get::Assume-Yes "true";\n'
             'APT::Sandbox::User "root"; DPkg::Use-Pty "false"; DPkg::Inhibit-Shutdown "false";\n'
-            + "".join(f'DPkg::Options:: "{one}";\n' for one in self.options)
+            + "".join(f'DPkg::Options:: "{option}";\n' for option in self.options)
         )
 
     def run(self, command, *, check=True):

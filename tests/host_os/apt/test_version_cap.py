@@ -138,7 +138,7 @@ async def test_apt_stops_at_the_clusters_versions_and_obeys_the_owner(tmp_path, 
     node = node_with_apt(tmp_path, **system)
     wanted = dict.fromkeys(NAMES[:3], "9.2")
     own, offers, found = await plan_with_ceiling(node, wanted)
-    assert {one.name: one.new for one in found.packages} == expected
+    assert {package.name: package.new for package in found.packages} == expected
     assert found.apt_errors == ()
     assert bool(own.held) == ("held" in system)
     assert bool(offers.pinned) == ("pin" in system)
@@ -165,7 +165,7 @@ async def test_the_default_kernel_brings_no_series_that_the_members_lack(tmp_pat
     node.put(STATUS, node.read(STATUS) + "".join(image))
     _, _, found = await plan_with_ceiling(node, {"pve-manager": "9.1", f"proxmox-kernel-{theirs}": "1"})
     expected = {f"proxmox-{kind}-{series}" for kind in ("kernel", "headers") for series in added}
-    assert {one.name for one in found.packages if not one.old} == expected
+    assert {package.name for package in found.packages if not package.old} == expected
     assert found.apt_errors == ()
 
 
@@ -173,7 +173,7 @@ async def test_the_default_kernel_brings_no_series_that_the_members_lack(tmp_pat
 async def test_a_pin_that_needs_a_downgrade_is_named_with_the_error_of_apt(tmp_path):
     node = node_with_apt(tmp_path, installed="9.2", pin=pin_of("qemu-server", "9.1"))
     found = parse_updates(await node.run(commands.read_command(refresh=True)))
-    [check] = [one for one in check_updates("pve1", found) if one.name == "packages"]
+    [check] = [update for update in check_updates("pve1", found) if update.name == "packages"]
     assert check.blocks is True
     assert "without --allow-downgrades" in check.message
     assert "A pin makes apt downgrade qemu-server 9.2 to 9.1" in check.advice

@@ -64,7 +64,7 @@ class ClusterNode:
 
     async def entries(self, archive):
         batches = self.parts.host_os.saved_files.entries(archive)
-        return {path.removeprefix(self.prefix): one async for batch in batches for path, one in batch}
+        return {path.removeprefix(self.prefix): entry async for batch in batches for path, entry in batch}
 
     def on_disk(self):
         return sum(file.stat().st_size for file in self.archives.path.parent.glob("archives.db*"))
@@ -123,7 +123,9 @@ async def test_files_beneath_a_mount_are_archived_beside_those_on_it(cluster_nod
         tree, "mnt/my %nas/", apart=unpackaged_files.separately_listed_paths(system)
     )
     found = {
-        path: one.content for path, one in (await cluster_node.entries(taken)).items() if not one.is_directory
+        path: entry.content
+        for path, entry in (await cluster_node.entries(taken)).items()
+        if not entry.is_directory
     }
     assert found == {f"{tree}notes": b"beneath", "mnt/my %nas/notes": b"on\n"}
     with pytest.raises(ProfileFailed, match="mount"):
@@ -263,7 +265,7 @@ async def test_only_a_time_that_the_cluster_confirms_ends_an_archive(
     """The clock is ahead by `weeks`, before and after the question."""
     cluster_node.put("a", b"text")
     await cluster_node.take("a")
-    times = (now() + timedelta(weeks=one) for one in weeks)
+    times = (now() + timedelta(weeks=week) for week in weeks)
     monkeypatch.setattr("provd.host_os.config_backup.cleanup.now", lambda: next(times))
     await cluster_node.archives.clean(
         cluster_node.parts.store, await confirmed_time(AsyncMock(return_value=doubt))

@@ -70,9 +70,11 @@ class ClusterNode:
 
     def is_due(self):
         background_jobs = self.parts.app_state.background_jobs
-        [one] = background_jobs.statuses_of(CONFIG_BACKUP_JOB)
-        is_wanted = background_jobs.scheduled_jobs[CONFIG_BACKUP_JOB.name].is_wanted(one.subject, one.record)
-        return not one.deferral and (is_wanted or not due_in(CONFIG_BACKUP_JOB, one.record, now()))
+        [status] = background_jobs.statuses_of(CONFIG_BACKUP_JOB)
+        is_wanted = background_jobs.scheduled_jobs[CONFIG_BACKUP_JOB.name].is_wanted(
+            status.subject, status.record
+        )
+        return not status.deferral and (is_wanted or not due_in(CONFIG_BACKUP_JOB, status.record, now()))
 
     async def replacement(self, **request):
         return await self.parts.recovery.replace_starter.reader.collect(
@@ -101,7 +103,7 @@ async def test_only_changes_are_stored_and_the_history_is_bounded(cluster_node):
     for number in range(config_backup.KEPT + 1):
         cluster_node.files["etc/<b>.conf"] = str(number)
         await cluster_node.take()
-    assert [one.changes for one in cluster_node.history()] == [
+    assert [entry.changes for entry in cluster_node.history()] == [
         ("changed files: /etc/<b>.conf",)
     ] * config_backup.KEPT
     assert "changed files: /etc/&lt;b&gt;.conf" in await html(
@@ -164,7 +166,7 @@ async def test_damage_is_reported_as_such_and_healed_by_the_next_snapshot(cluste
     assert "another database key" in parts.store.read(SealedValues(Seal(bytes(32))).check).message
     await cluster_node.take()
     assert [
-        (await parts.host_os.system_reader.open(one)).read("etc/hosts") for one in cluster_node.history()
+        (await parts.host_os.system_reader.open(entry)).read("etc/hosts") for entry in cluster_node.history()
     ] == ["one"] * 2
     assert parts.store.read(parts.admin.sealed_values.check_damage) is None
 
@@ -181,7 +183,7 @@ async def test_a_replacement_passes_over_a_damaged_snapshot(cluster_node):
     check = checks.configuration_backup(facts)
     assert check.result == Result.WARNING
     assert "in configuration backup 2, " in check.message
-    assert [one.damaged for one in cluster_node.history()] == [True, False]
+    assert [entry.damaged for entry in cluster_node.history()] == [True, False]
 
 
 @pytest.mark.parametrize(("path", "is_used"), [("root/notes", True), ("etc/fstab", False)])

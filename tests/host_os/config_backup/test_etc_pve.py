@@ -71,7 +71,7 @@ async def test_reads_all_but_links_and_what_changes_by_itself(tmp_path):
     for path, text in (SAVED | dict.fromkeys(VOLATILE, "now")).items():
         root.put(f"etc/pve/{path}", text)
     (tmp_path / "etc/pve/local").symlink_to("nodes/Pve1")
-    assert {path: one.text for path, one in (await read_cluster_files(root.run)).items()} == SAVED
+    assert {path: file.text for path, file in (await read_cluster_files(root.run)).items()} == SAVED
 
 
 def test_a_rebuild_sees_only_the_files_of_its_own_node():
@@ -83,7 +83,9 @@ def test_a_rebuild_sees_only_the_files_of_its_own_node():
     [line] = cluster_changes(cluster_part(stored), entries(SAVED | {"user.cfg": "new"}))
     assert line.endswith(": /etc/pve/user.cfg")
 
-    damaged = SystemFiles({path: one for path, one in stored.entries.items() if path != f"etc/pve/{STORAGE}"})
+    damaged = SystemFiles(
+        {path: entry for path, entry in stored.entries.items() if path != f"etc/pve/{STORAGE}"}
+    )
     assert cluster_part(system) is None
     assert cluster_part(damaged) is None
 
@@ -92,11 +94,11 @@ def test_nothing_starts_by_itself_and_no_old_system_gets_in():
     saved = ClusterFiles(entries(SAVED))
     assert saved.name == "home"
     assert saved.nodes == ["Pve1", "pve2"]
-    assert [(one.node, one.vmid, one.name) for one in saved.guests] == [
+    assert [(guest.node, guest.vmid, guest.name) for guest in saved.guests] == [
         ("Pve1", 101, "wiki"),
         ("pve2", 9000, "base"),
     ]
-    assert {name for name, one in saved.storages.items() if not one.is_shared} == {"local"}
+    assert {name for name, storage in saved.storages.items() if not storage.is_shared} == {"local"}
     assert [saved.held(path) for path in (HA, REPLICATION, STORAGE)] == [
         ["ct:101 (was started)", "vm:102 (was started)"],
         ["101-0"],
@@ -151,7 +153,7 @@ async def test_refused_files_are_named_and_kept_and_the_rest_is_written(tmp_path
         done = await root.run(shell(WRITE, "pve1", "ssh-ed25519 AAAA", "home"))
         assert done.exit_status == 0, done.stderr
         assert sorted(done.stdout.splitlines()) == [f"refused {HA}", "refused priv/new id"]
-    assert {root.read(one) for one in ("etc/pve/a.cfg", "etc/pve/z.cfg", f"{REFUSED}/{HA}")} == {"saved"}
+    assert {root.read(path) for path in ("etc/pve/a.cfg", "etc/pve/z.cfg", f"{REFUSED}/{HA}")} == {"saved"}
     assert not (tmp_path / "etc/pve" / HA).exists()
 
 

@@ -78,11 +78,11 @@ async def test_a_snapshot_is_listed_and_downloaded(parts, of_a_release):
         sealed = parts.seal.seal(archive_of(texts), "snapshots/1")
         await parts.store.write(lambda db: db.execute(update, (sealed,)))
     [backup] = saved.config_backups(host)
-    listed = {path: one.size async for batch in saved.entries(backup, "etc/a") for path, one in batch}
+    listed = {path: entry.size async for batch in saved.entries(backup, "etc/a") for path, entry in batch}
     assert listed == {"etc/a/one": 1, "etc/a/two": 2}
     assert await joined(saved.content(await saved.entry(backup, "etc/ab"))) == b"333"
     with tarfile.open(fileobj=io.BytesIO(await joined(await saved.tar(backup, "etc/a")))) as tar:
-        assert {one.name: tar.extractfile(one).read() for one in tar} == {
+        assert {member.name: tar.extractfile(member).read() for member in tar} == {
             "etc/a/one": b"1",
             "etc/a/two": b"22",
         }

@@ -118,7 +118,7 @@ async def test_a_kernel_needs_room_on_each_boot_partition(node):
     kernels.use_systemd_boot(node.root)
     offer_updates(node.root, KERNEL)
     found = await read(node)
-    assert [one.path for one in found.boot_partitions] == [kernels.PARTITION]
+    assert [partition.path for partition in found.boot_partitions] == [kernels.PARTITION]
     assert not any(check.blocks for check in check_updates("pve1", found))
     full = evolve(found, boot_partitions=(*found.boot_partitions, Space("AAAA-0002", "", 10)))
     [check] = (check for check in check_updates("pve1", full) if check.blocks)

@@ -258,7 +258,7 @@ async def test_a_pin_ends_only_when_the_kernel_behind_it_has_passed(node, one_sh
     (kernels.use_systemd_boot if one_shot else kernels.use_grub)(node.root)
     for networks, expected in (([], (OLD, True)), ([False, True], (OLD, True)), ([True], (NEW, False))):
         assert (await arm(node.run, PEERS, NEW)).state is TrialState.ARMED
-        assert [await boot(node, network=one) for one in networks] == [NEW, OLD][: len(networks)]
+        assert [await boot(node, network=network) for network in networks] == [NEW, OLD][: len(networks)]
         await end(node.run)
         assert await choice(node) == expected
         assert unfinished(node) == []

@@ -99,7 +99,7 @@ async def test_repositories_of_release_8(host: FakeRoot, options: str) -> None:
     host.put(f"{SOURCES}/off.list", "# deb " + LINES["ceph"].replace("squid", "quincy"))
     before = host.files("run/calls")
     await apply(host, Profile(repositories=Repositories.NO_SUBSCRIPTION))
-    assert repositories(host) == {one.replace("trixie", "bookworm") for one in FREE}
+    assert repositories(host) == {source.replace("trixie", "bookworm") for source in FREE}
     free = host.read(f"{SOURCES}/provd-no-subscription.sources")
     assert ("Signed-By: /etc/apt/keyrings/pve.gpg\n" in free) == bool(options)
     await apply(host, Profile(repositories=Repositories.ENTERPRISE))

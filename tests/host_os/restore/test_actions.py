@@ -12,7 +12,7 @@ from provd.host_os.restore import actions
 
 
 def notable(items):
-    return [str(one) for one in items if not one.is_usual]
+    return [str(item) for item in items if not item.is_usual]
 
 
 async def test_files_of_the_old_installation_stay_behind(old, new):
@@ -182,9 +182,9 @@ async def test_losses_have_sizes_and_those_that_guests_need_are_marked(old):
         "srv/photos/1",
     ):
         old.add(path, "x" * 2048)
-    assert {str(one): one.breaks for one in (await old.forecast()).lost if not one.is_usual} == {
+    assert {str(item): item.breaks for item in (await old.forecast()).lost if not item.is_usual} == {
         "ISO images (2 KiB): /var/lib/vz/template/iso/a.iso": False,
         "Backups (2 KiB): /backup/dump/vzdump-1": True,
         "Data that containers mount (2 KiB): /srv/photos/1": True,
     }
-    assert "snippets" in [one.title for one in (await old.forecast(Restore.CLEAN)).lost if one.breaks]
+    assert "snippets" in [item.title for item in (await old.forecast(Restore.CLEAN)).lost if item.breaks]

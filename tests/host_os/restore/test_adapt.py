@@ -59,7 +59,7 @@ async def test_a_new_name_is_completed_after_a_failure(fresh):
     assert fresh.read("etc/resolv.conf") == "search lab.example\nnameserver 10.9.0.1\n"
     assert fresh.read("etc/postfix/main.cf") == "myhostname=pve3.lab.example\nbiff = no\n"
     assert fresh.read("etc/pve/priv/authorized_keys") == "ssh-rsa OWN root@pve3\nssh-rsa OTHER root@pve\n"
-    assert [one.name for one in fresh.root.glob("etc/pve/nodes/*")] == ["pve3"]
+    assert [path.name for path in fresh.root.glob("etc/pve/nodes/*")] == ["pve3"]
     assert (fresh.root / "etc/localtime").readlink().match("zoneinfo/Europe/Vienna")
     (fresh.root / "run/provd-restart-wanted").unlink()
     assert not await set_name(fresh.run, NODE, ADDRESS)
@@ -129,7 +129,7 @@ async def test_the_port_opens_and_the_boot_entry_of_the_old_disk_stays(fresh):
 
 def pins(**numbers):
     files = network.link_files({f"02:00:00:00:00:0{number}": name for name, number in numbers.items()}, {})
-    return {path: one.text for path, one in files.items()}
+    return {path: file.text for path, file in files.items()}
 
 
 async def test_each_card_ends_with_one_pin(old, fresh):

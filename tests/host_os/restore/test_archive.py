@@ -110,7 +110,7 @@ async def test_acls_and_capabilities_come_back_and_a_mask_never_becomes_the_grou
     rights = [(0x01, 6, -1), (0x02, 6, 1), (0x04, 0, -1), (0x10, 6, -1), (0x20, 0, -1)]
     attributes = {
         "system.posix_acl_access": struct.pack("<I", 2)
-        + b"".join(struct.pack("<HHi", *one) for one in rights),
+        + b"".join(struct.pack("<HHi", *right) for right in rights),
         "security.capability": struct.pack("<5I", 0x02000001, 1 << 13 | 0x8A, 0, 0, 0),
     }
     file = old.put("key", "secret")
@@ -134,11 +134,11 @@ async def test_additions_never_crowd_out_essential_files(old, monkeypatch):
     old.put("var/lib/vz/snippets/hook", "").write_bytes(content)
     old.put("etc/large", "x" * 400_000)
     assert (await old.plan()).old.files["var/lib/vz/snippets/hook"].content == content
-    assert [one.names for one in (await old.forecast()).lost if not one.is_usual] == [("/etc/large",)]
+    assert [item.names for item in (await old.forecast()).lost if not item.is_usual] == [("/etc/large",)]
     assert not list(old.root.glob("run/provd*"))
 
 
 def test_an_owner_without_an_account_on_the_new_system_counts_by_number():
     entry = Entry(user="alice", uid=1500)
     others = (Entry(uid=1500), Entry(uid=1501), Entry(user="bob", uid=1500))
-    assert [entry.matches(one) for one in others] == [True, False, False]
+    assert [entry.matches(other) for other in others] == [True, False, False]

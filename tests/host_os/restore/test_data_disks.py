@@ -78,7 +78,7 @@ def put_pools(host: FakeRoot, *pools: str) -> None:
 
 def imported(host: FakeRoot) -> list[int]:
     return sorted(
-        int(one.name) for one in (host.root / "run/pools").iterdir() if "imported" in one.read_text()
+        int(path.name) for path in (host.root / "run/pools").iterdir() if "imported" in path.read_text()
     )
 
 
@@ -192,7 +192,7 @@ proc /proc proc defaults 0 0
 nas:/media /mnt/media nfs defaults 0 0
 LABEL=media /srv/media xfs defaults 0 2
 """
-    assert [one.target for one in mounts_in(text)] == ["/mnt/media", "/srv/media"]
+    assert [mount.target for mount in mounts_in(text)] == ["/mnt/media", "/srv/media"]
 
 
 @pytest.mark.parametrize("columns", ["canmount,mountpoint", "keylocation", "mounted"])

@@ -27,7 +27,7 @@ BUILT = (
 
 
 def names(items):
-    return {one.title: one.names for one in items if not one.is_usual}
+    return {item.title: item.names for item in items if not item.is_usual}
 
 
 async def test_what_does_not_fit_into_the_archive_is_lost(old):
@@ -102,7 +102,7 @@ async def test_a_large_directory_hides_nothing_that_guests_use(old):
     ):
         old.add(f"srv/all/{path}", "x")
     found = await old.forecast()
-    assert {one.title: (*one.names, one.breaks) for one in found.lost if not one.is_usual} == {
+    assert {item.title: (*item.names, item.breaks) for item in found.lost if not item.is_usual} == {
         coverage.DATA: ("/srv/all/mail/", False),
         coverage.MOUNTED: ("/srv/all/photos/1", True),
         "backups": ("/srv/all/pve/dump/a.vma", True),
@@ -157,7 +157,7 @@ async def test_all_on_the_root_pool_is_listed(old):
         "ZFS volumes": ("rpool/own",),
         "ZFS snapshots": ("rpool/photos@*",),
     }
-    assert ("rpool/data/vm-101-disk-0",) in [one.names for one in found.lost if one.is_usual]
+    assert ("rpool/data/vm-101-disk-0",) in [item.names for item in found.lost if item.is_usual]
     guests = ("rpool/data/subvol-103-disk-0", "rpool/data/vm-100-disk-0")
     assert names(found.comes_back)[coverage.GUEST_DISKS] == guests
 
@@ -185,7 +185,7 @@ async def test_a_directory_that_cannot_be_listed_leaves_no_snapshot(old, path, f
 
 async def test_a_disk_that_was_not_listed_in_time_blocks(old):
     old.program("timeout", 'case "$*" in "15 find "*) exit 124;; esac; exec /usr/bin/timeout "$@"')
-    [item] = [one for one in (await old.forecast()).lost if one.breaks]
+    [item] = [item for item in (await old.forecast()).lost if item.breaks]
     assert "could not list in time" in item.title
 
 
@@ -248,7 +248,7 @@ def realtek(old):
 
 async def test_a_blacklist_stays_behind_with_its_driver(realtek, new):
     found = await realtek.forecast(Restore.ESSENTIALS)
-    assert [one.names for one in found.lost if one.breaks] == [("r8125 (eno1)",)]
+    assert [item.names for item in found.lost if item.breaks] == [("r8125 (eno1)",)]
     await new.restore(await realtek.plan(Restore.ESSENTIALS))
     assert [path for path, text in new.files("run").items() if "blacklist" in text] == [
         "etc/modprobe.d/gpu.conf"
@@ -318,7 +318,7 @@ async def test_a_kernel_without_the_driver_is_not_started(new):
     said = await keep_nic_drivers(new.run)
     assert "7.0.2-1-pve has no driver for eno1" in said
     assert said.endswith("turned off /usr/local/lib/modprobe.d/own.conf")
-    calls = [one for one in new.calls() if "boot-tool" in one]
+    calls = [call for call in new.calls() if "boot-tool" in call]
     assert calls == [f"proxmox-boot-tool kernel pin {KERNEL}", "proxmox-boot-tool refresh"]
 
 
@@ -492,7 +492,7 @@ async def test_data_in_the_places_of_the_system_is_not_usual(old):
     for path in (*paths, "/mnt/Vidéos/film"):
         old.add(path[1:], "x")
     os.truncate(old.root / paths[0][1:], coverage.LARGE)
-    assert [one.split()[0] for one in names((await old.forecast()).lost)[coverage.DATA]] == list(paths)
+    assert [name.split()[0] for name in names((await old.forecast()).lost)[coverage.DATA]] == list(paths)
 
 
 async def test_apt_gets_nothing_that_it_cannot_use(install, new):
@@ -530,8 +530,10 @@ async def test_packages_of_the_enterprise_repository_need_the_subscription(old, 
     profile = Profile(subscription_key=key)
     assert ("pve-extra" in str(names((await old.forecast(profile=profile)).lost))) == (key is None)
     await actions.restore_packages(new.run, await old.plan(profile=profile))
-    calls = [one for one in new.calls() if "pvesubscription set" in one or ("-y -o" in one and "htop" in one)]
-    assert [one.split()[0] for one in calls] == ["pvesubscription", "apt-get"][key is None :]
+    calls = [
+        call for call in new.calls() if "pvesubscription set" in call or ("-y -o" in call and "htop" in call)
+    ]
+    assert [call.split()[0] for call in calls] == ["pvesubscription", "apt-get"][key is None :]
 
 
 async def test_the_shell_of_root_and_the_sources_of_the_installer_are_changes(old):

@@ -58,7 +58,8 @@ async def test_each_setting_is_restored_or_announced_as_lost(install, new, seed)
     old = install("old", ("trixie", "bookworm")[seed % 2])
     (new.root / "etc/pve/nodes/pve3").mkdir(parents=True)
     settings = {
-        f"x{chance.getrandbits(32):08x}": one for one in chance.choices(ESSENTIALS + ADDITIONS + OTHERS, k=40)
+        f"x{chance.getrandbits(32):08x}": choice
+        for choice in chance.choices(ESSENTIALS + ADDITIONS + OTHERS, k=40)
     }
     for name, setting in settings.items():
         for path, text in setting.items():
@@ -72,7 +73,7 @@ async def test_each_setting_is_restored_or_announced_as_lost(install, new, seed)
     files = new.files()
     for name, setting in settings.items():
         restored = all(name in files.get(path.replace("%", name), "") for path in setting)
-        announced = any(name in one or one[1:] in setting for one in lost)
+        announced = any(name in item or item[1:] in setting for item in lost)
         assert restored != announced, (name, list(setting))
         assert restored == (setting in promised[restore]) or setting in OTHERS, list(setting)
     assert await new.differences(plan) == {}

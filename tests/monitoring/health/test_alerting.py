@@ -45,7 +45,7 @@ class Lab:
             await self.judge.evaluate(lambda: found)
             self.clock.jump(60)
         rows = self.parts.store.read(lambda db: activity.with_events(db, before, TOPICS, 10))
-        return [one.event for one in rows]
+        return [row.event for row in rows]
 
     async def sees(self, **readings: Reading) -> list[Finding]:
         await self.parts.store.write(lambda db: node_readings.replace_all(db, readings))
@@ -69,7 +69,7 @@ async def test_each_turn_is_notified_once_across_restarts(lab: Lab, mock_clock: 
     assert await lab.lasts(minutes=1) + await lab.lasts(WORSE) + await lab.lasts(PINNED) == []
     assert await lab.lasts(WORSE) == [Event.ALERT_WORSE]
     assert await lab.lasts(Unseen(name="pinned")) == []
-    assert [one.alert_id for one in lab.judge.standing([])] == ["pinned"]
+    assert [alert.alert_id for alert in lab.judge.standing([])] == ["pinned"]
     assert await lab.lasts() == [Event.ALERT_ENDED]
     assert await lab.lasts(evolve(PINNED, event=Event.CONFIG_BACKUP_FAILS)) == [Event.CONFIG_BACKUP_FAILS]
 
@@ -100,8 +100,8 @@ async def test_an_accepted_condition_returns_if_it_is_worse_or_new(lab: Lab, moc
     lab.restart()
     assert await lab.lasts(PINNED) + await lab.lasts(Unseen(name="pinned")) == []
     assert lab.judge.standing([]) == []
-    found = [lab.judge.acceptance_of(one) for one in (PINNED, WORSE, evolve(PINNED, is_urgent=True))]
-    assert [one and one.by for one in found] == ["anna", None, None]
+    found = [lab.judge.acceptance_of(alert) for alert in (PINNED, WORSE, evolve(PINNED, is_urgent=True))]
+    assert [acceptance and acceptance.by for acceptance in found] == ["anna", None, None]
     assert await lab.lasts(WORSE) == [Event.ALERT_WORSE]
     with pytest.raises(NotFound):
         await lab.judge.reopen("pinned", "anna")
@@ -118,9 +118,11 @@ async def test_page_status_and_metrics_agree_on_an_acceptance(lab: Lab, mock_clo
         assert (await client.post(f"/api/health/{decision}", json={"id": "other"})).status_code == 404
         assert (await client.post(f"/api/health/{decision}", json=body)).status_code == 200
         status = await (await client.get("/api/status")).get_json()
-        page, metrics = [await (await client.get(one)).get_data(True) for one in ("/", "/metrics")]
-        assert ("unknown" in [one["name"] for one in status["problems"]]) is is_open
-        assert body["id"] in [one["id"] for one in status["health"]["attention" if is_open else "accepted"]]
+        page, metrics = [await (await client.get(path)).get_data(True) for path in ("/", "/metrics")]
+        assert ("unknown" in [problem["name"] for problem in status["problems"]]) is is_open
+        assert body["id"] in [
+            alert["id"] for alert in status["health"]["attention" if is_open else "accepted"]
+        ]
         assert ('data-concern="unknown"' in page) == is_open
         assert ('id="accepted"' in page) == (not is_open)
         assert "<b>mute" not in page

@@ -77,7 +77,7 @@ async def repair(node):
     for command in commands:
         assert (await node.run(f"proxmox-boot-tool {command}")).exit_status == 0
     assert await alerts(node) == ([] if commands else [alert])
-    return [one.replace("/dev/disk/by-partuuid/", "") for one in commands]
+    return [command.replace("/dev/disk/by-partuuid/", "") for command in commands]
 
 
 @pytest.mark.parametrize(

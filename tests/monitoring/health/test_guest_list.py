@@ -20,7 +20,7 @@ async def test_a_migration_in_proxmox_reaches_an_open_page(tmp_path, mock_clock)
             assert not await requests_of(trio.testing.wait_all_tasks_blocked())
             nodes.guests.want()
             await nodes.app_state.page_signal.next().wait()
-            assert [one.node for one in nodes.guests.latest.guests] == [node]
+            assert [guest.node for guest in nodes.guests.latest.guests] == [node]
         last = nodes.guests.latest
         with lab.cluster.edit() as state:
             state.tokens.clear()

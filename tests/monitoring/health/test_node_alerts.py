@@ -20,7 +20,7 @@ BROKEN = Updates(apt_errors=("dpkg has not finished pve-manager",))
 
 
 def kinds(findings):
-    return [one.id if isinstance(one, Alert) else Unseen for one in findings]
+    return [finding.id if isinstance(finding, Alert) else Unseen for finding in findings]
 
 
 def after(answers, hours=6):

@@ -48,20 +48,20 @@ def test_a_running_node_forgets_a_guest_that_has_left():
 
 
 def commands(*nodes):
-    return {one.name: one.action.command for one in of_nodes(nodes) if isinstance(one, Alert)}
+    return {node.name: node.action.command for node in of_nodes(nodes) if isinstance(node, Alert)}
 
 
 def test_one_command_leads_on_before_and_after_the_rescue():
     dead = report("pve2", contact=Contact.OFFLINE, guests=BEFORE)
     assert commands(dead) == {"offline": "provd host recover pve2"}
-    for one in (evolve(dead, was_rescued=True), report("pve2", contact=Contact.OFFLINE)):
-        assert commands(one) == {"offline": "provd host recover pve2"}
+    for node in (evolve(dead, was_rescued=True), report("pve2", contact=Contact.OFFLINE)):
+        assert commands(node) == {"offline": "provd host recover pve2"}
 
 
 @pytest.mark.parametrize(("was_rescued", "part"), [(False, "#rescue"), (True, "#outage")])
 def test_the_alarm_opens_no_dialog_that_erases_while_guests_are_down(was_rescued, part):
     dead = evolve(report("pve2", contact=Contact.OFFLINE, guests=BEFORE), was_rescued=was_rescued)
-    [alarm] = (one for one in of_nodes([dead]) if isinstance(one, Alert))
+    [alarm] = (node for node in of_nodes([dead]) if isinstance(node, Alert))
     assert alarm.action.href.endswith(part)
 
 

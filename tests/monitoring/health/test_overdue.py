@@ -66,7 +66,7 @@ async def notified(parts, clock, alert_id):
         await parts.monitoring.alerting.evaluate(partial(findings_of, parts))
         await clock.run(HOUR, 4)
     rows = parts.store.read(lambda db: activity.after(db, seen, 100))
-    return [one.event for one in rows if one.alert_id == alert_id]
+    return [row.event for row in rows if row.alert_id == alert_id]
 
 
 @pytest.mark.parametrize("fault", [fail, hang, None], ids=["fails", "hangs", "is skipped"])
@@ -85,7 +85,7 @@ async def test_each_gap_reaches_the_owner_within_three_days(parts, registered, c
         # With this subject, the reports of the real judge are no success of the one that fails here.
         broken = ScheduledJob(job, fault, lambda: ["pve1"], pause=real.pause)
         background_jobs.scheduled_jobs = {name: broken}
-        assert [one.verdict for one in background_jobs.statuses()] == [JobVerdict.ON_TIME], name
+        assert [status.verdict for status in background_jobs.statuses()] == [JobVerdict.ON_TIME], name
         async with trio.open_nursery() as nursery:
             nursery.start_soon(run_background_job, parts.app_state, broken)
             await clock.run(job.overdue_after + MINUTE, 4)
@@ -97,8 +97,8 @@ async def test_each_gap_reaches_the_owner_within_three_days(parts, registered, c
         assert job.event in TOPICS, name
 
         status = await (await client.get("/api/status")).get_json()
-        [alert] = [one for one in status["health"]["attention"] if one["id"] == f"{name}:pve1"]
-        assert [one["message"] for one in status["problems"]].count(alert["message"]) == 1, name
+        [alert] = [alert for alert in status["health"]["attention"] if alert["id"] == f"{name}:pve1"]
+        assert [problem["message"] for problem in status["problems"]].count(alert["message"]) == 1, name
         assert ("no route to <b>" in alert["message"]) is (fault is fail), name
         health = await client.get("/healthz")
         assert name in (await health.get_json())["problems"]
@@ -123,9 +123,9 @@ async def test_each_gap_reaches_the_owner_within_three_days(parts, registered, c
 
 
 async def test_each_duty_has_time_to_succeed(registered, clock):
-    for name, one in registered.items():
-        assert one.job.every < one.job.overdue_after, name
-        assert one.pause < one.job.catch_up.total_seconds(), name
+    for name, scheduled in registered.items():
+        assert scheduled.job.every < scheduled.job.overdue_after, name
+        assert scheduled.pause < scheduled.job.catch_up.total_seconds(), name
 
 
 async def test_without_a_free_thread_provd_is_not_healthy(parts, registered, clock, nursery):
@@ -151,7 +151,7 @@ async def test_one_cause_is_one_concern(parts, registered, clock, monkeypatch):
         return Updates(repository_errors=tuple(errors))
 
     def kinds(*others):
-        return [type(one) for one in of_background_jobs(background_jobs.statuses(), [host], others)]
+        return [type(job) for job in of_background_jobs(background_jobs.statuses(), [host], others)]
 
     monkeypatch.setattr(PendingUpdates, "_ask", answer)
     for expected in ([], [], [Unseen], [Alert]):

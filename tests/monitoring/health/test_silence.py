@@ -47,7 +47,7 @@ async def told(clock, parts):
             await parts.monitoring.alerting.evaluate(partial(rules.findings_of, parts))
             await clock.run(HOUR)
         rows = parts.store.read(lambda db: activity.after(db, seen, 100))
-        return [(one.event, one.alert_id) for one in rows if one.alert_id]
+        return [(row.event, row.alert_id) for row in rows if row.alert_id]
 
     return told
 
@@ -59,7 +59,7 @@ async def see(parts, **seen):
 
 
 def shown(parts):
-    return [one.id for one in rules.alerts_of(parts)]
+    return [alert.id for alert in rules.alerts_of(parts)]
 
 
 async def test_a_search_that_fails_is_notified_and_hides_or_solves_nothing(parts, told, clock, monkeypatch):
@@ -125,8 +125,8 @@ async def test_beside_an_accepted_obstacle_only_a_lasting_one_is_news(parts, tol
 
     async def after(*answers):
         found = []
-        for one in answers:
-            report = UpdateReport(at=now(), updates=one)
+        for answer in answers:
+            report = UpdateReport(at=now(), updates=answer)
             await parts.store.write(partial(pending.put_report, host_id=host.id, report=report))
             await parts.app_state.background_jobs.report(UPDATES, "pve1", error="it fails")
             found += await told(6)

@@ -70,15 +70,15 @@ async def visited(record, node, name="pve1"):
 
 async def test_each_role_is_found_and_outlasts_an_outage(node):
     record = await visited(InfrastructureGuests(candidates=GUESTS), node)
-    assert [(one.vmid, one.role, one.storage or one.path) for one in record.all] == [
+    assert [(guest.vmid, guest.role, guest.storage or guest.path) for guest in record.all] == [
         (101, "gateway", ""),
         (102, "name_server", ""),
         (103, "qdevice", ""),
-        *((104, "storage", one) for one in ("/mnt/my nas", "/srv", "dumps")),
+        *((104, "storage", place) for place in ("/mnt/my nas", "/srv", "dumps")),
         (105, "backup_server", "pbs"),
     ]
-    assert [record.needed_for(one.id) for one in STORAGES] == [{102, 105}, {101}, {104}, set()]
-    assert [len(record.of_path("/srv/photos", one)) for one in ("PVE1", "pve2")] == [1, 0]
+    assert [record.needed_for(storage.id) for storage in STORAGES] == [{102, 105}, {101}, {104}, set()]
+    assert [len(record.of_path("/srv/photos", node)) for node in ("PVE1", "pve2")] == [1, 0]
 
     node.program("getent", "exit 2")
     node.program("ip", "")
@@ -109,10 +109,11 @@ def test_backups_that_need_their_own_guest(of_a, of_b, locked):
     record = InfrastructureGuests(
         candidates={n: KnownGuest(vmid=n, backups_on=frozenset(on)) for n, on in enumerate((of_a, of_b), 1)},
         corrections=tuple(
-            Correction(vmid=n, role=InfrastructureRole.STORAGE, storage=it) for n, it in enumerate("ab", 1)
+            Correction(vmid=n, role=InfrastructureRole.STORAGE, storage=name)
+            for n, name in enumerate("ab", 1)
         ),
     )
-    assert [one.vmid for one in record.locked_in] == locked
+    assert [guest.vmid for guest in record.locked_in] == locked
 
 
 @pytest.mark.parametrize(("storage", "is_denied"), [("vm-by-mac", True), ("nas", False), ("fstab", False)])
@@ -141,13 +142,13 @@ async def test_a_storage_that_has_died_with_its_guest_is_not_asked(lab):
     saved, stored, server = await lab.recoveries(
         "rootfs: local-lvm:a\n", "rootfs: its:b\n", f"{CARD}rootfs: local-lvm:c\nmp0: tank:d\n", kind="lxc"
     )
-    assert [awaited_servers(one.guest) for one in (saved, stored, server)] == [(102,), (102,), ()]
-    assert [len(one.guest.disks_wait_for) for one in (saved, stored)] == [0, 1]
+    assert [awaited_servers(recovery.guest) for recovery in (saved, stored, server)] == [(102,), (102,), ()]
+    assert [len(recovery.guest.disks_wait_for) for recovery in (saved, stored)] == [0, 1]
     assert saved.guest.holds_own_backup is False
     assert server.guest.holds_own_backup is True
     assert "CT 102" in saved.message
     assert "mp0 (tank:d) is on a data disk" in server.message
-    assert not [one for node in lab.nodes.values() for one in node.calls() if "/its/" in one]
+    assert not [call for node in lab.nodes.values() for call in node.calls() if "/its/" in call]
 
 
 async def test_a_bind_mount_waits_for_its_server_and_a_named_storage_for_dns(lab):
@@ -162,7 +163,7 @@ async def test_a_bind_mount_waits_for_its_server_and_a_named_storage_for_dns(lab
     lab.view = evolve(lab.view, infrastructure_guests=InfrastructureGuests(services=services))
     client, _ = await lab.recoveries("rootfs: local-lvm:a\nmp0: /mnt/a/photos,mp=/a\n", CARD, kind="lxc")
     awaited = (*client.guest.disks_wait_for, *client.guest.backups_wait_for)
-    assert [(one.vmid, one.role) for one in awaited] == [(101, "storage"), (101, "name_server")]
+    assert [(guest.vmid, guest.role) for guest in awaited] == [(101, "storage"), (101, "name_server")]
 
 
 @pytest.mark.parametrize(

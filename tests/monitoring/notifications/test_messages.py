@@ -42,7 +42,7 @@ def news(event: Event, of: Operation | None = None, number: int = 1) -> News:
 
 
 @pytest.mark.parametrize(
-    ("one", "title", "text", "path"),
+    ("given_news", "title", "text", "path"),
     [
         (
             news(Event.OPERATION_DONE, operation(outcome=Outcome.DONE)),
@@ -83,9 +83,9 @@ def news(event: Event, of: Operation | None = None, number: int = 1) -> News:
     ],
     ids=lambda value: value.event if isinstance(value, News) else "",
 )
-def test_one_event(one: News, title: str, text: str, path: str) -> None:
+def test_one_event(given_news: News, title: str, text: str, path: str) -> None:
     """It has the page where the operator can act."""
-    message = message_of([one], 0, URL)
+    message = message_of([given_news], 0, URL)
     assert message.title == title
     assert message.text == f"{text}\n{URL}{path}"
 
@@ -112,18 +112,18 @@ def test_one_event(one: News, title: str, text: str, path: str) -> None:
     ],
 )
 def test_events_of_updates_lead_to_their_page(event: Event, message: str, topic: str, title: str) -> None:
-    one = news_of(Activity(id=1, at=NOW, event=event, message=message), None, URL)
-    assert one.topic == topic
-    assert one.title == title
-    assert one.url == f"{URL}/updates"
-    assert message_of([one, one], 0, URL).title.startswith("provd: 2 ")
+    notice = news_of(Activity(id=1, at=NOW, event=event, message=message), None, URL)
+    assert notice.topic == topic
+    assert notice.title == title
+    assert notice.url == f"{URL}/updates"
+    assert message_of([notice, notice], 0, URL).title.startswith("provd: 2 ")
 
 
 def test_a_kernel_that_fell_back_needs_attention() -> None:
-    one = news(Event.UPDATE_FELL_BACK, operation(Kind.UPDATE))
-    assert one.topic == "attention"
-    assert one.title == "pve3 is back on its old kernel"
-    assert one.url == f"{URL}/ops/7"
+    notice = news(Event.UPDATE_FELL_BACK, operation(Kind.UPDATE))
+    assert notice.topic == "attention"
+    assert notice.title == "pve3 is back on its old kernel"
+    assert notice.url == f"{URL}/ops/7"
 
 
 def test_many_events_are_one_short_message() -> None:
@@ -184,16 +184,16 @@ def test_reports_certificates_that_were_not_renewed_in_time() -> None:
     ],
 )
 def test_a_renewal_has_its_own_titles(event, title):
-    one = news_of(Activity(id=1, at=NOW, event=event, message="text"), None, URL)
-    assert one.title == title
-    assert one.url == f"{URL}/cluster"
+    notice = news_of(Activity(id=1, at=NOW, event=event, message="text"), None, URL)
+    assert notice.title == title
+    assert notice.url == f"{URL}/cluster"
 
 
 def test_a_success_names_its_failed_steps():
     done = evolve(operation(outcome=Outcome.DONE), reason=Reason("these steps did not succeed: Ceph"))
-    one = news(Event.OPERATION_DONE, done)
-    assert one.title == "pve3 is ready, with problems"
-    assert one.text.endswith("These steps did not succeed: Ceph")
+    item = news(Event.OPERATION_DONE, done)
+    assert item.title == "pve3 is ready, with problems"
+    assert item.text.endswith("These steps did not succeed: Ceph")
 
 
 def test_says_what_has_become_of_nodes():
@@ -201,5 +201,5 @@ def test_says_what_has_become_of_nodes():
     back = news(Event.NODE_BACK, number=2)
     assert offline.title == "pve3 is offline"
     assert offline.url == f"{URL}/hosts/3"
-    assert [message_of([one], 0, URL).kind for one in (offline, back)] == ["failure", "success"]
+    assert [message_of([news], 0, URL).kind for news in (offline, back)] == ["failure", "success"]
     assert message_of([offline, back], 0, URL).title == "provd: 1 offline, 1 online again"

@@ -114,16 +114,18 @@ async def test_programs_get_each_event_signed_and_once(tmp_path: Path) -> None:
             await ends(parts, hosts[0])
             requests.append(await hook.received())
     assert hook.requests.empty()
-    assert [(one.json["type"], one.json["data"]["hostname"]) for one in requests] == [
+    assert [(request.json["type"], request.json["data"]["hostname"]) for request in requests] == [
         ("operation.failed", "pve2"),
         ("operation.done", "pve3"),
         ("operation.failed", "pve1"),
     ]
-    for one in requests:
-        message_id = one.headers["webhook-id"]
-        sent_at = int(one.headers["webhook-timestamp"])
-        assert one.headers["webhook-signature"] == webhook.signature(KEY, message_id, sent_at, one.body)
-    assert len({one.headers["webhook-id"] for one in requests}) == 3
+    for request in requests:
+        message_id = request.headers["webhook-id"]
+        sent_at = int(request.headers["webhook-timestamp"])
+        assert request.headers["webhook-signature"] == webhook.signature(
+            KEY, message_id, sent_at, request.body
+        )
+    assert len({request.headers["webhook-id"] for request in requests}) == 3
 
 
 async def test_a_test_message_reports_the_error_without_secrets(tmp_path: Path) -> None:

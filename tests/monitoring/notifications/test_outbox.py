@@ -36,8 +36,8 @@ def delivered(outbox: Outbox, standing: Sequence[NewActivity]) -> list[str]:
     found = []
     while (batch := outbox.next(lambda: standing)).lines or not batch.is_last:
         assert outbox.next(lambda: standing) == batch, "another attempt sends the same"
-        text = message_of([news_of(one, None, "") for one in batch.lines], batch.expired, "").text
-        found += [one.message for one in batch.lines if one.message in text]
+        text = message_of([news_of(line, None, "") for line in batch.lines], batch.expired, "").text
+        found += [line.message for line in batch.lines if line.message in text]
         outbox.remove(batch)
     return found
 
@@ -51,7 +51,7 @@ async def test_only_news_that_no_longer_matters_expires(outbox: Outbox) -> None:
         NewActivity(event=Event.CERTIFICATE_EXPIRES, message="It expires."),
     ]
     await outbox.app_state.change(
-        lambda change: [change.note(one, now() - timedelta(hours=30)) for one in old]
+        lambda change: [change.note(line, now() - timedelta(hours=30)) for line in old]
     )
     await outbox.app_state.note(offline("pve3"))
     found = delivered(outbox, [offline("pve1"), offline("pve3")])
@@ -63,7 +63,7 @@ async def test_each_problem_is_named_although_its_row_was_pruned(outbox: Outbox)
     assert delivered(outbox, problems) == []
     await outbox.app_state.note(problems[0])
     await outbox.app_state.store.write(lambda db: db.execute("DELETE FROM activity"))
-    assert delivered(outbox, problems) == [one.message for one in problems]
+    assert delivered(outbox, problems) == [problem.message for problem in problems]
 
 
 async def test_a_row_from_memory_is_not_repeated_when_it_is_written(outbox: Outbox) -> None:

@@ -58,7 +58,7 @@ async def test_a_data_disk_is_refused_until_the_old_volumes_are_given_up(store, 
     if disk == DATA:
         with pytest.raises(Conflict, match=f"`provd host volumes pve3 --give-up {PHOTOS.name}`"):
             await reports.select(operation.id, "pve3", [disk.serial], "a test")
-        await app_state.change(lambda it: discard(it, operation.host_id, [PHOTOS.name], "a test"))
+        await app_state.change(lambda change: discard(change, operation.host_id, [PHOTOS.name], "a test"))
     await reports.select(operation.id, "pve3", [disk.serial], "a test")
     assert store.read(lambda db: disk_selections.find(db, operation.id)).erased == (disk,)
 
@@ -66,9 +66,9 @@ async def test_a_data_disk_is_refused_until_the_old_volumes_are_given_up(store, 
 async def test_a_data_disk_is_refused_while_a_guest_sits_out(store):
     system = Disk(device="/dev/sdb", serial="SYSTEM01", contents=(Content(LVM, "pve"),))
     app_state, operation, reports = await question(store, None, system)
-    await app_state.change(lambda it: discard(it, operation.host_id, [PHOTOS.name], "a test"))
+    await app_state.change(lambda change: discard(change, operation.host_id, [PHOTOS.name], "a test"))
     await app_state.change(
-        lambda it: final_backup.put(it.db, operation.host_id, BackedUpGuest(vmid=102, kind="lxc"))
+        lambda change: final_backup.put(change.db, operation.host_id, BackedUpGuest(vmid=102, kind="lxc"))
     )
     with pytest.raises(Conflict, match="guests: guest 102"):
         await reports.select(operation.id, "pve3", [DATA.serial], "a test")

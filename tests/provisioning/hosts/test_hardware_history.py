@@ -66,5 +66,5 @@ async def test_notices_a_difference_between_installations(tmp_path: Path) -> Non
             equip(lab, 15_872, {"nvme0n1": "S6B0", "sda": "S6B1"}, started=started)
             await watch.observe()
             assert len(lab.store.read(lambda db: hardware.history(db, host.id))) == entries
-        (line,) = [one for one in lab.activity() if one.event == Event.HOST_HARDWARE_CHANGED]
+        (line,) = [line for line in lab.activity() if line.event == Event.HOST_HARDWARE_CHANGED]
         assert line.message.endswith(": 16 GiB less memory; new disk /dev/sda (Samsung SSD 980, serial S6B1)")

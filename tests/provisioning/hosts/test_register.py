@@ -68,7 +68,7 @@ async def test_new_hosts_get_static_addresses(parts: Parts) -> None:
 
     registered = [await register(number) for number in (1, 2)]
     addresses = [host.options.address for host in registered]
-    assert [str(one.cidr) for one in addresses if one] == ["192.0.2.51/24", "192.0.2.52/24"]
+    assert [str(address.cidr) for address in addresses if address] == ["192.0.2.51/24", "192.0.2.52/24"]
     with pytest.raises(Conflict):
         await register(3)
     options = HostOptions(mailto="me@example.org")

@@ -72,8 +72,8 @@ def test_only_the_unfinished_return_of_a_last_node_may_have_a_cluster():
     last = with_facts(GOOD, revives=True)
     resumed = evolve(used, system=evolve(used.system, is_resumed=True))
     assert verdict(checks.check_unused(last, resumed)) == "ok"
-    for facts, it in ((last, used), (GOOD, resumed), (GOOD, evolve(target(), known_as="pve1"))):
-        assert verdict(checks.check_unused(facts, it)) == "final"
+    for facts, system in ((last, used), (GOOD, resumed), (GOOD, evolve(target(), known_as="pve1"))):
+        assert verdict(checks.check_unused(facts, system)) == "final"
 
 
 @pytest.mark.parametrize(
@@ -139,8 +139,8 @@ async def test_the_operation_looks_again_before_it_takes_the_system(monkeypatch,
         await steps.TAKE_OVER.do(Mock(host=GOOD.host, app_state=AsyncMock()))
 
 
-def blockers(it, facts=GOOD):
-    return {one.name for one in run_checks(facts.taking(it)).blockers}
+def blockers(system, facts=GOOD):
+    return {blocker.name for blocker in run_checks(facts.taking(system)).blockers}
 
 
 def test_provd_does_not_take_over_its_own_machine(monkeypatch):
@@ -298,7 +298,7 @@ async def test_each_sign_of_use_is_found(tmp_path, monkeypatch, files, lvs, use)
     for path, text in (INSTALLED | files).items():
         node.put(path, text)
     found = await read_system(node.run)
-    assert [use in one for one in found.uses] == ([True] if use else [])
+    assert [use in other for other in found.uses] == ([True] if use else [])
     assert found.release == (9, 0)
     assert found.versions["pve-qemu-kvm"] == "10.0.2-4"
 

@@ -44,7 +44,7 @@ PATH = "/api/hosts/1/installer-sheet"
 
 async def read(cluster_node, path=PATH):
     sheet = await (await get(cluster_node.parts, path)).get_json()
-    return sheet, {one["name"]: one["value"] for one in sheet["entries"] if one["value"]}
+    return sheet, {entry["name"]: entry["value"] for entry in sheet["entries"] if entry["value"]}
 
 
 async def test_the_saved_settings_give_the_sheets_of_the_node_and_of_a_new_one(cluster_node, capsys):
@@ -58,7 +58,7 @@ async def test_the_saved_settings_give_the_sheets_of_the_node_and_of_a_new_one(c
         "fqdn": "PVE1.lan",
         "address": "10.0.20.3/24",
     }
-    assert [tuple(one.values()) for one in sheet["disks"]] == [
+    assert [tuple(disk.values()) for disk in sheet["disks"]] == [
         ("WDC WD40EFRX", "3.64 TiB", "WX1", False, "ZFS pool tank"),
         (EVIL, "unknown", "unknown", False, "unknown contents"),
         ("Samsung 980", "465.76 GiB", "SYS1", True, "the old system"),

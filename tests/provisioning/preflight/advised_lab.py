@@ -48,9 +48,9 @@ class Lab:
 
     @cached_property
     def cluster(self):
-        nodes = tuple(evolve(one, online=self.is_up(one.name)) for one in THREE.nodes[-self.size :])
+        nodes = tuple(evolve(node, online=self.is_up(node.name)) for node in THREE.nodes[-self.size :])
         votes = {"qdevice_votes": int(bool(self.qdevice)), "qdevice_online": self.qdevice in ("", "up")}
-        found = evolve(THREE, nodes=tuple(one for one in nodes if one.name not in self.removed), **votes)
+        found = evolve(THREE, nodes=tuple(node for node in nodes if node.name not in self.removed), **votes)
         return evolve(found, quorate=self.lowered or found.spare_votes() >= 0)
 
     def is_up(self, *names):
@@ -83,7 +83,7 @@ class Lab:
         )
 
     def refusal(self):
-        return [one for one in self._checks() if one and one.blocks and not one.needs_consent]
+        return [check for check in self._checks() if check and check.blocks and not check.needs_consent]
 
     def _checks(self):
         facts = self.facts

@@ -13,7 +13,9 @@ ALONE = moving(seen(GOOD, cluster=cluster(1, nodes=nodes(3)[2:])), guest(), ha_s
 
 
 def blockers(facts, **stop_request):
-    return {one.name: one for one in conditions.check(StopRequest(**stop_request), facts) if one.blocks}
+    return {
+        check.name: check for check in conditions.check(StopRequest(**stop_request), facts) if check.blocks
+    }
 
 
 @pytest.mark.parametrize("guests", Guests)
@@ -21,7 +23,9 @@ def blockers(facts, **stop_request):
 def test_the_only_node_is_not_told_to_use_another_one(purpose, guests):
     found = blockers(ALONE, purpose=purpose, guests=guests)
     advice = found["guests"].advice + found["ha"].advice
-    assert [one for one in ("other node", "--migrate-guests", "--restart-guests") if one in advice] == []
+    assert [
+        phrase for phrase in ("other node", "--migrate-guests", "--restart-guests") if phrase in advice
+    ] == []
 
 
 def test_the_advised_option_lets_the_only_node_restart():

@@ -17,7 +17,7 @@ TROUBLES = [
     *({"guest": kind, "ha": ha} for kind in ("vm", "container", "tied") for ha in (None, Fencing.ARMED)),
     {"guest": "vm", "stopped": True},
     {"guest": "vm", "ha": Fencing.ARMED, "pinned": True},
-    *({"guest": "vm", "ha": one} for one in (Fencing.ALWAYS_ARMED, Fencing.DISARMED)),
+    *({"guest": "vm", "ha": fencing} for fencing in (Fencing.ALWAYS_ARMED, Fencing.DISARMED)),
     {"key": False},
 ]
 WIPE = {"options": frozenset({"--wipe"})}
@@ -50,7 +50,9 @@ def start(lab, said):
 
 def migrate(lab, said):
     is_replicated = lab.job == "from"
-    targets = [one for one in lab.facts.targets if not is_replicated or (one == "pve2" and not lab.disabled)]
+    targets = [
+        target for target in lab.facts.targets if not is_replicated or (target == "pve2" and not lab.disabled)
+    ]
     is_free = targets and lab.guest != "tied" and not lab.pinned
     return is_free and written(lab, PVE3, guest="", job=lab.job and "to")
 
@@ -168,7 +170,7 @@ def follow(lab, finished, way=()):
     if lab == OWNER or lab in finished:
         return
     refusal = lab.refusal()
-    said = [f"{one.message} {one.advice}" for one in refusal]
+    said = [f"{check.message} {check.advice}" for check in refusal]
     assert lab not in way, f"a circle: {said} in {lab}"
     following = [after for check in refusal for after in next_labs(lab, check)]
     assert following or not refusal, f"no step works: {said} in {lab}"
@@ -188,7 +190,7 @@ def labs(**shape):
         possible += TWO_AWAY
     for count in range(2 if shape["qdevice"] == "down" else 3):
         for chosen in combinations(possible, count):
-            troubles = {key: value for one in reversed(chosen) for key, value in one.items()}
+            troubles = {key: value for trouble in reversed(chosen) for key, value in trouble.items()}
             lab = Lab(**shape, **troubles)
             if not lab.off & lab.dead and len(lab.off | lab.dead) < lab.size:
                 yield lab
@@ -216,7 +218,7 @@ def test_two_dead_nodes_can_be_replaced_wherever_the_owner_has_stopped(removed, 
 @pytest.mark.parametrize(("qdevice", "ends"), [("gone", {""}), ("down", {"up", ""})])
 def test_a_dead_node_can_be_replaced_without_its_qdevice(qdevice, ends, removed, lowered):
     first = Lab(purpose=REPLACEMENT, size=2, qdevice=qdevice, dead=PVE3, removed=removed, lowered=lowered)
-    assert any(one.advice.startswith("Bring the QDevice back.") for one in first.refusal())
+    assert any(check.advice.startswith("Bring the QDevice back.") for check in first.refusal())
     finished = set()
     follow(first, finished)
     assert {lab.qdevice for lab in finished if not lab.refusal()} == ends

@@ -25,16 +25,17 @@ LVM_SYSTEM = [GROUP, RUNNING_SYSTEM]
 
 def cluster_node(*held, filesystem="zfs", **state):
     """It is installed on its first disk. `held` has the contents of each disk, or its label of an rpool."""
-    labels = [(one,) if isinstance(one, PoolMember) else () for one in held]
+    labels = [(content,) if isinstance(content, PoolMember) else () for content in held]
     found = tuple(
-        Disk(device=f"/dev/nvme{n}n1", serial=f"DISK{n}", root_pool=one) for n, one in enumerate(labels)
+        Disk(device=f"/dev/nvme{n}n1", serial=f"DISK{n}", root_pool=label) for n, label in enumerate(labels)
     )
     return with_facts(
         GOOD,
         host=evolve(GOOD.host, layout=Layout(**{"bios": False, **state})),
         machine=evolve(GOOD.machine, disks=found),
         contents={
-            disk.device: [POOL] if disk.root_pool else one for disk, one in zip(found, held, strict=True)
+            disk.device: [POOL] if disk.root_pool else content
+            for disk, content in zip(found, held, strict=True)
         },
         plan=evolve(
             PLAN, disks=("DISK0",), filesystem=filesystem, raid="raid0" if filesystem == "zfs" else None

@@ -159,23 +159,25 @@ RESTARTING = with_facts(DRAINED, restart_guests=True)
 NO_KEY = evolve(GOOD, credentials=Credentials(password=True, token=True, ssh_key=False))
 
 
-def seen(it: RebuildFacts = GOOD, **changes: Any) -> RebuildFacts:
-    assert isinstance(it.survey, Survey)
-    return evolve(it, survey=evolve(it.survey, **changes))
+def seen(facts: RebuildFacts = GOOD, **changes: Any) -> RebuildFacts:
+    assert isinstance(facts.survey, Survey)
+    return evolve(facts, survey=evolve(facts.survey, **changes))
 
 
-def hidden(field: str, it: RebuildFacts = GOOD) -> RebuildFacts:
-    return seen(it, **{field: None}, unseen={field: "the token may not"}, denied=frozenset({field}))
+def hidden(field: str, facts: RebuildFacts = GOOD) -> RebuildFacts:
+    return seen(facts, **{field: None}, unseen={field: "the token may not"}, denied=frozenset({field}))
 
 
 def lab(
-    count: int, *offline: int, it: RebuildFacts = GOOD, away: tuple[str, ...] = (), **changes: Any
+    count: int, *offline: int, facts: RebuildFacts = GOOD, away: tuple[str, ...] = (), **changes: Any
 ) -> RebuildFacts:
-    return evolve(seen(it, cluster=cluster(count, *offline, **changes)), away=Away(changing=frozenset(away)))
+    return evolve(
+        seen(facts, cluster=cluster(count, *offline, **changes)), away=Away(changing=frozenset(away))
+    )
 
 
-def options(it: RebuildFacts = GOOD, **wanted: Any) -> RebuildFacts:
-    return evolve(it, host=evolve(it.host, options=HostOptions(**wanted)))
+def options(facts: RebuildFacts = GOOD, **wanted: Any) -> RebuildFacts:
+    return evolve(facts, host=evolve(facts.host, options=HostOptions(**wanted)))
 
 
 def guest(vmid: int = 101, **changes: Any) -> Guest:
@@ -186,15 +188,15 @@ GB = 1 << 30
 
 
 def moving(
-    it: RebuildFacts, *guests: Guest, ha_services: tuple[HaService, ...] = (), **alike: Any
+    facts: RebuildFacts, *guests: Guest, ha_services: tuple[HaService, ...] = (), **alike: Any
 ) -> RebuildFacts:
     """One other member has 10 GiB for them."""
     alike = {"nodes": OTHERS, **alike}
-    each = [Migration(guest=one, **alike) for one in guests]
+    moves = [Migration(guest=guest, **alike) for guest in guests]
     migrations = Migrations(
-        each=each, room={("pve1", "tank"): 10 * GB}, capacities=dict.fromkeys(OTHERS, Capacity())
+        each=moves, room={("pve1", "tank"): 10 * GB}, capacities=dict.fromkeys(OTHERS, Capacity())
     )
-    return evolve(seen(it, guests=guests, ha_services=ha_services), migrations=migrations)
+    return evolve(seen(facts, guests=guests, ha_services=ha_services), migrations=migrations)
 
 
 def two_links(count: int) -> tuple[Node, ...]:
@@ -338,7 +340,7 @@ CASES: list[tuple[str, RebuildFacts, Result | str, str]] = [
     ("disks", evolve(ON_TWO_DISKS, plan=evolve(PLAN, disks=("/dev/sdb",))), BLOCKED, "/dev/sdb"),
     ("network", with_network("eno1"), OK, "vmbr0"),
     ("network", with_network("eno7"), BLOCKED, "eno7"),
-    ("network", lab(2, it=with_network("eno7")), WARNING, "eno7"),
+    ("network", lab(2, facts=with_network("eno7")), WARNING, "eno7"),
     ("settings", GOOD, OK, "no setting"),
     ("settings", evolve(GOOD, restoration=Restoration()), WARNING, "could not read"),
     ("settings", evolve(GOOD, restoration=Restoration(unread="timeout")), UNKNOWN, "clean system"),
@@ -480,8 +482,13 @@ CASES: list[tuple[str, RebuildFacts, Result | str, str]] = [
     ("quorum", lab(5, quorate=False), FINAL, "pvecm status"),
     ("quorum", lab(1, nodes=nodes(3)[2:]), FINAL, "`--back-up-guests`"),
     ("quorum", lab(2, nodes=nodes(3)[1:]), WARNING, "`pvecm expected 1`"),
-    ("quorum", lab(2, it=NO_KEY, nodes=nodes(3)[1:]), FINAL, "provd cluster connect"),
-    ("quorum", lab(2, it=NO_KEY, nodes=nodes(3)[1:]), FINAL, "`pvecm expected 1` and `pvecm delnode pve3`"),
+    ("quorum", lab(2, facts=NO_KEY, nodes=nodes(3)[1:]), FINAL, "provd cluster connect"),
+    (
+        "quorum",
+        lab(2, facts=NO_KEY, nodes=nodes(3)[1:]),
+        FINAL,
+        "`pvecm expected 1` and `pvecm delnode pve3`",
+    ),
     ("quorum", lab(3, nodes=(*nodes(2), evolve(nodes(3)[2], votes=3))), WARNING, "`pvecm expected 2`"),
     ("quorum", with_facts(lab(2, nodes=nodes(3)[1:]), keep_entry=True), FINAL, "`keep_entry`"),
     *(  # It would join with most of the votes. If it is offline, the owner has lowered the expected votes.
@@ -517,32 +524,38 @@ CASES: list[tuple[str, RebuildFacts, Result | str, str]] = [
     ("joining", with_facts(lab(2, nodes=nodes(3)[1:]), keep_entry=True), OK, ""),
     ("joining", lab(5, 1, 2), FINAL, "pve1, pve2"),
     ("joining", lab(5, away=("pve1", "pve2")), WARNING, "pve1, pve2"),
-    ("joining", lab(2, 2, it=NEWCOMER, quorate=False, away=("pve2",)), WARNING, "pve2"),
-    ("joining", lab(1, it=NEWCOMER, quorate=False, away=("pve2",)), WARNING, "pve1"),
+    ("joining", lab(2, 2, facts=NEWCOMER, quorate=False, away=("pve2",)), WARNING, "pve2"),
+    ("joining", lab(1, facts=NEWCOMER, quorate=False, away=("pve2",)), WARNING, "pve1"),
     (
         "joining",
-        lab(2, it=NEWCOMER, quorate=False, nodes=(*nodes(2, (2,)), nodes(4, (4,))[3]), away=("pve2", "pve4")),
+        lab(
+            2,
+            facts=NEWCOMER,
+            quorate=False,
+            nodes=(*nodes(2, (2,)), nodes(4, (4,))[3]),
+            away=("pve2", "pve4"),
+        ),
         WARNING,
         "pve2, pve4",
     ),
     (
         "joining",
-        lab(2, it=NEWCOMER, quorate=False, nodes=(*nodes(2, (2,)), *nodes(5, (4, 5))[3:]), away=("pve4",)),
+        lab(2, facts=NEWCOMER, quorate=False, nodes=(*nodes(2, (2,)), *nodes(5, (4, 5))[3:]), away=("pve4",)),
         FINAL,
         "pvecm status",
     ),
     ("joining", lab(2, nodes=nodes(3)[1:]), WARNING, "pve2"),
-    ("joining", lab(1, it=NEWCOMER), WARNING, "pve1"),
-    ("joining", lab(1, 1, it=NEWCOMER), FINAL, "pve1"),
-    ("joining", lab(2, it=NEWCOMER), OK, "2 of 3 votes"),
-    ("joining", lab(2, 1, it=NEWCOMER, quorate=False), FINAL, "pvecm status"),
+    ("joining", lab(1, facts=NEWCOMER), WARNING, "pve1"),
+    ("joining", lab(1, 1, facts=NEWCOMER), FINAL, "pve1"),
+    ("joining", lab(2, facts=NEWCOMER), OK, "2 of 3 votes"),
+    ("joining", lab(2, 1, facts=NEWCOMER, quorate=False), FINAL, "pvecm status"),
     ("qdevice", GOOD, OK, ""),
     ("qdevice", lab(2, nodes=nodes(3)[1:], qdevice_votes=1), WARNING, "1 of 3 votes"),
     ("qdevice", lab(4, qdevice_votes=1), BLOCKED, "--accept-untested qdevice"),
     ("qdevice", lab(4, qdevice_votes=1, qdevice_online=False), BLOCKED, "not connected"),
     ("qdevice", evolve(lab(4, qdevice_votes=1), credentials=NO_KEY.credentials), BLOCKED, "SSH key"),
-    ("qdevice", lab(2, it=NEWCOMER, qdevice_votes=1), BLOCKED, "odd number"),
-    ("qdevice", lab(1, it=NEWCOMER, qdevice_votes=1), WARNING, "connects"),
+    ("qdevice", lab(2, facts=NEWCOMER, qdevice_votes=1), BLOCKED, "odd number"),
+    ("qdevice", lab(1, facts=NEWCOMER, qdevice_votes=1), WARNING, "connects"),
     (
         "qdevice",
         with_facts(
@@ -628,10 +641,10 @@ CASES: list[tuple[str, RebuildFacts, Result | str, str]] = [
         "node-maintenance enable pve3",
     ),
     ("ha", with_facts(NO_KEY, drain=True), WARNING, ""),
-    ("ha", lab(5, 3, it=seen(DRAINED, ha_services=(HERE,))), BLOCKED, "vm:101 (started)"),
+    ("ha", lab(5, 3, facts=seen(DRAINED, ha_services=(HERE,))), BLOCKED, "vm:101 (started)"),
     (
         "ha",
-        lab(3, it=seen(DRAINED, ha_services=(HERE,), ha_maintenance=frozenset({"pve1"})), away=("pve2",)),
+        lab(3, facts=seen(DRAINED, ha_services=(HERE,), ha_maintenance=frozenset({"pve1"})), away=("pve2",)),
         BLOCKED,
         "vm:101 (started)",
     ),
@@ -700,16 +713,16 @@ CASES: list[tuple[str, RebuildFacts, Result | str, str]] = [
 ]
 
 
-def found(it: RebuildFacts, name: str) -> Check | None:
-    checks = [check for check in run_checks(it).checks if check.name == name]
+def found(facts: RebuildFacts, name: str) -> Check | None:
+    checks = [check for check in run_checks(facts).checks if check.name == name]
     assert len(checks) <= 1
     return checks[0] if checks else None
 
 
-@pytest.mark.parametrize(("name", "it", "result", "fact"), CASES)
-def test_each_check(name: str, it: RebuildFacts, result: Result | str, fact: str) -> None:
+@pytest.mark.parametrize(("name", "facts", "result", "fact"), CASES)
+def test_each_check(name: str, facts: RebuildFacts, result: Result | str, fact: str) -> None:
     """The result, the important value, and whether it can be overridden."""
-    check = found(it, name)
+    check = found(facts, name)
     assert check is not None
     assert fact in f"{check.message} {check.evidence} {check.advice}"
     assert (check.result, check.final) == ((BLOCKED, True) if result is FINAL else (result, False)), check
@@ -748,7 +761,7 @@ def test_a_member_of_a_healthy_cluster_passes() -> None:
 
 
 @pytest.mark.parametrize(
-    ("name", "it"),
+    ("name", "facts"),
     [
         *((name, NEWCOMER) for name in ("quorum", "guests", "ha", "ceph", "storage", "nodeid")),
         *((name, evolve(GOOD, plan=NoPlan("no"))) for name in ("disks", "nic", "answer")),
@@ -759,9 +772,9 @@ def test_a_member_of_a_healthy_cluster_passes() -> None:
         ),
     ],
 )
-def test_skips_checks_that_do_not_apply(name: str, it: RebuildFacts) -> None:
+def test_skips_checks_that_do_not_apply(name: str, facts: RebuildFacts) -> None:
     """A new host has no guests. Without a survey, one check lists what is unknown."""
-    assert found(it, name) is None
+    assert found(facts, name) is None
 
 
 @pytest.mark.parametrize(("denied", "advice"), [({"guests"}, "PVEAuditor"), (set(), "again in a minute")])
@@ -900,9 +913,9 @@ a_situation = st.builds(
 
 
 @given(a_situation)
-def test_random_facts_have_a_result(it: RebuildFacts) -> None:
+def test_random_facts_have_a_result(facts: RebuildFacts) -> None:
     """Without an exception. It is blocked exactly if one check blocks."""
-    report: PreflightReport = run_checks(it)
+    report: PreflightReport = run_checks(facts)
     blockers = [check for check in report.checks if check.result in (BLOCKED, UNKNOWN)]
     assert (report.verdict is BLOCKED) == bool(blockers)
     assert tuple(blockers) == report.blockers
@@ -912,50 +925,54 @@ def test_random_facts_have_a_result(it: RebuildFacts) -> None:
 
 
 @given(a_situation)
-def test_unknown_facts_never_pass(it: RebuildFacts) -> None:
+def test_unknown_facts_never_pass(facts: RebuildFacts) -> None:
     """If a check needs them, whatever the other facts are."""
-    results = {check.name: check.result for check in run_checks(it).checks}
-    if isinstance(it.survey, NoAnswer):
+    results = {check.name: check.result for check in run_checks(facts).checks}
+    if isinstance(facts.survey, NoAnswer):
         assert results["cluster"] is UNKNOWN
-    if isinstance(it.survey, Survey) and it.cluster_node is not None:
+    if isinstance(facts.survey, Survey) and facts.cluster_node is not None:
         for field, name in SEEN_BY.items():
-            if getattr(it.survey, field) is None and (it.is_online or field != "tasks"):
+            if getattr(facts.survey, field) is None and (facts.is_online or field != "tasks"):
                 assert results[name] is UNKNOWN
-    if isinstance(it.survey, Survey) and it.cluster is not None and "qdevice_votes" in it.survey.unseen:
+    if (
+        isinstance(facts.survey, Survey)
+        and facts.cluster is not None
+        and "qdevice_votes" in facts.survey.unseen
+    ):
         assert results["qdevice"] is UNKNOWN
-    if it.hardware is None and not isinstance(it.plan, NoPlan):
+    if facts.hardware is None and not isinstance(facts.plan, NoPlan):
         assert results["disks"] is results["nic"] is WARNING
 
 
 @given(a_situation)
-def test_no_member_leaves_without_quorum(it: RebuildFacts) -> None:
+def test_no_member_leaves_without_quorum(facts: RebuildFacts) -> None:
     """This cannot be overridden. Exception: a cluster of two whose expected votes can be lowered."""
-    if it.cluster is None or it.cluster_node is None:
+    if facts.cluster is None or facts.cluster_node is None:
         return
-    results = {check.name: check for check in run_checks(it).checks}
-    others = [node for node in it.cluster.nodes if not it.is_this_host(node.name)]
-    if it.cluster.spare_votes({it.name}) >= 0 and it.cluster.quorate and others:
+    results = {check.name: check for check in run_checks(facts).checks}
+    others = [node for node in facts.cluster.nodes if not facts.is_this_host(node.name)]
+    if facts.cluster.spare_votes({facts.name}) >= 0 and facts.cluster.quorate and others:
         return
-    if not it.cluster.quorate or not all(node.online for node in others):
+    if not facts.cluster.quorate or not all(node.online for node in others):
         assert results["quorum"].blocks
         assert results["quorum"].final
     else:
-        assert results["quorum"].blocks or it.credentials.ssh_key
+        assert results["quorum"].blocks or facts.credentials.ssh_key
 
 
 @given(a_situation)
-def test_a_passed_preflight_leads_to_the_end(it: RebuildFacts) -> None:
+def test_a_passed_preflight_leads_to_the_end(facts: RebuildFacts) -> None:
     """After other operations have ended, the member can leave and join."""
-    checks = {check.name: check for check in run_checks(it).checks}
-    cluster = it.cluster
+    checks = {check.name: check for check in run_checks(facts).checks}
+    cluster = facts.cluster
     if cluster is None:
         return
-    can_lower = it.credentials.ssh_key and not it.choices.keep_entry
+    can_lower = facts.credentials.ssh_key and not facts.choices.keep_entry
     if "quorum" in checks:
-        found = quorum_without(cluster.with_off(it.others_off), it.name, can_lower_expected=can_lower)
+        found = quorum_without(cluster.with_off(facts.others_off), facts.name, can_lower_expected=can_lower)
         assert checks["quorum"].blocks != found.allows_change, found
-    if "joining" in checks and it.cluster_node is None and not checks["joining"].blocks:
-        assert obstacle(cluster, it.name, (), votes=1) is None
+    if "joining" in checks and facts.cluster_node is None and not checks["joining"].blocks:
+        assert obstacle(cluster, facts.name, (), votes=1) is None
 
 
 def test_every_optional_field_of_the_survey_is_checked() -> None:

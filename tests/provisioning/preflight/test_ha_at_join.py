@@ -31,7 +31,7 @@ def test_a_rebuild_a_new_machine_and_a_replacement_warn(changes, reason):
     newcomer = evolve(GOOD, survey=evolve(node.survey, cluster=cluster(2)))
     reports = map(run_checks, (node, with_facts(node, drain=True), newcomer))
     for report in (*reports, run_replacement_checks(evolve(dead(), newcomer=newcomer))):
-        [check] = [one for one in report.checks if one.name == NAME]
+        [check] = [check for check in report.checks if check.name == NAME]
         assert check.result == "warning"
         assert reason in check.message
 

@@ -50,7 +50,7 @@ def corosync(*links, address=None, declared=False):
         evolve(node, links={n: link.format(node.nodeid) for n, link in enumerate(links)}) for node in nodes(3)
     )
     network = address and (Interface(name="eno2", address=ip_interface(address), corosync_link=declared),)
-    return evolve(lab(3, it=BY_HAND, nodes=cluster_nodes), profile=Profile(network=network))
+    return evolve(lab(3, facts=BY_HAND, nodes=cluster_nodes), profile=Profile(network=network))
 
 
 @pytest.mark.parametrize(

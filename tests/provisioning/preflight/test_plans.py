@@ -53,6 +53,6 @@ async def test_a_pair_hears_beforehand_what_an_unexpected_restart_costs(count, r
     pending = Mock(ask=AsyncMock(return_value=Updates(packages=CURL)), check_kernel=lambda *_: [])
     checks = NodeChecks(Mock(collect_node=AsyncMock(return_value=facts)), pending)
     found = await checks.update(GOOD.host.id, GuestConsent(), restart=restart)
-    assert [one.result for one in found.report.checks if one.name == "quorum"] == (
+    assert [check.result for check in found.report.checks if check.name == "quorum"] == (
         ["warning"] if warns else []
     )

@@ -88,13 +88,13 @@ def at(cidr, **more):
 def system(short=PLAIN, address=STATIC, files=()):
     """In `short`, a semicolon ends a stanza, a comma ends a line, and @ is the management address."""
     short = short.replace("@", f"address {address.cidr}, gateway {address.gateway}")
-    text = "".join(f"iface {one.replace(':', ' inet static,')}\n" for one in short.split("; "))
+    text = "".join(f"iface {part.replace(':', ' inet static,')}\n" for part in short.split("; "))
     texts = {
         "etc/network/interfaces": text.replace(",", "\n"),
         "etc/resolv.conf": f"nameserver {address.dns}\n",
         "provd/cards": f"lan {MAC}\nsan 02:00:00:00:00:0b\n",
     }
-    return SystemFiles({path: Entry.of(one) for path, one in (texts | dict(files)).items()})
+    return SystemFiles({path: Entry.of(text) for path, text in (texts | dict(files)).items()})
 
 
 def facts_of(old, address=STATIC, *, runs=True, restore=Restore.ESSENTIALS):
@@ -143,7 +143,7 @@ def test_guests_on_the_bridge_stay_in_their_vlans(short, vids):
 def test_a_bridge_that_would_lead_guests_elsewhere_is_named(ports):
     old = system(f"vmbr0: bridge-ports {ports}; lan.40: @")
     clean = facts_of(old, restore=Restore.CLEAN)
-    assert "guest network" in {one.name for one in run_checks(clean).blockers}
+    assert "guest network" in {blocker.name for blocker in run_checks(clean).blockers}
     assert reachability.guest_network(evolve(clean, profile=with_network("lan.40").profile)) is None
     assert reachability.guest_network(facts_of(old)) is None
     assert (
@@ -164,7 +164,7 @@ def test_an_address_in_another_vlan_gets_that_tag():
     clean = facts_of(old, FAR, restore=Restore.CLEAN)
     assert restored.first_network.tag == 50
     assert clean.first_network.tag == 50
-    assert "other vlan" in {one.name for one in run_checks(restored).blockers}
+    assert "other vlan" in {blocker.name for blocker in run_checks(restored).blockers}
     assert reachability.other_vlan(clean) is None
     assert reachability.other_vlan(facts_of(old, B)) is None
 
@@ -186,7 +186,7 @@ def test_a_failed_read_is_no_evidence_of_network_boot():
     assert boot_entry(evolve(GOOD, install_facts=InstallFacts(unread="timeout"))).advice
     unread = evolve(GOOD, restoration=Restoration(restore=Restore.CLEAN, unread="timeout"))
     one, two = (
-        evolve(unread, install_facts=InstallFacts(management_ports=frozenset(it))) for it in ("a", "ab")
+        evolve(unread, install_facts=InstallFacts(management_ports=frozenset(cards))) for cards in ("a", "ab")
     )
     assert reachability.vlan(one) is None
     assert boot_evidence(one) is None
@@ -206,7 +206,7 @@ def test_a_failed_read_is_no_evidence_of_network_boot():
     ],
 )
 def test_a_vlan_that_provd_cannot_follow_leads_to_the_usb_stick(short):
-    [found] = [one for one in run_checks(facts_of(system(short))).blockers if one.name == "vlan"]
+    [found] = [blocker for blocker in run_checks(facts_of(system(short))).blockers if blocker.name == "vlan"]
     assert "provd host move pve3" in found.advice
 
 
@@ -253,7 +253,7 @@ def test_a_boot_card_on_an_ordinary_port_needs_no_word(short):
 
 def test_a_new_node_takes_the_tag_of_another_node_in_that_network():
     peer = Peer("pve1", system("bond0: bond-slaves lan san; bond0.40: @", at("10.0.0.1/24")))
-    near, far, leased = (evolve(options(address=one), peer=peer) for one in (STATIC, FAR, None))
+    near, far, leased = (evolve(options(address=address), peer=peer) for address in (STATIC, FAR, None))
     assert near.first_network.tag == 40
     assert near.first_network.bond == ""
     assert near.first_network.cards == ()
@@ -266,7 +266,7 @@ def test_a_new_node_takes_the_tag_of_another_node_in_that_network():
 @pytest.mark.parametrize("short", UNTAGGED)
 def test_an_address_that_the_switch_sees_untagged_passes(short):
     facts = facts_of(system(short))
-    assert "lan" in {one.card for one in facts.uplinks}
+    assert "lan" in {uplink.card for uplink in facts.uplinks}
     assert reachability.vlan(facts) is None
     assert reachability.uplink(facts) is None
     assert boot_evidence(facts) is None
@@ -285,7 +285,7 @@ def test_an_address_that_the_switch_sees_untagged_passes(short):
 def test_an_address_without_a_cable_blocks(short):
     for runs in (True, False):
         facts = facts_of(system(short), runs=runs)
-        assert "cable" in {one.name for one in run_checks(facts).blockers}
+        assert "cable" in {blocker.name for blocker in run_checks(facts).blockers}
         assert reachability.uplink(facts) is None
     assert reachability.cable(facts_of(system(short), at("172.16.0.9/24"))) is None
 
@@ -293,7 +293,7 @@ def test_an_address_without_a_cable_blocks(short):
 @pytest.mark.parametrize(("listed", "answers"), [(["10.0.0.9"], "10.0.0.9"), ([], "10.0.0.3")])
 async def test_only_an_answer_at_its_newest_address_is_a_sign_of_life(store, monkeypatch, listed, answers):
     moved = evolve(host(), state=State.READY, ip=ip_address("10.0.0.3"))
-    known = [SimpleNamespace(name=moved.hostname.upper(), address=one) for one in listed]
+    known = [SimpleNamespace(name=moved.hostname.upper(), address=address) for address in listed]
     nodes = SimpleNamespace(
         is_running=AsyncMock(return_value=False),
         store=store,

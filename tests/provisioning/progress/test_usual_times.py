@@ -40,8 +40,8 @@ def test_the_usual_is_the_median() -> None:
 def test_only_the_newest_count() -> None:
     """After a hardware change, the new durations apply soon."""
     history = stays(
-        [one for n in range(SAMPLES) for one in passing(n, 500)]
-        + [one for n in range(SAMPLES) for one in passing(1000 + n, 100)]
+        [change for n in range(SAMPLES) for change in passing(n, 500)]
+        + [change for n in range(SAMPLES) for change in passing(1000 + n, 100)]
     )
     found = usual(history, REBUILD_STATES[:-1], State.PXE_READY)
     assert found is not None
@@ -102,7 +102,7 @@ async def test_each_type_has_its_own_times(store: Store) -> None:
         found = usual_times.usual(store.read(lambda db: hosts.get(db, host.id)), running)
         return found.state_seconds if found else None
 
-    assert [await asked(one) for one in (quick, slow, new)] == [10, 100, 55]
+    assert [await asked(host) for host in (quick, slow, new)] == [10, 100, 55]
 
 
 async def test_updates_after_each_rebuild(store: Store) -> None:

@@ -38,7 +38,7 @@ class ClusterNode:
     async def services_on(self, node: str, password: None) -> list[HaService]:
         if self.nodes == 1:
             raise ClusterFailed("no other node to ask")
-        return [HaService(sid=one, node=node, state="started") for one in self.services]
+        return [HaService(sid=service, node=node, state="started") for service in self.services]
 
     @asynccontextmanager
     async def open_node(self, name: str) -> AsyncIterator["ClusterNode"]:

@@ -29,7 +29,7 @@ from provd.updates.steps import packages
 from web.conftest import parts as parts
 
 OLD = Updates(kernel=FIRST_KERNEL, next_kernel=FIRST_KERNEL)
-BAD, NEWER = (Package(f"proxmox-kernel-{one}-signed", new="1") for one in (NEW_KERNEL, "6.17.13-1-pve"))
+BAD, NEWER = (Package(f"proxmox-kernel-{kernel}-signed", new="1") for kernel in (NEW_KERNEL, "6.17.13-1-pve"))
 
 
 async def end_trial(context, step="check_kernel", outcome=Outcome.FAILED, **options):

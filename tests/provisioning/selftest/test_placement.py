@@ -98,7 +98,7 @@ def test_only_active_storages_for_disk_images_count(node):
         storage("local-zfs", 50, content="vm-vol"),
     ]
     found = node(storages=json.dumps(rows))
-    assert [one.name for one in found.offer.storages] == ["nas", "small", "local-zfs"]
+    assert [storage.name for storage in found.offer.storages] == ["nas", "small", "local-zfs"]
     assert place_on(found, NEEDS).place.storage == "local-zfs"
     assert place_on(found, evolve(NEEDS, disks=64 * GIB)).place.storage == "nas"
     for name in ("small", "local"):
@@ -139,8 +139,8 @@ def test_the_best_node_has_no_objection_and_the_most_memory(node):
         "storage": [evolve(large, offer=evolve(good.offer, storages=[StorageSpace("local", GIB)]))],
     }
     for name, candidates in unfit.items():
-        for one in candidates:
-            assert outcome(one)[0] is None
-            assert list(outcome(one)[1]) == [name]
-    others = [one for candidates in unfit.values() for one in candidates]
+        for candidate in candidates:
+            assert outcome(candidate)[0] is None
+            assert list(outcome(candidate)[1]) == [name]
+    others = [candidate for candidates in unfit.values() for candidate in candidates]
     assert best_placement([*others, good, evolve(good, name="pve2", memory=30 * GIB)], NEEDS).node == "pve2"

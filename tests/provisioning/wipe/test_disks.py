@@ -131,7 +131,10 @@ async def test_disks_with_the_same_serial_number_are_selected_separately(parts: 
     host = await parts.provisioning.registry.register(
         HostDefinition(mac=MAC, server_type="compute", hostname="pve1"), "a test"
     )
-    disks = [Disk(device=f"/dev/sd{one}", serial="0000", wwn=f"0x{one}", wwn_id=f"0x{one}") for one in "ab"]
+    disks = [
+        Disk(device=f"/dev/sd{letter}", serial="0000", wwn=f"0x{letter}", wwn_id=f"0x{letter}")
+        for letter in "ab"
+    ]
     known = Hardware(identity="", product="", installer=(9, 2), links=(), disks=tuple(disks))
     await parts.app_state.change(lambda change: hardware.keep(change.db, host.id, known, change.at))
     request = WipeRequest(hostname="pve1", force=True, disks=("0xa",))

@@ -35,4 +35,4 @@ async def test_a_storage_that_fails_is_not_empty_and_is_asked_once(tmp_path):
     node = node_with(tmp_path, 'die "storage is not online"')
     with pytest.raises(ClusterFailed, match="is not online"):
         await read_backups(node.run, "nas", [100])
-    assert not any(one.startswith("pvesh") for one in node.calls())
+    assert not any(call.startswith("pvesh") for call in node.calls())

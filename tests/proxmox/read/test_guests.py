@@ -92,7 +92,10 @@ async def test_guests_are_found_on_the_node_and_by_their_ids(node):
     node.put("etc/pve/nodes/pve1/qemu-server/100.conf", f"name: dns\n{disks}\n[snap]\nscsi1: x:z\n")
     node.put("etc/pve/nodes/pve33/qemu-server/1000.conf", "name: other\n")
     found = await guests.read_guests(node.run, "pve3", [100])
-    assert [(one.vmid, one.kind, one.node, one.name, [disk.key for disk in one.disks]) for one in found] == [
+    assert [
+        (guest.vmid, guest.kind, guest.node, guest.name, [disk.key for disk in guest.disks])
+        for guest in found
+    ] == [
         (100, "qemu", "pve1", "dns", ["scsi0"]),
         (101, "lxc", "pve3", "files", ["rootfs"]),
     ]
@@ -122,8 +125,8 @@ async def test_a_guest_that_migrates_during_the_reading_is_found_on_its_new_node
     node.put("etc/pve/nodes/pve1/lxc/.keep", "")
     node.program("cksum", f"[ ! -e {moved} ] || mv {moved} pve1/lxc/\necho 1 2")
     found = await guests.read_guests(node.run, "", [101, 102])
-    assert {one.vmid: one.node for one in found} == {101: "pve3", 102: "pve3", int(moved[9:12]): "pve1"}
-    assert {one.name for one in found} == {"files"}
+    assert {guest.vmid: guest.node for guest in found} == {101: "pve3", 102: "pve3", int(moved[9:12]): "pve1"}
+    assert {recovery.name for recovery in found} == {"files"}
 
 
 async def test_a_configuration_that_cannot_be_read_is_an_error(node):

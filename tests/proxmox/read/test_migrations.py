@@ -177,11 +177,11 @@ def test_reads_ha_groups_and_rules():
 @pytest.mark.parametrize(("strict", "way"), [(True, MigrationMode.STAYS), (False, MigrationMode.MOVES)])
 def test_a_negative_rule_excludes_its_nodes(strict, way):
     rule = AffinityRow(resources="vm:100", nodes="pve1", affinity="negative", strict=strict)
-    one = Migration(
+    migration = Migration(
         guest=Guest(vmid=100, kind="qemu", node="pve3", name="", status="running"), nodes={"pve1", "pve2"}
     )
     found = Migrations(
-        each=[one],
+        each=[migration],
         room={},
         capacities={"pve1": Capacity(), "pve2": Capacity()},
         services=affinities([StatusRow(sid="vm:100", node="pve3", state="started")], [rule]),
@@ -225,7 +225,9 @@ def test_a_replicated_guest_moves_live_to_its_replica_and_needs_no_space_there()
     found = parsed(machine(local_disks=disks), config, jobs=[job])
     found = evolve(found, capacities=dict.fromkeys(("pve1", "pve2"), Capacity(memory=GB)))
     assert found.each[0].copied == {"tank": 8 * GB}
-    assert [(one.way, one.target) for one in plan(found, ["pve1", "pve2"])] == [(MigrationMode.MOVES, "pve1")]
+    assert [(placement.way, placement.target) for placement in plan(found, ["pve1", "pve2"])] == [
+        (MigrationMode.MOVES, "pve1")
+    ]
     assert plan(found, ["pve2"])[0].reason == "no job replicates it to pve2"
     assert "being removed" in parsed(machine(), jobs=[job | {"remove_job": "full"}]).each[0].obstacle
 
@@ -236,8 +238,8 @@ def test_a_job_turns_around_when_ha_has_recovered_its_guest_on_the_target():
 
 
 def placed(found, *targets):
-    [one] = plan(evolve(found, capacities=dict.fromkeys(targets, Capacity(memory=GB))), targets)
-    return one
+    [placement] = plan(evolve(found, capacities=dict.fromkeys(targets, Capacity(memory=GB))), targets)
+    return placement
 
 
 @pytest.mark.parametrize("kind", ["qemu", "lxc"])

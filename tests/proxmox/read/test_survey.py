@@ -96,7 +96,7 @@ async def test_root_sees_everything(tmp_path: Path, profile: str) -> None:
     kind = "group" if profile.startswith("pve8") else "rule"
     binds = ("vm:100",) if kind == "rule" else ()
     assert found.ha_rules == (HaRule(id="near", kind=kind, nodes=("pve2", "pve3"), binds=binds),)
-    assert [(one.id, one.kind, one.nodes, one.shared) for one in found.storages] == [
+    assert [(storage.id, storage.kind, storage.nodes, storage.shared) for storage in found.storages] == [
         ("tank", "zfspool", ("pve2",), False),
         ("nas", "nfs", (), True),
     ]

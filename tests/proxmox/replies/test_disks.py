@@ -68,9 +68,9 @@ async def test_each_physical_volume_keeps_its_group(node, pvs, first, last):
 async def test_a_spare_volume_does_not_hide_the_other_half_of_the_system(node):
     found = await read(node, "/dev/sda '' /dev/sdb pve /dev/sdc pve")
     spare, system, half = (Disk(device=name, contents=held) for name, held in found.contents.items())
-    assert [one.disk for one in NewSystem(volume=Content(LVM, "pve")).obstacles([system], [spare, half])] == [
-        half
-    ]
+    assert [
+        obstacle.disk for obstacle in NewSystem(volume=Content(LVM, "pve")).obstacles([system], [spare, half])
+    ] == [half]
 
 
 @pytest.mark.parametrize("program", ["pvs", "lsblk", "udevadm", "findmnt", "find"])

@@ -36,7 +36,10 @@ def body(**document):
 
 
 LISTS = {
-    "status": (lambda *it: parse_status(*it).nodes, {"type": "node", "name": "a", "nodeid": 1, "online": 1}),
+    "status": (
+        lambda *arguments: parse_status(*arguments).nodes,
+        {"type": "node", "name": "a", "nodeid": 1, "online": 1},
+    ),
     "guests": (
         survey.parse_guests,
         {"vmid": 100, "type": "lxc", "node": "a", "name": "x", "status": "running"},

@@ -60,12 +60,17 @@ def offer(done):
         (offer, "firmware \nstorages []", "firmware", None),
         (offer, "vlan a  b\nvlan c 2 d\nstorages []", "vlans", {"c": ("d", 2)}),
         (
-            lambda it: parse_offers(it.stdout),
+            lambda reply: parse_offers(reply.stdout),
             "a |  | x Packages\nb | 2 | x Packages",
             "versions",
             {"b": ["2"]},
         ),
-        (lambda it: parse_capacity(it.stdout, {}), "Mem: 1\nflags\t:\ninterfaces: a", "interfaces", {"a"}),
+        (
+            lambda reply: parse_capacity(reply.stdout, {}),
+            "Mem: 1\nflags\t:\ninterfaces: a",
+            "interfaces",
+            {"a"},
+        ),
     ],
 )
 def test_an_empty_field_shifts_nothing(parse, text, field, value):
@@ -158,7 +163,7 @@ async def test_a_backup_without_a_time_or_size_is_listed(tmp_path, row, is_usabl
     name = {"volid": "nas:backup/vzdump-lxc-100-x.tar"}
     listed = json.dumps([{"ctime": 9, "size": 1} | name, row | name], separators=(",", ":"))
     node.program("pvesh", f"echo '{listed}'")
-    assert [not one.defect for one in await backups.read_backups(node.run, "nas", [100])] == [
+    assert [not backup.defect for backup in await backups.read_backups(node.run, "nas", [100])] == [
         False,
         is_usable,
     ]
@@ -168,7 +173,7 @@ async def test_a_backup_without_a_time_or_size_is_listed(tmp_path, row, is_usabl
 async def test_a_guest_with_empty_settings_is_listed(tmp_path, text, settings):
     node = FakeRoot(tmp_path)
     node.put("etc/pve/nodes/a/lxc/100.conf", text)
-    assert [one.config.settings for one in await guests.read_guests(node.run, "a")] == [settings]
+    assert [guest.config.settings for guest in await guests.read_guests(node.run, "a")] == [settings]
 
 
 async def test_tokens_that_cannot_be_listed_are_not_absent(tmp_path):

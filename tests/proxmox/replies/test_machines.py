@@ -68,10 +68,10 @@ def test_the_management_card_is_not_guessed(gap, key, is_known):
 
 def test_a_mount_without_a_source_still_hides_a_share():
     mounts = "nas:/x /mnt nfs4 rw 0 0\n /mnt/a tmpfs rw 0 0\n"
-    assert [is_remote(Path(one), mounts) for one in ("/mnt/a", "/mnt/b")] == [False, True]
+    assert [is_remote(Path(path), mounts) for path in ("/mnt/a", "/mnt/b")] == [False, True]
 
 
 def test_a_dataset_with_an_empty_last_column_is_listed(monkeypatch):
     monkeypatch.setattr(coverage.mounts.Devices, "is_erased", lambda *_: True)
     old = SystemFiles({"provd/datasets": Entry.of("rpool/own\tvolume\t9\t0\t\n")})
-    assert [(name, one.size) for name, one in coverage.volumes(Mock(old=old))] == [("rpool/own", 9)]
+    assert [(name, item.size) for name, item in coverage.volumes(Mock(old=old))] == [("rpool/own", 9)]

@@ -77,7 +77,11 @@ async def test_present_settings_that_are_cut_off_in_their_last_part(tmp_path):
         (parse_host_keys, "host keys: ,ssh-rsa A,", ["ssh-rsa A"]),
         (parse_ticket, "PVE:provd@pve:1::", None),
         *((parse_token, json.dumps(TOKEN | {key: gap}), None) for key in TOKEN for gap in ("", None)),
-        (lambda it: len(parse_ip_address(it)), "2: a:\n link/none\n3: b:\n link/ether 02:00:00:00:00:01", 1),
+        (
+            lambda text: len(parse_ip_address(text)),
+            "2: a:\n link/none\n3: b:\n link/ether 02:00:00:00:00:01",
+            1,
+        ),
     ],
 )
 def test_an_empty_field_is_no_value(parse, text, value):

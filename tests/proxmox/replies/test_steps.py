@@ -34,27 +34,29 @@ SILENT = Completed(0, "", "")
 
 def answering(*replies):
     """It stands for a context, for the cluster and for a session."""
-    it = Mock(run=AsyncMock(side_effect=replies), report=AsyncMock(), cluster=AsyncMock(return_value=Mock()))
-    it.admin = it.services.admin = it.old_system.admin = it._admin = it
-    it.open = it.open_node = lambda *_: nullcontext(it)
-    it._shell = lambda avoid: nullcontext(("pve1", it))
-    return it
+    fake = Mock(
+        run=AsyncMock(side_effect=replies), report=AsyncMock(), cluster=AsyncMock(return_value=Mock())
+    )
+    fake.admin = fake.services.admin = fake.old_system.admin = fake._admin = fake
+    fake.open = fake.open_node = lambda *_: nullcontext(fake)
+    fake._shell = lambda avoid: nullcontext(("pve1", fake))
+    return fake
 
 
 @pytest.mark.parametrize(
     "ask",
     [
-        lambda it: autostart._stopped(it, [Mock(vmid=100)]),
-        lambda it: steps._root_key(it, "pve1"),
+        lambda fake: autostart._stopped(fake, [Mock(vmid=100)]),
+        lambda fake: steps._root_key(fake, "pve1"),
         set_up.CHECK_RESTART.do,
-        lambda it: read_migrations(it.open_node, "pve1", []),
-        lambda it: ClusterAdmin.clean_up(it, "pve2", "1"),
-        lambda it: read_running_node(it.old_system, Mock()),
-        lambda it: transfer.fetch(it.run, ["etc/hosts"]),
-        lambda it: transfer.upload(it.run, {}),
-        lambda it: read_disk_files(it.run, SystemFiles({}), (), 1),
-        lambda it: drivers.build(it.run, [Mock()]),
-        lambda it: drivers.build_or_pin(it.run, "6.1"),
+        lambda fake: read_migrations(fake.open_node, "pve1", []),
+        lambda fake: ClusterAdmin.clean_up(fake, "pve2", "1"),
+        lambda fake: read_running_node(fake.old_system, Mock()),
+        lambda fake: transfer.fetch(fake.run, ["etc/hosts"]),
+        lambda fake: transfer.upload(fake.run, {}),
+        lambda fake: read_disk_files(fake.run, SystemFiles({}), (), 1),
+        lambda fake: drivers.build(fake.run, [Mock()]),
+        lambda fake: drivers.build_or_pin(fake.run, "6.1"),
     ],
 )
 async def test_a_killed_command_fails(ask):
@@ -74,10 +76,10 @@ async def test_a_host_does_not_join_unchecked(monkeypatch):
         monkeypatch.setattr(join, name, AsyncMock())
     for name in ("obstacle", "fit_links"):
         monkeypatch.setattr(join, name, Mock(return_value={}))
-    it = answering(KILLED)
+    fake = answering(KILLED)
     with pytest.raises(JoinFailed, match="could not check"):
-        await join.ClusterJoin._add(it, it, [], it)
-    it.add_node.assert_not_called()
+        await join.ClusterJoin._add(fake, fake, [], fake)
+    fake.add_node.assert_not_called()
 
 
 @pytest.mark.parametrize("text", ["", "YQ==\n", "\nYQ==", "YQ==\nY"])
@@ -102,9 +104,9 @@ async def test_the_boot_has_ended_only_when_systemd_says_so(tmp_path, monkeypatc
     for body in ("exit 1", "echo 9 pve-guests.service start waiting", ""):
         node.program("systemctl", body)
         replies.append(await node.run(restart_command()))
-    it = answering(*replies)
-    await restart_if_needed(it, it)
-    assert it.run.await_count == len(replies)
+    fake = answering(*replies)
+    await restart_if_needed(fake, fake)
+    assert fake.run.await_count == len(replies)
 
 
 async def test_copies_that_cannot_be_listed_are_not_absent(tmp_path, monkeypatch):
@@ -139,8 +141,10 @@ async def test_files_that_were_not_compared_are_not_unchanged(tmp_path):
 
 
 async def test_cards_that_cannot_be_read_are_a_fact_for_the_dry_run():
-    it = answering(KILLED)
-    it._resolve_names = AsyncMock()
-    it._samples = it.open
-    it._read_node = partial(InstallFactsReader._read_node, it)
-    assert "cards could not be read" in (await InstallFactsReader.read(it, Mock(), Mock(), None, None)).unread
+    fake = answering(KILLED)
+    fake._resolve_names = AsyncMock()
+    fake._samples = fake.open
+    fake._read_node = partial(InstallFactsReader._read_node, fake)
+    assert (
+        "cards could not be read" in (await InstallFactsReader.read(fake, Mock(), Mock(), None, None)).unread
+    )

@@ -106,9 +106,11 @@ def test_a_volume_takes_a_way_that_proxmox_ve_can_go(now, working, status, way):
     asked = Migration(
         guest=Guest(vmid=100, kind="qemu", node="pve1", name="", status=status), nodes=frozenset()
     )
-    found, it = storage_route.route_migration(asked, guest, there, home, [], {("pve1", "nas"): 1})
+    found, route = storage_route.route_migration(asked, guest, there, home, [], {("pve1", "nas"): 1})
     assert (
-        None if found.obstacle else (it.hops | it.mapped, storage_route.moves(guest, there, home, it))
+        None
+        if found.obstacle
+        else (route.hops | route.mapped, storage_route.moves(guest, there, home, route))
     ) == way
 
 

@@ -86,7 +86,11 @@ sub rename_volume { PVE::RPCEnvironment->is_worker or die "got timeout"; print $
     [
         ("lvmthin:vm-100-disk-{}", ["snap_vm-100-disk-{}_a_b"], "vm-100-disk-12026"),
         ("btrfs:100/vm-100-disk-{}.raw", ["vm-100-disk-{}@a"], "vm-100-disk-12026.raw"),
-        ("btrfs:100/subvol-100-disk-{}.subvol", ["subvol-100-disk-{}.subvol" + it for it in ("", "@a")], ""),
+        (
+            "btrfs:100/subvol-100-disk-{}.subvol",
+            ["subvol-100-disk-{}.subvol" + suffix for suffix in ("", "@a")],
+            "",
+        ),
     ],
 )
 async def test_a_renamed_volume_takes_only_its_own_snapshots_along(tmp_path, volume, files, by_plugin):
@@ -94,14 +98,14 @@ async def test_a_renamed_volume_takes_only_its_own_snapshots_along(tmp_path, vol
     node.put("PVE/Storage.pm", LIBRARY)
     node.put("var/lock/.keep", "")
     node.program("lvrename", 'mv "$2" "$3"')
-    for name in (one.format(number) for one in files for number in (1, 10)):
+    for name in (file.format(number) for file in files for number in (1, 10)):
         node.put(f"images/{name}", "")
     command = rename_command(100, volume.format(1), volume.format(12026))
     done = await node.run(f'cd "$PROVD_ROOT/images" && export PERL5LIB="$PROVD_ROOT" && {command}')
     assert done.exit_status == 0, done.stderr
     assert done.stdout == by_plugin, done.stderr
-    expected = {one.format(number) for one in files for number in (12026, 10)}
-    assert {one.name for one in (node.root / "images").iterdir()} == expected
+    expected = {file.format(number) for file in files for number in (12026, 10)}
+    assert {path.name for path in (node.root / "images").iterdir()} == expected
 
 
 def test_a_disk_that_the_guest_found_on_its_target_is_no_old_volume():

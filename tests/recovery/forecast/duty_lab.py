@@ -68,11 +68,13 @@ class Lab:
             await self.gate.wait()
         if self.error:
             raise self.error
-        return [self._forecast(one.hostname) for one in hosts]
+        return [self._forecast(host.hostname) for host in hosts]
 
     def _forecast(self, node):
-        guests = tuple(one for one in self.guests if one.node == node)
-        scenarios = tuple(Scenario(failure=one, guests=guests, obstacles=self.obstacles) for one in Failure)
+        guests = tuple(guest for guest in self.guests if guest.node == node)
+        scenarios = tuple(
+            Scenario(failure=failure, guests=guests, obstacles=self.obstacles) for failure in Failure
+        )
         return NodeForecast(node=node, at=now(), scenarios=scenarios)
 
     @property
@@ -86,7 +88,8 @@ class Lab:
     async def has(self, *guests):
         self.guests = guests
         listed = [
-            Guest(vmid=it.vmid, kind=it.kind, node=it.node, name=it.name, status="running") for it in guests
+            Guest(vmid=guest.vmid, kind=guest.kind, node=guest.node, name=guest.name, status="running")
+            for guest in guests
         ]
         await self.parts.store.write(lambda db: known_guests.remember(db, listed))
 
@@ -103,7 +106,8 @@ class Lab:
 
     def said(self, event=Event.FORECAST_WORSE):
         return [
-            one.message for one in self.parts.store.read(lambda db: activity.with_events(db, 0, [event], 99))
+            line.message
+            for line in self.parts.store.read(lambda db: activity.with_events(db, 0, [event], 99))
         ]
 
 
@@ -123,6 +127,6 @@ async def lab(clock, parts, monkeypatch):
     monkeypatch.setattr(ClusterMonitor, "observe", noting("survey"))
     monkeypatch.setattr(InfrastructureRecorder, "read_now", noting("servers"))
     parts.recovery.forecasts.observe = lab.observe
-    lab.hosts = {f"pve{one}": await register(parts, f"pve{one}", one) for one in (1, 2)}
+    lab.hosts = {f"pve{number}": await register(parts, f"pve{number}", number) for number in (1, 2)}
     await lab.contacts()
     return lab

@@ -81,8 +81,8 @@ class ScriptedCluster:
     def _add(self, guest, text):
         self.configs[guest.vmid] = text
         directory = "lxc" if guest.kind == "lxc" else "qemu-server"
-        for one in self.nodes.values():
-            one.put(f"etc/pve/nodes/{guest.node}/{directory}/{guest.vmid}.conf", text)
+        for node in self.nodes.values():
+            node.put(f"etc/pve/nodes/{guest.node}/{directory}/{guest.vmid}.conf", text)
         self.survey = evolve(self.survey, guests=(*self.survey.guests, guest))
 
     def back_up(self, vmid, storage, hours, node="pve3"):
@@ -94,7 +94,7 @@ class ScriptedCluster:
     def replicate(self, vmid, hours, disks=1):
         job = ReplicationJob(id=f"{vmid}-0", guest=vmid, source="pve3", target="pve2")
         name = f"__replicate_{vmid}-0_{NOW - hours * 3600}__"
-        self.replicas[job] = "; ".join(f"echo tank/vm-{vmid}-disk-{one}@{name}" for one in range(disks))
+        self.replicas[job] = "; ".join(f"echo tank/vm-{vmid}-disk-{number}@{name}" for number in range(disks))
         self.survey = evolve(self.survey, replication=tuple(self.replicas))
         self.nodes["pve2"].program("zfs", "; ".join(self.replicas.values()))
 
@@ -109,7 +109,9 @@ class ScriptedCluster:
         return found
 
     def _publish(self):
-        self._answer("/storagejson", [{"storage": name, **one} for name, one in self.storages.items()])
+        self._answer(
+            "/storagejson", [{"storage": name, **storage} for name, storage in self.storages.items()]
+        )
         self._answer("/cluster/backupjson", self.jobs)
         for path in (
             "ha/status/current",
@@ -128,7 +130,7 @@ class ScriptedCluster:
             line.split()[-1].split(",")[0] for text in self.configs.values() for line in text.splitlines()
         ]
         for name in self.storages.keys() - self.silent:
-            self._answer(f"storage/{name}/contentjson", [{"volid": one} for one in volumes])
+            self._answer(f"storage/{name}/contentjson", [{"volid": volume} for volume in volumes])
             for node in self.nodes:
                 is_shared = self.storages[name].get("shared")
                 rows = [row for on, at, row in self.backups if on == name and (is_shared or at == node)]

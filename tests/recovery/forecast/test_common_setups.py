@@ -30,7 +30,7 @@ def file_server_with_controller(site):
 
 
 def message(forecast):
-    return next(one.message for one in forecast.scenarios[1].guests if one.vmid == 100)
+    return next(guest.message for guest in forecast.scenarios[1].guests if guest.vmid == 100)
 
 
 async def test_no_rescue_is_promised_from_a_file_server_that_comes_without_its_disks(site):
@@ -87,7 +87,7 @@ async def test_no_step_saves_a_datastore_into_itself(site):
     site.guest(139, SERVES, DATA)
     site.back_up(139, "nas", 5)
     found = await site.observe()
-    [gap] = (one for one in gaps_of([found]) if 139 in one.guests)
+    [gap] = (gap for gap in gaps_of([found]) if 139 in gap.guests)
     assert gap.name == "holds_backups"
     assert gap.commands == ()
     assert message(found) == "provd assumes that CT 139 (ct139) keeps pbs in mp0."
@@ -142,7 +142,7 @@ async def test_ha_is_not_trusted_to_choose_the_node_with_the_replica(site, rules
     site.replicate(100, 1)
     service = HaService(sid="ct:100", node="pve3", state="started")
     site.survey = evolve(site.survey, ha_services=(service,), ha_rules=rules)
-    found = {one[0] for one in gaps(await site.observe())}
+    found = {gap[0] for gap in gaps(await site.observe())}
     assert found == (set() if rules else {"gateway", "ha replica"})
 
 
@@ -165,7 +165,7 @@ async def test_a_newer_backup_behind_a_server_is_restored_although_it_lacks_a_vo
     site.back_up(101, "nas", 7)
     site.configs[101] = site.configs[101].replace(",backup=1", "")
     site.back_up(101, "pbs", 1)
-    [guest] = (one for one in (await site.observe()).scenarios[0].guests if one.vmid == 101)
+    [guest] = (guest for guest in (await site.observe()).scenarios[0].guests if guest.vmid == 101)
     assert guest.outcome == "incomplete"
     assert guest.backup[:4] == "pbs:"
     assert guest.volumes[1].older_backup[:4] == "nas:"
@@ -190,7 +190,7 @@ async def test_no_rescue_is_promised_from_a_backup_that_the_dead_server_lacks(si
         site.configs[101] = site.configs[101].replace(",backup=1", "")
         site.back_up(101, "pbs", 5)
     for scenario in (await site.observe()).scenarios:
-        [guest] = (one for one in scenario.guests if one.vmid == 101)
+        [guest] = (guest for guest in scenario.guests if guest.vmid == 101)
         assert guest.way == "replacement"
         assert guest.outcome == "incomplete"
 
@@ -203,7 +203,7 @@ async def test_only_an_old_replica_gives_way_to_a_backup_that_holds_as_much(site
     site.guest(101, *mounts, on="tank")
     site.back_up(101, "pbs", 20)
     site.replicate(101, hours)
-    [guest] = (one for one in (await site.observe()).scenarios[1].guests if one.vmid == 101)
+    [guest] = (guest for guest in (await site.observe()).scenarios[1].guests if guest.vmid == 101)
     assert guest.way == "rescue"
     assert guest.volumes[0].origin == origin
 
@@ -217,7 +217,7 @@ async def test_an_old_replica_serves_if_the_awaited_backup_is_missing_or_older(s
     if hours:
         site.back_up(101, "pbs", hours)
     site.replicate(101, 500)
-    [guest] = (one for one in (await site.observe()).scenarios[1].guests if one.vmid == 101)
+    [guest] = (guest for guest in (await site.observe()).scenarios[1].guests if guest.vmid == 101)
     assert guest.way == "rescue"
     assert guest.volumes[0].origin == "replica"
     assert guest.target == "pve2"
@@ -231,7 +231,7 @@ async def test_a_guest_of_ha_is_not_promised_the_backup_on_a_dead_server(site):
     site.back_up(101, "pbs", 20)
     site.replicate(101, 900)
     site.survey = evolve(site.survey, ha_services=(HaService(sid="ct:101", node="pve3", state="started"),))
-    [guest] = (one for one in (await site.observe()).scenarios[1].guests if one.vmid == 101)
+    [guest] = (guest for guest in (await site.observe()).scenarios[1].guests if guest.vmid == 101)
     assert guest.volumes[0].origin == "replica"
 
 
@@ -246,7 +246,7 @@ async def test_no_replica_is_promised_on_a_node_that_the_first_start_has_filled(
     if hours:
         site.back_up(101, "pbs", hours)
     scenario = (await site.observe()).scenarios[1]
-    found = {one.vmid: (one.way, one.volumes[0].origin, one.target) for one in scenario.guests}
+    found = {guest.vmid: (guest.way, guest.volumes[0].origin, guest.target) for guest in scenario.guests}
     assert found[102] == ("rescue", "backup", "pve2")
     assert found[101] == (("rescue", "backup", "pve1") if hours else ("by_hand", "replica", ""))
     assert scenario.fits == bool(hours)
@@ -286,15 +286,15 @@ async def test_the_second_start_finds_the_share_of_a_server_that_is_back(site):
     old_replica_without_backup(site, "mp1: /mnt/data,mp=/data")
     site.uses(
         *(
-            Service(role=InfrastructureRole.STORAGE, host=SERVER, path="/mnt/data", node=it)
-            for it in site.nodes
+            Service(role=InfrastructureRole.STORAGE, host=SERVER, path="/mnt/data", node=node)
+            for node in site.nodes
         )
     )
     for node in site.nodes.values():
         node.program("findmnt", 'case "$*" in */mnt/data) echo cifs;; *) echo ext4;; esac')
-    [guest] = (one for one in (await site.observe()).scenarios[1].guests if one.vmid == 101)
+    [guest] = (guest for guest in (await site.observe()).scenarios[1].guests if guest.vmid == 101)
     assert guest.way == "rescue"
-    assert [one.key for one in guest.without] == ["mp0"]
+    assert [loss.key for loss in guest.without] == ["mp0"]
 
 
 async def test_the_second_start_counts_a_guest_of_ha_on_the_node_of_its_replica(site):
@@ -322,7 +322,7 @@ async def test_an_export_in_the_fstab_of_another_node_survives_on_its_data_disk(
     site.uses(*services.of_node("pve1", "", [("me@10.0.0.3:/mnt/data/cloud", "/srv")]))
     site.guest(100, "mp0: /srv,mp=/data", on="nas", node="pve1")
     scenarios = (await site.observe()).scenarios
-    assert [one.guests[0].volumes[1].origin for one in scenarios] == ["data_disk", "nothing"]
+    assert [scenario.guests[0].volumes[1].origin for scenario in scenarios] == ["data_disk", "nothing"]
     assert site.survey.infrastructure_guests.services[0].source == "10.0.0.3:/mnt/data/cloud"
 
 

@@ -75,8 +75,8 @@ async def test_backups_are_also_found_beyond_the_first_listing(lab, monkeypatch)
 async def test_a_real_plan_does_not_trust_a_mount_from_the_dead_node(lab):
     lab.uses(
         *(
-            Service(role=InfrastructureRole.STORAGE, host="10.0.0.3", path="/srv", node=it)
-            for it in ("pve1", "pve2")
+            Service(role=InfrastructureRole.STORAGE, host="10.0.0.3", path="/srv", node=node)
+            for node in ("pve1", "pve2")
         )
     )
     lab.guest(100, "mp0: /srv,mp=/srv,shared=1", on="nas")
@@ -87,4 +87,4 @@ async def test_a_real_plan_does_not_trust_a_mount_from_the_dead_node(lab):
     [recovery_option] = await read_recoveries(
         lambda node, command: lab.nodes[node].run(command), view, "pve3", dead=dead
     )
-    assert [one.key for one in recovery_option.guest.volumes if one.is_found] == ["rootfs"]
+    assert [volume.key for volume in recovery_option.guest.volumes if volume.is_found] == ["rootfs"]

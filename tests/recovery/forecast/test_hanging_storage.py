@@ -12,7 +12,7 @@ from provisioning.preflight.test_checks import cluster, host
 from recovery.forecast.test_ways_back import lab as lab
 from recovery.forecast.test_ways_back import ways
 
-NODES = [f"pve{one}" for one in range(1, 31)]
+NODES = [f"pve{number}" for number in range(1, 31)]
 
 
 @pytest.fixture
@@ -25,7 +25,7 @@ def look(lab, monkeypatch):
         return subprocess.run(command, cwd=cwd, env=env, input=b"", capture_output=True, check=False)  # noqa: ASYNC221
 
     async def look_at_all(self, _hosts):
-        return [await real_look(self, [host(hostname=one) for one in NODES])]
+        return [await real_look(self, [host(hostname=node) for node in NODES])]
 
     async def look(hangs_on):
         async def run(node, command):
@@ -48,8 +48,8 @@ def look(lab, monkeypatch):
 
 
 async def test_not_every_node_waits_for_it(look, autojump_clock):
-    for vmid, one in enumerate(await look(hangs_on=NODES), 100):
-        assert ways(one, vmid) == ["none unknown"] * 2
+    for vmid, forecast in enumerate(await look(hangs_on=NODES), 100):
+        assert ways(forecast, vmid) == ["none unknown"] * 2
     assert trio.current_time() < 180
 
 

@@ -28,7 +28,7 @@ async def test_the_first_result_follows_the_last_import(lab, clock, nursery):
     assert lab.rounds == 0
     await register(lab.parts, "pve3", 3)
     await clock.run(MINUTE / 6, 2)
-    assert [one.problem for one in lab.parts.recovery.forecasts.current()] == [""] * 3
+    assert [forecast.problem for forecast in lab.parts.recovery.forecasts.current()] == [""] * 3
     await clock.run(5 * MINUTE, 30)
     assert lab.rounds == 1
 

@@ -38,7 +38,7 @@ async def look_at(home, *lines):
 
 
 def reads(home):
-    return sum("usb_disk" in one for one in home.commands)
+    return sum("usb_disk" in command for command in home.commands)
 
 
 async def test_only_devices_with_disks_count(home):
@@ -59,8 +59,10 @@ async def test_only_devices_with_disks_count(home):
         "args: -drive file=/dev/pve/raw,if=none": ["nothing"] * 2,
     }
     found = await look_at(home, *expected)
-    volumes = [it for one in found.scenarios for it in one.guests[0].volumes]
-    origins = {line: [one.origin for one in volumes if line.startswith(f"{one.key}:")] for line in expected}
+    volumes = [volume for scenario in found.scenarios for volume in scenario.guests[0].volumes]
+    origins = {
+        line: [volume.origin for volume in volumes if line.startswith(f"{volume.key}:")] for line in expected
+    }
     assert origins == expected
     assert ("outside", "", "loss", (100,)) in gaps(found)
     assert reads(home) == 1
@@ -76,7 +78,7 @@ async def test_a_failed_read_is_unknown(home):
     home.nodes["pve3"].put("sys/bus/pci/devices/0000:03:00.0/class", "")
     found = await look_at(home, "hostpci0: 03:00")
     assert ways(found) == ["rescue backup:5 unknown unknown"] * 2
-    assert {(one[0], one[2]) for one in gaps(found)} == {("unseen", "unknown")}
+    assert {(gap[0], gap[2]) for gap in gaps(found)} == {("unseen", "unknown")}
     mark = Mark(vmid=100, name="ct100", identity="ct100", key="hostpci0", volume="disks", by="", at=found.at)
     assert not has_ended(mark, [found], [100])
 
@@ -90,7 +92,7 @@ async def test_excluded_paths_are_lost_until_the_next_steps_are_taken(home):
         JOB | {"id": "old", "enabled": 0, "exclude-path": ["/c"]},
     ]
     found = await look_at(home, "mp0: nas:vm-100-disk-1,mp=/shared,size=1G")
-    lost = [one.name for one in found.scenarios[0].guests[0].volumes if not one.is_saved]
+    lost = [volume.name for volume in found.scenarios[0].guests[0].volumes if not volume.is_saved]
     assert lost == ["/srv/blog", "/my photos"]
     of_job, of_file = gaps_of([found])
     assert of_job.commands[0].line == "pvesh set /cluster/backup/night --delete exclude-path"

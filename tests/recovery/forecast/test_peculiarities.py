@@ -20,7 +20,7 @@ async def test_a_disabled_job_of_vzdump_cron_is_read(lab):  # noqa: F811
 
 async def test_another_node_answers_for_the_one_that_provd_asks_today(lab):  # noqa: F811
     async def foresee(_, assumed):
-        found.append([one.name for one in of_replacement(evolve(dead(), survey=assumed))])
+        found.append([effect.name for effect in of_replacement(evolve(dead(), survey=assumed))])
         return dead()
 
     found = []
@@ -36,7 +36,7 @@ async def test_the_protection_of_a_container_is_lifted_for_the_edit(lab, protect
     lab.guest(100, DATA, f"protection: {protection}")
     lab.back_up(100, "nas", 5)
     [gap] = gaps_of([await lab.observe()])
-    assert [one.line[-1] for one in gap.commands if "--protection" in one.line] == expected
+    assert [command.line[-1] for command in gap.commands if "--protection" in command.line] == expected
     assert ("Protection" in gap.advice) == bool(expected)
 
 
@@ -63,7 +63,7 @@ async def test_nobody_is_told_to_back_up_a_volume_that_is_gone(lab):  # noqa: F8
 @pytest.mark.parametrize("is_half", [False, True])
 def test_a_half_restored_node_is_finished_before_its_settings_are_saved(is_half):
     facts = evolve(dead(), newest=SimpleNamespace(facts=SimpleNamespace(half_restored=is_half)))
-    [found] = [one for one in of_replacement(facts) if one.name == "snapshot"]
+    [found] = [effect for effect in of_replacement(facts) if effect.name == "snapshot"]
     assert ("provd host unfinished pve3" in found.advice) == is_half
 
 
@@ -75,7 +75,7 @@ async def test_an_older_backup_of_an_excluded_volume_is_named_and_closes_no_gap(
     lab.back_up(100, storage, 50, node="pve2")
     found = await lab.observe()
     [guest] = found.scenarios[-1].guests
-    assert [words.exposure(one) for one in words.exposed(guest)] == ["only in an older backup"]
+    assert [words.exposure(volume) for volume in words.exposed(guest)] == ["only in an older backup"]
     assert "vzdump-lxc-100-50.tar.zst has mp0" in words.notes(guest)[-1]
     assert gaps(found) == [("excluded", "", "loss", (100,))]
 
@@ -84,7 +84,7 @@ async def test_an_older_backup_of_an_excluded_volume_is_named_and_closes_no_gap(
 async def test_a_replica_can_have_an_unused_disk(lab, disks, expected):  # noqa: F811
     lab.guest(100, "unused0: tank:vm-100-disk-1", on="tank")
     lab.replicate(100, 1, disks)
-    assert [one[0] for one in gaps(await lab.observe())] == expected
+    assert [gap[0] for gap in gaps(await lab.observe())] == expected
 
 
 async def test_the_old_replica_of_an_unused_disk_does_not_age_a_backup(lab):  # noqa: F811

@@ -121,7 +121,7 @@ async def test_a_failure_keeps_the_last_result_and_becomes_overdue(lab, clock, n
     assert command(after).exit_code == 1
     serve(lab, nursery)
     await clock.run(2.2 * DAY, 60)
-    assert "no answer" in next(one.message for one in alerts_of(lab.parts) if one.name == "forecast")
+    assert "no answer" in next(alert.message for alert in alerts_of(lab.parts) if alert.name == "forecast")
     assert lab.said() == []
 
 
@@ -143,7 +143,7 @@ async def test_removed_nodes_and_a_former_cluster_go(lab, clock):
     assert "provd cluster import" in lab.parts.recovery.forecasts.current()[1].problem
     assert "provd cluster import" in (await lab.call("GET", "forecast"))["gaps"][0]["advice"]
     await lab.contacts(pve2=Contact.UNLISTED)
-    assert [one.node for one in lab.parts.recovery.forecasts.current()] == ["pve1"]
+    assert [forecast.node for forecast in lab.parts.recovery.forecasts.current()] == ["pve1"]
     await lab.parts.app_state.change(lambda change: forget_cluster(change, ""))
     assert lab.parts.store.read(forecasts.everyone) == {}
     assert lab.parts.recovery.forecasts.marks() == ()
@@ -163,7 +163,7 @@ async def test_removed_nodes_and_a_former_cluster_go(lab, clock):
 async def test_only_worse_is_news(lab, clock, origins, messages):
     """Between the rounds, the guests migrate, and the service starts again."""
     for number, origin in enumerate(origins):
-        await lab.has(*(guest(origin, vmid=one, node=f"pve{1 + number % 2}") for one in (100, 101)))
+        await lab.has(*(guest(origin, vmid=vmid, node=f"pve{1 + number % 2}") for vmid in (100, 101)))
         await evolve(lab.parts.recovery.forecasts).check()
         await clock.run(DAY)
     assert len(lab.said()) == messages
@@ -173,10 +173,10 @@ async def test_a_second_look_confirms_an_obstacle(lab, clock, nursery):
     await lab.check(guest(NOTHING))
     lab.obstacles = (NO_IMAGE,)
     await lab.check(guest(NOTHING))
-    assert [one.partition(" `")[0] for one in lab.said()] == ["If pve1 died, VM 100 (web) would be lost."]
+    assert [line.partition(" `")[0] for line in lab.said()] == ["If pve1 died, VM 100 (web) would be lost."]
     serve(lab, nursery)
     await clock.run(HOUR, 20)
-    assert [one.partition(" `")[0] for one in lab.said()[1:]] == ["No installer."]
+    assert [line.partition(" `")[0] for line in lab.said()[1:]] == ["No installer."]
 
 
 async def test_a_short_absence_of_a_node_is_no_second_alarm(lab, clock):
@@ -196,7 +196,7 @@ async def test_saving_that_hangs_does_not_prevent_a_result(lab, clock, nursery, 
     monkeypatch.setattr(DailyConfigBackups, "catch_up", hang)
     serve(lab, nursery)
     await clock.run(10 * MINUTE, 10)
-    assert [one.problem for one in lab.parts.recovery.forecasts.current()] == ["", ""]
+    assert [forecast.problem for forecast in lab.parts.recovery.forecasts.current()] == ["", ""]
 
 
 async def test_a_gap_shows_but_is_no_trouble_of_provd(lab, clock):
@@ -237,7 +237,7 @@ async def test_a_mark_follows_its_guest_and_no_other(lab, clock):
 
 
 async def test_a_mark_is_for_one_volume(lab, clock):
-    media, photos = (volume(NOTHING, "lxc.mount.entry", one) for one in ("/media", "/photos"))
+    media, photos = (volume(NOTHING, "lxc.mount.entry", path) for path in ("/media", "/photos"))
     await lab.check(guest(BACKUP, media, photos))
     for wrong in ("lxc.mount.entry", "mp7"):
         assert "/photos" in (await lab.call("PUT", f"expendable/100?volume={wrong}", 422))["detail"]

@@ -44,7 +44,9 @@ BEAT = "https://hc-ping.com/s3cret"
 
 def used(role, n):
     macs = frozenset({f"bc:24:11:00:00:0{n}"})
-    return tuple(Service(role=role, host=f"10.0.0.{n}", macs=macs, node=one) for one in ("", "pve1", "pve2"))
+    return tuple(
+        Service(role=role, host=f"10.0.0.{n}", macs=macs, node=node) for node in ("", "pve1", "pve2")
+    )
 
 
 SERVERS = InfrastructureGuests(
@@ -92,7 +94,7 @@ async def read(node, *urls, beat="", places=(), topics=frozenset(Topic)):
     copies.connection.own_guest = Mock(last=OWN, doubt="")
     copies.contents.config.heartbeat.url = Secret(beat) if beat else None
     targets = (Recipient(name=f"t{n}", topics=topics, url=Secret(url)) for n, url in enumerate(urls))
-    copies.contents.notifier.targets = {one.name: one for one in targets}
+    copies.contents.notifier.targets = {target.name: target for target in targets}
     return await read_own_facts(copies, Probe(lambda _, command: node.run(command)), ["pve1"])
 
 
@@ -129,8 +131,8 @@ def test_the_owner_can_deny_a_router_that_is_only_guessed():
 @pytest.mark.parametrize(
     ("url", "server"),
     [
-        *((one, "") for one in (CLOUD, "ntfy://s3cret", "ntfy://s3cret/two?mode=cloud", "pbul://o.s3cret")),
-        *((one, "") for one in ("tgram://12:s3cret/1", "pover://user@s3cret", "matrix://s3cret")),
+        *((url, "") for url in (CLOUD, "ntfy://s3cret", "ntfy://s3cret/two?mode=cloud", "pbul://o.s3cret")),
+        *((url, "") for url in ("tgram://12:s3cret/1", "pover://user@s3cret", "matrix://s3cret")),
         ("ntfy://anna:s3cret@Box:81/topic", "box"),
         ("hassio://[fd00::5]:8123/s3cret", "fd00::5"),
         ("mailtos://anna:s3cret@example.org?smtp=relay.lan", "relay.lan"),
@@ -168,13 +170,13 @@ def test_no_token_is_taken_for_a_server(url, server):
 async def test_the_next_step_lets_the_alarm_out(node, url, beat, off, cause):
     urls = [url] if url else []
     own = await read(node, *urls, beat=beat)
-    gaps = [one for one in of_alarm(own, downtime(off)) if one.advice]
+    gaps = [check for check in of_alarm(own, downtime(off)) if check.advice]
     assert "s3cret" not in f"{own} {gaps} {node.calls()}"
-    assert [cause in one.message for one in gaps] == ([True] if cause else [])
+    assert [cause in gap.message for gap in gaps] == ([True] if cause else [])
     for gap in gaps:
         is_beat = "heartbeat" in gap.advice
         own = await (read(node, *urls, beat=BEAT) if is_beat else read(node, *urls, CLOUD, beat=beat))
-        assert not any(one.advice for one in of_alarm(own, downtime(off)))
+        assert not any(check.advice for check in of_alarm(own, downtime(off)))
 
 
 async def test_neither_a_target_without_alarms_nor_an_unread_one_counts(node):
@@ -250,7 +252,8 @@ async def test_ha_needs_quorum_and_disks_to_restart_provd(lab, size, home, stora
     lab.own = evolve(lab.own, guest=evolve(OWN, node=home))
     found = await lab.observe()
     names = [
-        [it.name for it in one.stops if it.name.startswith(("provd", "alarm"))] for one in found.scenarios
+        [stop.name for stop in scenario.stops if stop.name.startswith(("provd", "alarm"))]
+        for scenario in found.scenarios
     ]
     assert names == [expected] * 2
     assert lab.own_guest.last.vmid == PROVD

@@ -34,17 +34,19 @@ READ_SERVERS = InfrastructureRecorder.read_now
 
 
 def result(disk=(), machine=(), stops=(), node="pve1"):
-    each = zip(Failure, (disk, machine), strict=True)
-    scenarios = tuple(Scenario(failure=one, guests=guests, stops=stops) for one, guests in each)
+    given_scenarios = zip(Failure, (disk, machine), strict=True)
+    scenarios = tuple(
+        Scenario(failure=failure, guests=guests, stops=stops) for failure, guests in given_scenarios
+    )
     return NodeForecast(node=node, at=START, scenarios=scenarios)
 
 
 def told(*days):
     known = None
     said = []
-    for number, one in enumerate(days):
-        known, news = compare(known, [one], START + number * DAY)
-        said += [it.sentence for it in news]
+    for number, day in enumerate(days):
+        known, news = compare(known, [day], START + number * DAY)
+        said += [change.sentence for change in news]
     return said
 
 
@@ -62,7 +64,7 @@ def test_a_new_note_is_told_once(name):
 
 @pytest.mark.parametrize("name", ["provd", "alarm", "gateway"])
 def test_a_note_migrates_in_silence(name):
-    assert told(*(result(stops=note(name), node=one) for one in ("pve1", "pve2", "pve2"))) == []
+    assert told(*(result(stops=note(name), node=node) for node in ("pve1", "pve2", "pve2"))) == []
 
 
 def test_a_loss_that_now_needs_only_the_system_disk_is_news():
@@ -116,7 +118,7 @@ async def test_no_storage_is_safe_while_its_server_is_unread(lab, clock, monkeyp
     )
     found = await lab.check(guest(BACKUP))
     assert found["risk"] == "unknown"
-    assert [one["name"] for one in found["gaps"]] == ["servers"]
+    assert [gap["name"] for gap in found["gaps"]] == ["servers"]
 
 
 async def test_the_mark_of_an_excluded_path_outlasts_a_storage_that_does_not_answer(lab, clock):

@@ -22,16 +22,18 @@ def lab(tmp_path):
 def ways(forecast, vmid=100):
     """For the system disk and for the machine: its way, and the origin of each volume with its hours."""
 
-    def said(one):
-        return one.origin + (f":{(forecast.at - one.data_at) // timedelta(hours=1)}" if one.data_at else "")
+    def said(volume):
+        return volume.origin + (
+            f":{(forecast.at - volume.data_at) // timedelta(hours=1)}" if volume.data_at else ""
+        )
 
     assert not forecast.problem
-    guests = (one for scenario in forecast.scenarios for one in scenario.guests if one.vmid == vmid)
-    return [" ".join([one.way, *map(said, one.volumes)]) for one in guests]
+    guests = (guest for scenario in forecast.scenarios for guest in scenario.guests if guest.vmid == vmid)
+    return [" ".join([guest.way, *map(said, guest.volumes)]) for guest in guests]
 
 
 def gaps(forecast):
-    return [(one.name, one.subject, one.severity, one.guests) for one in gaps_of([forecast])]
+    return [(gap.name, gap.subject, gap.severity, gap.guests) for gap in gaps_of([forecast])]
 
 
 @pytest.mark.parametrize(
@@ -93,7 +95,7 @@ async def test_each_volume_and_directory_outside_the_backup_is_named(lab):
         "replacement backup:5 data_disk nothing nothing",
         "rescue backup:5 nothing nothing nothing",
     ]
-    assert {one[0] for one in gaps(found)} == {"excluded", "outside", "unused"}
+    assert {gap[0] for gap in gaps(found)} == {"excluded", "outside", "unused"}
 
 
 @pytest.mark.parametrize(
@@ -114,7 +116,7 @@ async def test_backups_on_a_guest_are_as_safe_and_as_new_as_its_data(lab, data, 
         lab.back_up(vmid, storage, hours)
     found = await lab.observe()
     assert ways(found) == expected
-    assert any(one[:2] == ("storage_dies", "inner") for one in gaps(found)) == ("none" in expected[1])
+    assert any(gap[:2] == ("storage_dies", "inner") for gap in gaps(found)) == ("none" in expected[1])
 
 
 async def test_a_guest_on_another_node_shares_the_fate_of_its_file_server(lab):
@@ -125,7 +127,7 @@ async def test_a_guest_on_another_node_shares_the_fate_of_its_file_server(lab):
     lab.guest(101, on="nas", node="pve1")
     found = await lab.observe()
     assert ways(found) == ["server data_disk", "none nothing"]
-    assert [one.guests for one in found.scenarios[0].stops if one.name == "other guests"] == [(100,)]
+    assert [stop.guests for stop in found.scenarios[0].stops if stop.name == "other guests"] == [(100,)]
 
 
 @pytest.mark.parametrize(
@@ -214,7 +216,7 @@ async def test_the_votes_are_counted_without_a_qdevice_that_dies_too(lab, qdevic
     lab.uses(Service(role=InfrastructureRole.QDEVICE, host=qdevice, node="pve3"))
     lab.guest(100, SERVES, on="nas")
     found = await lab.observe()
-    assert [one[2] for one in gaps(found) if one[0] == "quorum"] == expected
+    assert [gap[2] for gap in gaps(found) if gap[0] == "quorum"] == expected
     assert found.lowers_votes == (not qdevice)
 
 
@@ -222,7 +224,7 @@ async def test_a_backup_is_opened_again_only_after_a_change_of_its_key(lab):
     async def opens():
         lab.commands.clear()
         assert ways(await lab.observe()) == ["rescue backup:5"] * 2
-        return any("extractconfig" in one for one in lab.commands)
+        return any("extractconfig" in command for command in lab.commands)
 
     lab.guest(100)
     lab.back_up(100, "nas", 5)

@@ -35,14 +35,14 @@ ALONE = with_facts(
 
 
 def rebuild(facts):
-    return {one.name: one for one in run_checks(facts).blockers}
+    return {blocker.name: blocker for blocker in run_checks(facts).blockers}
 
 
 def move(facts, earlier=None, **options):
     options = {"is_half_restored": False, "leave_behind": False, **options}
     report = run_move_checks(with_facts(facts, is_move=True, drain=True), earlier, **options)
     assert not report.overridable
-    return {one.name: one for one in report.blockers}
+    return {blocker.name: blocker for blocker in report.blockers}
 
 
 def test_a_move_needs_nothing_of_network_boot():
@@ -81,7 +81,9 @@ async def test_the_only_node_with_the_router_is_sent_to_a_move_that_passes(read)
         servers=InfrastructureGuests(corrections=(Correction(vmid=100, role=InfrastructureRole.GATEWAY),)),
     )
     assert "network-boot" in rebuild(facts)
-    assert any("`provd host move pve3 --back-up-guests`" in one.advice for one in run_checks(facts).checks)
+    assert any(
+        "`provd host move pve3 --back-up-guests`" in check.advice for check in run_checks(facts).checks
+    )
     assert move(facts) == {}
     assert list(move(with_facts(facts, public_url="http://192.0.2.5:8080"))) == ["way to provd"]
 

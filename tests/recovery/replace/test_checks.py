@@ -139,7 +139,9 @@ def test_checks(check, facts, expected):
     ],
 )
 def test_the_place_of_a_storage(storage, new_disks, place):
-    assert saved_place(DeadNode(OLD, new_disks), "it", it=StorageDefinition(storage="it", **storage)) is place
+    assert (
+        saved_place(DeadNode(OLD, new_disks), "it", facts=StorageDefinition(storage="it", **storage)) is place
+    )
 
 
 @pytest.mark.parametrize(
@@ -164,10 +166,10 @@ def test_old_names_move_to_the_cards_of_another_machine():
     moved = network.with_nics(OLD, {"lan": NEW_ONE, "san": NEW_TWO})
     assert network.nic_names(moved) == {NEW_ONE: "lan", NEW_TWO: "san"}
     assert f"hwaddress {NEW_ONE}" in moved.read("etc/network/interfaces")
-    own = {path: one for path, one in moved.files.items() if path.endswith(".link")}
+    own = {path: file for path, file in moved.files.items() if path.endswith(".link")}
     pinned = {
-        one.text.split()[1]: one.text.split()[-1]
-        for one in network.link_files(network.nic_names(moved), own).values()
+        file.text.split()[1]: file.text.split()[-1]
+        for file in network.link_files(network.nic_names(moved), own).values()
     }
     assert pinned == {f"MACAddress={NEW_ONE}": "Name=lan", f"MACAddress={NEW_TWO}": "Name=san"}
 
@@ -201,7 +203,7 @@ def test_only_one_check_says_what_to_do_about_another_dead_node(is_lowered):
     rest = evolve(SURVEY, cluster=cluster(2, 2, quorate=True))
     facts = evolve(dead(cluster(3, 2, 3, quorate=is_lowered)), newcomer=evolve(GOOD, survey=rest))
     found = checks.run_replacement_checks(facts).blockers
-    assert [one.name for one in found if "pve2" in one.message + one.advice] == ["quorum"]
+    assert [check.name for check in found if "pve2" in check.message + check.advice] == ["quorum"]
 
 
 def named(*names, **newcomer):

@@ -101,7 +101,7 @@ async def test_the_key_stays_if_the_last_look_after_the_logins_objects(nodes):
         return {name: root.files("usr", "run") for name, root in nodes.roots.items()}
 
     async def look():
-        assert all("etc/corosync/authkey.provd-new" in one for one in files().values())
+        assert all("etc/corosync/authkey.provd-new" in file for file in files().values())
         return "pve3 runs again"
 
     before = files()

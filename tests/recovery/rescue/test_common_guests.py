@@ -35,7 +35,7 @@ async def test_a_container_that_leaves_a_stick_keeps_its_tunnel_and_graphics(tmp
     [old] = await guests.read_guests(node.run, "pve3")
     await node.run(move_config.take_over_command(old, ["lxc.mount.entry"]))
     [new] = await guests.read_guests(node.run, "pve2")
-    assert [one.path for one in new.config.paths()] == ["/dev/net/tun", "/dev/dri"]
+    assert [path.path for path in new.config.paths()] == ["/dev/net/tun", "/dev/dri"]
     assert new.config.without(["lxc.mount.entry"]) == new.config
 
 
@@ -46,12 +46,14 @@ def test_each_mount_that_goes_with_the_stick_is_named():
 
 
 def test_a_restore_brings_the_cloud_init_drive_to_another_storage():
-    one = guest(100, LOCAL, "ide2: gone:vm-100-cloudinit,media=cdrom", backup=1)
-    assert rows(facts(one))[100].verdict == "needs_consent"  # This backup is older than the drive.
-    content = backups.BackupContent(config=one.stored.config, holds=frozenset({"scsi0"}))
-    backup = backup_of(one.stored, one.backups[0], content)
-    row = rows(facts(evolve(one, found=evolve(one.found, guest=evolve(one.guest, backup=backup)))))[100]
-    made = recipe.for_machine(one.stored, backup, row.storages, ())
+    affected = guest(100, LOCAL, "ide2: gone:vm-100-cloudinit,media=cdrom", backup=1)
+    assert rows(facts(affected))[100].verdict == "needs_consent"  # This backup is older than the drive.
+    content = backups.BackupContent(config=affected.stored.config, holds=frozenset({"scsi0"}))
+    backup = backup_of(affected.stored, affected.backups[0], content)
+    row = rows(
+        facts(evolve(affected, found=evolve(affected.found, guest=evolve(affected.guest, backup=backup))))
+    )[100]
+    made = recipe.for_machine(affected.stored, backup, row.storages, ())
     assert row.losses == ()
     assert made.taken["ide2"] == "ide2"
     assert made.words[-2:] == ["--storage", "lvm"]
@@ -109,7 +111,7 @@ async def test_the_plan_names_the_backup_jobs_that_have_died_with_the_node(tmp_p
     node.put("etc/pve/nodes/pve3/config", "")
     assert await backups.read_bound_jobs(node.run, "pve3") == ()
     jobs = {"a": "node pve3", "b": "node pve33", "c": "enabled 0\n\tnode pve3", "d": "comment node pve3"}
-    node.put("etc/pve/jobs.cfg", "".join(f"vzdump: {it}\n\tall 1\n\t{jobs[it]}\n\n" for it in jobs))
+    node.put("etc/pve/jobs.cfg", "".join(f"vzdump: {job}\n\tall 1\n\t{jobs[job]}\n\n" for job in jobs))
     found = await backups.read_bound_jobs(node.run, "pve3")
     check = decide(facts(guest(100, ON_NAS), backup_jobs=found), RescueRequest()).checks[-1]
     assert found == ("a",)

@@ -66,7 +66,7 @@ def test_nobody_is_told_to_edit_a_file_that_is_read_only():
 @pytest.mark.parametrize("seed", range(30))
 def test_a_confirmation_overcommits_as_shown(seed):
     found = with_pool(random_facts(random.Random(seed).choice))
-    choices = tuple(evolve(CONSENT, vmid=vmid) for vmid, it in rows(found).items() if it.needs_overcommit)
+    choices = tuple(evolve(CONSENT, vmid=vmid) for vmid, row in rows(found).items() if row.needs_overcommit)
     shown = decide(found, RescueRequest(guests=choices))
     confirmed = decide(found, RescueRequest(guests=shown.accepted(), only_chosen=True))
     assert set(confirmed.accepted()) == set(shown.accepted())

@@ -64,7 +64,8 @@ def guest(vmid, *lines, backup=None, holder="", replica="", synced=0.1, was_off=
         is_node_online=node in NODES,
         has_moved=node != "pve3",
         volumes=[
-            VolumeCondition(it.key, it.name, places.get(it.storage, Place.SYSTEM_DISK)) for it in stored.disks
+            VolumeCondition(disk.key, disk.name, places.get(disk.storage, Place.SYSTEM_DISK))
+            for disk in stored.disks
         ],
         backup=Backup(volume, at, holds) if backup else None,
         replica=Replica(replica, NOW - timedelta(hours=synced), holds) if replica else None,
@@ -98,8 +99,8 @@ def facts(*guests, memory=(8, 8), lvm=100, zfs=100, nas=0, **more):
         cluster=cluster(3, 3),
         guests=guests,
         storages={
-            it: StorageDefinition(storage=it, content="images,rootdir", shared=it in SHARED)
-            for it in (*sizes, *SERVED)
+            size: StorageDefinition(storage=size, content="images,rootdir", shared=size in SHARED)
+            for size in (*sizes, *SERVED)
         },
         infrastructure_guests=SERVERS,
         offers=Offers(migrations=nodes, cores={"pve1": 4, "pve2": 8}, mappings={("pve2", "usb:stick")}),
@@ -108,7 +109,7 @@ def facts(*guests, memory=(8, 8), lvm=100, zfs=100, nas=0, **more):
 
 
 def rows(found, *choices, **asked):
-    return {one.vmid: one for one in decide(found, RescueRequest(guests=choices, **asked)).guests}
+    return {guest.vmid: guest for guest in decide(found, RescueRequest(guests=choices, **asked)).guests}
 
 
 def test_each_guest_comes_from_its_best_source():
@@ -172,8 +173,8 @@ def test_what_no_node_has_is_dropped_only_with_consent(line):
     "line", ["usb0: mapping=stick", "net0: bridge=vmbr1", "dev0: /dev/dri/card0", "cores: 6"]
 )
 def test_a_guest_goes_where_it_has_everything(line):
-    one = guest(100, ON_NAS, line, "serial0: socket", "usb1: spice", "ide2: none,media=cdrom")
-    row = rows(facts(one, memory=(64, 2)))[100]
+    affected = guest(100, ON_NAS, line, "serial0: socket", "usb1: spice", "ide2: none,media=cdrom")
+    row = rows(facts(affected, memory=(64, 2)))[100]
     assert row.verdict == "comes"
     assert row.target == "pve2"
 
@@ -198,13 +199,19 @@ def test_a_guest_that_cannot_come_has_a_reason(line, words):
 
 def test_a_full_storage_gives_way_to_another_and_shared_space_counts_once():
     found = rows(facts(*(guest(n, LOCAL, backup=1) for n in range(100, 104)), lvm=5, zfs=10, nas=15))
-    assert sorted(one.storages.get("scsi0", "") for one in found.values()) == ["", "nas", "zfs", "zfs"]
+    assert sorted(planned.storages.get("scsi0", "") for planned in found.values()) == [
+        "",
+        "nas",
+        "zfs",
+        "zfs",
+    ]
 
 
 def test_a_disk_gets_the_chosen_storage_or_none():
     found = facts(guest(100, LOCAL, backup=1))
     taken, full, unknown = (
-        rows(found, GuestChoice(vmid=100, storages={"scsi0": it}))[100] for it in ("zfs", "nas", "typo")
+        rows(found, GuestChoice(vmid=100, storages={"scsi0": storage}))[100]
+        for storage in ("zfs", "nas", "typo")
     )
     assert taken.storages == {"scsi0": "zfs"}
     assert full.verdict == "cannot_come"
@@ -228,14 +235,14 @@ def test_servers_get_the_room_first_and_stopped_guests_need_no_memory():
         guest(100, ON_NAS), guest(101, ON_NAS), *off, guest(201, ON_NAS, "memory: 2048"), memory=(2, 0)
     )
     orders = decide(found, RescueRequest()).orders().guests
-    assert [(one.vmid, one.start) for one in orders] == [(201, True), (102, False), (103, False)]
+    assert [(order.vmid, order.start) for order in orders] == [(201, True), (102, False), (103, False)]
     assert rows(found, leave_out=(201,))[101].verdict == "comes"
 
 
 def test_clients_come_after_their_servers_or_from_what_is_at_hand():
     clients = (guest(n, LOCAL, unsearched=["pbs"], backup=age) for n, age in ((100, 0), (101, 900), (102, 3)))
     found = facts(*clients, guest(200, ON_FILES), guest(201, ON_NAS))
-    assert {n: one.after for n, one in rows(found).items()} == {
+    assert {n: row.after for n, row in rows(found).items()} == {
         201: (),
         200: (201,),
         100: (200,),
@@ -243,7 +250,7 @@ def test_clients_come_after_their_servers_or_from_what_is_at_hand():
         102: (),
     }
     alone = rows(found, leave_out=(201,))
-    assert [n for n, one in alone.items() if one.target] == [101, 102]
+    assert [n for n, planned in alone.items() if planned.target] == [101, 102]
     assert "guest 200" in alone[100].advice
 
 
@@ -355,7 +362,7 @@ def test_a_row_names_the_newer_backup_that_is_not_used():
 
 def test_servers_that_need_each_other_stay():
     found = rows(facts(guest(200, ON_FILES), guest(201, LOCAL, unsearched=["pbs"])))
-    assert {one.verdict for one in found.values()} == {"cannot_come"}
+    assert {planned.verdict for planned in found.values()} == {"cannot_come"}
 
 
 def test_a_client_is_told_that_its_server_comes_without_its_data():
@@ -430,7 +437,10 @@ def test_no_word_helps_without_a_dead_node_and_a_survivor(change):
 )
 def test_a_wrong_choice_is_refused(choices, words):
     with pytest.raises(Invalid, match=words):
-        rows(facts(guest(100, ON_NAS), guest(101, LOCAL, backup=1)), *(GuestChoice(**it) for it in choices))
+        rows(
+            facts(guest(100, ON_NAS), guest(101, LOCAL, backup=1)),
+            *(GuestChoice(**choice) for choice in choices),
+        )
 
 
 def random_facts(pick):
@@ -458,9 +468,9 @@ def check_orders(found, plan):
     nodes = found.offers.migrations
     used = Counter()
     started = set()
-    stored = {one.vmid: one.stored for one in found.guests}
-    assert sorted(one.vmid for one in plan.guests) == sorted(stored)
-    assert all(one.advice for one in plan.guests if one.verdict == "cannot_come")
+    stored = {guest.vmid: guest.stored for guest in found.guests}
+    assert sorted(guest.vmid for guest in plan.guests) == sorted(stored)
+    assert all(guest.advice for guest in plan.guests if guest.verdict == "cannot_come")
     for order in plan.orders().guests:
         assert order.target not in found.closed
         assert set(order.without) <= set(plan.request.choice(order.vmid).without)
@@ -484,13 +494,29 @@ def test_any_plan_fits_and_its_confirmation_does_what_was_shown(seed):
     check_orders(found, shown)
     check_orders(found, confirmed)
     assert {
-        (it.vmid, it.target, it.source, it.backup, it.losses, it.starts, *it.storages.items())
-        for it in shown.guests
-        if it.target
+        (
+            guest.vmid,
+            guest.target,
+            guest.source,
+            guest.backup,
+            guest.losses,
+            guest.starts,
+            *guest.storages.items(),
+        )
+        for guest in shown.guests
+        if guest.target
     } == {
-        (it.vmid, it.target, it.source, it.backup, it.losses, it.starts, *it.storages.items())
-        for it in confirmed.guests
-        if not it.stays_behind
+        (
+            guest.vmid,
+            guest.target,
+            guest.source,
+            guest.backup,
+            guest.losses,
+            guest.starts,
+            *guest.storages.items(),
+        )
+        for guest in confirmed.guests
+        if not guest.stays_behind
     }
 
 

@@ -50,7 +50,9 @@ class Browser:
             scope_base={"client": (self.address, 1)},
             **more,
         )
-        self.cookies |= dict(one.split(";")[0].split("=") for one in response.headers.getlist("Set-Cookie"))
+        self.cookies |= dict(
+            cookie.split(";")[0].split("=") for cookie in response.headers.getlist("Set-Cookie")
+        )
         return response
 
     async def sign_in(

@@ -195,7 +195,9 @@ async def test_a_node_that_is_cut_off_is_asked_last_and_only_without_quorum(lab,
     await lab.parts.store.write(lambda db: node_readings.replace_all(db, readings))
     await lab.browser().sign_in()
     assert lab.logins == [("pve2", "root@pam")]
-    assert [one.name for one in AccountLogin(lab.parts.proxmox.connection, lab.parts.store).nodes()] == asked
+    assert [
+        node.name for node in AccountLogin(lab.parts.proxmox.connection, lab.parts.store).nodes()
+    ] == asked
 
 
 @pytest.mark.parametrize("user", ["anna", "nobody"])

@@ -114,7 +114,7 @@ async def test_an_administrator_turns_the_sign_in_off_and_on(lab):
     off = {"settings": {"proxmox.sign_in": False}}
     assert (await anna.send("PATCH", "/api/settings", json=off)).status_code == 403
     assert (await root.send("PATCH", "/api/settings", json=off)).status_code == 200
-    assert [await one.status() for one in (root, anna, link)] == [401, 401, 200]
+    assert [await response.status() for response in (root, anna, link)] == [401, 401, 200]
     lab.logins.clear()
     refused = await root.sign_in()
     assert refused.status_code == 403

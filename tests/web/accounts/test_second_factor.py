@@ -69,7 +69,7 @@ async def test_few_half_logins_are_kept(lab, monkeypatch):
     monkeypatch.setattr(account_sign_in, "MOST_HALF_LOGINS", 1)
     first = await halfway(lab)
     second = await halfway(lab)
-    assert [(await one.enter("123456")).status_code for one in (first, second)] == [401, 303]
+    assert [(await browser.enter("123456")).status_code for browser in (first, second)] == [401, 303]
 
 
 async def test_the_right_password_brings_no_new_guesses(lab):

@@ -35,7 +35,7 @@ async def test_an_admin_confirms_a_login(tmp_path: Path) -> None:
         mine = {**here, "Authorization": f"Bearer {token}"}
         assert (await client.get("/api/hosts", headers=mine)).status_code == 200
         assert (await client.get("/api/tokens", headers=mine)).status_code == 403
-        names = [one.name for one in auth.list_tokens(parts.store)]
+        names = [token.name for token in auth.list_tokens(parts.store)]
         assert names == ["anna@laptop", "anna@laptop 2"]
 
         login = await post("/api/logins", {"name": "anna@laptop"}, here, 201)

@@ -111,8 +111,10 @@ def test_the_search_knows_other_words_for_the_same_thing(asked, written):
 
 
 def test_the_search_finds_each_page_by_its_title():
-    titles = {one.title: one for one in manual.pages().values() if one.name not in ABOUT_THE_PROJECT}
-    assert [it for it, page in titles.items() if page not in [one.section.page for one in search(it)]] == []
+    titles = {page.title: page for page in manual.pages().values() if page.name not in ABOUT_THE_PROJECT}
+    assert [
+        title for title, page in titles.items() if page not in [hit.section.page for hit in search(title)]
+    ] == []
 
 
 @pytest.mark.parametrize("query", ["<qqq zzz='qq'>", "(*[\\", "x" * 5000])

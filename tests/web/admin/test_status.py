@@ -69,5 +69,5 @@ async def test_the_cluster_decides_whether_the_clock_needs_attention(parts):
         checks.clock = check_clock_difference(ahead, "the cluster")
         checks.clock_compared_at = now()
         status = status_view(parts)
-        assert [one["name"] for one in status["health"]["attention"]].count("clock") == count
-        assert [one["name"].lower() for one in status["problems"]].count("clock") == count
+        assert [alert["name"] for alert in status["health"]["attention"]].count("clock") == count
+        assert [problem["name"].lower() for problem in status["problems"]].count("clock") == count

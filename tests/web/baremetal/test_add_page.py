@@ -98,7 +98,7 @@ async def test_a_viewer_gets_no_button_and_no_page_for_admins(tmp_path):
         header, _, content = (await response.get_data(as_text=True)).partition("<main")
         assert str(MAC) in content
         assert "<button" not in content.partition("</main>")[0]
-        assert [f'href="/{one}"' in header for one in ("doctor", "settings", "access")] == [
+        assert [f'href="/{name}"' in header for name in ("doctor", "settings", "access")] == [
             True,
             False,
             False,

@@ -95,7 +95,10 @@ async def test_image_requests(app: QuartTrio, jobs: ImageJobs, iso: Path) -> Non
     assert job["done"] == job["total"] > iso.stat().st_size
 
     status, listed = await ask(app, "GET", "/api/images")
-    assert [(one["name"], one["is_default"]) for one in listed["images"]] == [("second", False), (NAME, True)]
+    assert [(image["name"], image["is_default"]) for image in listed["images"]] == [
+        ("second", False),
+        (NAME, True),
+    ]
     assert listed["images"][0]["memory_needed_mib"] == 8192
     assert (await ask(app, "GET", f"/api/images/{NAME}"))[1] == listed["images"][1]
 
@@ -106,7 +109,7 @@ async def test_image_requests(app: QuartTrio, jobs: ImageJobs, iso: Path) -> Non
     assert status == 202
     await ended(jobs, job["id"])
     status, listed = await ask(app, "GET", "/api/images/jobs")
-    assert [(one["kind"], one["state"]) for one in listed["jobs"]] == [
+    assert [(job["kind"], job["state"]) for job in listed["jobs"]] == [
         ("verify", "done"),
         ("import", "done"),
         ("import", "done"),
@@ -268,7 +271,7 @@ async def test_an_upload_is_cancelled(app: QuartTrio) -> None:
     """It is removed from the list too."""
     _, upload = await ask(app, "POST", "/api/images/uploads", json={"name": "a.iso", "size": 10})
     _, listed = await ask(app, "GET", "/api/images/uploads")
-    assert [one["id"] for one in listed["uploads"]] == [upload["id"]]
+    assert [upload["id"] for upload in listed["uploads"]] == [upload["id"]]
     where = f"/api/images/uploads/{upload['id']}"
     assert (await ask(app, "DELETE", where))[0] == 204
     assert (await ask(app, "GET", where))[0] == 404

@@ -105,7 +105,7 @@ async def test_a_check_on_request(tmp_path: Path) -> None:
         assert seen["votes"] == 2
         assert seen["spare_votes"] == 0
         assert [node["name"] for node in seen["members"]] == ["pve1", "pve2"]
-        assert {one["name"]: one["address"] for one in seen["remembered"]} == {
+        assert {node["name"]: node["address"] for node in seen["remembered"]} == {
             "pve1": f"{NET}.1",
             "pve2": f"{NET}.2",
         }
@@ -150,7 +150,7 @@ async def test_quorum_lost_during_a_join_is_a_warning(tmp_path: Path) -> None:
         with lab.cluster.edit() as state:
             state.nodes["pve5"].votes = 2
             state.expected_votes = 4
-        assert "quorum" in [one["name"] for one in await problems(lab)]
+        assert "quorum" in [problem["name"] for problem in await problems(lab)]
         await change_nodes(lab)
         assert await problems(lab) == []
         assert [node["online"] for node in (await lab.document())["members"]] == [True, True, False]
@@ -158,7 +158,9 @@ async def test_quorum_lost_during_a_join_is_a_warning(tmp_path: Path) -> None:
 
 async def problems(lab: Lab) -> list[Any]:
     """Those of a new check."""
-    return [one for one in (await lab.document("POST", json={}))["checks"] if one["result"] == "blocked"]
+    return [
+        check for check in (await lab.document("POST", json={}))["checks"] if check["result"] == "blocked"
+    ]
 
 
 async def test_a_check_in_progress(tmp_path: Path) -> None:

@@ -34,7 +34,7 @@ async def test_two_checks_follow_a_recovery_of_guests(
     monkeypatch.setattr(monitor.ClusterMonitor, "observe", observe)
     host = await host_in(parts, State.READY)
     recovery = await parts.app_state.change(
-        lambda it: operations.open_(it.db, host, Kind.RESCUE, "a test", it.at)
+        lambda change: operations.open_(change.db, host, Kind.RESCUE, "a test", change.at)
     )
     nursery.start_soon(parts.monitoring.cluster_monitor.serve)
     if not ends_during_a_check:

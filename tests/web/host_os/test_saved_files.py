@@ -61,9 +61,10 @@ async def test_lists_the_sources_and_one_level_with_sums(parts, host):
     archive, *snapshots = (await view(parts, "/sources"))["sources"]
     assert archive["name"] == "archive-1"
     assert archive["expires_at"] > archive["taken_at"]
-    assert [one["name"] for one in snapshots] == ["snapshot-3", "snapshot-2", "snapshot-1"]
+    assert [backup["name"] for backup in snapshots] == ["snapshot-3", "snapshot-2", "snapshot-1"]
     listed = [
-        (one["name"], one["type"], one["size"]) for one in (await view(parts, path="/opt/app/"))["entries"]
+        (entry["name"], entry["type"], entry["size"])
+        for entry in (await view(parts, path="/opt/app/"))["entries"]
     ]
     assert listed == [("config.yml", "file", 4), ("current", "link", 0), ("data", "folder", 3000)]
     assert (await view(parts, path="/etc"))["source"]["name"] == "snapshot-3"
@@ -80,9 +81,9 @@ async def test_each_listed_name_is_printable_and_downloads(parts, host, monkeypa
     while following:
         page = await (await get(parts, following)).get_json()
         following = page["next"]
-        for one in page["entries"]:
-            assert one["path"].isprintable()
-            response = await ask(parts, "/download", path=one["path"])
+        for entry in page["entries"]:
+            assert entry["path"].isprintable()
+            response = await ask(parts, "/download", path=entry["path"])
             assert response.content_type == "application/octet-stream"
             assert response.headers["Content-Disposition"].count('"') == 2
             contents.append(await response.get_data())
@@ -138,7 +139,7 @@ async def test_an_archive_that_lacks_a_file_is_no_change(parts, host):
 async def test_other_copies_and_places_are_named(parts, host, command):
     await add_archive(parts, host, {"opt/app/config.yml": Entry.of("default")})
     others = {
-        path: [one["source"]["name"] for one in (await view(parts, path=path))["others"]]
+        path: [other["source"]["name"] for other in (await view(parts, path=path))["others"]]
         for path in ("/opt/app", "/opt/app/config.yml")
     }
     assert others == {"/opt/app": ["archive-1", "snapshot-3"], "/opt/app/config.yml": ["archive-1"]}
@@ -178,7 +179,9 @@ async def test_damage_is_an_error_before_the_download(parts, host, damage, why):
 
 
 async def test_only_admins_get_the_files_and_never_compressed(parts, host):
-    rules = [one.rule for one in app_of(parts).url_map.iter_rules() if one.endpoint.startswith("saved_files")]
+    rules = [
+        rule.rule for rule in app_of(parts).url_map.iter_rules() if rule.endpoint.startswith("saved_files")
+    ]
     assert [class_of(rule).read for rule in rules] == [Role.ADMIN] * 6
     response = await get(parts, "/hosts/1/files?path=/etc/hosts", **{"Accept-Encoding": "gzip"})
     assert not response.content_encoding
@@ -253,7 +256,7 @@ async def test_a_download_that_breaks_off_leaves_no_file(command, tmp_path, monk
 
 async def matches(parts, name, **query):
     found = await view(parts, "/search", name=name, **query)
-    return {one["path"]: one["source"]["name"] for one in found["matches"]}
+    return {match["path"]: match["source"]["name"] for match in found["matches"]}
 
 
 async def test_a_deleted_file_is_found_in_the_last_version_that_has_it(parts, host, command, tmp_path):
@@ -272,7 +275,7 @@ async def test_a_deleted_file_is_found_in_the_last_version_that_has_it(parts, ho
     page = Page(await html(parts, "/hosts/1/files?path=fan.sh"))
     assert "in configuration backup 5" in page.text
     assert "is not in" not in page.text
-    [link] = [one for one in page.all("href") if "bin%2Ffan.sh" in one]
+    [link] = [link for link in page.all("href") if "bin%2Ffan.sh" in link]
     assert "+last" in Page(await html(parts, link)).text
 
     ended = await command("fan.sh")
@@ -304,7 +307,9 @@ async def test_a_search_reads_once_what_versions_share(parts, host, monkeypatch)
         await add_snapshot(parts, host, shared | {f"etc/many/500-{number}": Entry()})
     reads = []
     chunk = ChunkReader.chunk
-    monkeypatch.setattr(ChunkReader, "chunk", lambda self, one: reads.append(one) or chunk(self, one))
+    monkeypatch.setattr(
+        ChunkReader, "chunk", lambda self, arguments: reads.append(arguments) or chunk(self, arguments)
+    )
     assert await matches(parts, "500-0") == {"/etc/many/500-0": "snapshot-4"}
     assert len(reads) == len(set(reads)) > 5
 
@@ -313,7 +318,7 @@ async def test_a_search_stays_in_the_chosen_source(parts, host):
     """Otherwise it would offer the newest version of a file in place of the wanted one."""
     for query, wanted in (("source=snapshot-1", ["snapshot-1"]), ("path=/etc/hosts", [])):
         elements = Page(await html(parts, f"/hosts/1/files?{query}")).elements
-        assert [one["value"] for _, one in elements if one.get("name") == "source"] == wanted
+        assert [element["value"] for _, element in elements if element.get("name") == "source"] == wanted
 
 
 async def test_an_open_page_searches_again_only_when_a_version_is_new(parts, host, monkeypatch):
@@ -326,7 +331,9 @@ async def test_an_open_page_searches_again_only_when_a_version_is_new(parts, hos
     first = await refresh()
     reads = []
     chunk = ChunkReader.chunk
-    monkeypatch.setattr(ChunkReader, "chunk", lambda self, one: reads.append(one) or chunk(self, one))
+    monkeypatch.setattr(
+        ChunkReader, "chunk", lambda self, arguments: reads.append(arguments) or chunk(self, arguments)
+    )
     assert await refresh() == first
     assert len(reads) == 0
     await add_snapshot(parts, host, {"opt/hostile": Entry()})

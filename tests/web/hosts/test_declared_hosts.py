@@ -58,7 +58,10 @@ async def test_plan_changes_nothing_and_apply_does_what_it_shows(parts: Parts) -
     plan = await apply(parts, changed, new, query="dry_run=true")
     assert await export(parts) == before
     assert plan["unlisted"] == ["pve9"]
-    assert [(one["hostname"], one["is_new"]) for one in plan["changes"]] == [("pve1", False), ("pve2", True)]
+    assert [(change["hostname"], change["is_new"]) for change in plan["changes"]] == [
+        ("pve1", False),
+        ("pve2", True),
+    ]
     assert plan["changes"][0]["fields"] == [
         {"name": "server_type", "before": "compute", "after": "mirror"},
         {"name": "options.timezone", "before": None, "after": "Europe/Berlin"},
@@ -71,7 +74,7 @@ async def test_plan_changes_nothing_and_apply_does_what_it_shows(parts: Parts) -
 
     plan = await apply(parts, changed, new, query="dry_run=true")
     assert await apply(parts, changed, new, query=f"plan={plan['plan']}") == plan
-    assert [one["hostname"] for one in await export(parts)] == ["pve1", "pve2", "pve3", "pve9"]
+    assert [host["hostname"] for host in await export(parts)] == ["pve1", "pve2", "pve3", "pve9"]
     assert parts.store.read(operations.active) == []
 
 
@@ -88,7 +91,7 @@ async def test_one_impossible_change_prevents_all(parts: Parts) -> None:
     possible = {"mac": "52:54:00:00:00:05", "server_type": "compute"}
     before = await export(parts)
     plan = await apply(parts, *impossible, possible, query="dry_run=true")
-    problems = [one["problem"] for one in plan["changes"]]
+    problems = [change["problem"] for change in plan["changes"]]
     for problem, expected in zip(problems, ["busy", "renamed", "belongs to", "not found", ""], strict=True):
         assert expected in problem
     refused = await apply(parts, *impossible, possible, status=409)

@@ -222,7 +222,9 @@ async def test_the_progress_bar(parts: Parts) -> None:
     await parts.app_state.change(spread)
     page = Page(await html(parts, f"/hosts/{first.id}"))
     assert "usually 10 min" in page.text
-    [bar] = [one for tag, one in page.elements if tag == "progress" and "data-begun" in one]
+    [bar] = [
+        attributes for tag, attributes in page.elements if tag == "progress" and "data-begun" in attributes
+    ]
     assert [float(bar[name]) for name in ("max", "data-before", "data-usual")] == [3600, 1200, 600]
 
 

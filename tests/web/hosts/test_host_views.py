@@ -70,7 +70,7 @@ async def test_a_host_is_the_same_alone_and_in_the_list(parts: Parts) -> None:
     for number, state in enumerate(State, start=1):
         await host_in(parts, state, f"pve{number}", number)
     for view in all_hosts(parts):
-        host = next(one for one in parts.store.read(hosts.everyone) if one.id == view["id"])
+        host = next(host for host in parts.store.read(hosts.everyone) if host.id == view["id"])
         assert single_host_view(parts, host) == view
 
 

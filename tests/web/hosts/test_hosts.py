@@ -103,7 +103,7 @@ async def test_the_url_selects_the_hosts(parts: Parts) -> None:
     assert page.by_id("search")["value"] == "pve"
     assert page.by_id("hosts")["data-view"] == "table"
     chosen = [attributes for _, attributes in page.elements if attributes.get("aria-current") == "true"]
-    assert [one["data-group"] for one in chosen] == ["ready"]
+    assert [attributes["data-group"] for attributes in chosen] == ["ready"]
     assert "none-shown" not in page.all("id")
     assert "none-shown" in Page(await html(parts, "/?q=nobody")).all("id")
 
@@ -115,9 +115,9 @@ async def test_many_open_pages_are_rendered_once(
     rendered: list[str] = []
     render = rendering.Page.render
 
-    def count(it: rendering.Page, **context: object) -> str:
-        rendered.append(it.template)
-        return render(it, **context)
+    def count(page: rendering.Page, **context: object) -> str:
+        rendered.append(page.template)
+        return render(page, **context)
 
     monkeypatch.setattr(rendering.Page, "render", count)
     client = create_app(parts).test_client()
@@ -149,7 +149,9 @@ async def test_links_keep_the_selection(parts: Parts) -> None:
     await register(parts, "pve1")
     page = Page(await html(parts, '/?q=a%26"b&sort=name&view=table&show=ready'))
     links = {
-        one["data-group"]: one["href"] for tag, one in page.elements if tag == "a" and "data-group" in one
+        attributes["data-group"]: attributes["href"]
+        for tag, attributes in page.elements
+        if tag == "a" and "data-group" in attributes
     }
     assert links["failed"] == "/?show=failed&q=a%26%22b&sort=name&view=table"
     assert links[""] == "/?q=a%26%22b&sort=name&view=table"
@@ -202,14 +204,16 @@ async def test_the_note_of_a_host(parts: Parts) -> None:
 
     def both(db: Db) -> tuple[dict[int, str], dict[int, str]]:
         everyone = hosts.everyone(db)
-        each = {host.id: note_of(db, host) for host in everyone}
-        return {key: it for key, it in each.items() if it}, dict(notes_of(db, everyone))
+        single_notes = {host.id: note_of(db, host) for host in everyone}
+        return {key: note for key, note in single_notes.items() if note}, dict(notes_of(db, everyone))
 
-    each, together = parts.store.read(both)
-    assert each == together
-    assert len(each) == len(State) - 2  # neither those that are registered only, nor those that are ready
-    assert "rebuild failed: no luck" in each.values()
-    assert moved.id not in each
+    given_single_notes, together = parts.store.read(both)
+    assert given_single_notes == together
+    assert (
+        len(given_single_notes) == len(State) - 2
+    )  # neither those that are registered only, nor those that are ready
+    assert "rebuild failed: no luck" in given_single_notes.values()
+    assert moved.id not in given_single_notes
     page = await html(parts, "/")
     assert "&lt;b&gt;last&lt;/b&gt; of pve" in page
     assert "<b>last" not in page
@@ -217,7 +221,11 @@ async def test_the_note_of_a_host(parts: Parts) -> None:
 
 
 def type_filter(source: str) -> dict[str, str]:
-    [found] = [one for tag, one in Page(source).elements if tag == "select" and one.get("name") == "type"]
+    [found] = [
+        attributes
+        for tag, attributes in Page(source).elements
+        if tag == "select" and attributes.get("name") == "type"
+    ]
     return found
 
 

@@ -43,7 +43,7 @@ async def test_shows_address_release_and_guests(parts):
     assert f"100 ({EVIL}) running" in page.text
     assert "https://[2001:db8::5]:8006/" in set(tile.all("href")) & set(page.all("href"))
     system = (await (await get(parts, f"/api/hosts/{host.id}/system")).get_json())["system"]
-    assert [one["vmid"] for one in system["guests"]] == [100, 103]
+    assert [guest["vmid"] for guest in system["guests"]] == [100, 103]
 
 
 @pytest.mark.parametrize(
@@ -72,8 +72,10 @@ async def test_a_cancellation_needs_attention_only_if_a_disk_was_touched(parts):
     await host_in(parts, State.INSTALLING, "pve2", 2)
     await host_in(parts, State.PXE_BOOTED, "pve3", 3)
     outcomes = [Outcome.CANCELLED, Outcome.CANCELLED, Outcome.FAILED]
-    for operation, outcome in zip(sorted(active(parts), key=lambda one: one.id), outcomes, strict=True):
-        await parts.app_state.change(lambda change, it=(operation, outcome): end(change, *it, Reason("why")))
+    for operation, outcome in zip(sorted(active(parts), key=lambda host: host.id), outcomes, strict=True):
+        await parts.app_state.change(
+            lambda change, arguments=(operation, outcome): end(change, *arguments, Reason("why"))
+        )
     assert Page(await html(parts, "/?show=registered")).tiles == ["pve1"]
     assert Page(await html(parts, "/?show=failed")).tiles == ["pve2", "pve3"]
     assert "mark-ready" not in Page(await html(parts, "/hosts/1")).all("id")

@@ -73,7 +73,9 @@ async def test_renders_the_end_of_a_long_log(parts: Parts) -> None:
     ids = [int(name[1:]) for name in page.all("id") if name.startswith("L")]
     assert len(ids) == operation_page.DRAWN
     assert ids == sorted(ids)
-    blocks = [one for tag, one in page.elements if tag == "ol" and one.get("class") == "block"]
+    blocks = [
+        attributes for tag, attributes in page.elements if tag == "ol" and attributes.get("class") == "block"
+    ]
     assert len(blocks) == operation_page.DRAWN / operation_page.BLOCK
     assert "data-full" not in blocks[-1]
     count, first = parts.store.read(lambda db: activity.count_and_first_id(db, OperationId(1)))
@@ -93,7 +95,11 @@ async def test_the_url_has_the_log_level(parts: Parts, query: str, shown: str) -
     await host_in(parts, State.INSTALLING)
     page = Page(await html(parts, f"/ops/1{query}"))
     assert page.by_id("log")["data-show"] == shown
-    [current] = [one["data-show"] for _, one in page.elements if "aria-current" in one and "data-show" in one]
+    [current] = [
+        attributes["data-show"]
+        for _, attributes in page.elements
+        if "aria-current" in attributes and "data-show" in attributes
+    ]
     assert current == shown
 
 

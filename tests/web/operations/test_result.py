@@ -18,7 +18,7 @@ from web.stored_cluster import open_cluster
 async def test_the_result_comes_first(parts, state, shown):
     await host_in(parts, state)
     ids = Page(await html(parts, "/ops/1")).all("id")
-    assert [one for one in ids if one in ("result", "failure", "steps", "log")] == [*shown, "steps", "log"]
+    assert [name for name in ids if name in ("result", "failure", "steps", "log")] == [*shown, "steps", "log"]
 
 
 async def test_no_kind_reports_a_plain_success_after_a_problem(parts):

@@ -43,11 +43,11 @@ def overview(parts):
 
 
 def chips(parts, node):
-    return {one.name: one.remark for one in overview(parts).guests[node].shown}
+    return {guest.name: guest.remark for guest in overview(parts).guests[node].shown}
 
 
 def changed(guest, nodes=3, **changes):
-    return [evolve(one, **changes) if one.name == guest else one for one in guests_of(nodes)]
+    return [evolve(other, **changes) if other.name == guest else other for other in guests_of(nodes)]
 
 
 async def test_a_cluster_with_one_gap(parts):
@@ -164,8 +164,8 @@ async def test_the_timeline_draws_only_what_provd_has_watched(parts):
     first, second, _ = overview(parts).timeline.lanes
     assert first.summary == "2 updates, 1 outage, watched for 22 days"
     assert second.summary == "2 updates, no outage seen, watched for 21 days"
-    assert [one.width for one in first.bars if one.x < 25] == pytest.approx([0.85] * 4, abs=0.06)
-    assert [one.href or one.text for one in first.marks] == ["/ops/1", "/ops/4", "offline for 6 h"]
+    assert [bar.width for bar in first.bars if bar.x < 25] == pytest.approx([0.85] * 4, abs=0.06)
+    assert [mark.href or mark.text for mark in first.marks] == ["/ops/1", "/ops/4", "offline for 6 h"]
 
 
 async def test_a_fault_of_provd_needs_attention(parts):
@@ -216,9 +216,10 @@ async def test_what_would_stop_a_replacement_needs_attention(parts):
 
 async def test_lasting_gaps_do_not_fold_a_new_fault_away(parts):
     causes = [
-        Cause(one, "daily", "nas") for one in (GapReason.NO_JOB, GapReason.EXCLUDED, GapReason.JOB_DISABLED)
+        Cause(reason, "daily", "nas")
+        for reason in (GapReason.NO_JOB, GapReason.EXCLUDED, GapReason.JOB_DISABLED)
     ]
-    lost = [made_up.guest(100 + n, "a", Origin.NOTHING, cause=one) for n, one in enumerate(causes)]
+    lost = [made_up.guest(100 + n, "a", Origin.NOTHING, cause=cause) for n, cause in enumerate(causes)]
     await parts.store.write(lambda db: forecast.replace_all(db, [made_up.node("pve1", *lost)]))
     parts.app_state.failed_tasks["the watch"] = now(), "no luck"
     assert "no luck" in (await html(parts, "/")).partition('id="more-concerns"')[0]
@@ -244,7 +245,8 @@ async def test_unfinished_work_is_not_green(parts, name):
 async def test_after_the_rescue_of_one_guest_the_button_does_not_skip_the_others(parts):
     await see(parts, changed("wiki", node="pve1"), dead=["pve3"])
     nodes = {
-        name: evolve(one, was_rescued=True) for name, one in parts.monitoring.node_watch.reports().items()
+        name: evolve(report, was_rescued=True)
+        for name, report in parts.monitoring.node_watch.reports().items()
     }
     [row] = overview_of(parts, nodes, list(of_nodes(nodes.values()))).attention
     assert row.label == "See what is left"
@@ -298,7 +300,7 @@ async def test_a_time_in_which_no_node_answered_is_no_outage(parts):
     await earlier.save_if_due(at)
     first, _, third = overview(parts).timeline.lanes
     assert first.summary == "2 updates, 1 time without contact, watched for 21 days"
-    assert {one.presence for one in first.bars} == {"online", "silent"}
+    assert {bar.presence for bar in first.bars} == {"online", "silent"}
     assert "1 outage" in third.summary
     text = Page(await html(parts, "/")).text
     assert text.count("provd: no contact with the cluster for 2 min") == text.count("its own network") == 1

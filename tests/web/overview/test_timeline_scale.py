@@ -26,4 +26,4 @@ async def test_the_scale_grows_with_what_provd_has_seen(tmp_path, unit, watched)
     [lane] = timeline.lanes
     assert timeline.unit == unit
     assert lane.summary == f"no outage seen, watched for {watched}"
-    assert [one.width for one in lane.bars] == pytest.approx([10], abs=0.2)
+    assert [bar.width for bar in lane.bars] == pytest.approx([10], abs=0.2)

@@ -65,7 +65,7 @@ def node(name, *guests, disk=(), machine=(), **effects):
     scenarios = tuple(
         Scenario(
             failure=failure,
-            guests=tuple(evolve(it, node=name) for it in (*guests, *own)),
+            guests=tuple(evolve(guest, node=name) for guest in (*guests, *own)),
             fits=True,
             **effects,
         )
@@ -125,7 +125,7 @@ def cluster(results):
     )
     nodes = [
         RunbookNode(
-            evolve(one, backup_places=(NAS, evolve(pbs, survives=()) if one.node == "pve2" else pbs)),
+            evolve(result, backup_places=(NAS, evolve(pbs, survives=()) if result.node == "pve2" else pbs)),
             SheetFacts(
                 address=StaticAddress(
                     cidr=ip_interface(f"192.168.20.{number}/24"), gateway=router, dns=router
@@ -136,10 +136,10 @@ def cluster(results):
                 disks=(system, data, data),
             ),
         )
-        for number, one in enumerate(results, start=11)
+        for number, result in enumerate(results, start=11)
     ]
     places = [
-        *((one.node, DestinationKind.NODE) for one in results[:3]),
+        *((result.node, DestinationKind.NODE) for result in results[:3]),
         ("/mnt/nas/provd", DestinationKind.DIRECTORY),
     ]
     gateway = GuestRole(role=InfrastructureRole.GATEWAY, vmid=100, name="router", address=str(router))
@@ -162,6 +162,6 @@ def cluster(results):
 
 
 async def store(parts, results, server_type="compute"):
-    for number, one in enumerate(results, start=1):
-        await register(parts, one.node, number, server_type)
+    for number, result in enumerate(results, start=1):
+        await register(parts, result.node, number, server_type)
     await parts.store.write(lambda db: forecast.replace_all(db, results))

@@ -22,7 +22,7 @@ from web.page_lab import EVIL, Page, get, host_in, html, report_of
 from web.recovery.made_up import AT, homelab
 from web.stored_cluster import open_cluster, see
 
-GUESTS = tuple(LastGuest(vmid=one.vmid, name=one.name) for one in homelab()[2].scenarios[0].guests)
+GUESTS = tuple(LastGuest(vmid=guest.vmid, name=guest.name) for guest in homelab()[2].scenarios[0].guests)
 
 
 async def show(parts, contact=Contact.OFFLINE, other=Contact.ONLINE, guests=GUESTS, **more):
@@ -62,7 +62,9 @@ async def test_the_guests_are_listed_without_asking_a_node(parts):
 async def test_after_the_rescue_comes_the_replacement_unless_quorum_is_missing(parts, quorate, main):
     page = await show(parts, guests=(evolve(GUESTS[0], moved_to="pve1", runs_there=True),), quorate=quorate)
     assert "110 (wiki) It runs on pve1." in page.text
-    assert [one for one in ("open-replace", "open-rescue") if page.by_id(one)["class"] == "primary"] == [main]
+    assert [
+        button for button in ("open-replace", "open-rescue") if page.by_id(button)["class"] == "primary"
+    ] == [main]
     assert page.all("data-step") == [main.removeprefix("open-")]
     assert ("no-quorum" in page.all("id")) is not quorate
 
@@ -132,7 +134,7 @@ def test_the_action_of_a_row_brings_its_servers_along():
 
 
 def test_no_row_has_an_action_if_no_consent_would_help():
-    assert {one.action for one in planned_rows(evolve(PLAN, needs_confirmation=False), ())} == {""}
+    assert {row.action for row in planned_rows(evolve(PLAN, needs_confirmation=False), ())} == {""}
 
 
 @pytest.mark.parametrize("was_off", [False, True])
@@ -141,7 +143,7 @@ def test_a_row_says_start_only_if_its_own_action_starts_the_guest(was_off):
     server, client = planned_rows(decide(found, RescueRequest()), ())
     for row in (server, client):
         alone = decide(found, RescueRequest(leave_out=tuple({100, 201} - row.targets.keys())))
-        [order] = [one for one in alone.orders().guests if one.vmid == row.vmid]
+        [order] = [guest for guest in alone.orders().guests if guest.vmid == row.vmid]
         assert row.action.startswith("Start on") == order.start
     assert ("Stays off" in server.note) == was_off
     assert "Stays off" not in client.note

@@ -38,9 +38,9 @@ async def test_results_that_counted_on_the_dead_node_are_stale_until_the_next_ch
     page = await recovery(parts)
     assert "none" not in page.all("data-risk")
     assert "for pve1, pve2: pve3 went offline after the last check" in page.text
-    again = [evolve(one, at=now()) for one in parts.store.read(forecast.everyone).values()]
+    again = [evolve(stored, at=now()) for stored in parts.store.read(forecast.everyone).values()]
     await parts.store.write(lambda db: forecast.replace_all(db, again))
-    assert [one.node for one in parts.recovery.forecasts.current() if one.problem] == ["pve3"]
+    assert [current.node for current in parts.recovery.forecasts.current() if current.problem] == ["pve3"]
 
 
 async def test_the_page_counts_like_the_navigation(parts):
@@ -59,10 +59,10 @@ async def test_a_result_from_before_a_new_system_asks_for_no_backup(parts, state
         )
         hosts.set_state(db, 3, state, now() - timedelta(minutes=20))
         at = now() - timedelta(minutes=minutes)
-        forecast.replace_all(db, [evolve(one, at=at) for one in forecast.everyone(db).values()])
+        forecast.replace_all(db, [evolve(record, at=at) for record in forecast.everyone(db).values()])
 
     await parts.store.write(write)
     await see(parts)
-    assert [not one.problem for one in parts.recovery.forecasts.current()] == [True, True, is_current]
+    assert [not current.problem for current in parts.recovery.forecasts.current()] == [True, True, is_current]
     assert ("See the fix" in await html(parts, "/")) is is_current
     assert ("Run now" in (await recovery(parts)).text) is is_current

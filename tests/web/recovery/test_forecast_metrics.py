@@ -12,12 +12,12 @@ from recovery.forecast.duty_lab import guest, volume
 def samples(name, **scenario):
     at = datetime(2026, 1, 1, tzinfo=UTC)
     forecast = NodeForecast(node="PVE1", at=at, scenarios=(Scenario(failure=Failure.MACHINE, **scenario),))
-    [family] = (one for one in forecast_metrics([forecast]) if one.name == f"provd_forecast_{name}")
-    return [(*one.labels.values(), one.value) for one in family.samples]
+    [family] = (metric for metric in forecast_metrics([forecast]) if metric.name == f"provd_forecast_{name}")
+    return [(*sample.labels.values(), sample.value) for sample in family.samples]
 
 
 def test_effects_with_one_name_are_one_series():
-    effects = tuple(Effect(name="alarm", severity=Severity.NOTE, message=one) for one in "ab")
+    effects = tuple(Effect(name="alarm", severity=Severity.NOTE, message=message) for message in "ab")
     for name in ("stops", "obstacles"):
         assert samples(name, **{name: effects}) == [("pve1", "machine", "alarm", "note", 1)]
 

@@ -29,15 +29,17 @@ async def show(parts, monkeypatch):
 
 
 def open_rows(page):
-    return [one["id"] for tag, one in page.elements if tag == "details" and "open" in one]
+    return [
+        attributes["id"] for tag, attributes in page.elements if tag == "details" and "open" in attributes
+    ]
 
 
 async def test_the_worst_node_comes_first_with_its_worst_guest(show):
     page = await show(homelab())
     assert "1 of 3 nodes is at risk" in page.text
     assert open_rows(page) == ["provd"]
-    assert next(one for one in page.all("id") if one.startswith("node-")) == "node-pve3"
-    assert [one for one in page.all("id") if one.startswith("guest-")][:2] == [
+    assert next(name for name in page.all("id") if name.startswith("node-")) == "node-pve3"
+    assert [name for name in page.all("id") if name.startswith("guest-")][:2] == [
         "guest-pve3-113",
         "guest-pve3-112",
     ]
@@ -66,9 +68,9 @@ async def test_each_gap_is_linked_and_has_its_commands(show):
     page = await show(homelab())
     ids = page.all("id")
     assert len(ids) == len(set(ids))
-    anchors = {one["id"] for _, one in page.elements if "data-gap" in one}
-    assert anchors == {one[1:] for one in page.all("href") if one.startswith("#gap-")}
-    lines = [it.line for one in gaps_of(homelab()) for it in one.commands]
+    anchors = {attributes["id"] for _, attributes in page.elements if "data-gap" in attributes}
+    assert anchors == {link[1:] for link in page.all("href") if link.startswith("#gap-")}
+    lines = [command.line for gap in gaps_of(homelab()) for command in gap.commands]
     assert [text for tag, text in page.texts if tag == "pre"] == lines
     assert len(set(page.all("data-copies")) & set(ids)) == len(lines) > 3
 
@@ -157,7 +159,7 @@ async def test_the_first_sentence_names_what_would_be_lost(show, results, answer
 
 async def test_many_safe_nodes_share_one_row(show):
     page = await show([*homelab(), *(node(f"pve{number}") for number in range(4, 31))])
-    rows = [one["id"] for _, one in page.elements if one.get("class") == "case"]
+    rows = [attributes["id"] for _, attributes in page.elements if attributes.get("class") == "case"]
     assert rows[:2] == ["node-pve3", "other-nodes"]
     assert rows[-1] == "provd"
     assert len(rows) == 32
@@ -166,7 +168,7 @@ async def test_many_safe_nodes_share_one_row(show):
 
 @pytest.mark.parametrize(("count", "who"), [(2, "both"), (3, "all 3")])
 def test_the_summary_counts_the_guests_that_come_back(count, who):
-    found = node("pve1", *(guest(100 + it, "web", Origin.SHARED) for it in range(count)))
+    found = node("pve1", *(guest(100 + number, "web", Origin.SHARED) for number in range(count)))
     assert summary(found.scenarios) == f"{who} guests come back"
 
 

@@ -20,7 +20,9 @@ from web.recovery.made_up import AT, NAS, PROVD, cluster, homelab, node
 def commands(facts):
     found = [line for step in recovery_sheet(facts)["steps"] for line in step["commands"]]
     for line in found:
-        assert [problem_of(one) for one in commands_in(Text("sheet.md", 1, line, is_code=True))] == [""]
+        assert [problem_of(command) for command in commands_in(Text("sheet.md", 1, line, is_code=True))] == [
+            ""
+        ]
     return found
 
 
@@ -38,7 +40,7 @@ def test_three_nodes_get_provd_back_from_a_node_that_survives_it():
 def test_a_node_whose_newer_data_only_provd_protects_stays_off_until_provd_is_back():
     def first_step(*stops):
         [first, *others] = homelab()
-        first = evolve(first, scenarios=tuple(evolve(one, stops=stops) for one in first.scenarios))
+        first = evolve(first, scenarios=tuple(evolve(scenario, stops=stops) for scenario in first.scenarios))
         return recovery_sheet(cluster([first, *others]))["steps"][0]["text"]
 
     assert first_step(PROVD).startswith("Check its power")
@@ -46,12 +48,12 @@ def test_a_node_whose_newer_data_only_provd_protects_stays_off_until_provd_is_ba
 
 
 def test_two_nodes_lower_the_votes():
-    found = commands(cluster([evolve(one, lowers_votes=True) for one in homelab()[:2]]))
-    assert [one.split()[2] for one in found if "--lower-expected-votes" in one] == ["rescue", "replace"]
+    found = commands(cluster([evolve(forecast, lowers_votes=True) for forecast in homelab()[:2]]))
+    assert [line.split()[2] for line in found if "--lower-expected-votes" in line] == ["rescue", "replace"]
 
 
 def test_a_node_without_a_result_has_its_address_and_changes_no_command():
-    facts = cluster([evolve(one, lowers_votes=True) for one in homelab()[:2]])
+    facts = cluster([evolve(forecast, lowers_votes=True) for forecast in homelab()[:2]])
     unseen = RunbookNode(NodeForecast(node="pve2", at=AT), SheetFacts(has_settings=False), "192.168.20.12")
     partial = evolve(facts, nodes=[facts.nodes[0], unseen])
     assert commands(partial) == commands(facts)
@@ -89,10 +91,10 @@ def test_it_warns_if_the_forecast_doubts_the_copies():
 
 def test_it_says_what_the_backups_depend_on_and_what_has_none():
     sheet = recovery_sheet(cluster(homelab()))
-    lines = {one["name"]: one["lines"] for one in sheet["lists"]}
+    lines = {entry["name"]: entry["lines"] for entry in sheet["lists"]}
     assert lines["servers"][0] == "guest 100 (router) on pve1: the gateway, the DNS server, 192.168.20.1"
     assert lines["backups"][1].endswith("needs 120 pbs; can die with pve2; encrypted, so keep its key")
-    assert [one["unsaved"] for one in sheet["nodes"]] == ["", "", "VM 112 (photos) (scsi1), VM 113 (test)"]
+    assert [node["unsaved"] for node in sheet["nodes"]] == ["", "", "VM 112 (photos) (scsi1), VM 113 (test)"]
 
 
 async def test_each_form_has_the_stored_facts_and_no_secret(cluster_node, capsys):
@@ -111,8 +113,8 @@ async def test_each_form_has_the_stored_facts_and_no_secret(cluster_node, capsys
     for form in (str(sheet), capsys.readouterr().out, Page(await html(parts, "/recovery/sheet")).text):
         text = " ".join(form.split())
         facts = ("10.0.20.3/24", "gateway 10.0.20.1", "DNS 10.0.20.53", "VLAN 20", "WDC WD40EFRX", "WX1")
-        for one in (*facts, "http://127.0.0.1:8080", "https://nas/dump", copy.name, "no current forecast"):
-            assert one in text
+        for fact in (*facts, "http://127.0.0.1:8080", "https://nas/dump", copy.name, "no current forecast"):
+            assert fact in text
         assert secret not in text
         assert HASH not in text
 

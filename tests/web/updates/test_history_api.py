@@ -107,7 +107,7 @@ async def test_lists_each_kind_of_run_page_by_page(parts):
         page = await view(parts, following)
         following = page["next"]
         runs = runs + page["runs"]
-    assert [one["summary"] for one in runs] == [
+    assert [run["summary"] for run in runs] == [
         "reboot of pve2, 5 min, done",
         "pve1, 6 min, failed: pve1: no answer",
         "unfinished: its window has closed",
@@ -136,7 +136,7 @@ async def rollout(parts, meanwhile, *, count=2, day=9):
         rollouts.end(db, at(day, 20))
 
     await parts.store.write(write)
-    return [one.summary for one in parts.store.read(update_history.history).runs[:2]]
+    return [run.summary for run in parts.store.read(update_history.history).runs[:2]]
 
 
 @pytest.mark.parametrize(
@@ -207,7 +207,9 @@ async def test_a_clock_that_was_ahead_changes_neither_the_runs_nor_their_order(p
 
 async def test_the_filter_matches_names_and_says_what_it_cannot_see(parts):
     [run] = (await view(parts, f"{HISTORY}?package=SSL"))["runs"]
-    assert [[one["name"] for one in it["packages"]] for it in run["attempts"]] == [["openssl"]] * 2
+    assert [[package["name"] for package in attempt["packages"]] for attempt in run["attempts"]] == [
+        ["openssl"]
+    ] * 2
     for text in ("3.5", "%25", "files"):
         found = await view(parts, f"{HISTORY}?package={text}")
         assert found["runs"] == []

@@ -224,7 +224,7 @@ async def test_a_long_history_has_pages_and_links_to_older_lists(parts, monkeypa
     page = await look(parts)
     assert page.text.count("pve-manager") == 1
     assert "/ops/2#changed-2" in page.all("href")
-    [older] = [one.partition("#")[0] for one in page.all("href") if "page=" in one]
+    [older] = [link.partition("#")[0] for link in page.all("href") if "page=" in link]
     assert "rollout-1" in set((await look(parts, older)).all("id")) - set(page.all("id"))
 
 

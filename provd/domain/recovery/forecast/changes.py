@@ -141,14 +141,14 @@ def announcement(news: Sequence[Flaw]) -> str:
 
 def _flaws(forecasts: Iterable[NodeForecast]) -> dict[str, Flaw]:
     """Return the flaws of all forecasts by key, the worst first. Each key keeps its worst flaw."""
-    each = (
+    flaws = (
         flaw
         for forecast in forecasts
         for scenario in forecast.scenarios
         for flaw in _of_scenario(forecast.node, scenario)
     )
     worst: dict[str, Flaw] = {}
-    for flaw in sorted(each, key=lambda flaw: flaw.severity.rank):
+    for flaw in sorted(flaws, key=lambda flaw: flaw.severity.rank):
         worst.setdefault(flaw.key, flaw)
     return worst
 

@@ -42,8 +42,8 @@ def step_for(cause: Cause, exposed: Sequence[Exposed]) -> Remedy:
     guests = sorted({item.guest.vmid: item.guest for item in exposed}.values(), key=lambda guest: guest.vmid)
     names = listed([guest.label for guest in guests], MOST_NAMED)
     nodes = sorted({item.node for item in exposed})
-    each = (f"{item.volume.key} of {item.guest.label} ({item.volume.name})" for item in exposed)
-    volumes = listed(list(dict.fromkeys(each)), MOST_NAMED)
+    given_volumes = (f"{item.volume.key} of {item.guest.label} ({item.volume.name})" for item in exposed)
+    volumes = listed(list(dict.fromkeys(given_volumes)), MOST_NAMED)
     subject = cause.subject
     lack = f"There is no recent and complete backup of {names}"
     job = f"/cluster/backup/{subject}"

@@ -25,8 +25,8 @@ def of_alarm(own: OwnFacts, downtime: Downtime) -> Iterator[Effect]:
     reasons = {name: _why_unreached(target, downtime) for name, target in own.targets.items()}
     if not stops and not all(reasons.values()):
         return
-    each = "; ".join(f"the target {name} {why}" for name, why in reasons.items())
-    cause = "provd stops with it" if stops else each or "no notification target gets provd's alarms"
+    details = "; ".join(f"the target {name} {why}" for name, why in reasons.items())
+    cause = "provd stops with it" if stops else details or "no notification target gets provd's alarms"
     silence = f"You may not hear that {node} has died: {cause}"
     if stops or _why_unreached(Destination(), downtime):
         if why := _why_no_heartbeat(own, downtime):

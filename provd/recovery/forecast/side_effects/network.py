@@ -82,12 +82,12 @@ def _lost_in_use(downtime: Downtime, role: InfrastructureRole, user: str) -> lis
 
     A second DNS server is a spare, so all must stop. A second router leads to other networks, so each counts.
     """
-    each = [
+    losses = [
         downtime.stopped(service)
         for service in downtime.infrastructure_guests.services
         if (service.role, service.node) == (role, user)
     ]
-    return sorted(set(each) - {""}) if role is InfrastructureRole.GATEWAY or all(each) else []
+    return sorted(set(losses) - {""}) if role is InfrastructureRole.GATEWAY or all(losses) else []
 
 
 def _lost_unused(downtime: Downtime, role: InfrastructureRole) -> set[int]:

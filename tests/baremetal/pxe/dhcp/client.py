@@ -103,8 +103,8 @@ def client_packets() -> list[Captured]:
     """Every packet that a client sent to a DHCP server or a boot server."""
     ports = (67, 4011)
     return [
-        each
+        packet
         for file in all_captures()
-        for each in captured(file)
-        if each.target[1] in ports and each.payload[0] == 1
+        for packet in captured(file)
+        if packet.target[1] in ports and packet.payload[0] == 1
     ]

@@ -94,7 +94,7 @@ def ask(namespace: Namespace, *, offers: int) -> Sequence[dict[str, Any]]:
         answer = inside(namespace, sys.executable, "-c", ASK, NIC, str(seconds))
         assert answer.returncode == 0, answer.stderr
         found: list[dict[str, Any]] = json.loads(answer.stdout)
-        if len({(each["source"], each["firmware"]) for each in found}) >= offers:
+        if len({(probe["source"], probe["firmware"]) for probe in found}) >= offers:
             return found
         seconds *= 2
     raise AssertionError(f"{offers} offers were expected, but not {found}")

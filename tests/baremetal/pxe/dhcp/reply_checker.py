@@ -33,7 +33,7 @@ class Packet:
 
     def option(self, code: int) -> bytes | None:
         """The option with that number. Asserts that it occurs only once."""
-        found = [value for each, value in self.options if each == code]
+        found = [value for option_code, value in self.options if option_code == code]
         assert len(found) <= 1, f"option {code} stands there {len(found)} times"
         return found[0] if found else None
 
@@ -68,7 +68,7 @@ def read(data: bytes) -> Packet:
         options.append((code, value))
         at += 2 + length
     assert not any(data[at + 1 :]), "something stands behind the end"
-    ciaddr, yiaddr, siaddr, giaddr = (str(IPv4Address(each)) for each in addresses)
+    ciaddr, yiaddr, siaddr, giaddr = (str(IPv4Address(address)) for address in addresses)
     return Packet(
         op=op, htype=htype, hlen=hlen, hops=hops, xid=xid, secs=secs, flags=flags, ciaddr=ciaddr,
         yiaddr=yiaddr, siaddr=siaddr, giaddr=giaddr, chaddr=chaddr, sname=sname, file=file,

@@ -42,7 +42,9 @@ def test_reads_real_packets_like_scapy(client: Captured) -> None:
     """For all captured packets of real firmware."""
     ours = parse(client.payload)
     theirs = BOOTP(client.payload)
-    options: dict[object, object] = dict(each[:2] for each in theirs[DHCP].options if isinstance(each, tuple))
+    options: dict[object, object] = dict(
+        option[:2] for option in theirs[DHCP].options if isinstance(option, tuple)
+    )
     assert ours.xid == theirs.xid
     assert ours.secs == theirs.secs
     assert ours.flags == int(theirs.flags)
@@ -52,7 +54,8 @@ def test_reads_real_packets_like_scapy(client: Captured) -> None:
     assert ours.mac == Mac(theirs.chaddr[:6].hex(":"))
     assert ours.message_type == options["message-type"]
     assert (
-        b"".join(each.to_bytes(2, "big") for each in ours.architectures) == options["pxe_client_architecture"]
+        b"".join(architecture.to_bytes(2, "big") for architecture in ours.architectures)
+        == options["pxe_client_architecture"]
     )
     assert ours.vendor_class == options["vendor_class_id"]
     assert ours.user_classes == ((options["user_class"],) if "user_class" in options else ())
@@ -184,7 +187,7 @@ def test_a_malformed_option_does_not_affect_others() -> None:
     assert request.max_size == 576
     assert request.message_type == 1
     assert request.vendor_class == b"PXEClient"
-    known = [each[0] for each in BOOTP(data)[DHCP].options if isinstance(each, tuple)]
+    known = [option[0] for option in BOOTP(data)[DHCP].options if isinstance(option, tuple)]
     assert "vendor_class_id" not in known, "scapy has learnt it: the walk of our own may go"
 
 
@@ -253,7 +256,7 @@ tlvs = st.lists(
     st.tuples(
         st.sampled_from([12, 43, 50, 54, 55, 60, 61, 66, 77, 93, 94, 97, 175, 200]), st.binary(max_size=40)
     ),
-    unique_by=lambda each: each[0],
+    unique_by=lambda option: option[0],
     max_size=10,
 )
 

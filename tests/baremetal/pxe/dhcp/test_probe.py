@@ -168,7 +168,7 @@ def test_lists_all_servers_with_their_offers(lan: Lan) -> None:
     lan.dnsmasq(rogue, "dhcp-range=10.77.0.0,proxy", "pxe-service=X86-64_EFI,rogue,rogue.efi")
     lan.dnsmasq(here, "dhcp-range=10.77.0.0,proxy", "pxe-service=x86PC,own,undionly")
     seen = ask(here, offers=7)
-    by_source = {each["source"]: each for each in seen}
+    by_source = {probe["source"]: probe for probe in seen}
     assert set(by_source) == {ROUTER, ROGUE, PROVD}
     assert not by_source[ROUTER]["proxy"]
     assert by_source[ROUTER]["address"].startswith("10.77.0.1")
@@ -177,7 +177,7 @@ def test_lists_all_servers_with_their_offers(lan: Lan) -> None:
     for namespace, address in ((router, ROUTER), (rogue, ROGUE), (here, PROVD)):
         shown = inside(namespace, "cat", "/sys/class/net/up0/address").stdout.strip()
         assert by_source[address]["mac"] == shown
-    asked = {each["firmware"] for each in seen if each["source"] == ROUTER}
+    asked = {probe["firmware"] for probe in seen if probe["source"] == ROUTER}
     assert asked == {"BIOS", "UEFI x64", "UEFI x64 by HTTP"}
 
 
@@ -189,5 +189,5 @@ def test_the_probe_gets_no_lease(lan: Lan) -> None:
     lan.dnsmasq(router, DHCP)
     first = ask(here, offers=3)
     second = ask(here, offers=3)
-    assert {each["address"] for each in first} == {each["address"] for each in second}
+    assert {server["address"] for server in first} == {server["address"] for server in second}
     assert [file.read_text() for file in lan.folder.glob("leases*")] in ([], [""])

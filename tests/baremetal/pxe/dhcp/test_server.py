@@ -179,7 +179,9 @@ async def test_the_boot_server_replies_to_the_source_port(world: World) -> None:
             data, sender = await firmware.recvfrom(2048)
     assert sender == (str(HOME), world.ports.boot_server)
     assert check_reply(data, question, server=str(HOME)).ciaddr == "127.0.0.8"
-    assert [(each.hop, each.address) for each in world.desk.contacts] == [(Hop.BOOT_SERVER, "127.0.0.8")]
+    assert [(contact.hop, contact.address) for contact in world.desk.contacts] == [
+        (Hop.BOOT_SERVER, "127.0.0.8")
+    ]
 
 
 async def test_reports_but_does_not_answer_unregistered_machines(world: World) -> None:

@@ -14,7 +14,7 @@ def test_the_blocks_contain_the_whole_file(content: bytes, size: int) -> None:
     blocks = blocks_of(content, size)
     data = [exchange(blocks, number)[0][4:] for number in range(1, blocks.last + 1)]
     assert b"".join(data) == content
-    assert {len(each) for each in data[:-1]} <= {size}
+    assert {len(block) for block in data[:-1]} <= {size}
     assert len(data[-1]) < size
 
 

@@ -638,7 +638,7 @@ async def test_ten_thousand_malformed_datagrams(log_lines: LogCounter) -> None:
             gc.collect()
             ours = [tracemalloc.Filter(True, f"*/{name}/*") for name in ("provd", "tftpy", "trio")]
             statistics = tracemalloc.take_snapshot().filter_traces(ours).statistics("filename")
-            return sum(each.size for each in statistics)
+            return sum(statistic.size for statistic in statistics)
 
         await flood(client, 500)
         tasks = trio.lowlevel.current_statistics().tasks_living

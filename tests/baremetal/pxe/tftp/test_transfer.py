@@ -84,17 +84,17 @@ def wire(content: bytes | int, terms: Terms | None = None) -> Iterator[Connectio
 )
 def test_last_block(size: int, lengths: list[int]) -> None:
     """A short block ends the file. If the size is a multiple of the block size, it is empty (RFC 1350 §6)."""
-    with wire(size) as each:
+    with wire(size) as link:
         seen = []
-        while each.transfer.outcome is None:
-            (packet,) = each.sent_packets()
+        while link.transfer.outcome is None:
+            (packet,) = link.sent_packets()
             seen.append(len(packet.data))
             assert packet.block == len(seen)
-            each.say(ack(packet.block))
+            link.say(ack(packet.block))
         assert seen == lengths
-        assert each.transfer.outcome is TransferOutcome.DONE
-        assert each.transfer.sent == size
-        assert each.sent_packets() == []
+        assert link.transfer.outcome is TransferOutcome.DONE
+        assert link.transfer.sent == size
+        assert link.sent_packets() == []
 
 
 @settings(max_examples=60)
@@ -107,324 +107,324 @@ def test_last_block(size: int, lengths: list[int]) -> None:
 def test_all_bytes_arrive(content: bytes, blksize: int, window: int, oack: bool) -> None:
     """For any options. No block is sent twice."""
     terms = Terms(blksize=blksize, windowsize=window, answer=OPTIONS if oack else ())
-    with wire(content, terms) as each:
-        assert each.read() == content
-        assert each.transfer.outcome is TransferOutcome.DONE
-        assert each.transfer.retransmissions == 0
+    with wire(content, terms) as link:
+        assert link.read() == content
+        assert link.transfer.outcome is TransferOutcome.DONE
+        assert link.transfer.retransmissions == 0
 
 
 def test_ignores_duplicate_acks() -> None:
     """One DATA packet per block (RFC 1123 §4.2.3.1)."""
-    with wire(20 * 512) as each:
-        sent = each.blocks()
-        while each.transfer.outcome is None:
+    with wire(20 * 512) as link:
+        sent = link.blocks()
+        while link.transfer.outcome is None:
             newest = sent[-1]
-            each.say(ack(newest))
-            each.say(ack(newest))
-            each.say(ack(newest - 1))
-            sent += each.blocks()
+            link.say(ack(newest))
+            link.say(ack(newest))
+            link.say(ack(newest - 1))
+            sent += link.blocks()
         assert sent == list(range(1, 22))
 
 
 def test_accepts_padded_acks() -> None:
     """Short Ethernet frames can have trailing bytes."""
-    with wire(5000, Terms(windowsize=2)) as each:
-        each.blocks()
-        each.say(ack(2) + bytes(14))
-        assert each.blocks() == [3, 4]
-        each.say(ack(3) + bytes(14))
-        assert each.blocks() == [4, 5]
+    with wire(5000, Terms(windowsize=2)) as link:
+        link.blocks()
+        link.say(ack(2) + bytes(14))
+        assert link.blocks() == [3, 4]
+        link.say(ack(3) + bytes(14))
+        assert link.blocks() == [4, 5]
 
 
 def test_ignores_duplicate_acks_of_windows() -> None:
     """They do not count as reports of a lost block."""
-    with wire(39 * 512, Terms(windowsize=4)) as each:
-        sent = each.blocks()
-        while each.transfer.outcome is None:
+    with wire(39 * 512, Terms(windowsize=4)) as link:
+        sent = link.blocks()
+        while link.transfer.outcome is None:
             newest = sent[-1]
-            each.say(ack(newest))
-            each.say(ack(newest), after=0.0001)
-            sent += each.blocks()
+            link.say(ack(newest))
+            link.say(ack(newest), after=0.0001)
+            sent += link.blocks()
         assert sent == list(range(1, 41))
 
 
 def test_timeouts_double() -> None:
     """Repeats after 1, 2, 4, 8 and 8 seconds, then gives up after 8 more seconds."""
-    with wire(5000, Terms(answer=OPTIONS)) as each:
-        (first,) = each.sent_packets()
+    with wire(5000, Terms(answer=OPTIONS)) as link:
+        (first,) = link.sent_packets()
         waits = []
-        while each.transfer.outcome is None:
-            waits.append(each.wait())
-            assert each.sent_packets() == ([first] if each.transfer.outcome is None else [])
+        while link.transfer.outcome is None:
+            waits.append(link.wait())
+            assert link.sent_packets() == ([first] if link.transfer.outcome is None else [])
         assert waits == [1, 2, 4, 8, 8, 8]
-        assert each.transfer.outcome is TransferOutcome.GAVE_UP
-        assert each.transfer.retransmissions == 5
+        assert link.transfer.outcome is TransferOutcome.GAVE_UP
+        assert link.transfer.retransmissions == 5
 
 
 def test_uses_the_requested_timeout() -> None:
     """For the first repetition, however long it is (RFC 2349)."""
-    with wire(5000, Terms(timeout=20, answer=(("timeout", "20"),))) as each:
-        assert [each.wait() for _ in range(3)] == [20, 20, 20]
-    with wire(5000, Terms(timeout=3, answer=(("timeout", "3"),))) as each:
-        assert [each.wait() for _ in range(3)] == [3, 6, 8]
+    with wire(5000, Terms(timeout=20, answer=(("timeout", "20"),))) as link:
+        assert [link.wait() for _ in range(3)] == [20, 20, 20]
+    with wire(5000, Terms(timeout=3, answer=(("timeout", "3"),))) as link:
+        assert [link.wait() for _ in range(3)] == [3, 6, 8]
 
 
 def test_timeouts_follow_the_round_trip_time() -> None:
     """0.2 seconds in the same LAN, several round trips otherwise."""
-    with wire(50_000) as each:
+    with wire(50_000) as link:
         for block in range(1, 20):
-            each.say(ack(block), after=0.001)
-        assert each.wait() == pytest.approx(0.2)
-        assert each.wait() == pytest.approx(0.4)
-    with wire(50_000) as each:
+            link.say(ack(block), after=0.001)
+        assert link.wait() == pytest.approx(0.2)
+        assert link.wait() == pytest.approx(0.4)
+    with wire(50_000) as link:
         for block in range(1, 40):
-            each.say(ack(block), after=0.5)
-        assert 0.5 < each.wait() < 1.0
+            link.say(ack(block), after=0.5)
+        assert 0.5 < link.wait() < 1.0
 
 
 def test_ignores_round_trips_of_repeated_packets() -> None:
     """Their ACKs are ambiguous (Karn's algorithm)."""
-    with wire(50_000) as each:
+    with wire(50_000) as link:
         for block in range(1, 10):
-            each.say(ack(block), after=0.001)
-        each.wait()
-        each.wait()
-        each.say(ack(10), after=0.001)
-        assert each.transfer.due - each.now == pytest.approx(0.8)
-        each.say(ack(11), after=0.001)
-        assert each.transfer.due - each.now == pytest.approx(0.2)
+            link.say(ack(block), after=0.001)
+        link.wait()
+        link.wait()
+        link.say(ack(10), after=0.001)
+        assert link.transfer.due - link.now == pytest.approx(0.8)
+        link.say(ack(11), after=0.001)
+        assert link.transfer.due - link.now == pytest.approx(0.2)
 
 
 def test_every_ack_resets_the_retries() -> None:
     """Six tries apply to each window, not to the file."""
-    with wire(512 * 20) as each:
-        each.say(ack(1))
+    with wire(512 * 20) as link:
+        link.say(ack(1))
         for block in range(2, 20):
             for _ in range(5):
-                each.wait()
-            each.say(ack(block))
-            assert each.transfer.outcome is None
+                link.wait()
+            link.say(ack(block))
+            assert link.transfer.outcome is None
 
 
 def test_lost_data() -> None:
     """The lost block is sent again, unchanged."""
-    with wire(2000) as each:
-        each.say(ack(1))
-        _, lost = each.sent_packets()
-        each.wait()
-        assert each.sent_packets() == [lost]
-        each.say(ack(2))
-        assert each.blocks() == [3]
+    with wire(2000) as link:
+        link.say(ack(1))
+        _, lost = link.sent_packets()
+        link.wait()
+        assert link.sent_packets() == [lost]
+        link.say(ack(2))
+        assert link.blocks() == [3]
 
 
 def test_the_first_block_is_not_repeated_without_a_reply() -> None:
     """Unless the client repeats its request. Its address may be forged, and the block is a large reply."""
-    with wire(2000) as each:
-        each.transfer.repeat_first(each.now)
-        assert each.blocks() == [1], "the network duplicated the request"
-        each.transfer.repeat_first(each.now + 1)
-        assert each.blocks() == [1]
-        while each.transfer.outcome is None:
-            each.wait()
-        assert each.blocks() == []
+    with wire(2000) as link:
+        link.transfer.repeat_first(link.now)
+        assert link.blocks() == [1], "the network duplicated the request"
+        link.transfer.repeat_first(link.now + 1)
+        assert link.blocks() == [1]
+        while link.transfer.outcome is None:
+            link.wait()
+        assert link.blocks() == []
 
 
 def test_lost_last_ack() -> None:
     """The last block is repeated. Without a reply the transfer still counts as complete."""
-    with wire(600) as each:
-        each.say(ack(1))
-        while each.transfer.outcome is None:
-            each.wait()
-        assert each.blocks() == [1] + [2] * 6
-        assert each.transfer.outcome is TransferOutcome.GAVE_UP
-        assert each.transfer.sent == 600
+    with wire(600) as link:
+        link.say(ack(1))
+        while link.transfer.outcome is None:
+            link.wait()
+        assert link.blocks() == [1] + [2] * 6
+        assert link.transfer.outcome is TransferOutcome.GAVE_UP
+        assert link.transfer.sent == 600
 
 
 def test_waits_for_the_ack_of_the_oack() -> None:
     """The OACK is repeated until the client acknowledges block 0."""
-    with wire(2000, Terms(answer=OPTIONS)) as each:
-        (first,) = each.sent_packets()
+    with wire(2000, Terms(answer=OPTIONS)) as link:
+        (first,) = link.sent_packets()
         assert first.opcode == OACK
-        each.say(ack(1))
-        each.say(ack(7))
-        assert each.sent_packets() == []
-        each.wait()
-        assert each.sent_packets() == [first]
-        each.say(ack(0))
-        assert each.blocks() == [1]
-        each.say(ack(0))
-        assert each.blocks() == []
+        link.say(ack(1))
+        link.say(ack(7))
+        assert link.sent_packets() == []
+        link.wait()
+        assert link.sent_packets() == [first]
+        link.say(ack(0))
+        assert link.blocks() == [1]
+        link.say(ack(0))
+        assert link.blocks() == []
 
 
 @pytest.mark.parametrize("code", [0, 8])
 def test_a_size_probe(code: int) -> None:
     """Firmware sends an ERROR after the OACK to learn only the size."""
-    with wire(2000, Terms(answer=OPTIONS)) as each:
-        each.sent_packets()
-        each.say(error(code, "Aborted"))
-        assert each.transfer.outcome is TransferOutcome.PROBE
-        assert each.sent_packets() == []
+    with wire(2000, Terms(answer=OPTIONS)) as link:
+        link.sent_packets()
+        link.say(error(code, "Aborted"))
+        assert link.transfer.outcome is TransferOutcome.PROBE
+        assert link.sent_packets() == []
 
 
 def test_an_error_ends_the_transfer() -> None:
     """Without a reply. Its message is sanitized for the log."""
-    with wire(2000, Terms(answer=OPTIONS)) as each:
-        each.say(ack(0))
-        each.sent_packets()
-        each.say(error(3, "disk\nfull\x1b[2J"))
-        assert each.transfer.outcome is TransferOutcome.ABORTED
-        assert "disk" in each.transfer.reason
-        assert each.transfer.reason.isprintable()
-        each.say(ack(1))
-        assert each.sent_packets() == []
+    with wire(2000, Terms(answer=OPTIONS)) as link:
+        link.say(ack(0))
+        link.sent_packets()
+        link.say(error(3, "disk\nfull\x1b[2J"))
+        assert link.transfer.outcome is TransferOutcome.ABORTED
+        assert "disk" in link.transfer.reason
+        assert link.transfer.reason.isprintable()
+        link.say(ack(1))
+        assert link.sent_packets() == []
 
 
 def test_sends_nothing_after_the_end() -> None:
     """A late ACK is ignored."""
-    with wire(50_000, Terms(windowsize=4)) as each:
-        each.sent_packets()
-        each.transfer.end(TransferOutcome.ABORTED, "the client began anew")
-        each.say(ack(4))
-        each.say(ack(2))
-        each.say(b"")
-        each.wait()
-        assert each.sent_packets() == []
+    with wire(50_000, Terms(windowsize=4)) as link:
+        link.sent_packets()
+        link.transfer.end(TransferOutcome.ABORTED, "the client began anew")
+        link.say(ack(4))
+        link.say(ack(2))
+        link.say(b"")
+        link.wait()
+        assert link.sent_packets() == []
 
 
 def test_window() -> None:
     """All blocks of a window are sent at once, then nothing until the ACK."""
-    with wire(512 * 9 + 1, Terms(windowsize=4)) as each:
-        assert each.blocks() == [1, 2, 3, 4]
-        each.say(ack(4))
-        assert each.blocks() == [5, 6, 7, 8]
-        each.say(ack(8))
-        assert each.blocks() == [9, 10]
-        each.say(ack(10))
-        assert each.transfer.outcome is TransferOutcome.DONE
+    with wire(512 * 9 + 1, Terms(windowsize=4)) as link:
+        assert link.blocks() == [1, 2, 3, 4]
+        link.say(ack(4))
+        assert link.blocks() == [5, 6, 7, 8]
+        link.say(ack(8))
+        assert link.blocks() == [9, 10]
+        link.say(ack(10))
+        assert link.transfer.outcome is TransferOutcome.DONE
 
 
 def test_ack_inside_the_window() -> None:
     """Continues after the acknowledged block (RFC 7440 §4)."""
-    with wire(512 * 20, Terms(windowsize=4)) as each:
-        each.blocks()
-        each.say(ack(2))
-        assert each.blocks() == [3, 4, 5, 6]
-        assert each.transfer.retransmissions == 2
-        each.say(ack(2), after=0.0)
-        assert each.blocks() == []
+    with wire(512 * 20, Terms(windowsize=4)) as link:
+        link.blocks()
+        link.say(ack(2))
+        assert link.blocks() == [3, 4, 5, 6]
+        assert link.transfer.retransmissions == 2
+        link.say(ack(2), after=0.0)
+        assert link.blocks() == []
 
 
 def test_timeout_of_a_window() -> None:
     """All unacknowledged blocks are sent again."""
-    with wire(512 * 20, Terms(windowsize=4)) as each:
-        each.blocks()
-        each.say(ack(4))
-        each.blocks()
-        each.wait()
-        assert each.blocks() == [5, 6, 7, 8]
-        assert each.transfer.retransmissions == 4
+    with wire(512 * 20, Terms(windowsize=4)) as link:
+        link.blocks()
+        link.say(ack(4))
+        link.blocks()
+        link.wait()
+        assert link.blocks() == [5, 6, 7, 8]
+        assert link.transfer.retransmissions == 4
 
 
 def test_resends_a_window_on_request() -> None:
     """If its first block was lost and the client repeats its last ACK: once, before any timeout."""
-    with wire(512 * 20, Terms(windowsize=4)) as each:
-        each.blocks()
-        each.say(ack(4))
-        each.blocks()
-        each.say(ack(4))
-        assert each.blocks() == [5, 6, 7, 8]
-        each.say(ack(4))
-        each.say(ack(4))
-        assert each.blocks() == []
-        each.say(ack(8))
-        assert each.blocks() == [9, 10, 11, 12]
+    with wire(512 * 20, Terms(windowsize=4)) as link:
+        link.blocks()
+        link.say(ack(4))
+        link.blocks()
+        link.say(ack(4))
+        assert link.blocks() == [5, 6, 7, 8]
+        link.say(ack(4))
+        link.say(ack(4))
+        assert link.blocks() == []
+        link.say(ack(8))
+        assert link.blocks() == [9, 10, 11, 12]
 
 
 @pytest.mark.parametrize("window", [1, 7])
 def test_block_numbers_wrap_around(window: int) -> None:
     """Block 0 follows block 65535, also within a window."""
-    with wire(bytes(8 * 65_540), Terms(blksize=8, windowsize=window)) as each:
+    with wire(bytes(8 * 65_540), Terms(blksize=8, windowsize=window)) as link:
         count = 0
-        while each.transfer.outcome is None:
-            packets = each.sent_packets()
+        while link.transfer.outcome is None:
+            packets = link.sent_packets()
             assert packets
             for packet in packets:
                 count += 1
                 assert packet.block == count & 0xFFFF
-            each.say(ack(count))
+            link.say(ack(count))
         assert count == 65_541
-        assert each.transfer.retransmissions == 0
+        assert link.transfer.retransmissions == 0
 
 
 def test_segmentation_offload() -> None:
     """The client receives the same datagrams as with single writes."""
     seen = []
     for cut in (True, False):
-        with wire(512 * 30 + 7, Terms(windowsize=16)) as each:
-            each.sent_packets()
+        with wire(512 * 30 + 7, Terms(windowsize=16)) as link:
+            link.sent_packets()
             if not cut:
-                each.sock.setsockopt(socket.SOL_SOCKET, SO_NO_CHECK, 1)
-            each.say(ack(14))
-            seen.append(each.sent_packets())
-            each.say(ack(30))
-            seen[-1] += each.sent_packets()
+                link.sock.setsockopt(socket.SOL_SOCKET, SO_NO_CHECK, 1)
+            link.say(ack(14))
+            seen.append(link.sent_packets())
+            link.say(ack(30))
+            seen[-1] += link.sent_packets()
     assert seen[0] == seen[1]
     assert [packet.block for packet in seen[0]] == [*range(15, 31), 31]
 
 
 def test_works_without_segmentation_offload() -> None:
     """If the network card does not support it, blocks are sent one by one."""
-    with wire(512 * 30, Terms(windowsize=8)) as each:
-        each.blocks()
+    with wire(512 * 30, Terms(windowsize=8)) as link:
+        link.blocks()
         # The kernel refuses to cut what has no checksum, with the error for a block above the MTU.
-        each.sock.setsockopt(socket.SOL_SOCKET, SO_NO_CHECK, 1)
-        each.say(ack(8))
-        assert each.blocks() == list(range(9, 17))
-        each.say(ack(16))
-        assert each.blocks() == list(range(17, 25))
-        assert each.transfer.outcome is None
+        link.sock.setsockopt(socket.SOL_SOCKET, SO_NO_CHECK, 1)
+        link.say(ack(8))
+        assert link.blocks() == list(range(9, 17))
+        link.say(ack(16))
+        assert link.blocks() == list(range(17, 25))
+        assert link.transfer.outcome is None
 
 
 @pytest.mark.parametrize("blksize", [33_000, 65_464])
 def test_sends_large_blocks_one_by_one(blksize: int) -> None:
     """If two of them do not fit into one write."""
-    with wire(blksize * 3, Terms(blksize=blksize, windowsize=2)) as each:
-        assert each.blocks() == [1, 2]
+    with wire(blksize * 3, Terms(blksize=blksize, windowsize=2)) as link:
+        assert link.blocks() == [1, 2]
 
 
 def test_closed_port() -> None:
     """A client whose port is closed gets no further packets."""
-    with wire(5000) as each:
-        each.say(ack(1))
-        each.client.close()
-        each.wait()
-        each.transfer.receive(each.now)
-        assert each.transfer.outcome is TransferOutcome.ABORTED
+    with wire(5000) as link:
+        link.say(ack(1))
+        link.client.close()
+        link.wait()
+        link.transfer.receive(link.now)
+        assert link.transfer.outcome is TransferOutcome.ABORTED
 
 
 def test_a_client_can_close_its_port_after_the_last_ack() -> None:
     """The transfer is complete, even if the kernel reports the closed port first."""
-    with wire(100) as each:
-        each.client.send(ack(1))
-        each.client.close()
-        each.wait()
-        each.transfer.receive(each.now)
-        assert each.transfer.outcome is TransferOutcome.DONE
+    with wire(100) as link:
+        link.client.send(ack(1))
+        link.client.close()
+        link.wait()
+        link.transfer.receive(link.now)
+        assert link.transfer.outcome is TransferOutcome.DONE
 
 
 @settings(max_examples=100)
 @given(st.lists(st.binary(max_size=40) | st.integers(0, 65_535).map(ack), max_size=10), st.integers(1, 8))
 def test_random_packets_of_the_client(answers: list[bytes], window: int) -> None:
     """They raise no error, and the client gets only blocks of its file."""
-    with wire(512 * 12, Terms(windowsize=window)) as each:
-        seen = each.blocks()
+    with wire(512 * 12, Terms(windowsize=window)) as link:
+        seen = link.blocks()
         for data in answers:
-            each.say(data)
-            seen += each.blocks()
+            link.say(data)
+            seen += link.blocks()
         assert set(seen) <= set(range(1, 14))
         refused = any(data[:2] == bytes((0, ERROR)) and len(data) >= 4 for data in answers)
         finished = any(data[:2] == bytes((0, ACK)) and len(data) >= 4 for data in answers)
-        assert each.transfer.outcome in {
+        assert link.transfer.outcome in {
             None,
             *((TransferOutcome.ABORTED,) if refused else ()),
             *((TransferOutcome.DONE,) if finished else ()),

@@ -22,7 +22,7 @@ def opened(today, saved=None, volume=ARCHIVE):
     kind = "lxc" if "rootfs" in today else "qemu"
     guest = StoredGuest(vmid=101, kind=kind, node="pve3", config=now, checksum="1 2")
     listed = ListedBackup(volume=volume, kind=kind, vmid=101, at=datetime.fromtimestamp(0, UTC), defect="")
-    held = frozenset(one.key for one in then.volumes() if not one.is_cdrom)
+    held = frozenset(volume.key for volume in then.volumes() if not volume.is_cdrom)
     return guest, backup_of(guest, listed, BackupContent(then, held))
 
 
@@ -48,7 +48,7 @@ def opened(today, saved=None, volume=ARCHIVE):
     ],
 )
 def test_a_volume_is_known_again_in_another_slot(saved, today, slots):
-    assert [one.slot for one in opened(today, saved)[1].volumes] == slots
+    assert [volume.slot for volume in opened(today, saved)[1].volumes] == slots
 
 
 @pytest.mark.parametrize(

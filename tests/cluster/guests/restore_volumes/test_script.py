@@ -57,7 +57,7 @@ async def restore_root(node, guest=None, run=None, **more):
 
 
 def volumes(node):
-    return {one.name for one in (node.root / "volumes").iterdir()}
+    return {path.name for path in (node.root / "volumes").iterdir()}
 
 
 def assert_unchanged(node):
@@ -159,7 +159,7 @@ async def test_a_volume_of_unknown_origin_stays_and_does_not_pass_for_the_lost_o
 async def test_a_guest_that_its_owner_has_restored_meanwhile_is_left_alone(node):
     await interrupt(node)
     node.put(CONFIG, f"rootfs: {ROOT}\n")
-    assert [one.is_set_aside for one in await read_guests(node.run, "pve3")] == [False]
+    assert [guest.is_set_aside for guest in await read_guests(node.run, "pve3")] == [False]
     await settle(node.run, 101)
     assert ROOT in volumes(node)
     assert node.read(CONFIG) == f"rootfs: {ROOT}\n"
