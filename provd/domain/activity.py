@@ -2,8 +2,10 @@
 
 from datetime import datetime
 from enum import StrEnum
+from typing import Annotated
 
 from attrs import frozen
+from cattrs import override
 
 from provd.domain.hosts import HostId, OperationId
 from provd.domain.lifecycle import State
@@ -557,8 +559,7 @@ class Activity:
     operation_id: OperationId | None = None
     before: State | None = None
     after: State | None = None
-    alert_id: str = ""
-    """The ID of the alert that the entry is about."""
+    alert_id: Annotated[str, override(rename="concern")] = ""
 
 
 @frozen(kw_only=True)

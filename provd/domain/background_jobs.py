@@ -5,8 +5,10 @@ Only the last success decides what is overdue, so it does not matter whether a j
 
 from datetime import datetime, timedelta
 from enum import StrEnum
+from typing import Annotated
 
 from attrs import evolve, field, frozen
+from cattrs import override
 
 from provd.domain.activity import Event
 
@@ -58,7 +60,7 @@ class BackgroundJob:
 class Record:
     """The attempts of a background job for one subject."""
 
-    due_since: datetime
+    due_since: Annotated[datetime, override(rename="owed_since")]
     tried_at: datetime | None = None
     succeeded_at: datetime | None = None
     failures: int = 0
