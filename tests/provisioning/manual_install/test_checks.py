@@ -72,8 +72,8 @@ def test_only_the_unfinished_return_of_a_last_node_may_have_a_cluster():
     last = with_facts(GOOD, revives=True)
     resumed = evolve(used, system=evolve(used.system, is_resumed=True))
     assert verdict(checks.check_unused(last, resumed)) == "ok"
-    for facts, system in ((last, used), (GOOD, resumed), (GOOD, evolve(target(), known_as="pve1"))):
-        assert verdict(checks.check_unused(facts, system)) == "final"
+    for facts, installed in ((last, used), (GOOD, resumed), (GOOD, evolve(target(), known_as="pve1"))):
+        assert verdict(checks.check_unused(facts, installed)) == "final"
 
 
 @pytest.mark.parametrize(

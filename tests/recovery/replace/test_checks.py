@@ -140,7 +140,7 @@ def test_checks(check, facts, expected):
 )
 def test_the_place_of_a_storage(storage, new_disks, place):
     assert (
-        saved_place(DeadNode(OLD, new_disks), "it", facts=StorageDefinition(storage="it", **storage)) is place
+        saved_place(DeadNode(OLD, new_disks), "it", it=StorageDefinition(storage="it", **storage)) is place
     )
 
 
