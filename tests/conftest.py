@@ -4,7 +4,7 @@ import gc
 import os
 import sqlite3
 import sys
-from collections.abc import Iterator, Sequence
+from collections.abc import AsyncIterator, Iterator, Sequence
 from contextlib import closing
 from pathlib import Path
 
@@ -15,8 +15,12 @@ import core
 import known_warnings
 import tiers
 from provd.baremetal.images import mirror
+from provd.config.provisioning import load_config
+from provd.parts import Parts
 from provd.store import database
 from provd.store.database import Db, Store, open_store
+from provd.wiring import open_parts
+from web.page_lab import config_in
 
 pytest_plugins = ["simulator.plugin"]
 
@@ -66,6 +70,14 @@ def store(tmp_path: Path) -> Iterator[Store]:
 def db(store: Store) -> Db:
     """For functions that usually get one in a transaction."""
     return store.read(lambda db: db)
+
+
+@pytest.fixture
+async def parts(tmp_path: Path) -> AsyncIterator[Parts]:
+    """Every part of provd, with auth off and without listeners."""
+    config = load_config(config_in(tmp_path), {"STATE_DIRECTORY": str(tmp_path / "state")})
+    async with open_parts(config, {}) as parts:
+        yield parts
 
 
 GC_THRESHOLDS = gc.get_threshold()

@@ -14,7 +14,6 @@ from provd.provisioning.preflight.run import PreflightReport
 from provd.store.database import now
 from provd.web.app import create_app
 from provd.web.http.openapi import document
-from web.conftest import parts  # noqa: F401
 
 ROOT = Path(__file__).parents[1]
 OLD_WORDS = re.compile(
@@ -79,7 +78,7 @@ def descriptions(value):
             yield inner
 
 
-async def test_no_docstring_that_users_read_has_an_old_word(parts):  # noqa: F811
+async def test_no_docstring_that_users_read_has_an_old_word(parts):
     """In the help of the commands, and in the reference of the API."""
     with click.Context(provd) as context:
         commands = context.to_info_dict()

@@ -19,7 +19,7 @@ from tempfile import TemporaryDirectory
 import trio
 
 from deploy.lab.runtime import SIMULATOR
-from endtoend.cluster.test_dry_run_traffic import connected
+from endtoend.cluster.connecting import connected
 from provd import daemon
 from provd.domain.operations import Kind
 from provd.updates.rollout import RenewalRequest

@@ -20,8 +20,8 @@ from deploy.lab.cluster.cluster import Cluster
 from deploy.lab.cluster.state import Storage
 from deploy.lab.machine.firmware import DISK
 from deploy.lab.machine.machine import Phase
-from endtoend.cluster.test_connect import connect
-from endtoend.recovery.test_rescue_path import container, share
+from endtoend.cluster.connecting import connect
+from endtoend.recovery.dead_nodes import container, share
 from endtoend.world import open_world
 
 GUESTS_PER_NODE = 10

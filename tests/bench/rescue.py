@@ -15,7 +15,7 @@ from unittest.mock import patch
 
 import trio
 
-from endtoend.recovery.test_rescue_path import container, died_with, rescue, share
+from endtoend.recovery.dead_nodes import container, died_with, rescue, share
 
 
 def instrument(log, **_):

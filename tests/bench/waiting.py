@@ -32,7 +32,7 @@ import trio
 from deploy.lab.cluster.state import Guest, HaResource
 from deploy.lab.machine.installed_system import InstalledSystem
 from deploy.lab.machine.packages import KERNEL, OFFER, TOOLS, offer_updates
-from endtoend.cluster.test_members import cluster_with
+from endtoend.cluster.clusters import cluster_with
 
 NODES = (2, 3)
 DOWNLOAD_SECONDS = 60

@@ -1,20 +1,19 @@
 """Debian's Chromium, driven by Playwright: one browser per worker, one context per visit."""
 
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from contextlib import ExitStack
 from pathlib import Path
 from typing import Any
 
 import pytest
-from playwright.sync_api import Browser, BrowserContext, Page, expect, sync_playwright
+from playwright.sync_api import Browser, Page, expect, sync_playwright
 
-from browser.appearance import SCREENS, Screenshots
+from browser.appearance import Screenshots
 from browser.browser_errors import BrowserErrors
-from browser.chromium import find, launch, sign_in
+from browser.chromium import find, launch
+from browser.contexts import Visit, open_context
 from browser.homelab import Homelab, open_homelab
 from timeouts import TIMEOUT
-
-Visit = Callable[..., Page]
 
 expect.set_options(timeout=TIMEOUT * 1000)
 
@@ -51,25 +50,6 @@ def browser_errors(chromium: Browser) -> Iterator[BrowserErrors]:
     yield browser_errors
     devtools.detach()
     browser_errors.verify()
-
-
-def open_context(
-    chromium: Browser,
-    lab: Homelab,
-    *,
-    width: int = 1280,
-    theme: str = "light",
-    motion: str = "no-preference",
-    signed_in: bool = True,
-) -> BrowserContext:
-    more: dict[str, Any] = {"color_scheme": theme, "reduced_motion": motion}
-    if signed_in:
-        more["storage_state"] = lab.cookies = lab.cookies or sign_in(chromium, lab)
-    context = chromium.new_context(
-        base_url=lab.url, viewport={"width": width, "height": SCREENS[width]}, **more
-    )
-    context.set_default_timeout(TIMEOUT * 1000)
-    return context
 
 
 @pytest.fixture

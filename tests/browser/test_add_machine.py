@@ -5,7 +5,7 @@ import re
 from playwright.sync_api import expect
 
 from browser.appearance import Screenshots
-from browser.conftest import Visit
+from browser.contexts import Visit
 from browser.homelab import Homelab, open_homelab
 from browser.pages import open_page
 from endtoend.new_machine import inspect_beside_a_mirror, inspect_beside_a_qdevice, wipes

@@ -7,7 +7,7 @@ from playwright.sync_api import Browser, Page, expect
 
 from browser.appearance import Screenshots
 from browser.browser_errors import BrowserErrors
-from browser.conftest import Visit, open_context
+from browser.contexts import Visit, open_context
 from browser.homelab import Homelab, open_homelab
 from browser.pages import choose
 from provd.domain.lifecycle import State

@@ -4,7 +4,7 @@ import re
 
 from playwright.sync_api import Locator, Page, expect
 
-from browser.conftest import Visit
+from browser.contexts import Visit
 from browser.homelab import Homelab
 from browser.pages import never_loaded_again, open_page, tile, word
 from provd.domain.lifecycle import State

@@ -7,7 +7,7 @@ import pytest
 from playwright.sync_api import Page, Route, expect
 
 from browser.browser_errors import REMOVED, BrowserErrors
-from browser.conftest import Visit
+from browser.contexts import Visit
 from browser.homelab import Homelab, open_homelab
 from browser.live import compare
 from browser.pages import choose, never_loaded_again, open_page, step, tile, word

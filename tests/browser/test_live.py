@@ -11,7 +11,7 @@ from functools import partial
 import pytest
 from playwright.sync_api import expect
 
-from browser.conftest import open_context
+from browser.contexts import open_context
 from browser.dashboard import open_dashboard
 from browser.live import compare, open_tab
 from browser.pages import never_loaded_again, open_page
@@ -28,7 +28,7 @@ from provd.store.recovery import forecast
 from provd.store.updates import pending, rollouts
 from provd.web.app import create_app
 from provd.web.http.request_security import ROUTES, Plane
-from provisioning.selftest.test_verify import TEST
+from provisioning.selftest.selftest_machine import TEST
 from web.page_lab import sighted
 from web.stored_cluster import see
 

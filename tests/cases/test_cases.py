@@ -7,6 +7,7 @@ import pytest
 
 from cases.building import build_case, without_cds
 from cases.case_file import Case, read_case
+from cases.running_guests import running
 from cases.terminal import Terminal
 from deploy.lab.cluster import ha
 from deploy.lab.cluster.state import ClusterState
@@ -85,7 +86,3 @@ async def data_mounts(site: Site) -> set[str]:
     """Return the mount point and the source of each data disk that the victim has mounted."""
     table = await Owner(site).type_at(site.home.victim, "findmnt -rn -o TARGET,SOURCE,FSTYPE")
     return {row for row in table.splitlines() if row.endswith((" ext4", " zfs")) and not row.startswith("/ ")}
-
-
-def running(state: ClusterState) -> set[int]:
-    return {guest.vmid for guest in state.guests if guest.status == "running"}

@@ -6,13 +6,13 @@ from pathlib import Path
 
 from cases.building import build_case
 from cases.case_file import read_case
+from cases.past_operations import kinds
 from cases.terminal import Terminal
-from cases.test_recover import kinds
+from cases.three_nodes import HOMELAB
 from deploy.lab.cluster import contents, shadow
 from deploy.lab.machine.packages import KERNEL, offer_updates
 from provd.domain.lifecycle import State
 
-HOMELAB = read_case(Path(__file__).with_name("homelabs") / "three-nodes.yaml")
 REBUILD = "host rebuild pve3 --accept-untested network-boot --wait"
 
 

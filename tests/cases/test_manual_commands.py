@@ -11,7 +11,7 @@ import pytest
 
 from cases.building import build_case
 from cases.terminal import Terminal
-from cases.test_front_doors import HOMELAB
+from cases.three_nodes import HOMELAB
 from deploy.lab.machine.packages import KERNEL, offer_updates
 from provd.admin.manual.pages import chapters, pages
 

@@ -10,8 +10,9 @@ from attrs import evolve
 
 from cases.building import build_case, without_cds
 from cases.case_file import read_case
+from cases.past_operations import kinds
+from cases.running_guests import running
 from cases.terminal import Terminal
-from cases.test_cases import running
 from deploy.lab.cluster import contents, shadow
 from homelabs.judge import Judge, doubles
 from homelabs.owner import Owner
@@ -57,10 +58,6 @@ async def after_death(tmp_path, case, *, loses_disk=True):
 def at_home(terminal):
     state = terminal.site.world.cluster.read()
     return {guest.vmid for guest in state.guests if guest.node == terminal.host} & running(state)
-
-
-async def kinds(terminal):
-    return [operation["kind"] for operation in (await terminal.read("operation list --all"))[::-1]]
 
 
 async def test_one_command_asks_for_each_consent_once(tmp_path):

@@ -6,7 +6,6 @@ from pathlib import Path
 
 from provd.web.app import create_app
 from provd.web.http.endpoints import routes_of
-from web.conftest import parts  # noqa: F401
 
 COMMANDS = Path(__file__).parents[2] / "provd/cli"
 
@@ -35,7 +34,7 @@ def typed_requests(file):
                 yield call.lineno, pattern_of(path, assignments), keyword.value.attr
 
 
-async def test_each_request_names_the_type_of_its_route(parts):  # noqa: F811
+async def test_each_request_names_the_type_of_its_route(parts):
     routes = [(rule.rule, str(signature.returns)) for rule, _, signature in routes_of(create_app(parts))]
     requests = [(file.name, *request) for file in COMMANDS.rglob("*.py") for request in typed_requests(file)]
     assert len(requests) > 150

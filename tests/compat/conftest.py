@@ -1,7 +1,6 @@
 import pytest
 
 from endtoend.world import open_world
-from web.conftest import parts  # noqa: F401
 
 
 @pytest.fixture

@@ -30,8 +30,8 @@ from deploy.lab.machine.machine import Phase
 from deploy.lab.machine.packages import KERNEL, offer_updates
 from deploy.lab.machine.root_directory import write_file
 from endtoend.recovery.faulty_programs import faulty, held
-from endtoend.recovery.test_going_home import add_guests as add_returning_guests
-from endtoend.recovery.test_guest_tasks import add_guests, order
+from endtoend.recovery.guest_tasks import add_guests, order
+from endtoend.recovery.rescued_guests import add_guests as add_returning_guests
 from endtoend.world import Machine, open_world
 from provd.config.provisioning import load_config
 from provd.wiring import open_parts

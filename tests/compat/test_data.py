@@ -10,7 +10,7 @@ import pytest
 
 from compat.observed import IMAGE
 from compat.snapshots import FIRST, RELEASES, load, write_database, write_state
-from compat.test_operations import stopped
+from compat.stopped_operations import stopped
 from endtoend.command import provd
 from provd.config.provisioning import load_config
 from provd.config.server_types import load_server_types

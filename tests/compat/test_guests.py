@@ -2,11 +2,11 @@
 
 from functools import partial
 
-from compat.test_operations import finish, replayed, stopped
+from compat.stopped_operations import finish, replayed, stopped
 from deploy.lab.cluster import contents
 from deploy.lab.cluster.programs import main as run_program
-from endtoend.recovery.test_going_home import data
-from endtoend.recovery.test_guest_tasks import guest
+from endtoend.recovery.guest_tasks import guest
+from endtoend.recovery.rescued_guests import data
 from endtoend.updates.small_clusters import dry_run, running
 
 RETURN = "/api/hosts/1/return"

@@ -1,6 +1,6 @@
 """Data that a release has set aside stays protected after an update."""
 
-from compat.test_operations import replayed, stopped
+from compat.stopped_operations import replayed, stopped
 from endtoend.command import provd
 from endtoend.updates.small_clusters import dry_run
 

@@ -5,8 +5,8 @@ the case lowers the expected votes to two. corosync and `pvecm` are the cluster'
 """
 
 from contract.backends import ROOT
+from contract.quorum_waits import HA_IDLE_SECONDS, until_spare
 from contract.scratch import until
-from contract.test_votes import HA_IDLE_SECONDS, until_spare
 from provd.cluster.quorum_guard import guard_command, release_command
 from provd.domain.cluster.quorum import RESET_VOTES
 from provd.proxmox.commands.leave import expected_command, stop_corosync_command

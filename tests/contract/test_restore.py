@@ -3,10 +3,10 @@
 import pytest
 
 from contract.backends import ROOT
+from contract.restored_data import data, opened
 from contract.scratch import SIZE
 from provd.cluster.guests.restore import restore, settle
 from provd.cluster.guests.restore_volumes.commands import progress_command
-from provd.cluster.guests.restore_volumes.slots import backup_of
 from provd.domain.errors import ClusterFailed
 from provd.proxmox.read.backups import read_backups, read_content, why_unfit
 
@@ -28,19 +28,6 @@ async def machine(pve, scratch):
 async def container(pve, scratch):
     disks = await scratch.container(f"--rootfs {pve.pool}:1 --mp0 {pve.pool}:1,mp=/srv")
     return await saved_and_changed(pve, scratch, disks)
-
-
-async def data(pve, scratch):
-    return {key: await scratch.read(pve.nodes[0], volid) for key, volid in (await scratch.disks()).items()}
-
-
-async def opened(pve, scratch, listed):
-    guest = await scratch.stored()
-    content = await read_content(pve.nodes[0].run, listed)
-    assert listed.kind == guest.kind
-    assert listed.defect == ""
-    assert why_unfit(content, guest) == ""
-    return guest, backup_of(guest, listed, content)
 
 
 async def lose_and_restore(pve, scratch, disks, storages, change=""):

@@ -2,8 +2,8 @@
 
 import pytest
 
+from contract.restored_data import data, opened
 from contract.scratch import SIZE
-from contract.test_restore import data, opened
 from provd.cluster.guests.restore import restore
 from provd.cluster.guests.restore_volumes.commands import restore_command
 from provd.cluster.guests.restore_volumes.recipe import for_single_disks

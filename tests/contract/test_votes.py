@@ -3,9 +3,9 @@
 import pytest
 from attrs import evolve
 
+from contract.quorum_waits import HA_IDLE_SECONDS, until_spare, votes
 from contract.scratch import until
 from provd.cluster.dead_node.heartbeat import read_heartbeat_age
-from provd.cluster.ok_to_stop.replies import parse_votes, votes_command
 from provd.domain.cluster.quorum import RESET_VOTES, regain_quorum_command
 from provd.domain.errors import ClusterFailed
 from provd.monitoring.health import pools
@@ -16,21 +16,6 @@ from provd.proxmox.read.fencing import Fencing, read_fencing
 from provd.proxmox.read.survey import survey
 from provd.recovery.replace.corosync_key import reload_command
 from provd.updates.steps.fencing import ARM, DISARM
-
-HA_IDLE_SECONDS = 20 * 60
-"""HA keeps its watchdogs for a quarter of an hour after its last service."""
-
-
-async def votes(node):
-    return parse_votes(await node.run(votes_command()))
-
-
-async def until_spare(pve, spare):
-    async def is_there():
-        is_quorate = (await pve.api.status()).quorate
-        return ((await votes(pve.nodes[0])).spare, is_quorate) == (spare, spare >= 0)
-
-    await until(is_there)
 
 
 async def test_three_nodes_can_spare_one_vote(pve, each_release):

@@ -1,7 +1,7 @@
 """A new machine with real firmware and a real kernel is inspected, and restarts into the installer."""
 
 from deploy.lab.vm_lab.machine import Firmware
-from firmware.test_wipe import DATA, make_disk
+from firmware.disk_images import DATA, make_disk
 from firmware.vm_labs import needs_rack, running
 
 pytestmark = needs_rack

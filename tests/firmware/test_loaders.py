@@ -11,7 +11,7 @@ import pytest
 
 from deploy.lab.vm_guest.packages import NEWER_DEBIAN, OLDER_DEBIAN
 from deploy.lab.vm_lab.machine import Firmware
-from firmware.test_rebuild import assert_rebuilt
+from firmware.rebuilt_machines import assert_rebuilt
 from firmware.vm_labs import needs_rack, running
 
 pytestmark = needs_rack

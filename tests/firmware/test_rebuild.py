@@ -16,23 +16,14 @@ import trio
 from bmc.emulators import needs_ipmi, open_ipmi, open_redfish
 from deploy.lab.vm_lab.lan import SERVER
 from deploy.lab.vm_lab.machine import Firmware
-from deploy.lab.vm_lab.vm_lab import Json, VmLab, write_server_types
+from deploy.lab.vm_lab.vm_lab import VmLab, write_server_types
+from firmware.rebuilt_machines import assert_rebuilt
 from firmware.vm_labs import messages, needs_rack, running
 from provd.baremetal.progress.timeline import MILESTONES
 from provd.domain.activity import Event
 from provd.domain.lifecycle import Boots, State
 
 pytestmark = needs_rack
-
-
-async def assert_rebuilt(vm_lab: VmLab, host: Json, operation: Json) -> list[str]:
-    """The rebuild is complete, and the disk was booted via the network. Returns the activity."""
-    over = await vm_lab.until_over(operation)
-    told = await messages(vm_lab, host)
-    assert over["outcome"] == "done", "\n".join(told)
-    assert (await vm_lab.host(host))["state"] == "ready"
-    assert any("fetched its boot script: local_disk" in message for message in told)
-    return told
 
 
 async def test_a_host_goes_from_rebuild_to_ready(tmp_path: Path) -> None:

@@ -3,22 +3,13 @@
 from pathlib import Path
 
 from deploy.lab.vm_lab.machine import Firmware
+from firmware.disk_images import DATA, SIZE, make_disk
 from firmware.vm_labs import messages, needs_rack, running
 from provd.baremetal.live_system.system import find_program
 from provd.domain.activity import Event
 from provd.domain.baremetal.boot_loaders import SHIM
 
 pytestmark = needs_rack
-
-SIZE = 4 << 20
-DATA = b"A secret of the last owner.\n"
-
-
-def make_disk(path: Path) -> Path:
-    """Full of data."""
-    path.parent.mkdir(parents=True, exist_ok=True)
-    path.write_bytes((DATA * (SIZE // len(DATA) + 1))[:SIZE])
-    return path
 
 
 async def test_erases_the_selected_disks(tmp_path: Path) -> None:

@@ -11,7 +11,7 @@ from attrs import Factory, define
 from deploy.lab.machine.installed_system import InstalledSystem
 from deploy.lab.machine.machine import Phase
 from endtoend.command import provd
-from endtoend.recovery.test_copies import lose_provd
+from endtoend.recovery.provd_backups import lose_provd
 from endtoend.world import Json, World
 from homelabs.builder import Site, write_network
 

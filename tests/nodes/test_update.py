@@ -1,13 +1,12 @@
 """provd's commands for updates, with real apt, dpkg and dkms."""
 
-import pytest
 import trio
 
-from nodes.change import HELPERS
-from nodes.node import needs_nodes, new_node
+from nodes.node import needs_nodes
 from nodes.owner import CHANGES
-from nodes.software import NO_SUBSCRIPTION
 from nodes.stand_ins import KERNEL, NEWER_KERNEL, NEWER_RELEASE, RELEASE
+from nodes.updatable_node import customize
+from nodes.updatable_node import node as node
 from provd.domain.updates.observations import with_packages
 from provd.domain.updates.packages import Package
 from provd.domain.updates.results import UpdateResult
@@ -19,17 +18,6 @@ from provd.updates.result.observe import observe_node
 from timeouts import TIMEOUT
 
 pytestmark = needs_nodes
-
-
-@pytest.fixture
-def node():
-    with new_node() as node:
-        yield node
-
-
-def customize(node, *scripts):
-    for script in (NO_SUBSCRIPTION.script, *scripts):
-        node.sh(f"{HELPERS}n=0\n{script}")
 
 
 async def read(node):

@@ -9,15 +9,14 @@ from attrs import frozen
 from nodes.node import Node, needs_nodes
 from nodes.owner import CHANGES
 from nodes.stand_ins import KERNEL, NEWER_KERNEL, NEWER_RELEASE, RELEASE
-from nodes.test_update import customize
-from nodes.test_update import node as node
+from nodes.updatable_node import customize
+from nodes.updatable_node import node as node
 from provd.cluster.join import match_versions
 from provd.domain.errors import Incomplete, UpdateFailed
 from provd.domain.lifecycle import State
 from provd.operations.context import Context
 from provd.store import operations
 from provd.store.database import now
-from web.conftest import parts as parts
 from web.page_lab import host_in
 
 pytestmark = needs_nodes

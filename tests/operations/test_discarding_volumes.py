@@ -21,9 +21,8 @@ from provd.recovery.replace.facts import ReplacementFacts
 from provd.store import hosts, operations, unfinished_steps
 from provd.store.host_os import config_backup
 from provd.store.recovery import discarded_old_data, failback
-from provisioning.preflight.test_checks import GOOD, host
-from recovery.replace.test_checks import dead
-from web.conftest import parts as parts
+from provisioning.preflight.rebuild_facts import GOOD, host
+from recovery.replace.replacement_facts import dead
 
 TANK = Disk(device="/dev/sdb", serial="TANK01", contents=(Content(ZFS, "tank"),))
 

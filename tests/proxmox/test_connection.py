@@ -1,7 +1,5 @@
 """Connections to simulated members over real HTTPS: any online member with a known certificate."""
 
-from collections.abc import AsyncIterator, Callable
-from contextlib import AsyncExitStack, asynccontextmanager
 from datetime import timedelta
 from functools import partial
 from ipaddress import ip_address
@@ -9,64 +7,23 @@ from pathlib import Path
 
 import pytest
 import trio
-from attrs import define, evolve
+from attrs import evolve
 
-from deploy.lab.cluster import Cluster
-from example_config import cluster_access
 from provd.domain.errors import ClusterFailed, NotFound
 from provd.domain.text.secrets import Secret
 from provd.proxmox import known_nodes
 from provd.proxmox.api.client import ApiClient, LoginRefused, read_clock
-from provd.proxmox.api.logins import ApiLogins
 from provd.proxmox.connection import ClusterConnection
 from provd.proxmox.credentials.api_token import ApiToken
-from provd.store import activity
 from provd.store.admin import accounts
-from provd.store.change_signal import ChangeSignal
 from provd.store.cluster import created_cluster, nodes
 from provd.store.cluster.created_cluster import CreatedCluster
-from provd.store.database import Store, now, open_store
-from provd.store.host_changes import AppState
+from provd.store.database import now
 from provd.system.keys import KeyPair, Seal
-from proxmox.served_cluster import NET, PASSWORD, TOKEN, proxmox_section, served_cluster
+from proxmox.connection_lab import open_lab
+from proxmox.served_cluster import NET, PASSWORD, TOKEN
 
 WRONG = ":".join(["AB"] * 32)
-
-
-@define
-class Lab:
-    cluster: Cluster
-    store: Store
-    connection: ClusterConnection
-    open_link: Callable[..., ClusterConnection]
-
-    async def served_by(self, *, avoid: tuple[str, ...] = ()) -> str:
-        node = await self.connection.api_client(PASSWORD, avoid=avoid)
-        return node.node_name
-
-    def remembered(self) -> dict[str, tuple[str, str]]:
-        return {node.name: (node.address, node.fingerprint) for node in self.connection.remembered()}
-
-    def told(self) -> list[str]:
-        return [line.message for line in self.store.read(lambda db: activity.after(db, 0, 100))]
-
-
-@asynccontextmanager
-async def open_lab(directory: Path, size: int = 3) -> AsyncIterator[Lab]:
-    """pve1, which is the configured member, and other online members."""
-    with open_store(directory / "provd.db") as store:
-        async with served_cluster(directory, size) as cluster, AsyncExitStack() as stack:
-
-            def open_link(
-                token: ApiToken | None = None, password: Secret | None = None, **changes: object
-            ) -> ClusterConnection:
-                section = evolve(proxmox_section(cluster), **changes)
-                access = cluster_access(section, store, token=token, password=password)
-                logins = ApiLogins()
-                stack.push_async_exit(logins)
-                return ClusterConnection(access, store, AppState(store, ChangeSignal()), logins)
-
-            yield Lab(cluster, store, open_link(), open_link)
 
 
 # --- whom to ask ----------------------------------------------------------------------------------

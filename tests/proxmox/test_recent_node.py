@@ -8,8 +8,8 @@ from provd.domain.text.secrets import Secret
 from provd.proxmox import connection
 from provd.proxmox.api.client import HA_STATUS, LoginRefused
 from provd.proxmox.read.survey import read_ha_services
+from proxmox.connection_lab import open_lab
 from proxmox.served_cluster import PASSWORD
-from proxmox.test_connection import open_lab
 from proxmox.traffic import counting
 
 

@@ -6,7 +6,7 @@ from datetime import UTC, datetime
 
 from provd.store.database import migrate, migrations, timestamp
 from provd.store.updates.history import history
-from store.test_sentence_migration import insert
+from store.raw_rows import insert
 
 
 def at(minute):

@@ -18,15 +18,12 @@ from provd.store.database import migrate, migrations, now, timestamp
 from provd.store.json_columns import from_json, to_json
 from provd.store.updates import pending, version_lags
 from provd.web.provisioning.system_disks import inspected_disk_view
+from store.raw_rows import insert
 
 QEMU = Lag("pve-qemu-kvm", "1:10.1.2-3", "11.0.0-1~rc1")
 SERVER = Lag("qemu-server", "9.0.1", "9.1.10")
 OF_QEMU = "pve-qemu-kvm 1:10.1.2-3 instead of 11.0.0-1~rc1"
 OF_SERVER = "qemu-server 9.0.1 instead of 9.1.10"
-
-
-def insert(db, table, **row):
-    db.execute(f"INSERT INTO {table} ({', '.join(row)}) VALUES (:{', :'.join(row)})", row)
 
 
 @pytest.fixture

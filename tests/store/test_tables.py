@@ -1,7 +1,7 @@
 """Hosts, operations, locks and activity: guarantees of the schema."""
 
 import sqlite3
-from datetime import UTC, datetime, timedelta
+from datetime import datetime, timedelta
 from ipaddress import ip_address, ip_interface
 
 import pytest
@@ -13,14 +13,9 @@ from provd.domain.operations import Kind, Operation, Outcome
 from provd.store import activity, hosts, operations
 from provd.store.database import Db
 from provd.store.operations import SealedKey
+from store.stored_hosts import NOW, A, register
 
-NOW = datetime(2026, 11, 22, 12, 0, 0, tzinfo=UTC)
-A = Mac("02:00:00:00:00:0a")
 B = Mac("02:00:00:00:00:0b")
-
-
-def register(db: Db, name: str = "nuc1", mac: Mac = A) -> Host:
-    return hosts.register(db, name, mac, "nuc", HostOptions(), NOW)
 
 
 def begin(db: Db, host: Host) -> Operation:

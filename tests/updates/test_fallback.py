@@ -9,7 +9,6 @@ from operations.step_lab import context_on
 from provd.domain.errors import Incomplete
 from provd.updates import kernel_trial
 from provd.updates.steps import reboot
-from web.conftest import parts as parts
 
 
 async def test_the_old_kernel_after_the_reboot_is_a_failure(parts, monkeypatch):

@@ -6,8 +6,8 @@ from attrs import evolve
 from deploy.lab.machine import kernels
 from deploy.lab.machine.kernels import FIRST_KERNEL as OLD
 from deploy.lab.machine.kernels import NEW_KERNEL as NEW
-from host_os.apt.test_apt import node as node
-from host_os.apt.test_apt import read
+from host_os.apt.apt_node import node as node
+from host_os.apt.apt_node import read
 from provd.domain.failures import NoAnswer
 from provd.domain.health import Contact, Reading
 from provd.domain.lifecycle import State
@@ -19,8 +19,7 @@ from provd.store.database import now
 from provd.store.monitoring import node_readings
 from provd.store.updates import pending as updates
 from provd.updates.kernel_alerts import kernel_findings, old_kernel_alerts, pin_alert
-from provisioning.preflight.test_checks import GOOD
-from web.conftest import parts as parts
+from provisioning.preflight.rebuild_facts import GOOD
 from web.page_lab import get, host_in, html
 
 PINNED = Updates(

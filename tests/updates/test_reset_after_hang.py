@@ -15,8 +15,7 @@ from provd.store.updates import pending
 from provd.updates import kernel_trial
 from provd.updates.kernel_trial import Trial, TrialState
 from provd.updates.steps import reboot
-from provisioning.preflight.test_checks import cluster
-from web.conftest import parts as parts
+from provisioning.preflight.rebuild_facts import cluster
 
 
 async def hang(parts, monkeypatch, mock_clock, *, has_one_time_entry, is_online=False):

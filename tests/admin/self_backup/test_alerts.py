@@ -6,7 +6,7 @@ from types import SimpleNamespace
 import pytest
 from attrs import evolve
 
-from monitoring.health.test_alerting import lab as lab
+from monitoring.health.alerting_lab import lab as lab
 from provd.admin.self_backup.alerts import backup_alerts
 from provd.admin.self_backup.file_format import file_name
 from provd.admin.self_backup.jobs import COPY_DIRECTORY

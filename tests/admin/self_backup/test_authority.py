@@ -6,6 +6,7 @@ from unittest.mock import AsyncMock, MagicMock, Mock
 import pytest
 import trio
 
+from admin.self_backup.authority_stubs import NotYetKnown
 from example_config import example_config
 from provd.admin.self_backup import lockout
 from provd.admin.self_backup.authority import CheckedAuthority
@@ -22,30 +23,19 @@ from provd.store.admin.authority import Authority
 from provd.store.database import now
 from provd.updates.rollout import RenewalRequest
 from provd.wiring import open_parts
-from provisioning.resume.test_old_database import (
+from provisioning.resume.old_states import (
     MAC,
     REQUEST,
     SERVER_TYPES,
-    cluster_without_the_host,
     is_offered_the_installer,
     lead_to,
     record_rebuild,
     start_rebuild,
     until_paused,
 )
-
-__all__ = ["cluster_without_the_host"]
+from provisioning.resume.old_states import cluster_without_the_host as cluster_without_the_host
 
 ACCEPTED, REFUSED, NO_QUORUM = LoginVerdict
-
-
-class NotYetKnown(Authority):
-    """As right after the start: only a look tells."""
-
-    refusal = ""
-
-    async def observe(self):
-        self.refusal = "another provd has taken over"
 
 
 @pytest.fixture

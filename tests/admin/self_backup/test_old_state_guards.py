@@ -5,7 +5,7 @@ from unittest.mock import AsyncMock, MagicMock, Mock
 import pytest
 from attrs import evolve
 
-from admin.self_backup.test_authority import NotYetKnown
+from admin.self_backup.authority_stubs import NotYetKnown
 from provd.admin.self_backup.file_format import file_name
 from provd.admin.self_backup.write import BackupWriter
 from provd.cluster.ceph.steps import END_NOOUT, NOOUT_IS_SET, STOP_CEPH
@@ -22,12 +22,11 @@ from provd.provisioning.rebuild.steps.join import JOIN
 from provd.store import operations, steps
 from provd.store.admin import takeover
 from provd.store.database import now
-from provisioning.resume.test_comparison import OFFLINE, UNLISTED, about_to_join, admin, recorded
-from provisioning.resume.test_old_database import until_paused
-from web.conftest import parts
+from provisioning.resume.old_states import until_paused
+from provisioning.resume.recorded_rebuilds import OFFLINE, UNLISTED, recorded
+from provisioning.resume.recorded_rebuilds import about_to_join as about_to_join
+from provisioning.resume.recorded_rebuilds import admin as admin
 from web.page_lab import host_in, register
-
-__all__ = ["about_to_join", "admin", "parts"]
 
 
 @pytest.mark.parametrize(

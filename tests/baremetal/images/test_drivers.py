@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from baremetal.images.iso_maker import make_iso
-from baremetal.images.test_signed_loaders import package, package_of
+from baremetal.images.loader_packages import package, package_of
 from provd.baremetal.images.drivers import DRIVERS, PREVIOUS_DRIVERS, find_drivers, write_drivers
 from provd.baremetal.images.files import ImageFiles
 from provd.baremetal.images.iso9660 import IsoVolume

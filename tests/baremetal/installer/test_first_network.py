@@ -1,7 +1,5 @@
 """The first-boot script sets up the VLAN tag and the bond."""
 
-# ruff: noqa: F811
-
 import json
 from ipaddress import ip_address
 from shutil import which
@@ -9,7 +7,9 @@ from shutil import which
 import pytest
 from attrs import evolve
 
-from baremetal.installer.test_first_boot import INTERFACES, home, node  # noqa: F401
+from baremetal.installer.first_boot_node import INTERFACES
+from baremetal.installer.first_boot_node import home as home
+from baremetal.installer.first_boot_node import node as node
 from provd.domain.provisioning.first_network import FirstNetwork
 from provd.domain.provisioning.network import BondMode
 from provd.host_os.config_backup.saved_system import SystemFiles

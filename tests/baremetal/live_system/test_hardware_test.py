@@ -3,10 +3,8 @@
 from contextlib import ExitStack
 from pathlib import Path
 
-from baremetal.live_system import test_wipe
-from baremetal.live_system.test_wipe import Machine, Provd
-
-pytestmark = test_wipe.pytestmark
+from baremetal.live_system.loop_disks import Machine, Provd
+from baremetal.live_system.loop_disks import pytestmark as pytestmark
 
 
 def test_a_machine_without_disks_fails(tmp_path: Path) -> None:

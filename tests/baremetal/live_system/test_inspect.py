@@ -6,16 +6,14 @@ from contextlib import ExitStack
 
 import pytest
 
-from baremetal.live_system import test_wipe
-from baremetal.live_system.test_wipe import SIZE, Machine
+from baremetal.live_system.loop_disks import SIZE, Machine
+from baremetal.live_system.loop_disks import pytestmark as pytestmark
 from provd.baremetal.installer.reports import parse_live_info
 from provd.baremetal.live_system.system import find_program, libraries
 from provd.domain.disks.contents import CEPH, LUKS, LVM, Content
 from provd.domain.disks.pool_member import PoolMember
 from timeouts import TIMEOUT
 from zfs_label import vdev, zfs_label
-
-pytestmark = test_wipe.pytestmark
 
 
 @pytest.fixture

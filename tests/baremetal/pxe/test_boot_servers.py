@@ -11,7 +11,7 @@ import pytest
 import trio
 from attrs import evolve
 
-from baremetal.pxe.test_database_policy import policy_of
+from baremetal.pxe.policies import policy_of
 from example_config import example_config
 from namespaces import bridge, namespaces, needs_namespaces, plug
 from provd.baremetal.images.downloads import DownloadProgress

@@ -1,50 +1,23 @@
 """The boot policy for a MAC, from the database."""
 
-from collections.abc import Callable
 from datetime import UTC, datetime, timedelta
-from pathlib import Path
 
 import pytest
 import trio
 from attrs import evolve
 from trio.testing import MockClock
 
+from baremetal.pxe.policies import MAC, UNKNOWN_MACHINE, policy_of
 from provd.baremetal.pxe.boot_policy import Policy
-from provd.baremetal.pxe.database_policy import HostBootPolicy
 from provd.baremetal.pxe.dhcp.probe import PROBE_MAC
-from provd.baremetal.pxe.ipxe.loaders import Loader, Loaders
-from provd.baremetal.pxe.loader_records import LoaderRecords
 from provd.config.provisioning import Unknown
-from provd.domain.baremetal.architectures import Architecture
-from provd.domain.baremetal.boot_loaders import GRUB, SHIM
 from provd.domain.baremetal.machine_contacts import BootContact, Hop
 from provd.domain.hosts import Discovery, HostOptions, Mac
 from provd.domain.lifecycle import BOOTS, Boots, State
 from provd.store import hosts
-from provd.store.change_signal import ChangeSignal
 from provd.store.database import Store, now
-from provd.store.host_changes import AppState
 
 NOW = datetime(2026, 11, 23, tzinfo=UTC)
-MAC = Mac("02:00:00:00:00:01")
-UNKNOWN_MACHINE = Mac("02:00:00:00:00:02")
-
-
-def policy_of(
-    store: Store,
-    unknown: Unknown = Unknown.LOG,
-    tell: Callable[[BootContact], None] = lambda _: None,
-    *,
-    records: LoaderRecords | None = None,
-    has_shim: bool = True,
-) -> HostBootPolicy:
-    by_name = {
-        name: Loader(name=name, path=Path(name), architecture=Architecture.X64, version=None, signed=False)
-        for name in ("snponly.efi", "ipxe.efi", *((SHIM, GRUB) if has_shim else ()))
-    }
-    loaders = Loaders(directory=Path(), by_name=by_name, usual={Architecture.X64: by_name["snponly.efi"]})
-    app_state = AppState(store, ChangeSignal())
-    return HostBootPolicy(app_state, unknown, tell, lambda: loaders, records or LoaderRecords(store))
 
 
 def contact(mac: Mac) -> BootContact:

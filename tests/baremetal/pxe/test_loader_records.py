@@ -5,7 +5,7 @@ from datetime import timedelta
 import pytest
 from attrs import evolve
 
-from baremetal.pxe.test_database_policy import MAC, UNKNOWN_MACHINE, policy_of
+from baremetal.pxe.policies import MAC, UNKNOWN_MACHINE, policy_of
 from provd.baremetal.pxe.loader_records import LoaderRecords
 from provd.domain.baremetal.boot_loaders import GRUB, SHIM, LoaderRecord
 from provd.domain.baremetal.hardware import Hardware, Link

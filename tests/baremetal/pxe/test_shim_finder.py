@@ -6,7 +6,7 @@ import pytest
 import trio
 from trio.testing import wait_all_tasks_blocked
 
-from baremetal.pxe.ipxe.test_loaders import grub, program
+from baremetal.pxe.ipxe.loader_files import grub, program
 from provd.baremetal.images.signed_loaders import SOURCES
 from provd.baremetal.pxe.boot_servers import NetworkBoot
 from provd.baremetal.pxe.capture import PacketRecorder

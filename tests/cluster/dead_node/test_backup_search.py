@@ -8,14 +8,15 @@ import pytest
 from attrs import evolve
 from click.testing import CliRunner
 
-from cluster.dead_node.test_guests import NOW, PVESH, SAVED, VM, lab  # noqa: F401
+from cluster.dead_node.dead_node_lab import NOW, PVESH, SAVED, VM
+from cluster.dead_node.dead_node_lab import lab as lab
 from provd.cli.recovery import guests as guests_cli
 from provd.cluster.dead_node import backup_search
 from provd.cluster.dead_node.guests import RecoveryReader
 from provd.domain.guests.guest_orders import GuestAction, GuestOrder, finding_of
 from provd.domain.guests.infrastructure_guests import InfrastructureGuests, InfrastructureRole, Service
 from provd.proxmox.read.guest_config import GuestConfig
-from provisioning.preflight.test_checks import cluster
+from provisioning.preflight.rebuild_facts import cluster
 
 FOREIGN = SAVED.replace("aaaa", "bbbb")
 UID, OTHER_UID = (f"meta: ctime=1,rtime={(NOW - 10 * 3600) * 1000},uid={letter * 20}\n" for letter in "ab")
@@ -23,7 +24,7 @@ CARD, OTHER_CARD = (f"net0: name=eth0,hwaddr=BC:24:11:00:00:0{number}\n" for num
 
 
 @pytest.fixture
-def site(lab):  # noqa: F811
+def site(lab):
     for node in lab.nodes.values():
         node.program("perl", "exit 1")
     return lab

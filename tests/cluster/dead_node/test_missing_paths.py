@@ -5,9 +5,9 @@ import re
 import pytest
 from attrs import evolve
 
-from cluster.dead_node.test_guests import lab  # noqa: F401
+from cluster.dead_node.dead_node_lab import lab as lab
 from provd.domain.guests.guest_orders import GuestAction, finding_of
-from provisioning.preflight.test_checks import cluster
+from provisioning.preflight.rebuild_facts import cluster
 
 
 async def look(site, line):
@@ -27,7 +27,7 @@ async def look(site, line):
         ("net0: name=eth0,bridge=vmbr7", "another bridge"),
     ],
 )
-async def test_only_a_lost_directory_is_created_again(lab, line, advice):  # noqa: F811
+async def test_only_a_lost_directory_is_created_again(lab, line, advice):
     found = await look(lab, line)
     assert found.actions == ()
     assert advice in found.message
@@ -35,7 +35,7 @@ async def test_only_a_lost_directory_is_created_again(lab, line, advice):  # noq
     assert found.accepts(GuestAction.START)
 
 
-async def test_the_advised_command_leads_to_a_start(lab):  # noqa: F811
+async def test_the_advised_command_leads_to_a_start(lab):
     line = r"lxc.mount.entry: /srv/my\040share a none bind,create=dir"
     node = lab.nodes["pve3"]
     [command] = re.findall("`(.*)`", (await look(lab, line)).message)

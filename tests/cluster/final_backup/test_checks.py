@@ -3,8 +3,9 @@
 import pytest
 from attrs import evolve
 
-from cluster.ok_to_stop import test_data_locations
-from cluster.ok_to_stop.test_data_locations import MAC, REBUILD, blocked, disk, found, guest
+from cluster.final_backup.stop_requests import CONSENT
+from cluster.ok_to_stop.stop_facts import MAC, REBUILD, blocked, disk, found, guest
+from cluster.ok_to_stop.stop_facts import read as read
 from provd.cluster.final_backup.checks import LEFT_OUT, NAME
 from provd.cluster.final_backup.plan import BackupPlan
 from provd.cluster.ok_to_stop.facts import BackupRules
@@ -16,10 +17,8 @@ from provd.domain.guests.final_backup import FinalBackupPlan
 from provd.domain.operations import Guests
 from provd.provisioning.preflight.checks.installation import boot_evidence
 from provd.provisioning.preflight.checks.workload import own_guest
-from provisioning.preflight.test_checks import GOOD, cluster, with_facts
+from provisioning.preflight.rebuild_facts import GOOD, cluster, with_facts
 
-read = test_data_locations.read
-CONSENT = evolve(REBUILD, final_backup_plan=FinalBackupPlan())
 ROOTFS = "rootfs: local-lvm:vm-100-disk-0,size=8G"
 FILMS = guest(100, ROOTFS, "mp0: /tank/photos,mp=/a", "mp1: local-lvm:b", "mp2: tank:c,backup=1", kind="lxc")
 FILES = guest(160, disk("local", 160), f"net0: virtio={MAC}")

@@ -3,17 +3,15 @@
 import pytest
 from attrs import evolve
 
-from cluster.dead_node import test_guests
-from cluster.dead_node.test_guests import SAVED, VM
+from cluster.dead_node.dead_node_lab import SAVED, VM
+from cluster.dead_node.dead_node_lab import lab as lab
 from provd.domain.cluster.cluster import Storage
 from provd.domain.guests.final_backup import BackedUpGuest
 from provd.domain.recovery.move import Move
 from provd.recovery.replace import guest_checks
 from provd.recovery.replace.start import _restores
-from provisioning.preflight.test_checks import NOW
-from recovery.replace.test_checks import dead
-
-lab = test_guests.lab
+from provisioning.preflight.rebuild_facts import NOW
+from recovery.replace.replacement_facts import dead
 
 
 async def after_move(lab, backup):

@@ -6,8 +6,8 @@ from unittest.mock import AsyncMock
 import pytest
 from attrs import evolve
 
-from cluster.dead_node.test_guests import SAVED, VM, cluster
-from cluster.dead_node.test_guests import lab as lab
+from cluster.dead_node.dead_node_lab import SAVED, VM
+from cluster.dead_node.dead_node_lab import lab as lab
 from operations.step_lab import context_on
 from provd.cluster.guests.backup_age import require_planned_age, warn_of_unread_storages
 from provd.domain.errors import ClusterFailed
@@ -17,7 +17,7 @@ from provd.domain.operations import Kind
 from provd.domain.recovery.replace import GuestRestore, Replacement, ShownBackup
 from provd.store.database import now
 from provd.store.recovery import replace
-from web.conftest import parts as parts
+from provisioning.preflight.rebuild_facts import cluster
 
 SHOWN = datetime(2026, 1, 1, tzinfo=UTC)
 

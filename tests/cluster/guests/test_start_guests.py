@@ -9,7 +9,6 @@ from provd.domain.cluster.cluster import HaService
 from provd.domain.errors import Incomplete
 from provd.domain.operations import Safeguards
 from provd.store.cluster import safeguards
-from web.conftest import parts as parts
 
 # Storages are empty, and guest 666 does not start.
 PVESH = """\

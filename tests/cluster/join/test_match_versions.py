@@ -5,37 +5,20 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 
+from cluster.join.join_context import context as context
 from deploy.lab.cluster.versions import IMAGE, installed, set_installed
 from deploy.lab.machine import packages
-from fake_root import FakeRoot
-from operations.step_lab import context_on
 from provd.cluster.drain.version_lag import why_too_old_for
 from provd.cluster.join import match_versions
 from provd.domain.cluster.cluster import Guest
 from provd.domain.errors import ClusterFailed, Incomplete, UpdateFailed
 from provd.provisioning.rebuild.steps import set_up
 from provd.store import unfinished_steps
-from provisioning.preflight.test_checks import cluster
-from web.conftest import parts as parts
+from provisioning.preflight.rebuild_facts import cluster
 
 MATCH = match_versions.MATCH_VERSIONS
 NEWER = IMAGE | {"pve-qemu-kvm": "11.0.0-1"}
 SILENT = ClusterFailed("no response")
-
-
-@pytest.fixture
-async def context(parts, tmp_path):
-    node = FakeRoot(tmp_path / "node")
-    node.put("var/lib/dpkg/status", "")
-    set_installed(node.root, IMAGE)
-    node.program("apt-get", packages.APT_GET)
-    for name in ("apt-cache", "dpkg", "systemctl"):
-        node.program(name)
-    packages.boot_kernel(node.root)
-    context = await context_on(parts, node)
-    context.services.admin.cluster.return_value = cluster(3)
-    context.services.admin.versions.return_value = IMAGE
-    return context
 
 
 async def test_a_retry_refuses_unfinished_packages_and_then_prepares_the_restart(context, monkeypatch):

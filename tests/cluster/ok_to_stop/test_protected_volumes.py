@@ -6,8 +6,8 @@ from unittest.mock import AsyncMock
 import pytest
 from attrs import evolve
 
-from cluster.ok_to_stop import test_data_locations
-from cluster.ok_to_stop.test_data_locations import REBUILD, REMOVAL, RESTART, blocked, disk, found, guest
+from cluster.ok_to_stop.stop_facts import REBUILD, REMOVAL, RESTART, blocked, disk, found, guest
+from cluster.ok_to_stop.stop_facts import read as read
 from provd.cluster.drain.migrate import GuestMigration
 from provd.cluster.drain.placement import MigrationMode, Placement
 from provd.cluster.drain.plan import plan_guests
@@ -24,7 +24,6 @@ from provd.proxmox.read.affinity import AffinityRow, StatusRow, affinities
 from provd.store import hosts, unfinished_steps
 from provd.store.database import now
 
-read = test_data_locations.read
 JOB = ReplicationJob(id="100-0", guest=100, source="pve1", target="pve3", disabled=True)
 RECORDED = Away(set_aside=frozenset({("pve3", 100)}))
 

@@ -3,33 +3,16 @@
 import pytest
 from attrs import evolve
 
-from cluster.ok_to_stop import test_data_locations
-from cluster.ok_to_stop.test_data_locations import MAC, REBUILD, RESTART, found, guest
+from cluster.ok_to_stop.qdevice_facts import ROUTER, SHUTS_DOWN, TWO, with_qdevice
+from cluster.ok_to_stop.stop_facts import REBUILD, blocked, found
+from cluster.ok_to_stop.stop_facts import read as read
 from provd.cluster.ok_to_stop import voters
 from provd.cluster.ok_to_stop.replies import parse_votes, votes_command
 from provd.cluster.ok_to_stop.unavailable import Away
 from provd.domain.cluster.quorum import RequiredVotes
 from provd.domain.errors import ClusterFailed
 from provd.proxmox.read.fencing import Fencing
-from provisioning.preflight.test_checks import cluster
-
-read = test_data_locations.read
-SHUTS_DOWN = evolve(RESTART, shuts_down=True)
-TWO = cluster(3).without_node("pve2")
-ROUTER = guest(100, f"net0: virtio={MAC},bridge=vmbr0", name="router")
-
-
-async def with_qdevice(read, stop_request, host, router="", nodes=TWO, **more):
-    facts = await read(stop_request, ROUTER, cluster=evolve(nodes, qdevice_votes=1), **more)
-    other = read.roots["pve1"]
-    count = len(nodes.nodes) + 1
-    other.put(
-        "etc/pve/corosync.conf", f"quorum {{\n  device {{\n    net {{\n      host: {host}\n}}\n}}\n}}\n"
-    )
-    other.program("corosync-quorumtool", f"echo 'Total votes: {count}'; echo 'Quorum: {count // 2 + 1}'")
-    other.program("getent", 'case "$2" in qnetd.lan) echo 10.0.0.60 STREAM;; *) echo "$2" STREAM;; esac')
-    other.program("ip", f'echo "$3 {router and "via"} {router} dev vmbr0 src 10.0.0.1 uid 0"')
-    return evolve(facts, votes=parse_votes(await other.run(votes_command())))
+from provisioning.preflight.rebuild_facts import cluster
 
 
 @pytest.mark.parametrize("stop_request", [SHUTS_DOWN, evolve(SHUTS_DOWN, is_due=True), REBUILD])
@@ -57,7 +40,7 @@ async def test_a_qdevice_in_a_guest_that_migrates_keeps_its_vote(read):
 
 async def test_two_nodes_can_restart_once_such_a_qdevice_is_removed(read):
     facts = evolve(await read(SHUTS_DOWN, ROUTER, cluster=TWO, fixed=[100]), fencing=Fencing.ARMED)
-    assert test_data_locations.blocked(SHUTS_DOWN, facts) == {}
+    assert blocked(SHUTS_DOWN, facts) == {}
     assert voters.required(SHUTS_DOWN, facts) == RequiredVotes(count=1, absent={3})
 
 

@@ -8,7 +8,7 @@ from provd.domain.recovery.paused_replication import PausedJob, PausedReplicatio
 from provd.store.cluster import paused_replication
 from provd.store.host_changes import Change
 from provd.system.ssh import Completed
-from store.test_tables import NOW, register
+from store.stored_hosts import NOW, register
 
 JOB = PausedJob(id="100-0", target="pve3", was_enabled=True, is_removed=True)
 PAUSED = PausedReplication(vmid=100, settings={"smbios1": "uuid=1"}, nodes=("pve1", "pve3"), jobs=(JOB,))

@@ -5,9 +5,9 @@ import re
 import pytest
 from attrs import evolve
 
-from cluster.dead_node.test_guests import JOB, cluster, lab
-
-__all__ = ["lab"]
+from cluster.dead_node.dead_node_lab import JOB
+from cluster.dead_node.dead_node_lab import lab as lab
+from provisioning.preflight.rebuild_facts import cluster
 
 
 @pytest.mark.parametrize("jobs", [[JOB], None])

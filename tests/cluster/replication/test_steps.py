@@ -10,7 +10,6 @@ from provd.domain.cluster.cluster import ReplicationJob
 from provd.domain.lifecycle import State
 from provd.store import hosts
 from provd.store.database import now
-from web.conftest import parts as parts
 
 
 async def test_a_cancel_enables_exactly_the_jobs_that_provd_has_disabled(parts, monkeypatch):

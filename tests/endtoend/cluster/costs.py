@@ -13,8 +13,8 @@ import trio
 from deploy.lab.cluster.state import Guest, HaResource, Storage
 from deploy.lab.machine.packages import KERNEL, TOOLS, offer_updates
 from deploy.lab.runtime import SIMULATOR
-from endtoend.cluster.test_members import cluster_with
-from endtoend.recovery.test_rescue_path import container, died_with, share
+from endtoend.cluster.clusters import cluster_with
+from endtoend.recovery.dead_nodes import container, died_with, share
 from provd.proxmox.ssh.kept_login import IDLE_SECONDS
 
 CONTAINERS = (100, 101, 102)

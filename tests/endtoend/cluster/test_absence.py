@@ -5,10 +5,10 @@ import json
 from deploy.lab.cluster.state import Guest, HaResource, HaRule, Storage, Task
 from deploy.lab.machine import data_disks
 from deploy.lab.machine.packages import KERNEL, offer_updates
-from endtoend.cluster.test_members import cluster_with
+from endtoend.cluster.clusters import cluster_with
 from endtoend.command import provd
 from endtoend.steps.scenarios import DISKS
-from endtoend.updates.test_update import blockers, places
+from endtoend.updates.update_results import blockers, places
 from endtoend.world import open_world
 from fake_root import FakeRoot
 from provd.domain.activity import Event

@@ -1,6 +1,6 @@
 """The address with which a node comes back."""
 
-from endtoend.cluster.test_members import cluster_with
+from endtoend.cluster.clusters import cluster_with
 
 PATH = "/api/hosts/1"
 WORD = {"old_system_is_off": True}

@@ -8,14 +8,15 @@ import trio
 
 from deploy.lab.machine.firmware import DISK
 from deploy.lab.machine.hardware import Nic
-from endtoend.cluster.test_connect import connect, hosts_of, unconnected  # noqa: F401
+from endtoend.cluster.connecting import connect, hosts_of
+from endtoend.cluster.connecting import unconnected as unconnected
 from endtoend.command import provd
 from endtoend.steps.faults import install
 from endtoend.world import patch_daemons
 from provd.provisioning.preflight.checks import installation
 
 
-async def test_a_boot_entry_or_one_network_boot_ends_the_warning(unconnected):  # noqa: F811
+async def test_a_boot_entry_or_one_network_boot_ends_the_warning(unconnected):
     world = unconnected
     machine = unconnected.node_machine(2)
     machine.boot_order.put_first(DISK)
@@ -43,7 +44,7 @@ async def test_a_boot_entry_or_one_network_boot_ends_the_warning(unconnected):  
 
 
 @pytest.mark.simulated
-async def test_the_answer_counts_until_a_rebuild_fails(unconnected, tmp_path, monkeypatch):  # noqa: F811
+async def test_the_answer_counts_until_a_rebuild_fails(unconnected, tmp_path, monkeypatch):
     world = unconnected
     machine = unconnected.node_machine(2)
     machine.boot_order.put_first(DISK)
@@ -70,7 +71,7 @@ async def test_the_answer_counts_until_a_rebuild_fails(unconnected, tmp_path, mo
     assert await results() == ["blocked"]
 
 
-async def test_a_node_that_needs_nomodeset_and_boots_from_another_card_comes_back(unconnected):  # noqa: F811
+async def test_a_node_that_needs_nomodeset_and_boots_from_another_card_comes_back(unconnected):
     adapter = Nic(name="enx02000000aa02", mac="02:00:00:00:aa:02", driver="r8152")
     built_in = Nic(name="enp2s0", mac="02:00:00:00:01:02")
     world = unconnected

@@ -7,7 +7,7 @@ import trio
 from deploy.lab.cluster.locked_file import exclusive
 from deploy.lab.cluster.machine import Machine as PveRoot
 from deploy.lab.machine.machine import Phase
-from endtoend.cluster.test_members import cluster_with, never_below_quorum
+from endtoend.cluster.clusters import cluster_with, never_below_quorum
 from endtoend.world import Json, World, open_world
 from provd.domain.activity import Event
 from timeouts import TIMEOUT

@@ -2,8 +2,8 @@
 
 from deploy.lab.cluster import qdevice
 from deploy.lab.cluster.state import Guest, HaResource, ReplicationJob, Storage
-from endtoend.cluster.test_members import cluster_with, never_below_quorum
-from endtoend.cluster.test_renewal import ROLLOUT, until
+from endtoend.cluster.clusters import cluster_with, never_below_quorum
+from endtoend.cluster.rollouts import ROLLOUT, until
 
 
 async def test_two_nodes_with_a_qdevice_and_replication_are_renewed(tmp_path):

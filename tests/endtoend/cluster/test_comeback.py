@@ -2,7 +2,7 @@
 
 import shutil
 
-from endtoend.cluster.test_members import cluster_with
+from endtoend.cluster.clusters import cluster_with
 from endtoend.command import provd
 from provd.domain.activity import Event
 

@@ -6,9 +6,9 @@ import pytest
 
 from deploy.lab.homelab import node_ip
 from deploy.lab.machine.packages import KERNEL, NEW_KERNEL, offer_updates, running_kernel
-from endtoend.cluster.test_connect import CONNECTION, access_in, connect, hosts_of
+from endtoend.cluster.connecting import CONNECTION, access_in, connect, hosts_of
 from endtoend.command import provd
-from endtoend.recovery.test_copies import lose_provd, restore, turn_on, until
+from endtoend.recovery.provd_backups import lose_provd, restore, turn_on, until
 from example_config import EXAMPLES
 
 OTHER = ":".join(["AB"] * 32)

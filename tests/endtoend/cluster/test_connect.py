@@ -14,43 +14,11 @@ from deploy.lab.homelab import CLUSTER_IP
 from deploy.lab.machine.data_disks import Kind, write_data
 from deploy.lab.machine.hardware import Disk
 from deploy.lab.machine.machine import Phase
+from endtoend.cluster.connecting import CONNECTION, access_in, connect, hosts_of
+from endtoend.cluster.connecting import unconnected as unconnected
 from endtoend.command import provd
 from endtoend.world import open_world
 from provd.domain.activity import Event
-
-CONNECTION = "/api/cluster/connection"
-
-
-@pytest.fixture
-async def unconnected(world):
-    """Its configuration has neither a cluster nor server types."""
-
-    def forget(document):
-        del document["proxmox"]["existing_node"], document["proxmox"]["join_fingerprint"]
-        del document["credentials"]["cluster_password_file"]
-
-    world.configure(forget)
-    (world.lab.directory / "server-types.yaml").unlink()
-    await world.start()
-    return world
-
-
-async def connect(world, expect=201, **more):
-    body = {
-        "address": CLUSTER_IP,
-        "fingerprint": world.cluster.fingerprint("pve1"),
-        "password": world.password,
-    }
-    return await world.call("POST", CONNECTION, body | more, expect=expect)
-
-
-def access_in(world):
-    state = world.cluster.read()
-    return sorted(state.users), sorted(state.tokens), world.cluster.authorized_keys()
-
-
-async def hosts_of(world):
-    return {host["hostname"]: host for host in (await world.call("GET", "/api/hosts"))["hosts"]}
 
 
 async def test_connects_with_a_second_factor_imports_members_and_leaves_nothing(unconnected, tmp_path):

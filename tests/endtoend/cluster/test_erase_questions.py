@@ -6,7 +6,7 @@ import sys
 
 import trio
 
-from endtoend.cluster.test_members import cluster_with
+from endtoend.cluster.clusters import cluster_with
 from endtoend.command import provd
 from timeouts import TIMEOUT
 

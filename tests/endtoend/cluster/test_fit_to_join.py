@@ -7,7 +7,7 @@ import trio
 from deploy.lab.cluster import versions
 from deploy.lab.cluster.state import Guest, HaResource, Storage
 from deploy.lab.machine.packages import NEW_KERNEL, OFFER, running_kernel
-from endtoend.cluster.test_members import cluster_with
+from endtoend.cluster.clusters import cluster_with
 from endtoend.world import open_world
 from timeouts import TIMEOUT
 

@@ -6,13 +6,14 @@ from functools import partial
 from itertools import count
 
 import pytest
-import trio
-from attrs import define, evolve, field
+from attrs import define, field
 
 from deploy.lab.cluster import qdevice
 from deploy.lab.cluster.state import Guest, HaResource, Task
 from deploy.lab.machine.packages import KERNEL, offer_updates
-from endtoend.cluster.test_members import cluster_with, never_below_quorum
+from endtoend.cluster.clusters import cluster_with, never_below_quorum
+from endtoend.cluster.held_gate import HOLDS
+from endtoend.cluster.held_gate import hold as hold
 from endtoend.cluster.troubles import (
     CANNOT_BE,
     DURING_THE_SHUTDOWN,
@@ -25,45 +26,10 @@ from endtoend.cluster.troubles import (
 )
 from endtoend.recovery.faulty_programs import held
 from endtoend.updates.small_clusters import SHUT_DOWN, cluster_of, dry_run, run, running, with_gpu
-from endtoend.world import patch_daemons
-from provd import operation_registry
 from provd.cluster.final_backup.checks import final_backup, left_out
 from provd.cluster.ok_to_stop import guests, quorum
 from provd.cluster.ok_to_stop.conditions import CONDITIONS
 from provd.domain.activity import Event
-
-LAST_LOOKS = ("release", "restart_member", "confirm_empty", "confirm_dead")
-HOLDS = "the test holds this step"
-
-
-def hold_last_looks(file, names=LAST_LOOKS, *, patch):
-    """A step with the last look begins once `file` is gone."""
-
-    async def take(step, context):
-        if file.exists():
-            await context.report(Event.OPERATION_WAITS, HOLDS)
-        while file.exists():
-            await trio.sleep(0.02)
-        return await step.do(context)
-
-    def held(phase):
-        steps = [evolve(step, do=partial(take, step)) if step.name in names else step for step in phase.steps]
-        return evolve(phase, steps=steps)
-
-    for kind, definition in operation_registry.KINDS.items():
-        patch.setitem(
-            operation_registry.KINDS,
-            kind,
-            evolve(definition, phases=[held(phase) for phase in definition.phases]),
-        )
-
-
-@pytest.fixture
-def hold(tmp_path, monkeypatch):
-    file = tmp_path / "hold"
-    file.touch()
-    patch_daemons(monkeypatch, hold_last_looks, file)
-    return file
 
 
 @define

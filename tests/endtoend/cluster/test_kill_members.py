@@ -16,7 +16,7 @@ import trio
 from deploy.lab.cluster.state import HaResource
 from deploy.lab.machine.machine import Machine, Phase
 from deploy.lab.runtime import true_time
-from endtoend.cluster.test_members import cluster_with, never_below_quorum
+from endtoend.cluster.clusters import cluster_with, never_below_quorum
 from endtoend.world import Json, World
 from provd.domain.activity import Event
 from timeouts import TIMEOUT

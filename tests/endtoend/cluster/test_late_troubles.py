@@ -3,8 +3,9 @@
 import pytest
 
 from deploy.lab.cluster.state import Guest, HaResource, Task
-from endtoend.cluster.test_gate import HOLDS, hold  # noqa: F401
-from endtoend.cluster.test_members import cluster_with
+from endtoend.cluster.clusters import cluster_with
+from endtoend.cluster.held_gate import HOLDS
+from endtoend.cluster.held_gate import hold as hold
 from endtoend.cluster.troubles import TANK
 from provd.domain.activity import Event
 

@@ -4,8 +4,7 @@ With an SSH key to the cluster, provd removes a member while it runs, and restar
 operator switches the machine off and on, and provd removes it while it is offline.
 """
 
-from collections.abc import AsyncIterator
-from contextlib import ExitStack, asynccontextmanager
+from contextlib import ExitStack
 from fcntl import LOCK_EX, flock
 from pathlib import Path
 
@@ -13,33 +12,11 @@ import pytest
 import trio
 
 from deploy.lab.cluster.state import Guest, HaResource, Storage
-from deploy.lab.machine.machine import Machine
-from endtoend.world import Json, World, open_world
+from endtoend.cluster.clusters import cluster_with, never_below_quorum
+from endtoend.world import open_world
 from fake_root import FakeRoot
 from provd.domain.activity import Event
 from timeouts import TIMEOUT
-
-
-@asynccontextmanager
-async def cluster_with(
-    directory: Path, *numbers: int, nodes: int, trusted: bool = True
-) -> AsyncIterator[tuple[World, list[Machine], list[Json]]]:
-    """A cluster of `nodes`, and of running machines `pve<number>` that are registered as hosts."""
-    async with open_world(directory, nodes=nodes, trusted=trusted) as world:
-        await world.start()
-        machines = []
-        hosts = []
-        for number in numbers:  # one after the other: a member that is off misses changes of the cluster
-            machines.append(world.node_machine(number))
-            hosts.append(await world.register_node(machines[-1]))
-            await world.power_on_node(machines[-1])
-        assert all(world.node_states().values())
-        world.begun = len(world.cluster.history())
-        yield world, machines, hosts
-
-
-def never_below_quorum(world: World) -> bool:
-    return all(moment.quorate for moment in world.cluster.history()[world.begun :])
 
 
 async def test_a_member_is_removed_rebuilt_and_joins_again(tmp_path: Path) -> None:

@@ -2,7 +2,7 @@
 
 from pathlib import Path
 
-from endtoend.cluster.test_members import cluster_with
+from endtoend.cluster.clusters import cluster_with
 from endtoend.world import Json, World
 
 

@@ -5,7 +5,7 @@ from itertools import pairwise
 import pytest
 from attrs import evolve
 
-from endtoend.cluster.test_dry_run_traffic import connected
+from endtoend.cluster.connecting import connected
 from provd.cluster.ok_to_stop.gate import Gate
 from provd.domain.operations import Kind
 from provd.operation_registry import KINDS

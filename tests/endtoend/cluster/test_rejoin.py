@@ -6,7 +6,7 @@ import pytest
 
 from deploy.lab.cluster.state import Guest
 from deploy.lab.machine.machine import Machine
-from endtoend.cluster.test_join_scenarios import assert_nothing_lingers, started
+from endtoend.cluster.joins import assert_nothing_lingers, started
 from endtoend.world import Json, World, open_world
 from provd.domain.activity import Event
 

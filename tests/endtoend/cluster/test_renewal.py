@@ -6,27 +6,13 @@ from contextlib import closing
 from datetime import timedelta
 from pathlib import Path
 
-import trio
-
 from deploy.lab.cluster.state import Guest, HaResource
 from deploy.lab.machine.root_directory import write_file
-from endtoend.cluster.test_members import cluster_with, never_below_quorum
-from endtoend.world import Json, World, open_world
+from endtoend.cluster.clusters import cluster_with, never_below_quorum
+from endtoend.cluster.rollouts import ROLLOUT, until
+from endtoend.world import open_world
 from provd.system import clock
 from timeouts import TIMEOUT
-
-ROLLOUT = "/api/cluster/renewal"
-
-
-async def until(world: World, *keys: str) -> Json:
-    """The renewal, as soon as one of these fields has a value."""
-    with trio.fail_after(4 * world.time_limit):
-        found = await world.watch(
-            lambda: world.call("GET", ROLLOUT),
-            lambda now: any(now["renewal"][key] for key in keys),
-            pause=0.4,
-        )
-    return found["renewal"]
 
 
 async def test_three_members_are_renewed(tmp_path: Path) -> None:

@@ -6,15 +6,15 @@ from attrs import evolve
 
 from deploy.lab.cluster.state import Guest, HaResource, Storage
 from deploy.lab.machine import data_disks
-from deploy.lab.machine.hardware import Nic, gpu_node, nuc
+from deploy.lab.machine.hardware import gpu_node, nuc
 from deploy.lab.machine.root_directory import write_file
 from deploy.lab.runtime import true_time
-from endtoend.cluster.test_restore import changed, handmade
+from endtoend.cluster.handmade_nodes import changed, handmade
+from endtoend.cluster.replacements import NICS, blockers
 from endtoend.command import provd
 from endtoend.world import open_world
 
 BACKUP = "nas:backup/vzdump-qemu-102-2026_01_01-03_00_00.vma.zst"
-NICS = (Nic(name="enp2s0", mac="02:00:00:00:01:04"), Nic(name="enp7s0", mac="12:00:00:00:00:04"))
 
 
 def add_guests(world):
@@ -30,10 +30,6 @@ def add_guests(world):
                 Guest(vmid=vmid, node="pve3", config={"scsi0": f"{storage}:vm-{vmid}-disk-0"})
             )
         state.ha_resources.append(HaResource(sid="vm:100", node="pve3"))
-
-
-def blockers(report):
-    return {check["name"] for check in report["checks"] if check["result"] in ("blocked", "unknown")}
 
 
 async def test_another_machine_takes_the_place_of_a_dead_member(tmp_path):

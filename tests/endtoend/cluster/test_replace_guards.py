@@ -1,43 +1,16 @@
 """The guards of a replacement, each with a trouble that begins after its start."""
 
 import sqlite3
-from contextlib import asynccontextmanager, closing
+from contextlib import closing
 
 import pytest
 
 from deploy.lab.cluster import contents
-from deploy.lab.cluster.state import Guest, Storage
-from deploy.lab.runtime import true_time
-from endtoend.cluster.test_gate import HOLDS, hold, hold_last_looks  # noqa: F401
-from endtoend.cluster.test_members import cluster_with
+from endtoend.cluster.held_gate import HOLDS, hold_last_looks
+from endtoend.cluster.held_gate import hold as hold
+from endtoend.cluster.replacements import DISKS, held_replacement
 from endtoend.world import patch_daemons
-from provd.domain.activity import Event
 from timeouts import TIMEOUT
-
-BACKUP = "nas:backup/vzdump-qemu-102-2026_01_01-03_00_00.vma.zst"
-DISKS = {"scsi0": "local-lvm:vm-102-disk-0", "scsi1": "local-lvm:vm-102-disk-1"}
-
-
-@asynccontextmanager
-async def held_replacement(directory, *, nodes=2, **request):
-    """The last member has died, and its replacement is about to take its last look."""
-    async with cluster_with(directory / "lab", nodes + 1, nodes=nodes) as (world, [machine], [host]):
-        path = f"/api/hosts/{host['id']}"
-        with world.cluster.edit() as state:
-            state.storages += [
-                Storage(storage="local-lvm", type="lvmthin"),
-                Storage(
-                    storage="nas", type="nfs", content="backup", shared=True, backups={BACKUP: true_time()}
-                ),
-            ]
-            state.guests.append(Guest(vmid=102, node=host["hostname"], status="stopped", config=DISKS))
-        await world.call("POST", f"{path}/snapshots")
-        await world.power_off(machine)
-        operation = await world.call(
-            "POST", f"{path}/replace", {"old_system_is_off": True, **request}, expect=202
-        )
-        await world.reported(operation, Event.OPERATION_WAITS, HOLDS)
-        yield world, machine, host, operation
 
 
 async def install(world, machine, host, operation):
@@ -50,7 +23,7 @@ async def install(world, machine, host, operation):
 
 
 @pytest.fixture
-def release(hold):  # noqa: F811
+def release(hold):
     return hold.unlink
 
 

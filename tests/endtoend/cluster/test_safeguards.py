@@ -2,8 +2,8 @@
 
 from deploy.lab.cluster.state import Guest
 from deploy.lab.machine.data_disks import Kind, write_data
+from endtoend.cluster.clusters import cluster_with
 from endtoend.cluster.membership_plan import _disks
-from endtoend.cluster.test_members import cluster_with
 from endtoend.world import open_world
 from fake_root import FakeRoot
 from provd.domain.activity import Event

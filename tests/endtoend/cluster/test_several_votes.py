@@ -7,7 +7,7 @@ import trio
 
 from deploy.lab.cluster.history import WATCHDOG_SECONDS
 from deploy.lab.cluster.membership import set_votes
-from endtoend.cluster.test_members import cluster_with
+from endtoend.cluster.clusters import cluster_with
 from endtoend.steps.faults import install
 from endtoend.world import patch_daemons
 from provd.domain.activity import Event

@@ -11,14 +11,13 @@ from deploy.lab.cluster.machine import Machine
 from deploy.lab.cluster.programs import main as run_program
 from deploy.lab.machine.packages import KERNEL, NEW_KERNEL, offer_updates, running_kernel
 from deploy.lab.machine.root_directory import write_file
-from endtoend.cluster.test_connect import CONNECTION, connect, hosts_of, unconnected
+from endtoend.cluster.connecting import CONNECTION, connect, hosts_of
+from endtoend.cluster.connecting import unconnected as unconnected
 from endtoend.command import provd
-from endtoend.recovery.test_copies import PATH, copies_on, lose_provd, restore, turn_on, until
-from endtoend.recovery.test_last_node import add_container, destroy, install
-from endtoend.recovery.test_only_node_advice import check_whole, follow, write
+from endtoend.recovery.following_advice import check_whole, follow, write
+from endtoend.recovery.lost_nodes import add_container, destroy, install
+from endtoend.recovery.provd_backups import PATH, copies_on, lose_provd, restore, turn_on, until
 from endtoend.updates.small_clusters import SHUT_DOWN, dry_run, run, running
-
-__all__ = ["unconnected"]
 
 
 def dissolve(world, node):

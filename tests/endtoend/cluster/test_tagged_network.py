@@ -5,7 +5,8 @@ from attrs import evolve
 from deploy.lab.cluster.switch import SwitchPort
 from deploy.lab.homelab import free_port
 from deploy.lab.machine.hardware import nuc
-from endtoend.cluster.test_connect import connect, hosts_of, unconnected  # noqa: F401
+from endtoend.cluster.connecting import connect, hosts_of
+from endtoend.cluster.connecting import unconnected as unconnected
 
 PORT = SwitchPort(tag="40", lacp=True)
 NETWORK = """\
@@ -42,7 +43,7 @@ async def tagged_node(world):
     return machine
 
 
-async def test_it_is_connected_rebuilt_and_replaced_and_a_new_node_takes_its_tag(unconnected):  # noqa: F811
+async def test_it_is_connected_rebuilt_and_replaced_and_a_new_node_takes_its_tag(unconnected):
     world = unconnected
     machine = await tagged_node(world)
     await connect(world)

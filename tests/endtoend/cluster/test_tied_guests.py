@@ -10,9 +10,9 @@ from deploy.lab.cluster.state import Guest, HaResource, Storage
 from deploy.lab.machine import data_disks
 from deploy.lab.machine.root_directory import write_file
 from endtoend.long_waits import skipping_waits
+from endtoend.recovery.dead_servers import NAMES, backup_of, replace
 from endtoend.recovery.faulty_programs import faulty, held
-from endtoend.recovery.test_only_node_advice import until
-from endtoend.recovery.test_servers_first import NAMES, backup_of, replace
+from endtoend.recovery.following_advice import until
 from endtoend.steps import faults
 from endtoend.steps.scenarios import DISKS
 from endtoend.world import open_world, patch_daemons

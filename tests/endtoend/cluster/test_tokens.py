@@ -8,12 +8,11 @@ import trio
 from deploy.lab.cluster.pveum import ROLES
 from deploy.lab.cluster.state import Token
 from deploy.lab.runtime import true_time
-from endtoend.cluster.test_connect import CONNECTION, access_in, connect, unconnected
-from endtoend.recovery.test_last_node import destroy, install
+from endtoend.cluster.connecting import CONNECTION, access_in, connect
+from endtoend.cluster.connecting import unconnected as unconnected
+from endtoend.recovery.lost_nodes import destroy, install
 from endtoend.updates.small_clusters import cluster_of
 from endtoend.world import open_world
-
-__all__ = ["unconnected"]
 
 ROLLOUTS = "SELECT message FROM activity WHERE event = 'cluster.token_renewed'"
 

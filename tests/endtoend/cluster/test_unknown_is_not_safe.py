@@ -6,7 +6,7 @@ from math import inf
 import pytest
 import trio
 
-from endtoend.cluster.test_members import cluster_with
+from endtoend.cluster.clusters import cluster_with
 from provd.cluster.ok_to_stop.replies import view_command, votes_command
 from provd.config.provisioning import load_config
 from provd.domain.checks import Result

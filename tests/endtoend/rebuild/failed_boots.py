@@ -10,8 +10,8 @@ from deploy.lab.cluster import contents
 from deploy.lab.cluster.state import Guest, HaResource, ReplicationJob
 from deploy.lab.machine.faults import Faults
 from deploy.lab.machine.machine import Machine, Phase
-from endtoend.cluster.test_members import cluster_with
-from endtoend.recovery.test_last_node import add_container
+from endtoend.cluster.clusters import cluster_with
+from endtoend.recovery.lost_nodes import add_container
 from endtoend.updates.small_clusters import drop_first_node
 from endtoend.world import World
 

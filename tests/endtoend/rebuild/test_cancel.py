@@ -2,7 +2,8 @@
 
 import pytest
 
-from endtoend.world import Json, World
+from endtoend.rebuild.boot_scripts import script_of
+from endtoend.world import World
 from provd.baremetal.progress.timeline import MILESTONES
 from provd.domain.activity import Event
 from provd.domain.lifecycle import REBUILD_STATES, State
@@ -49,13 +50,6 @@ async def test_cancel_in_every_state(world: World, state: State) -> None:
     again = await world.rebuild(host, cluster_password=world.password)
     assert "proxmox-start-auto-installer" in await script_of(world, host)
     assert (await world.call("POST", f"/api/operations/{again['id']}/cancel"))["outcome"] == "cancelled"
-
-
-async def script_of(world: World, host: Json) -> str:
-    """The boot script that iPXE would get now."""
-    response = await world.request_script(host["mac"])
-    assert response.status_code == 200
-    return response.text
 
 
 async def test_cancel_withdraws_the_answer_file(world: World) -> None:

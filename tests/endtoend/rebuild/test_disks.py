@@ -7,31 +7,15 @@ from attrs import evolve
 
 from deploy.lab.machine import answer_rules
 from deploy.lab.machine.data_disks import Kind, read_data, write_data
-from deploy.lab.machine.hardware import Disk, in_boot
+from deploy.lab.machine.hardware import in_boot
 from endtoend.command import provd
+from endtoend.rebuild.disk_setups import ALONE, drives, erased, select
 from endtoend.world import open_world
 from provd.domain.activity import Event
-
-ALONE = {"cluster": "none"}
-
-
-def drives(count):
-    return tuple(
-        Disk(name=f"nvme{n}n1", size=1 << 40, serial=f"S6B0NX000{n}", model="Lab SSD") for n in range(count)
-    )
-
-
-def erased(machine):
-    return {disk.serial: count for disk in machine.hardware.disks if (count := machine.wipes(disk.name))}
 
 
 def first_in_next_boot(machine):
     return in_boot(machine.hardware, machine.boots + 1, machine.mac).disks[0]
-
-
-async def select(world, operation, *keys, expect=200):
-    body = {"hostname": operation["hostname"], "disks": keys}
-    return await world.call("POST", f"/api/operations/{operation['id']}/system-disks", body, expect=expect)
 
 
 @pytest.mark.parametrize("boot", ["live system", "no driver", "installer_url"])

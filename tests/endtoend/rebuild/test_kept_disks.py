@@ -9,7 +9,7 @@ from deploy.lab.cluster.state import Guest, Storage
 from deploy.lab.machine.data_disks import Kind, read_data, write_data, write_old_raidz
 from deploy.lab.machine.hardware import Disk
 from endtoend.command import provd
-from endtoend.rebuild.test_disks import ALONE, drives, erased, select
+from endtoend.rebuild.disk_setups import ALONE, drives, erased, select
 from endtoend.world import open_world
 from provd.domain.activity import Event
 

@@ -2,7 +2,7 @@
 
 from pathlib import Path
 
-from endtoend.cluster.test_join_scenarios import assert_nothing_lingers
+from endtoend.cluster.joins import assert_nothing_lingers
 from endtoend.world import Json, World, open_world
 from provd.domain.activity import Event
 from provd.domain.lifecycle import REBUILD_STATES

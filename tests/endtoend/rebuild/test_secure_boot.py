@@ -3,7 +3,7 @@
 from attrs import evolve
 
 from deploy.lab.machine.kernel_view import SECURE_BOOT
-from endtoend.cluster.test_dry_run_traffic import connected
+from endtoend.cluster.connecting import connected
 from provd.domain.checks import Result
 from provd.provisioning.preflight.checks.secure_boot import secure_boot
 from provd.provisioning.selftest.checks import SelftestRequest

@@ -5,15 +5,15 @@ import io
 import trio
 
 from deploy.lab.machine.root_directory import write_file
-from endtoend.cluster.test_connect import connect, hosts_of, unconnected
+from endtoend.cluster.connecting import connect, hosts_of
+from endtoend.cluster.connecting import unconnected as unconnected
 from endtoend.recovery.faulty_programs import faulty, held
-from endtoend.recovery.test_copies import PATH, copies_on, lose_provd, protected, restore, until
+from endtoend.recovery.provd_backups import PATH, copies_on, lose_provd, restore, until
+from endtoend.recovery.provd_backups import protected as protected
 from provd.admin.self_backup.file_format import Summary, write_copy
 from provd.admin.self_backup.key import new_recovery_key, parse_recovery_key
 from provd.domain.text.secrets import Secret
 from provd.system import clock
-
-__all__ = ["protected", "unconnected"]
 
 
 async def test_a_node_does_not_keep_a_copy_that_its_disk_has_damaged(protected):

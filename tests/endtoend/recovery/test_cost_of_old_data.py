@@ -11,7 +11,7 @@ from deploy.lab.cluster import contents, ha, ha_rounds, replication, space, tran
 from deploy.lab.cluster.state import Guest, HaResource, HaRule, ReplicationJob
 from deploy.lab.runtime import true_time, wait_for_change
 from endtoend.recovery.faulty_programs import faulty
-from endtoend.recovery.test_old_volumes import DISK, HOST, replicated
+from endtoend.recovery.replicated_lab import DISK, HOST, replicated
 from provd.cluster.guests.actions import GuestActions
 
 pytestmark = pytest.mark.simulated

@@ -4,10 +4,10 @@ import pytest
 
 from deploy.lab.cluster.state import HaResource
 from deploy.lab.runtime import true_time
-from endtoend.cluster.test_members import cluster_with
+from endtoend.cluster.clusters import cluster_with
 from endtoend.long_waits import skipping_waits
 from endtoend.recovery.faulty_programs import faulty, held
-from endtoend.recovery.test_guest_tasks import PATH, actions, add_guests, guest, order, replace_steps
+from endtoend.recovery.guest_tasks import PATH, actions, add_guests, guest, order, replace_steps
 from endtoend.updates.small_clusters import run
 
 

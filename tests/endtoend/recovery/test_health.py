@@ -13,12 +13,13 @@ from deploy.lab.cluster import qdevice
 from deploy.lab.cluster.state import Guest
 from deploy.lab.machine import packages
 from deploy.lab.machine.root_directory import write_file
-from endtoend.cluster.test_members import cluster_with
+from endtoend.cluster.clusters import cluster_with
 from endtoend.command import provd
+from endtoend.recovery.node_health import health
 from endtoend.updates.small_clusters import cluster_of, run
 from endtoend.world import patch_daemons
 from monitoring.notifications.receivers import WebServer
-from monitoring.notifications.test_notifier import SECRET
+from monitoring.notifications.webhook_key import SECRET
 from provd.domain.activity import Event
 from provd.domain.notifications import TOPICS
 from provd.domain.updates import support
@@ -40,15 +41,6 @@ async def all_online(cluster):
 def notified(world):
     rows = world.rows(f"SELECT event FROM activity WHERE id > {world.activity_before} ORDER BY id")
     return [event for (event,) in rows if event.startswith("node.") and event in TOPICS]
-
-
-async def health(world, *, look=True):
-    if look:
-        await world.call("POST", "/api/cluster")
-    found = await world.call("GET", "/api/health")
-    return {node["node"]: node for node in found["nodes"]}, {
-        alert["name"]: alert for alert in found["attention"]
-    }
 
 
 async def until_notified(world, *events):

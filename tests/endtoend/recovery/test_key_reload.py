@@ -5,11 +5,11 @@ from contextlib import asynccontextmanager
 import pytest
 import trio
 
-from endtoend.cluster.test_members import cluster_with
+from endtoend.cluster.clusters import cluster_with
 from endtoend.command import provd
+from endtoend.recovery.dead_nodes import unfinished_work
 from endtoend.recovery.faulty_programs import held
-from endtoend.recovery.test_last_node import install
-from endtoend.recovery.test_rescue_path import unfinished_work
+from endtoend.recovery.lost_nodes import install
 
 pytestmark = pytest.mark.simulated
 

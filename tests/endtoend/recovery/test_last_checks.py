@@ -2,11 +2,11 @@
 
 from deploy.lab.cluster import contents
 from deploy.lab.cluster.state import Guest
-from endtoend.cluster.test_members import cluster_with
+from endtoend.cluster.clusters import cluster_with
+from endtoend.recovery.dead_nodes import container, died_with, rescue, share
 from endtoend.recovery.faulty_programs import faulty
-from endtoend.recovery.test_guest_tasks import guest
-from endtoend.recovery.test_only_node_advice import until
-from endtoend.recovery.test_rescue_path import container, died_with, rescue, share
+from endtoend.recovery.following_advice import until
+from endtoend.recovery.guest_tasks import guest
 from endtoend.steps import faults
 from endtoend.world import patch_daemons
 from provd.store.recovery.move import SWITCH_OFF

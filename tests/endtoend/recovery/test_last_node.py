@@ -3,45 +3,17 @@
 import json
 import re
 
-from deploy.lab.cluster.state import Guest, Storage
 from deploy.lab.machine.root_directory import write_file
-from deploy.lab.runtime import true_time
-from endtoend.cluster.test_connect import CONNECTION, hosts_of, unconnected
-from endtoend.cluster.test_members import cluster_with
-from endtoend.cluster.test_replace import blockers
+from endtoend.cluster.clusters import cluster_with
+from endtoend.cluster.connecting import CONNECTION, hosts_of
+from endtoend.cluster.connecting import unconnected as unconnected
+from endtoend.cluster.replacements import blockers
 from endtoend.command import provd
+from endtoend.recovery.lost_nodes import add_container, destroy, install
 from endtoend.updates.small_clusters import cluster_of, running
-
-__all__ = ["unconnected"]
 
 WORD = {"all_nodes_are_off": True}
 FORMER_KEY = f"ssh-ed25519 {'A' * 68} provd-0123abcd@pve"
-
-
-def add_container(world, vmid, node):
-    with world.cluster.edit() as state:
-        if len(state.storages) == 1:
-            nas = Storage(storage="nas", type="nfs", content="backup", shared=True)
-            state.storages += [Storage(storage="local-lvm", type="lvmthin"), nas]
-        state.storages[-1].backups[f"nas:backup/vzdump-lxc-{vmid}-2026_01_01-03_00_00.tar.zst"] = true_time()
-        config = {"rootfs": f"local-lvm:vm-{vmid}-disk-0", "onboot": "1"}
-        state.guests.append(Guest(vmid=vmid, node=node, type="lxc", name="wiki", config=config))
-
-
-async def destroy(world, machine):
-    name = world.hostname(machine)
-    await world.power_off(machine)
-    machine.replace_disk("nvme0n1", serial=f"NEW{name.upper()}")
-    with world.cluster.edit() as state:
-        for guest in (guest for guest in state.guests if guest.node == name):
-            guest.lost = [guest.config["rootfs"]]
-            guest.status = "stopped"
-
-
-async def install(world, host, machine, operation):
-    await world.until(host, "pxe_ready")
-    world.power_on(machine)
-    return await world.until_over(operation)
 
 
 async def test_the_container_of_a_single_node_runs_again_on_a_blank_machine(unconnected):

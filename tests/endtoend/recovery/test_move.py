@@ -5,10 +5,10 @@ import json
 import trio
 
 from deploy.lab.cluster.state import Guest, HaResource
-from endtoend.cluster.test_members import cluster_with
+from endtoend.cluster.clusters import cluster_with
 from endtoend.command import provd
-from endtoend.recovery.test_last_node import install
-from endtoend.recovery.test_only_node_advice import commands, follow
+from endtoend.recovery.following_advice import commands, follow
+from endtoend.recovery.lost_nodes import install
 from endtoend.updates.small_clusters import dry_run, running
 from timeouts import TIMEOUT
 

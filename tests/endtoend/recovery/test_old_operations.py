@@ -11,18 +11,17 @@ import trio
 from deploy.lab.cluster.programs import main as run_program
 from deploy.lab.cluster.state import Guest
 from deploy.lab.machine.root_directory import write_file
-from endtoend.cluster.test_connect import connect, hosts_of, unconnected
-from endtoend.cluster.test_renewal import ROLLOUT
-from endtoend.cluster.test_renewal import until as until_rollout
-from endtoend.cluster.test_restore import SNIPPET
+from endtoend.cluster.connecting import connect, hosts_of
+from endtoend.cluster.connecting import unconnected as unconnected
+from endtoend.cluster.handmade_nodes import SNIPPET
+from endtoend.cluster.rollouts import ROLLOUT
+from endtoend.cluster.rollouts import until as until_rollout
 from endtoend.command import provd
-from endtoend.recovery.test_copies import login, lose_provd, restore, turn_on, until
+from endtoend.recovery.provd_backups import login, lose_provd, restore, turn_on, until
 from endtoend.steps.faults import install
 from endtoend.world import open_world, patch_daemons
 from provd.domain.lifecycle import State
 from timeouts import TIMEOUT
-
-__all__ = ["unconnected"]
 
 FIRST = {"id": 1}
 RESUME = "/api/operations/1/resume"

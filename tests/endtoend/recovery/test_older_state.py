@@ -8,21 +8,22 @@ from contextlib import closing, contextmanager
 
 import trio
 
-from endtoend.cluster.test_connect import connect, hosts_of, unconnected
+from endtoend.cluster.connecting import connect, hosts_of
+from endtoend.cluster.connecting import unconnected as unconnected
 from endtoend.command import provd
-from endtoend.recovery.test_copies import (
+from endtoend.recovery.provd_backups import (
     PATH,
     copies_on,
     login,
     lose_provd,
-    protected,
     restore,
     turn_on,
     until,
 )
+from endtoend.recovery.provd_backups import (
+    protected as protected,
+)
 from provd.admin.self_backup.file_format import owner_of
-
-__all__ = ["protected", "unconnected"]
 
 
 async def lose_a_host(world):

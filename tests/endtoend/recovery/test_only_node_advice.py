@@ -4,53 +4,19 @@ import json
 import re
 from functools import partial
 
-import trio
-
 from deploy.lab.cluster import contents
 from deploy.lab.cluster.state import HaResource
 from deploy.lab.machine.firmware import DISK, BootOrder
 from deploy.lab.machine.machine import Phase
 from deploy.lab.machine.root_directory import write_file
-from endtoend.cluster.test_connect import CONNECTION, hosts_of, unconnected
+from endtoend.cluster.connecting import CONNECTION, hosts_of
+from endtoend.cluster.connecting import unconnected as unconnected
 from endtoend.command import provd
-from endtoend.recovery.test_last_node import add_container, destroy
+from endtoend.recovery.following_advice import VOLUME, check_whole, commands, follow, until, write
+from endtoend.recovery.lost_nodes import add_container, destroy
 from endtoend.steps import faults
-from endtoend.updates.small_clusters import cluster_of, dry_run, running
+from endtoend.updates.small_clusters import cluster_of, dry_run
 from endtoend.world import patch_daemons
-from timeouts import TIMEOUT
-
-__all__ = ["unconnected"]
-
-VOLUME = "local-lvm:vm-101-disk-0"
-
-
-def commands(check):
-    """Without the forecast, which changes nothing."""
-    return [text.split() for text in re.findall(r"`provd (?!recovery check)([^`]+)`", check["advice"])]
-
-
-async def follow(world, *words):
-    done = await provd(*words, config=world.lab.configuration)
-    assert done.status == 0, done.err
-    return done.out
-
-
-def write(world, data):
-    with world.cluster.edit() as state:
-        contents.write(state, "pve2", VOLUME, data)
-
-
-async def check_whole(world, path, data):
-    assert world.node_states() == {"pve2": True}
-    assert running(world) == {101}
-    assert contents.read(world.cluster.read(), "pve2", VOLUME) == data
-    assert (await world.call("GET", f"{path}/leftovers"))["leftovers"] == []
-
-
-async def until(condition):
-    with trio.fail_after(TIMEOUT):
-        while not condition():
-            await trio.sleep(0.1)
 
 
 async def test_it_goes_back_and_moves_with_its_guest_even_with_the_option_cluster_none(tmp_path):

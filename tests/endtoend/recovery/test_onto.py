@@ -9,18 +9,17 @@ from deploy.lab.cluster.servers import server
 from deploy.lab.homelab import free_port
 from deploy.lab.machine.clients import FAILED_FETCHES
 from deploy.lab.machine.root_directory import write_file
-from endtoend.cluster.test_connect import CONNECTION, hosts_of, unconnected
-from endtoend.cluster.test_members import cluster_with
+from endtoend.cluster.clusters import cluster_with
+from endtoend.cluster.connecting import CONNECTION, hosts_of
+from endtoend.cluster.connecting import unconnected as unconnected
 from endtoend.command import provd
-from endtoend.recovery.test_copies import lose_provd, turn_on
-from endtoend.recovery.test_last_node import add_container, destroy
-from endtoend.recovery.test_servers_first import NAMES, NEWER, post
+from endtoend.recovery.dead_servers import NAMES, NEWER, post
+from endtoend.recovery.lost_nodes import add_container, destroy
+from endtoend.recovery.provd_backups import lose_provd, turn_on
 from endtoend.steps import faults
 from endtoend.updates.small_clusters import running
 from endtoend.world import patch_daemons
 from timeouts import TIMEOUT
-
-__all__ = ["unconnected"]
 
 KEYS = "root/.ssh/authorized_keys2"
 

@@ -5,10 +5,10 @@ import re
 from functools import partial
 
 from deploy.lab.cluster.servers import server
-from endtoend.cluster.test_members import cluster_with
+from endtoend.cluster.clusters import cluster_with
 from endtoend.command import provd
-from endtoend.recovery.test_last_node import destroy
-from endtoend.recovery.test_only_node_advice import until
+from endtoend.recovery.following_advice import until
+from endtoend.recovery.lost_nodes import destroy
 from endtoend.steps import faults
 from endtoend.world import patch_daemons
 

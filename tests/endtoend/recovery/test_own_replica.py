@@ -8,13 +8,13 @@ from operator import ne
 import pytest
 import trio
 
+from container_script import CHECKOUT, REPLICATE, create_in_cluster, pvecm
 from deploy.lab.cluster import contents, transfers
 from deploy.lab.cluster.state import Guest, HaResource, ReplicationJob
 from deploy.lab.runtime import true_time, wait_for_change
 from endtoend.recovery.faulty_programs import faulty
-from endtoend.recovery.test_copies import lose_provd, turn_on, until
-from endtoend.recovery.test_old_volumes import replicated
-from test_packaging import CHECKOUT, REPLICATE, create_in_cluster, pvecm
+from endtoend.recovery.provd_backups import lose_provd, turn_on, until
+from endtoend.recovery.replicated_lab import replicated
 
 pytestmark = pytest.mark.simulated
 

@@ -3,7 +3,7 @@
 from deploy.lab.cluster.state import Guest, Storage
 from deploy.lab.runtime import true_time
 from endtoend.recovery.faulty_programs import faulty
-from endtoend.recovery.test_guest_tasks import PATH, guest, order, replace_steps
+from endtoend.recovery.guest_tasks import PATH, guest, order, replace_steps
 
 BACKUP = "dump:backup/vzdump-lxc-120-2026_01_01-03_00_00.tar.zst"
 

@@ -1,10 +1,10 @@
 """A rescue in a cluster of two, whose survivor has quorum only with lowered votes."""
 
-from endtoend.cluster.test_members import cluster_with
+from endtoend.cluster.clusters import cluster_with
 from endtoend.command import provd
-from endtoend.recovery.test_guest_tasks import guest
-from endtoend.recovery.test_last_node import install
-from endtoend.recovery.test_rescue_path import container, share
+from endtoend.recovery.dead_nodes import container, share
+from endtoend.recovery.guest_tasks import guest
+from endtoend.recovery.lost_nodes import install
 
 
 async def test_the_votes_are_lowered_again_after_a_restart_and_for_the_replacement(tmp_path):

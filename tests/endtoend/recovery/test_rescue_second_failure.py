@@ -8,11 +8,11 @@ import trio
 from deploy.lab.cluster import qdevice
 from deploy.lab.cluster.servers import server
 from deploy.lab.runtime import true_time
-from endtoend.cluster.test_members import cluster_with
+from endtoend.cluster.clusters import cluster_with
+from endtoend.recovery.dead_nodes import container, died_with, rescue, share, unfinished_work
 from endtoend.recovery.faulty_programs import faulty, held
-from endtoend.recovery.test_guest_tasks import guest
-from endtoend.recovery.test_only_node_advice import until
-from endtoend.recovery.test_rescue_path import container, died_with, rescue, share, unfinished_work
+from endtoend.recovery.following_advice import until
+from endtoend.recovery.guest_tasks import guest
 from endtoend.updates.small_clusters import running
 from provd.cluster.guests import unfinished
 from provd.domain.recovery.paused_replication import MAY_STAY_OFF

@@ -6,7 +6,7 @@ from deploy.lab.cluster import backups, contents
 from deploy.lab.cluster.state import Guest, Storage
 from deploy.lab.runtime import true_time
 from endtoend.recovery.faulty_programs import faulty
-from endtoend.recovery.test_guest_tasks import guest, order, replace_steps
+from endtoend.recovery.guest_tasks import guest, order, replace_steps
 
 SURVIVOR = "media:120/vm-120-disk-0.raw"
 

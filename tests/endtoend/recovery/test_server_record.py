@@ -5,9 +5,9 @@ import json
 from deploy.lab.cluster.servers import server
 from deploy.lab.cluster.state import Storage
 from deploy.lab.runtime import true_time
-from endtoend.cluster.test_members import cluster_with
+from endtoend.cluster.clusters import cluster_with
 from endtoend.command import provd
-from endtoend.recovery.test_health import health
+from endtoend.recovery.node_health import health
 
 PATH = "/api/cluster/servers"
 

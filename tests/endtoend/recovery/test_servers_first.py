@@ -7,17 +7,10 @@ from deploy.lab.cluster.servers import server
 from deploy.lab.cluster.state import Guest, Storage
 from deploy.lab.machine.clients import FAILED_FETCHES
 from deploy.lab.machine.root_directory import write_file
-from deploy.lab.runtime import true_time
-from endtoend.cluster.test_members import cluster_with
-from endtoend.recovery.test_last_node import install
+from endtoend.cluster.clusters import cluster_with
+from endtoend.recovery.dead_servers import NAMES, NEWER, backup_of, post, replace
 
-NAMES = "127.77.1.53"
 FILES = "127.77.1.60"
-NEWER = versions.IMAGE | {"pve-manager": "9.1.9"}
-
-
-def backup_of(vmid, storage):
-    return {f"{storage}:backup/vzdump-lxc-{vmid}-2026_01_01-03_00_00.tar.zst": true_time() - 7200}
 
 
 @asynccontextmanager
@@ -49,19 +42,6 @@ async def dead_with_servers(directory):
             for guest in state.guests:
                 guest.status = "stopped"
         yield world, machine, host
-
-
-async def post(world, host, action, **body):
-    return await world.call("POST", f"/api/hosts/{host['id']}/{action}", body or None, expect=202)
-
-
-async def replace(world, machine, host, *vmids):
-    """Returns the outcome."""
-    machine.replace_disk("nvme0n1", serial="NEWDISK1")
-    operation = await post(
-        world, host, "replace", old_system_is_off=True, restore_guests=vmids, start_restored=True
-    )
-    return (await install(world, host, machine, operation))["outcome"]
 
 
 def assert_is_whole(world, machine):

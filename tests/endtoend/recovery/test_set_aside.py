@@ -9,12 +9,12 @@ from deploy.lab.cluster.programs import main as run_program
 from deploy.lab.cluster.state import HaResource, HaRule, Task
 from deploy.lab.machine.data_disks import Kind, read_data, write_data
 from deploy.lab.machine.packages import KERNEL, offer_updates
-from endtoend.cluster.test_members import cluster_with
+from endtoend.cluster.clusters import cluster_with
 from endtoend.command import provd
-from endtoend.rebuild.test_disks import select
+from endtoend.rebuild.disk_setups import select
 from endtoend.recovery.faulty_programs import held
-from endtoend.recovery.test_guest_tasks import actions, add_guests, guest, order
-from endtoend.recovery.test_last_node import install
+from endtoend.recovery.guest_tasks import actions, add_guests, guest, order
+from endtoend.recovery.lost_nodes import install
 from endtoend.updates.small_clusters import SHUT_DOWN, dry_run, run
 from provd.domain.activity import Event
 

@@ -2,7 +2,7 @@
 
 from attrs import evolve
 
-from endtoend.recovery.test_rescue_path import container, died_with, rescue, share
+from endtoend.recovery.dead_nodes import container, died_with, rescue, share
 
 
 async def test_no_name_of_a_share_blocks_a_rescue(tmp_path):

@@ -9,12 +9,12 @@ import trio
 from deploy.lab import plugs
 from deploy.lab.homelab import free_port
 from deploy.lab.machine.outage import cut_off, reconnect
-from endtoend.cluster.test_gate import hold_last_looks
-from endtoend.cluster.test_replace_guards import held_replacement
+from endtoend.cluster.held_gate import hold_last_looks
+from endtoend.cluster.replacements import held_replacement
 from endtoend.command import at_terminal, provd
+from endtoend.recovery.dead_nodes import container, died_with, rescue, share
 from endtoend.recovery.faulty_programs import held
-from endtoend.recovery.test_guest_tasks import guest
-from endtoend.recovery.test_rescue_path import container, died_with, rescue, share
+from endtoend.recovery.guest_tasks import guest
 from endtoend.updates.small_clusters import running
 from endtoend.world import patch_daemons
 

@@ -3,7 +3,7 @@
 from functools import partial
 
 from endtoend.command import provd
-from endtoend.recovery.test_rescue_path import container, died_with, share
+from endtoend.recovery.dead_nodes import container, died_with, share
 from endtoend.updates.small_clusters import run, running
 
 

@@ -9,7 +9,7 @@ import trio
 from deploy.lab.cluster import contents
 from deploy.lab.cluster.state import HaResource
 from endtoend.command import provd
-from endtoend.recovery.test_old_volumes import DISK, replicated
+from endtoend.recovery.replicated_lab import DISK, replicated
 from endtoend.world import patch_daemons
 from provd.domain.errors import ClusterFailed
 from provd.domain.recovery.paused_replication import MAY_STAY_OFF, WITHOUT_PROVD

@@ -6,16 +6,9 @@ from contextlib import closing
 import pytest
 
 from endtoend.long_waits import skipping_waits
+from endtoend.recovery.dead_nodes import container, died_with, rescue, share, unfinished_work, until_stages
 from endtoend.recovery.faulty_programs import held
-from endtoend.recovery.test_guest_tasks import guest
-from endtoend.recovery.test_rescue_path import (
-    container,
-    died_with,
-    rescue,
-    share,
-    unfinished_work,
-    until_stages,
-)
+from endtoend.recovery.guest_tasks import guest
 from endtoend.updates.small_clusters import run
 from provd.store.database import now
 from provd.store.guests import guest_orders

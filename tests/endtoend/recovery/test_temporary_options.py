@@ -9,10 +9,10 @@ import pytest
 
 from deploy.lab.cluster.servers import server
 from deploy.lab.cluster.state import Storage
-from endtoend.cluster.test_members import cluster_with
+from endtoend.cluster.clusters import cluster_with
+from endtoend.recovery.dead_nodes import container, rescue, share, unfinished_work
 from endtoend.recovery.faulty_programs import held
-from endtoend.recovery.test_guest_tasks import guest
-from endtoend.recovery.test_rescue_path import container, rescue, share, unfinished_work
+from endtoend.recovery.guest_tasks import guest
 from endtoend.updates.small_clusters import run
 from provd.domain.activity import Event
 

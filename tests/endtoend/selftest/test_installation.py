@@ -7,7 +7,7 @@ import pytest
 import trio
 from attrs import evolve
 
-from baremetal.pxe.test_database_policy import policy_of
+from baremetal.pxe.policies import policy_of
 from deploy.lab.homelab import ROOT_PASSWORD_HASH, free_port
 from endtoend.inventory import TYPE_ID, new_inventory, use_inventory
 from endtoend.selftest.bench import MIRROR

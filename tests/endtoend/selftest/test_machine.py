@@ -5,7 +5,7 @@ import trio
 
 from deploy.lab.cluster import ha
 from deploy.lab.cluster.state import Guest
-from endtoend.cluster.test_connect import connect
+from endtoend.cluster.connecting import connect
 from endtoend.selftest.bench import Bench
 from endtoend.world import open_world
 

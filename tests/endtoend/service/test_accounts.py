@@ -5,11 +5,10 @@ from functools import partial
 import httpx
 
 from deploy.lab.cluster.state import Account
-from endtoend.cluster.test_connect import CONNECTION, connect, unconnected
+from endtoend.cluster.connecting import CONNECTION, connect
+from endtoend.cluster.connecting import unconnected as unconnected
 from endtoend.command import provd
-from endtoend.recovery.test_copies import lose_provd, restore, turn_on
-
-__all__ = ["unconnected"]
+from endtoend.recovery.provd_backups import lose_provd, restore, turn_on
 
 ANNA = {"username": "anna@pve", "password": "her password"}
 

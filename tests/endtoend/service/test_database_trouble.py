@@ -10,7 +10,7 @@ import trio
 
 from disk_trouble import damage, locked, small_disk
 from endtoend.command import provd
-from endtoend.rebuild.test_cancel import script_of
+from endtoend.rebuild.boot_scripts import script_of
 from endtoend.slow_commit import make_slow_commit
 from endtoend.world import Json, World
 from timeouts import TIMEOUT

@@ -2,7 +2,7 @@
 
 from deploy.lab.cluster import contents
 from deploy.lab.cluster.machine import Machine as PveRoot
-from endtoend.recovery.test_last_node import add_container
+from endtoend.recovery.lost_nodes import add_container
 from endtoend.steps.scenarios import HOST, NAME, Scenario
 from endtoend.updates.small_clusters import drop_first_node
 

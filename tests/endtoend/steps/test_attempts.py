@@ -3,7 +3,7 @@
 from functools import partial
 
 from deploy.lab.cluster.state import Guest
-from endtoend.cluster.test_members import cluster_with
+from endtoend.cluster.clusters import cluster_with
 from endtoend.command import provd
 from fake_root import FakeRoot
 from provd.domain.activity import Event

@@ -8,24 +8,20 @@ import os
 from random import Random
 
 import pytest
-import trio
 
-from deploy.lab.machine.data_disks import is_in_use, read_data
 from endtoend.steps.faults import CAUSE, install
+from endtoend.steps.promises import check_promises
 from endtoend.steps.scenarios import (
     FOR_MANUAL_INSTALL,
     FOR_OLD_SYSTEM,
     FOR_ONLY_NODE,
-    NAME,
     SCENARIOS,
     ManualInstallation,
 )
 from endtoend.world import open_world, patch_daemons
-from provd.domain.lifecycle import SETTLED
 from provd.domain.operations import Kind
 from provd.operation_registry import KINDS
 from simulator.simulation import SEED
-from timeouts import TIMEOUT
 
 FAULTS = ("fail", "cancel", "kill")
 BROKEN = {kind: listed_kind for kind, listed_kind in KINDS.items() if kind is not Kind.ADD}
@@ -125,42 +121,3 @@ async def check_result(scenario, step, fault):
         if message not in operation["evidence"] and operation["cause"] not in message
     ]
     assert step in left if committed else not unsaid
-
-
-async def check_promises(scenario):
-    world = scenario.world
-    machine = scenario.machine
-    with trio.fail_after(TIMEOUT):  # HA moves its services back some time after a maintenance.
-        while world.cluster.read().ha_moves_at:
-            await trio.sleep(0.05)
-    assert "Traceback" not in world.log.read_text()
-    assert set(world.rows("SELECT detail FROM steps WHERE outcome = 'failed'")) <= {(CAUSE,)}
-    assert world.rows("SELECT * FROM locks") == []
-    assert world.rows("SELECT id FROM operations WHERE coalesce(sealed_key, sealed_answer) NOTNULL") == []
-    for moment in world.cluster.history()[world.begun :]:
-        assert moment.quorate or (scenario.others == 1 and not moment.watched)
-        assert not moment.down
-    [(orders,)] = world.rows(
-        "SELECT count(*) FROM operations WHERE answered_at NOTNULL OR id IN (SELECT operation_id FROM wipes)"
-    )
-    assert machine.wipes("nvme0n1") <= orders + scenario.own_installations
-    assert {disk: read_data(machine, disk) for disk in scenario.data} == scenario.data
-    for state, armed_until in world.rows("SELECT state, armed_until FROM hosts"):
-        assert state in SETTLED
-        assert armed_until is None
-        cluster = world.cluster.read()
-        left = await scenario.unfinished()
-        assert not cluster.ha_maintenance or "end_maintenance" in left
-        assert not cluster.ceph_noout or "end_noout" in left
-        assert not cluster.ha_disarmed or "arm_ha" in left
-        assert all(resource.state != "ignored" for resource in cluster.ha_resources) or "return_to_ha" in left
-        assert all(job.complete and not job.disable for job in cluster.replication) or (
-            "resume_replication" in left
-        )
-        for guest in cluster.guests:
-            is_rescued = (guest.vmid,) in scenario.world.rows("SELECT vmid FROM rescued_guests")
-            assert guest.node == NAME or is_rescued or str(guest.vmid) in " ".join(left.values())
-        if state == "ready" and not scenario.is_dead:
-            assert cluster.nodes[NAME].online
-            assert cluster.nodes[NAME].qdevice or "connect_qdevice" in left
-            assert left or all(is_in_use(machine, disk) for disk in scenario.data)

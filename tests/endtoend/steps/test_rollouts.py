@@ -11,10 +11,10 @@ from random import Random
 import pytest
 
 from deploy.lab.machine.root_directory import write_file
-from endtoend.cluster.test_renewal import ROLLOUT, until
+from endtoend.cluster.rollouts import ROLLOUT, until
 from endtoend.steps.faults import install
+from endtoend.steps.promises import check_promises
 from endtoend.steps.scenarios import HOST, NAME, SCENARIOS, RolledRebuild
-from endtoend.steps.test_faults import check_promises
 from endtoend.updates.small_clusters import SHUT_DOWN
 from endtoend.world import open_world, patch_daemons
 from provd.domain.operations import Kind

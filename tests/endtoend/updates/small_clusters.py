@@ -3,7 +3,7 @@
 from contextlib import asynccontextmanager
 
 from deploy.lab.cluster.state import Guest
-from endtoend.cluster.test_members import cluster_with
+from endtoend.cluster.clusters import cluster_with
 
 SHUT_DOWN = {"restart_guests": True, "shut_down_guests": True}
 

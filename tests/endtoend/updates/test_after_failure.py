@@ -8,7 +8,7 @@ from deploy.lab.cluster.machine import Machine
 from deploy.lab.cluster.state import Guest, HaResource
 from deploy.lab.machine import packages
 from deploy.lab.machine.machine import Phase
-from endtoend.cluster.test_members import cluster_with
+from endtoend.cluster.clusters import cluster_with
 from endtoend.long_waits import skipping_waits
 from endtoend.recovery.faulty_programs import faulty
 from endtoend.steps.faults import install

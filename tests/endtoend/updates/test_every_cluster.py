@@ -5,11 +5,11 @@ import json
 from deploy.lab.cluster.state import Guest, HaResource
 from deploy.lab.machine.packages import KERNEL, NEW_KERNEL, offer_updates, running_kernel
 from deploy.lab.runtime import true_time
-from endtoend.cluster.test_members import cluster_with, never_below_quorum
-from endtoend.cluster.test_renewal import until
+from endtoend.cluster.clusters import cluster_with, never_below_quorum
+from endtoend.cluster.rollouts import until
 from endtoend.command import provd
 from endtoend.updates.small_clusters import SHUT_DOWN, cluster_of, dry_run, moments, run, running, with_gpu
-from endtoend.updates.test_update import UPDATE, blockers, places, result_of, returned
+from endtoend.updates.update_results import UPDATE, blockers, places, result_of, returned
 from provd.domain.activity import Event
 
 

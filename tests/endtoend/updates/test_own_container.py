@@ -2,7 +2,7 @@
 
 from functools import partial
 
-from endtoend.cluster.test_replace import blockers
+from endtoend.cluster.replacements import blockers
 from endtoend.command import provd
 from endtoend.updates.small_clusters import SHUT_DOWN, cluster_of, with_gpu
 from endtoend.world import patch_daemons

@@ -10,10 +10,10 @@ from deploy.lab.cluster.state import Guest
 from deploy.lab.machine.firmware import DISK
 from deploy.lab.machine.machine import Phase
 from deploy.lab.machine.packages import KERNEL, NEW_KERNEL, offer_updates, running_kernel
-from endtoend.cluster.test_members import cluster_with
+from endtoend.cluster.clusters import cluster_with
 from endtoend.steps.faults import install
 from endtoend.updates.small_clusters import SHUT_DOWN, dry_run, running, with_gpu
-from endtoend.updates.test_update import places
+from endtoend.updates.update_results import places
 from endtoend.world import patch_daemons
 from provd.store import run_marker
 from provd.system import own_machine

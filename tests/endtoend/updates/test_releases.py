@@ -7,7 +7,7 @@ from deploy.lab.cluster.state import Guest
 from deploy.lab.machine.packages import offer_updates
 from endtoend.command import provd
 from endtoend.updates.small_clusters import cluster_of, dry_run, run, running
-from endtoend.updates.test_update import places
+from endtoend.updates.update_results import places
 
 
 async def test_a_newer_node_restarts_after_the_update_of_the_other_and_despite_old_ceph_keys(tmp_path):

@@ -1,50 +1,20 @@
 """Scheduled updates on the simulated cluster, with the commands."""
 
 import json
-import sqlite3
-from contextlib import closing
-from datetime import datetime, timedelta
-from functools import partial
+from datetime import datetime
 
 import pytest
 
 from deploy.lab.cluster.state import Guest
 from deploy.lab.machine.packages import KERNEL, NEW_KERNEL, TOOLS, offer_updates, running_kernel
-from endtoend.cluster.test_members import cluster_with, never_below_quorum
-from endtoend.cluster.test_renewal import until
-from endtoend.command import provd
+from endtoend.cluster.clusters import cluster_with, never_below_quorum
+from endtoend.cluster.rollouts import until
 from endtoend.long_waits import skipping_waits
-from endtoend.updates.test_update import calls, places
+from endtoend.updates.update_results import calls, places
+from endtoend.updates.update_windows import SCHEDULE, command, last_run, open_window
 from endtoend.world import patch_daemons
-from provd.domain.updates.schedule import Weekday
 from provd.system import clock
 from provd.updates import rollout
-
-SCHEDULE = "/api/cluster/update/schedule"
-
-
-async def command(world, *arguments):
-    ended = await provd("cluster", "schedule", *arguments, config=world.lab.configuration)
-    assert ended.status == 0, ended.err
-    return ended.out
-
-
-async def open_window(world, minutes_ago):
-    """As if the schedule had been set earlier, and provd started during a window."""
-    start = clock.now().astimezone() - timedelta(minutes=minutes_ago)
-    window = f"{start:%H:%M}-{start + timedelta(hours=2):%H:%M}"
-    await command(world, "set", "every", list(Weekday)[start.weekday()], "--between", window)
-    await world.stop()
-    with closing(sqlite3.connect(world.database)) as db, db:
-        db.execute("UPDATE update_schedule SET skipped = ''")
-    await world.start()
-
-
-async def last_run(world, result):
-    def has_it(status):
-        return status["last_run"] is not None and status["last_run"]["result"] == result
-
-    return await world.when(partial(world.call, "GET", SCHEDULE), has_it)
 
 
 def run_on_pve3(patch):

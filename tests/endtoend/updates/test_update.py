@@ -3,7 +3,6 @@
 from functools import partial
 
 import pytest
-import trio
 
 from deploy.lab.cluster.state import Guest, HaResource
 from deploy.lab.machine import packages
@@ -16,29 +15,11 @@ from deploy.lab.machine.packages import (
     offer_updates,
     running_kernel,
 )
-from endtoend.cluster.test_members import cluster_with, never_below_quorum
-from endtoend.cluster.test_renewal import ROLLOUT, until
+from endtoend.cluster.clusters import cluster_with, never_below_quorum
+from endtoend.cluster.rollouts import ROLLOUT, until
 from endtoend.long_waits import skipping_waits
+from endtoend.updates.update_results import UPDATE, blockers, calls, places, result_of, returned
 from provd.domain.activity import Event
-from timeouts import TIMEOUT
-
-UPDATE = "/api/cluster/update"
-
-
-def places(world):
-    return {guest.vmid: guest.node for guest in world.cluster.read().guests}
-
-
-def calls(machine, word):
-    return [line for line in (machine.root / "var/log/programs.log").read_text().splitlines() if word in line]
-
-
-async def blockers(world, path, body=None):
-    return [check["name"] for check in (await world.call("POST", path, body or {}, expect=409))["checks"]]
-
-
-async def result_of(world, operation):
-    return await world.call("GET", f"/api/operations/{operation['id']}/result")
 
 
 async def operation_of(world, host):
@@ -155,13 +136,6 @@ async def test_a_member_that_does_not_come_back_pauses_the_rest(tmp_path):
         await returned(world, {100: "pve2", 101: "pve2"})
         assert (await result_of(world, failed))["new_kernel"] == NEW_KERNEL
         assert never_below_quorum(world)
-
-
-async def returned(world, wanted):
-    """HA moves its services back some time after a maintenance."""
-    with trio.fail_after(TIMEOUT):
-        while places(world) != wanted:
-            await trio.sleep(0.05)
 
 
 async def test_a_member_in_maintenance_takes_no_guests_and_counts_as_off(tmp_path):

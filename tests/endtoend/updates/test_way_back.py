@@ -10,15 +10,15 @@ from deploy.lab.cluster.state import Guest, HaResource
 from deploy.lab.machine.kernels import FIRST_KERNEL, Defect, break_kernel, install_kernel, use_systemd_boot
 from deploy.lab.machine.packages import KERNEL, NEW_KERNEL, OFFER, TOOLS, offer_updates, running_kernel
 from deploy.lab.machine.root_directory import write_file
-from endtoend.cluster.test_members import cluster_with
-from endtoend.cluster.test_renewal import ROLLOUT, until
+from endtoend.cluster.clusters import cluster_with
+from endtoend.cluster.rollouts import ROLLOUT, until
 from endtoend.command import provd
 from endtoend.long_waits import skipping_waits
 from endtoend.recovery.faulty_programs import held
 from endtoend.steps.faults import install
 from endtoend.updates.small_clusters import SHUT_DOWN, run, running, with_gpu
-from endtoend.updates.test_scheduled import last_run, open_window
-from endtoend.updates.test_update import UPDATE, calls, places
+from endtoend.updates.update_results import UPDATE, calls, places
+from endtoend.updates.update_windows import last_run, open_window
 from endtoend.world import patch_daemons
 from provd.domain.activity import Event
 

@@ -5,8 +5,9 @@ import trio
 from attrs import evolve
 
 from deploy.lab.machine import packages
-from deploy.lab.machine.packages import KERNEL, NEW_KERNEL, OFFER, TOOLS, offer_updates
-from fake_root import FakeRoot
+from deploy.lab.machine.packages import NEW_KERNEL, OFFER, TOOLS, offer_updates
+from host_os.apt.apt_node import node as node
+from host_os.apt.apt_node import read
 from provd.domain.cluster.cluster import Cluster, Node
 from provd.domain.cluster.quorum import quorum_without
 from provd.domain.errors import ClusterFailed
@@ -18,21 +19,6 @@ from provd.system.ssh import Completed
 from timeouts import TIMEOUT
 
 GIB = 1 << 30
-
-
-@pytest.fixture
-def node(tmp_path):
-    root = FakeRoot(tmp_path)
-    root.program("apt-get", packages.APT_GET)
-    for name in ("dpkg", "systemctl"):
-        root.program(name)
-    packages.boot_kernel(tmp_path)
-    offer_updates(tmp_path, [*TOOLS, *KERNEL])
-    return root
-
-
-async def read(node):
-    return parse_updates(await node.run(commands.read_command(refresh=True)))
 
 
 def blockers(found):

@@ -26,9 +26,8 @@ from provd.store import hosts, operations
 from provd.store.background_jobs.scheduler import run_background_job
 from provd.store.database import now, open_store
 from provd.system.paramiko_session import ParamikoSession
-from system.test_ssh import eventually
-from system.test_ssh import sshd as sshd
-from web.conftest import parts as parts
+from system.ssh_server import eventually
+from system.ssh_server import sshd as sshd
 from web.page_lab import host_in
 
 LARGE = random.Random(1).randbytes(9 * CHUNK)

@@ -18,7 +18,6 @@ from provd.store import hosts
 from provd.store.database import now
 from provd.store.host_os import config_backup
 from provd.system.keys import Seal
-from web.conftest import parts as parts
 from web.page_lab import host_in
 
 LARGE = random.Random(1).randbytes(5 * CHUNK + 1)

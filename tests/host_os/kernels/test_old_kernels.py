@@ -8,7 +8,7 @@ import pytest
 from attrs import evolve
 
 from fake_root import FakeRoot
-from host_os.apt.test_interrupted_dpkg import Debian
+from host_os.apt.debian_root import Debian
 from operations.step_lab import context_on
 from provd.domain.errors import ClusterFailed
 from provd.domain.failures import NoAnswer
@@ -26,7 +26,6 @@ from provd.updates.checks import NodeChecks
 from provd.updates.kernel_alerts import old_kernel_alerts
 from provd.updates.steps.old_kernels import REMOVE_KERNELS
 from tiers import needs
-from web.conftest import parts as parts
 
 pytestmark = needs("apt-get", "dpkg", "dpkg-deb")
 

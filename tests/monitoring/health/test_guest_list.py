@@ -6,7 +6,7 @@ import trio.testing
 from deploy.lab.cluster import state as simulated
 from provd.monitoring.health import guest_list
 from provd.store.database import now
-from proxmox.read.test_traffic import requests_of, watched
+from proxmox.read.watched_cluster import requests_of, watched
 
 
 async def test_a_migration_in_proxmox_reaches_an_open_page(tmp_path, mock_clock):

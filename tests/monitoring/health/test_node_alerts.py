@@ -5,8 +5,9 @@ from datetime import UTC, datetime, timedelta
 import pytest
 from attrs import evolve
 
-from cluster.test_health import cluster, survey
+from cluster.surveys import cluster, survey
 from monitoring.health.reports import AT, report
+from monitoring.health.update_answers import REFUSED
 from provd.domain.failures import NoAnswer
 from provd.domain.health import Contact, Health, QDevice, Status, Vote
 from provd.domain.updates.packages import UpdateReport, Updates
@@ -14,7 +15,6 @@ from provd.monitoring.health import qdevice
 from provd.monitoring.health.alerts import Alert, Unseen, of_nodes
 from provd.updates.alerts import support_alerts, update_alerts
 
-REFUSED = Updates(repository_errors=("Failed to fetch https://enterprise.proxmox.com/x  401  Unauthorized",))
 DOWN = Updates(repository_errors=("Failed to fetch https://enterprise.proxmox.com/x  503  Unavailable",))
 BROKEN = Updates(apt_errors=("dpkg has not finished pve-manager",))
 

@@ -9,7 +9,7 @@ from provd.domain.guests.last_guests import describe_locations, track_guests
 from provd.domain.health import Contact, QDevice, Vote
 from provd.domain.lifecycle import State
 from provd.monitoring.health.alerts import Alert, of_nodes
-from web.hosts.test_host_page import a_host
+from web.hosts.host_samples import a_host
 
 
 def report(name, **seen):

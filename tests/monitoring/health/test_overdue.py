@@ -30,7 +30,6 @@ from provd.store.database import now
 from provd.store.monitoring import node_readings
 from provd.updates.pending import UPDATES, PendingUpdates
 from provd.web.app import create_app
-from web.conftest import parts as parts
 from web.page_lab import get, host_in
 
 MINUTE = timedelta(minutes=1)

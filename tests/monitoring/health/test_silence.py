@@ -8,7 +8,7 @@ import pytest
 from attrs import evolve
 
 from duty_clock import clock as clock
-from monitoring.health.test_node_alerts import REFUSED
+from monitoring.health.update_answers import REFUSED
 from provd.domain.activity import Event
 from provd.domain.failures import NoAnswer
 from provd.domain.health import Contact, Reading
@@ -24,7 +24,6 @@ from provd.store.database import now
 from provd.store.monitoring import node_readings
 from provd.store.updates import pending
 from provd.updates.pending import UPDATES
-from web.conftest import parts as parts
 from web.page_lab import get, host_in
 
 HOUR = timedelta(hours=1)

@@ -6,10 +6,10 @@ import pytest
 import trio
 from attrs import evolve
 
-from cluster.dead_node import test_guests
-from cluster.ok_to_stop import test_data_locations
-from cluster.ok_to_stop.test_data_locations import MAC, RESTART, blocked, disk, found, guest
-from cluster.ok_to_stop.test_voters import SHUTS_DOWN, with_qdevice
+from cluster.dead_node.dead_node_lab import lab as lab
+from cluster.ok_to_stop.qdevice_facts import SHUTS_DOWN, with_qdevice
+from cluster.ok_to_stop.stop_facts import MAC, RESTART, blocked, disk, found, guest
+from cluster.ok_to_stop.stop_facts import read as read
 from fake_root import FakeRoot
 from provd.cluster.infrastructure_guests.wait import wait_until_answers, why_unreachable
 from provd.domain.cluster.cluster import Guest, Storage
@@ -27,8 +27,6 @@ from provd.monitoring.infrastructure_guests.probe import read_addresses, read_se
 from provd.monitoring.infrastructure_guests.recorder import merge_services
 from provd.system.ssh import Completed
 
-read = test_data_locations.read
-lab = test_guests.lab
 STORAGES = [
     Storage(id="pbs", kind="pbs", server="keeper.lan"),
     Storage(id="far", kind="nfs", server="10.7.0.9"),

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from monitoring.notifications.receivers import WebServer
-from monitoring.notifications.test_notifier import SECRET
+from monitoring.notifications.webhook_key import SECRET
 from provd.admin.self_backup.lockout import Lockout
 from provd.config.provisioning import describe, load_config
 from provd.domain.errors import Conflict, Invalid, NotificationFailed

@@ -1,7 +1,5 @@
 """Notifications through the real apprise to real servers, and their delivery after errors and restarts."""
 
-import base64
-import secrets
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from pathlib import Path
@@ -12,6 +10,7 @@ import yaml
 
 from deploy.lab.homelab import free_port
 from monitoring.notifications.receivers import MailServer, WebServer
+from monitoring.notifications.webhook_key import KEY, SECRET
 from provd.config.provisioning import load_config
 from provd.domain.activity import Event, NewActivity
 from provd.domain.errors import NotFound, NotificationFailed, Reason
@@ -24,9 +23,6 @@ from provd.store.host_changes import Change
 from provd.wiring import open_parts
 from timeouts import TIMEOUT
 from web.page_lab import config_in, register
-
-KEY = secrets.token_bytes(32)
-SECRET = f"whsec_{base64.b64encode(KEY).decode()}"
 
 
 @asynccontextmanager

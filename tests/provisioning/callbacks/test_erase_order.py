@@ -11,9 +11,9 @@ from provd.provisioning.callbacks.active_host import ActiveHost
 from provd.provisioning.callbacks.disk_reports import disk_list_of
 from provd.store import activity
 from provd.store.baremetal import disk_selections
-from provisioning.callbacks.test_disks_with_old_volumes import question
-from provisioning.preflight.test_checks import GOOD
-from provisioning.preflight.test_machine_needs import SAN, THIRD
+from provisioning.callbacks.disk_questions import question
+from provisioning.preflight.network_files import SAN, THIRD
+from provisioning.preflight.rebuild_facts import GOOD
 
 DISK = {"model": "SSD", "wwid": "", "size": 500 << 30, "usb": False, "signatures": ["ntfs"]}
 DISKS = [{**DISK, "device": f"/dev/{name}", "serial": f"SERIAL{name}"} for name in ("sda", "sdb")]

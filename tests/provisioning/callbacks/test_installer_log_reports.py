@@ -5,10 +5,8 @@ import pytest
 from provd.domain.activity import Event
 from provd.domain.errors import MachineRefused
 from provd.store import activity, operations
-from provisioning.callbacks import test_installer_requests
-from provisioning.callbacks.test_installer_requests import MAC, posted, start_rebuild
-
-parts = test_installer_requests.parts
+from provisioning.callbacks.installer_calls import MAC, posted, start_rebuild
+from provisioning.callbacks.installer_calls import parts as parts
 
 ADDRESS = "192.0.2.9"
 START = "==> auto_installer.log <==\nINFO: Starting auto installer\n"

@@ -12,8 +12,7 @@ from fake_root import FakeRoot
 from provd.baremetal import protection
 from provd.cluster.dead_node.disks import DeadNode
 from provd.config.provisioning import SshSection
-from provd.domain.baremetal.hardware import Disk, Link
-from provd.domain.baremetal.identity import Identity
+from provd.domain.baremetal.hardware import Disk
 from provd.domain.cluster.cluster import Storage
 from provd.domain.disks.contents import RUNNING_SYSTEM, ZFS, Content
 from provd.domain.errors import CannotInstall, ClusterFailed
@@ -27,40 +26,17 @@ from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.host_os.config_backup.tar import Entry
 from provd.provisioning.manual_install import checks, installer_choices, steps
 from provd.provisioning.manual_install.releases import Releases
-from provd.provisioning.manual_install.system import InstalledSystem, read_system
-from provd.provisioning.manual_install.target import ManualInstallReader
+from provd.provisioning.manual_install.system import read_system
 from provd.provisioning.preflight.address_conflicts import AddressConflict
 from provd.provisioning.preflight.fact_groups import Restoration
 from provd.provisioning.preflight.run import run_checks
-from provd.proxmox.read.machine import Machine
 from provd.recovery.replace import guest_checks
 from provd.recovery.replace.checks import data_disks
 from provd.system.ssh import Completed
-from provisioning.preflight.test_checks import GOOD, MAC, seen, with_facts
-from provisioning.preflight.test_reachability import PLAIN, facts_of, system
-from recovery.replace.test_checks import OLD, SYSTEM, TANK, dead, saved_place
-
-FRESH = InstalledSystem(
-    name="pve",
-    machine_id="1",
-    release=(9, 1),
-    versions={},
-    host_keys=("ssh-ed25519 AAAA",),
-    ssh_ports=[22],
-    memory_mib=None,
-    machine=Machine(
-        Identity(links=(Link("lan", MAC),)), {}, layout=Layout(filesystem="ext4", disks=("NEW",))
-    ),
-    network=system(PLAIN),
-    storages=frozenset({"local", "local-lvm"}),
-    uses=(),
-    is_revived=False,
-)
-
-
-def target(address="10.0.0.3", **changes):
-    reader = ManualInstallReader(SimpleNamespace(ssh=SshSection()), None, None)
-    return reader._target(evolve(FRESH, **changes), address, "")
+from provisioning.manual_install.installed_systems import FRESH, POOL, target, with_data_disk
+from provisioning.preflight.networks import PLAIN, facts_of, system
+from provisioning.preflight.rebuild_facts import GOOD, MAC, seen, with_facts
+from recovery.replace.replacement_facts import dead, saved_place
 
 
 def verdict(check):
@@ -201,18 +177,7 @@ def test_the_release_on_the_sheet_is_accepted(releases):
     ).blocks
 
 
-POOL = Content(ZFS, "tank")
 DIRECTORY = Content("ext4", mount_point="/mnt/data")
-
-
-def with_data_disk(before, now, disk=TANK):
-    """None: the disk is unplugged."""
-    contents = {SYSTEM.device: (RUNNING_SYSTEM,), disk.device: (before,)}
-    old = with_machine(OLD, Machine(Identity(disks=(SYSTEM, disk)), contents))
-    identity = evolve(FRESH.machine.identity, disks=() if now is None else (disk,))
-    return evolve(
-        dead(), old=old, newcomer=GOOD.taking(target(machine=Machine(identity, {disk.device: now})))
-    )
 
 
 @pytest.mark.parametrize(

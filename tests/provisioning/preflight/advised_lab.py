@@ -14,8 +14,8 @@ from provd.provisioning.preflight.checks import qdevice, quorum, replication
 from provd.proxmox.read.fencing import Fencing
 from provd.recovery.replace import checks as replacement
 from provd.updates.checks import check_running_node
-from provisioning.preflight.test_checks import GOOD, HERE, PINNED, cluster, guest, moving, seen
-from recovery.replace.test_checks import dead
+from provisioning.preflight.rebuild_facts import GOOD, HERE, PINNED, cluster, guest, moving, seen
+from recovery.replace.replacement_facts import dead
 
 REPLACEMENT = "replacement"
 THREE = cluster(3)

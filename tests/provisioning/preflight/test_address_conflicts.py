@@ -17,7 +17,7 @@ from provd.domain.guests.infrastructure_guests import (
 from provd.domain.hosts import Mac
 from provd.provisioning.preflight import address_conflicts
 from provd.provisioning.preflight.checks.identity import address_in_use
-from provisioning.preflight.test_checks import GOOD, with_facts
+from provisioning.preflight.rebuild_facts import GOOD, with_facts
 
 OWN = Mac("02:00:00:00:00:01")
 OTHER = Mac("02:00:00:00:00:02")

@@ -7,7 +7,7 @@ from provd.cluster.ok_to_stop.facts import Purpose, StopRequest
 from provd.domain.operations import Guests
 from provd.domain.updates.packages import Updates
 from provd.host_os.apt.checks import check_updates
-from provisioning.preflight.test_checks import GOOD, HERE, JOB, cluster, guest, lab, moving, nodes, seen
+from provisioning.preflight.rebuild_facts import GOOD, HERE, JOB, cluster, guest, lab, moving, nodes, seen
 
 ALONE = moving(seen(GOOD, cluster=cluster(1, nodes=nodes(3)[2:])), guest(), ha_services=(HERE,))
 

@@ -13,7 +13,7 @@ from provd.domain.provisioning.layout import Layout
 from provd.provisioning.preflight.checks.boot import boot
 from provd.provisioning.preflight.checks.disks import disks
 from provd.provisioning.preflight.checks.layout import layout
-from provisioning.preflight.test_checks import GOOD, with_facts
+from provisioning.preflight.rebuild_facts import GOOD, with_facts
 
 POOL = Content(ZFS, "rpool")
 GROUP = Content(LVM, "pve")

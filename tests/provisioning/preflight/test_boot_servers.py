@@ -11,7 +11,7 @@ from attrs import evolve
 from provd.baremetal.pxe.dhcp import probe
 from provd.domain.baremetal.architectures import FIRMWARES
 from provd.provisioning.preflight.other_boot_servers import FRESH_SECONDS, OtherBootServers
-from provisioning.preflight.test_checks import GOOD, WARNING, found, with_facts
+from provisioning.preflight.rebuild_facts import GOOD, WARNING, found, with_facts
 
 OWN = IPv4Interface("127.0.0.1/8")
 OTHER = IPv4Address("198.51.100.9")

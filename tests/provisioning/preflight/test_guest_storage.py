@@ -16,9 +16,9 @@ from provd.provisioning.preflight.checks.storage import adds_storage
 from provd.provisioning.preflight.fact_groups import Restoration
 from provd.provisioning.rebuild.options import RebuildOptions
 from provd.provisioning.rebuild.steps.storage import ADD_STORAGE
-from provisioning.manual_install.test_checks import target
-from provisioning.preflight.test_checks import GOOD, host, seen
-from provisioning.preflight.test_reachability import facts_of, system
+from provisioning.manual_install.installed_systems import target
+from provisioning.preflight.networks import facts_of, system
+from provisioning.preflight.rebuild_facts import GOOD, host, seen
 
 LVM = Storage(id="local-lvm", kind="lvmthin", pool="pve", content=("images",))
 ZFS = Storage(id="local-zfs", kind="zfspool", pool="rpool/data", content=("images",))

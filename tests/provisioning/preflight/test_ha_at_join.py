@@ -7,8 +7,8 @@ from provd.domain.cluster.cluster import HaRule, HaService
 from provd.provisioning.preflight.checks.ha_at_join import NAME, ha_at_join
 from provd.provisioning.preflight.run import run_checks
 from provd.recovery.replace.checks import run_replacement_checks
-from provisioning.preflight.test_checks import GOOD, SURVEY, cluster, with_facts
-from recovery.replace.test_checks import dead
+from provisioning.preflight.rebuild_facts import GOOD, SURVEY, cluster, with_facts
+from recovery.replace.replacement_facts import dead
 
 RULE = HaRule(id="fast", kind="rule", nodes=("pve3",))
 

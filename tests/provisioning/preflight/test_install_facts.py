@@ -8,37 +8,23 @@ from attrs import evolve
 from provd.domain.failures import NoAnswer
 from provd.domain.provisioning.network import Interface
 from provd.domain.provisioning.profile import Profile
-from provd.host_os.restore.nics import PhysicalNic
-from provd.provisioning.preflight.install_facts import InstallFacts
-from provisioning.preflight.test_checks import (
+from provisioning.preflight.read_nodes import BY_HAND, read
+from provisioning.preflight.rebuild_facts import (
     BLOCKED,
     GOOD,
-    MAC,
     NO_KEY,
     OK,
     STATIC,
     UNKNOWN,
     WARNING,
     found,
-    host,
     lab,
     nodes,
     options,
     with_network,
 )
 
-READ = InstallFacts(
-    cards=[PhysicalNic(name="nic0", mac=MAC, new_name="enp2s0")],
-    address=STATIC,
-    management_ports=frozenset({"vmbr0", "enp2s0"}),
-    download_error="",
-)
-BY_HAND = evolve(GOOD, host=host(ip=None), hardware=None)
 NAMES = {f"ring{n}": ip_address(f"10.1.0.{n}") for n in (1, 2)}
-
-
-def read(facts=BY_HAND, **changes):
-    return evolve(facts, install_facts=evolve(READ, **changes))
 
 
 def managed_by(name):

@@ -3,7 +3,7 @@
 import pytest
 from attrs import evolve
 
-from provd.domain.hosts import NO_NEEDS, Mac, MachineNeeds
+from provd.domain.hosts import NO_NEEDS, MachineNeeds
 from provd.domain.provisioning.kernel_workarounds import for_installer, merged
 from provd.domain.provisioning.profile import Profile
 from provd.domain.provisioning.restore import Restore
@@ -12,11 +12,10 @@ from provd.host_os.restore.nics import PhysicalNic
 from provd.provisioning.preflight.checks.installation import boot_entry, boot_evidence, kernel_arguments
 from provd.provisioning.preflight.checks.network import kept_address, nic
 from provd.provisioning.preflight.install_facts import InstallFacts
-from provisioning.preflight.test_checks import GOOD, MAC, STATIC, WARNING, host, with_facts
-from provisioning.preflight.test_reachability import PLAIN, facts_of, system
+from provisioning.preflight.network_files import SAN, THIRD
+from provisioning.preflight.networks import PLAIN, facts_of, system
+from provisioning.preflight.rebuild_facts import GOOD, MAC, STATIC, WARNING, host, with_facts
 
-SAN = Mac("02:00:00:00:00:0b")
-THIRD = Mac("02:00:00:00:00:0c")
 CARDS = [
     PhysicalNic(name=name, mac=mac, new_name=name)
     for name, mac in (("lan", MAC), ("san", SAN), ("wan", THIRD))

@@ -22,7 +22,7 @@ from provd.provisioning.preflight.checks import old_system
 from provd.provisioning.preflight.fact_groups import Restoration
 from provd.proxmox.read.machine import CEPH
 from provd.proxmox.read.risks import Risks, parse_risks, risks_command
-from provisioning.preflight.test_checks import CONTENTS, GOOD, HARDWARE, found, with_facts
+from provisioning.preflight.rebuild_facts import CONTENTS, GOOD, HARDWARE, found, with_facts
 
 READ = with_facts(GOOD, machine=Identity(links=HARDWARE.links), contents=CONTENTS, risks=Risks())
 SUBSCRIBED = Profile(repositories=Repositories.ENTERPRISE, subscription_key="pve2c-0123456789")

@@ -10,7 +10,7 @@ from provd.provisioning.preflight.checks.own_machine import check_provd
 from provd.store import run_marker
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import open_store
-from provisioning.preflight.test_checks import GOOD, with_facts
+from provisioning.preflight.rebuild_facts import GOOD, with_facts
 
 
 @pytest.mark.parametrize("kind", ["qemu", "lxc"])

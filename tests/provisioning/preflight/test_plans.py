@@ -9,7 +9,7 @@ from provd.cli.recovery.replace import _plan
 from provd.domain.updates.packages import Package, Updates
 from provd.updates.checks import GuestConsent, NodeChecks
 from provd.web.updates.api import _preview_view
-from provisioning.preflight.test_checks import GOOD, cluster, seen
+from provisioning.preflight.rebuild_facts import GOOD, cluster, seen
 
 CURL = (Package("curl", "1", "2"),)
 

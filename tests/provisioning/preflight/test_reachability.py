@@ -14,19 +14,16 @@ from provd.domain.cluster.config_backup import ClusterEntry, ConfigBackup, NodeF
 from provd.domain.cluster.untested import Untested
 from provd.domain.hosts import HostOptions
 from provd.domain.lifecycle import State
-from provd.domain.provisioning.profile import NO_PROFILE
 from provd.domain.provisioning.restore import Restore
-from provd.host_os.config_backup.saved_system import SystemFiles
-from provd.host_os.config_backup.tar import Entry
 from provd.host_os.restore.address import choose_address
-from provd.host_os.restore.plan import RestorePlan
 from provd.provisioning.preflight.checks import reachability
 from provd.provisioning.preflight.checks.installation import boot_entry, boot_evidence
 from provd.provisioning.preflight.checks.network import kept_address
 from provd.provisioning.preflight.fact_groups import Peer, Restoration
 from provd.provisioning.preflight.install_facts import InstallFacts
 from provd.provisioning.preflight.run import run_checks
-from provisioning.preflight.test_checks import (
+from provisioning.preflight.networks import PLAIN, facts_of, system
+from provisioning.preflight.rebuild_facts import (
     GOOD,
     MAC,
     STATIC,
@@ -40,7 +37,6 @@ from provisioning.preflight.test_checks import (
 AWARE = "vmbr0: bridge-ports lan, bridge-vlan-aware yes"
 OVS = "vmbr0: ovs_type OVSBridge, ovs_ports lan mgmt; mgmt: @, ovs_type OVSIntPort, ovs_bridge vmbr0"
 OVS_PORT = "lan: ovs_type OVSPort, ovs_bridge vmbr0"
-PLAIN = "vmbr0: @, bridge-ports lan"
 BY_COMMAND = f"{AWARE}, @, post-up bridge vlan add dev $IFACE vid 40 pvid untagged self"
 SERVICE_PORT = "vmbr0: bridge-ports lan san, bridge-vlan-aware yes; san: bridge-access 40; vmbr0.40: @"
 TAGGED = [
@@ -83,27 +79,6 @@ UNTAGGED = [
 
 def at(cidr, **more):
     return evolve(STATIC, cidr=ip_interface(cidr), **more)
-
-
-def system(short=PLAIN, address=STATIC, files=()):
-    """In `short`, a semicolon ends a stanza, a comma ends a line, and @ is the management address."""
-    short = short.replace("@", f"address {address.cidr}, gateway {address.gateway}")
-    text = "".join(f"iface {part.replace(':', ' inet static,')}\n" for part in short.split("; "))
-    texts = {
-        "etc/network/interfaces": text.replace(",", "\n"),
-        "etc/resolv.conf": f"nameserver {address.dns}\n",
-        "provd/cards": f"lan {MAC}\nsan 02:00:00:00:00:0b\n",
-    }
-    return SystemFiles({path: Entry.of(text) for path, text in (texts | dict(files)).items()})
-
-
-def facts_of(old, address=STATIC, *, runs=True, restore=Restore.ESSENTIALS):
-    plan = RestorePlan(old, restore, NO_PROFILE, frozenset(), None, 0)
-    return evolve(
-        options(address=address),
-        plan=evolve(GOOD.plan, address=address, management_nic=None),
-        restoration=Restoration(restore=restore, present=old if runs else None, plan=plan),
-    )
 
 
 @pytest.mark.parametrize("short", TAGGED)

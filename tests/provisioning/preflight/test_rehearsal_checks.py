@@ -8,7 +8,7 @@ from provd.domain.checks import warning
 from provd.provisioning.preflight.install_facts import InstallFacts
 from provd.provisioning.preflight.secure_boot_facts import SecureBootFacts
 from provd.rehearsal.start import RehearsalRequest, RehearsalStarter
-from provisioning.preflight.test_checks import GOOD, WARNING, with_facts
+from provisioning.preflight.rebuild_facts import GOOD, WARNING, with_facts
 
 
 @pytest.mark.parametrize("name", ["boot entry", "boot servers", "secure boot"])

@@ -5,8 +5,8 @@ from attrs import evolve
 
 from provd.provisioning.preflight.secure_boot_facts import SecureBootFacts
 from provd.proxmox.read.firmware import FirmwareState
-from provisioning.preflight.test_checks import BLOCKED, GOOD, NO_KEY, OK, UNKNOWN, WARNING, found
-from provisioning.preflight.test_install_facts import read
+from provisioning.preflight.read_nodes import read
+from provisioning.preflight.rebuild_facts import BLOCKED, GOOD, NO_KEY, OK, UNKNOWN, WARNING, found
 
 NEW = evolve(GOOD, survey=None)
 ON = FirmwareState.SECURE_BOOT

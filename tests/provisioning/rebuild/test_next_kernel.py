@@ -6,7 +6,7 @@ from unittest.mock import AsyncMock, MagicMock, Mock
 import pytest
 from attrs import evolve
 
-from cluster.join.test_match_versions import context as context
+from cluster.join.join_context import context as context
 from deploy.lab.machine.packages import FIRST_KERNEL, NEW_KERNEL
 from provd.cluster.join import match_versions
 from provd.domain.errors import ClusterFailed, Incomplete, UpdateFailed
@@ -26,7 +26,6 @@ from provd.updates.failed_kernels import check_kernel
 from provd.updates.pending import PendingUpdates
 from provd.updates.start import UpdateStarter
 from provd.updates.steps import packages
-from web.conftest import parts as parts
 
 OLD = Updates(kernel=FIRST_KERNEL, next_kernel=FIRST_KERNEL)
 BAD, NEWER = (Package(f"proxmox-kernel-{kernel}-signed", new="1") for kernel in (NEW_KERNEL, "6.17.13-1-pve"))

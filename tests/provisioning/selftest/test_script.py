@@ -8,7 +8,7 @@ import pytest
 
 from deploy.lab.machine.root_directory import write_file
 from provd.provisioning.selftest.machine import create_command, destroy_command, start_command
-from provisioning.selftest.test_verify import TEST, VM
+from provisioning.selftest.selftest_machine import TEST, VM
 
 MARKED = f"#Mark%3A {VM.mark}\n"
 COMPLETE = f"{MARKED}sata0: local:disk,serial={VM.data_disk}\n"

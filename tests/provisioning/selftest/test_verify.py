@@ -5,19 +5,10 @@ from attrs import evolve
 
 from provd.domain.activity import Event
 from provd.domain.provisioning.layout import Layout
-from provd.domain.provisioning.selftest import Model, Selftest, Vm, VmPlace
 from provd.provisioning.selftest.verify import Installed, faults, proof_of, unread
 from provd.proxmox.read.firmware import FirmwareState
+from provisioning.selftest.selftest_machine import TEST, VM
 
-VM = Vm.of("0123456789abcdef" * 2)
-TEST = Selftest(
-    model=Model(host_id=1, name="pve1", uefi=True, secure_boot=True, filesystem="zfs", raid="raid1", disks=2),
-    place=VmPlace(node="pve2", storage="local", bridge="vmbr0"),
-    vm=VM,
-    memory_mib=8192,
-    image_id=1,
-    image="proxmox-ve_9.2-1",
-)
 LAYOUT = Layout(filesystem="zfs", raid="raid1", disks=VM.system_disks(2)[::-1])
 RIGHT = Installed(firmware=FirmwareState.SECURE_BOOT, data_digest="same", layout=LAYOUT)
 

@@ -2,7 +2,7 @@
 
 from provd.proxmox.read.survey import survey
 from provd.proxmox.read.survey_parse import parse_ceph_nodes
-from proxmox.read.test_survey import ANSWERS, answering
+from proxmox.read.api_answers import ANSWERS, answering
 
 METADATA = "/cluster/ceph/metadata"
 NOT_INSTALLED = (500, "binary not installed: /usr/bin/ceph-mon")

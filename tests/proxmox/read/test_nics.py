@@ -4,7 +4,7 @@ import pytest
 
 from provd.domain.errors import ClusterFailed
 from provd.proxmox.read.nics import read_nics, read_nics_in_report
-from proxmox.read.test_survey import answering
+from proxmox.read.api_answers import answering
 
 CARD = {"iface": "eno1", "type": "eth", "exists": 1}
 NAMED = CARD | {"altnames": ["enp1s0", "enx020000000001"]}

@@ -5,7 +5,7 @@ from contextlib import suppress
 import pytest
 from attrs import evolve
 
-from cluster.test_monitor import of, open_lab
+from cluster.monitor_lab import of, open_lab
 from provd.cluster.monitor import cluster_report_view
 from provd.domain.checks import Result
 from provd.domain.cluster.cluster import Cluster, Node

@@ -1,13 +1,11 @@
 """What provd asks while nothing happens, and that it still notices each change."""
 
-from contextlib import asynccontextmanager
-
 import pytest
 import trio
 import trio.testing
 from attrs import evolve
 
-from cluster.test_monitor import open_lab
+from cluster.monitor_lab import open_lab
 from provd.cluster import monitor
 from provd.domain.errors import ClusterFailed
 from provd.domain.health import Contact
@@ -15,27 +13,9 @@ from provd.monitoring.health import watch
 from provd.proxmox.api.client import LoginRefused
 from provd.proxmox.read.cache import once_per_dry_run, one_dry_run
 from provd.store.monitoring import node_readings
-from proxmox.traffic import counting
+from proxmox.read.watched_cluster import requests_of, watched
 
 OF_ONE_NODE = "/nodes/pve2/certificates/info"
-
-
-@asynccontextmanager
-async def watched(directory):
-    """With `mock_clock`, no time limit passes on a slow machine, so no request is repeated."""
-    async with open_lab(directory) as lab:
-        nodes = watch.NodeWatch(
-            app_state=lab.watch._app_state, connection=lab.connection, admin=None, monitor=lab.watch
-        )
-        await lab.observe()
-        await nodes.observe()
-        yield lab, nodes
-
-
-async def requests_of(work):
-    with counting() as traffic:
-        await work
-    return traffic.requests
 
 
 async def test_an_idle_hour(tmp_path, mock_clock):

@@ -3,15 +3,15 @@
 import pytest
 from attrs import evolve
 
-from cluster.dead_node.test_guests import lab  # noqa: F401
+from cluster.dead_node.dead_node_lab import lab as lab
 from fake_root import FakeRoot
 from provd.cluster.old_volumes.rename_command import rename_command
 from provd.cluster.rescued_guests import commands, storage_route
-from provisioning.preflight.test_checks import cluster
-from recovery.failback.test_plan import HOME, OLD, PHOTOS, STORAGES, given, rescued, stored
+from provisioning.preflight.rebuild_facts import cluster
+from recovery.failback.rescued_guests import HOME, OLD, PHOTOS, STORAGES, given, rescued, stored
 
 
-async def test_a_volume_that_its_storage_does_not_list_is_not_lost(lab):  # noqa: F811
+async def test_a_volume_that_its_storage_does_not_list_is_not_lost(lab):
     lab.storages["tank"] = {"type": "zfspool", "pool": "tank", "content": "images"}
     lab.has("tank")
     lab.view = evolve(lab.view, cluster=cluster(3))

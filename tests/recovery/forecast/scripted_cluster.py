@@ -8,7 +8,7 @@ from unittest.mock import AsyncMock, patch
 
 from attrs import evolve
 
-from cluster.dead_node.test_guests import NOW, PVESH
+from cluster.dead_node.dead_node_lab import NOW, PVESH
 from fake_root import FakeRoot
 from provd.cluster.dead_node.disks import DeadNode
 from provd.domain.cluster.cluster import Guest, ReplicationJob
@@ -17,8 +17,8 @@ from provd.proxmox.read.own_guest import OwnGuest
 from provd.recovery.forecast import forecaster, obstacles
 from provd.recovery.forecast.side_effects.own_facts import Destination, OwnFacts
 from provd.recovery.rescue.collect import RescueReader
-from provisioning.preflight.test_checks import SURVEY, cluster, host
-from recovery.replace.test_checks import OLD, dead
+from provisioning.preflight.rebuild_facts import SURVEY, cluster, host
+from recovery.replace.replacement_facts import OLD, dead
 
 SERVER = "10.0.0.60"
 SERVES = f"net0: name=eth0,hwaddr=BC:24:11:00:00:60,ip={SERVER}/24"

@@ -7,13 +7,15 @@ from provd.domain.cluster.cluster import HaRule, HaService
 from provd.domain.guests.infrastructure_guests import Correction, InfrastructureRole, Service
 from provd.domain.recovery.forecast.gaps import gaps_of, risk_of
 from provd.proxmox.read import services
+from recovery.forecast.device_nodes import JOB, look_at
+from recovery.forecast.device_nodes import home as home
+from recovery.forecast.forecast_lab import DATA, gaps, ways
+from recovery.forecast.forecast_lab import lab as lab
 from recovery.forecast.scripted_cluster import SERVER, SERVES, share
-from recovery.forecast.test_not_backed_up import JOB, home, look_at  # noqa: F401
-from recovery.forecast.test_ways_back import DATA, gaps, lab, ways  # noqa: F401
 
 
 @pytest.fixture
-def site(home):  # noqa: F811
+def site(home):
     return home
 
 

@@ -9,8 +9,8 @@ from provd.cluster.dead_node.guests import read_recoveries
 from provd.domain.errors import ClusterFailed
 from provd.domain.guests.infrastructure_guests import InfrastructureRole, Service
 from provd.proxmox.read.probe import ClusterObservation
-from recovery.forecast.test_ways_back import gaps, ways
-from recovery.forecast.test_ways_back import lab as lab
+from recovery.forecast.forecast_lab import gaps, ways
+from recovery.forecast.forecast_lab import lab as lab
 
 
 @pytest.mark.parametrize("where", ["pve2", "other nodes"])

@@ -8,9 +8,9 @@ from attrs import evolve
 
 from provd.recovery.forecast.forecaster import Forecaster
 from provd.recovery.forecast.service import ROUND_SECONDS
-from provisioning.preflight.test_checks import cluster, host
-from recovery.forecast.test_ways_back import lab as lab
-from recovery.forecast.test_ways_back import ways
+from provisioning.preflight.rebuild_facts import cluster, host
+from recovery.forecast.forecast_lab import lab as lab
+from recovery.forecast.forecast_lab import ways
 
 NODES = [f"pve{number}" for number in range(1, 31)]
 

@@ -4,14 +4,15 @@ import pytest
 from attrs import evolve
 
 from provd.domain.recovery.forecast.gaps import gaps_of
+from recovery.forecast.forecast_lab import gaps, ways
+from recovery.forecast.forecast_lab import lab as lab
 from recovery.forecast.scripted_cluster import SERVER, SERVES, share
-from recovery.forecast.test_ways_back import gaps, lab, ways  # noqa: F401
 
 JOB = {"id": "night", "all": 1, "storage": "nas"}
 
 
 @pytest.fixture
-def site(lab):  # noqa: F811
+def site(lab):
     """Each storage has 1 TiB free."""
     lab.jobs.append(JOB)
     return lab

@@ -14,10 +14,9 @@ from provd.domain.recovery.rescue import Loss
 from provd.store.database import now
 from recovery.forecast.duty_lab import DAY, MINUTE, guest, volume
 from recovery.forecast.duty_lab import lab as lab
-from recovery.forecast.test_service import command, serve
-from web.conftest import parts as parts
-from web.conftest import shared_routes as shared_routes
+from recovery.forecast.served_forecasts import command, serve
 from web.page_lab import Page, html, register
+from web.route_cache import shared_routes as shared_routes
 
 
 async def test_the_first_result_follows_the_last_import(lab, clock, nursery):

@@ -3,15 +3,16 @@
 import pytest
 from attrs import evolve
 
-from cluster.dead_node import test_guests
+from cluster.dead_node.dead_node_lab import NOW
+from cluster.dead_node.dead_node_lab import lab as after_death
 from provd.domain.cluster.cluster import Guest
 from provd.domain.recovery.forecast.gaps import gaps_of
 from provd.recovery.replace.checks import run_replacement_checks
-from recovery.forecast import test_ways_back
-from recovery.replace.test_checks import dead
+from recovery.forecast.forecast_lab import lab as lab
+from recovery.replace.replacement_facts import dead
 
-lab = test_ways_back.lab
-after_death = test_guests.lab
+__all__ = ["after_death"]
+
 MOUNT = "mp0: nas:vm-100-disk-0,mp=/data,backup=1,size=4T"
 STATUS = [{"active": 1, "avail": 1 << 40}]
 SHORTAGE = "mp0, its restore needs up to 4096 GiB on nas, which lacks 3123 GiB"
@@ -30,7 +31,7 @@ async def test_the_forecast_names_a_temporary_copy_that_is_needed_and_too_large(
     else:
         lab.guest(100, MOUNT)
     volume = f"nas:backup/{archive}"
-    lab.backups.append(("nas", "pve3", {"ctime": test_guests.NOW - 60, "size": 4 << 40, "volid": volume}))
+    lab.backups.append(("nas", "pve3", {"ctime": NOW - 60, "size": 4 << 40, "volid": volume}))
     lab._answer(f"vzdump/extractconfig{volume}", lab.configs[100])
     lab._answer("storagenas", STATUS)
     gaps = [gap for gap in gaps_of([await lab.observe()]) if gap.name == "restore room"]

@@ -1,50 +1,28 @@
 """When the forecast runs, what it keeps, what it notifies, and what the marks do."""
 
-from unittest.mock import Mock
-
 import pytest
 import trio
 from attrs import evolve
-from click.testing import CliRunner
 from trio.testing import wait_all_tasks_blocked
 
 from duty_clock import clock as clock
-from provd.cli.recovery import forecast
 from provd.cluster.connect.forget import forget_cluster
 from provd.domain.activity import Event, NewActivity
 from provd.domain.errors import ClusterFailed
 from provd.domain.health import Contact
 from provd.domain.lifecycle import State
-from provd.domain.recovery.forecast.result import Effect, Origin, Severity
+from provd.domain.recovery.forecast.result import Effect, Severity
 from provd.host_os.config_backup.daily import DailyConfigBackups
-from provd.recovery.forecast.service import FORECAST
 from provd.status.alerts import alerts_of
 from provd.store import hosts
-from provd.store.background_jobs.scheduler import run_background_job
 from provd.store.recovery import forecast as forecasts
 from recovery.forecast.duty_lab import DAY, HOUR, MINUTE, guest, volume
 from recovery.forecast.duty_lab import lab as lab
-from web.conftest import parts as parts
-from web.conftest import shared_routes as shared_routes
+from recovery.forecast.served_forecasts import BACKUP, NOTHING, UNKNOWN, command, serve
 from web.page_lab import get, host_in, html
+from web.route_cache import shared_routes as shared_routes
 
-BACKUP = Origin.BACKUP
-NOTHING = Origin.NOTHING
-UNKNOWN = Origin.UNKNOWN
 NO_IMAGE = Effect(name="image", severity=Severity.OBSTACLE, message="No installer.", advice="Download one.")
-
-
-def serve(lab, nursery):
-    nursery.start_soon(
-        run_background_job,
-        lab.parts.app_state,
-        lab.parts.app_state.background_jobs.scheduled_jobs[FORECAST.name],
-    )
-
-
-def command(view, *words):
-    client = Mock(get=lambda *_, **__: view, post=lambda *_, **__: view)
-    return CliRunner().invoke(forecast.check, words, obj=client, catch_exceptions=False)
 
 
 async def test_it_runs_soon_and_then_daily(lab, clock, nursery):

@@ -31,9 +31,8 @@ from provd.recovery.forecast.side_effects.own_facts import OwnFacts, read_own_fa
 from provd.recovery.forecast.side_effects.own_service import of_provd
 from provd.store.admin.self_backup import DestinationKind, Place
 from provd.store.database import now
+from recovery.forecast.forecast_lab import lab as lab
 from recovery.forecast.scripted_cluster import SERVER, SERVES, share
-from recovery.forecast.test_ways_back import lab  # noqa: F401
-from web.conftest import parts  # noqa: F401
 
 ROUTER, DNS, NTFY, NAS, PROVD = NUMBERS = range(101, 106)
 PVE2 = Node(name="pve2", nodeid=2, online=True, address=ip_address("10.0.0.12"))
@@ -241,7 +240,7 @@ def test_provd_without_copies(own, death, severity, words):
         (3, "pve1", "nas", []),
     ],
 )
-async def test_ha_needs_quorum_and_disks_to_restart_provd(lab, size, home, storage, expected):  # noqa: F811
+async def test_ha_needs_quorum_and_disks_to_restart_provd(lab, size, home, storage, expected):
     """Here pve3 dies."""
     lab.shrink(size)
     lab.storages["served"] = share(SERVER)
@@ -259,7 +258,7 @@ async def test_ha_needs_quorum_and_disks_to_restart_provd(lab, size, home, stora
     assert lab.own_guest.last.vmid == PROVD
 
 
-async def test_ha_for_a_replica_of_provd_itself_is_a_gap(lab):  # noqa: F811
+async def test_ha_for_a_replica_of_provd_itself_is_a_gap(lab):
     lab.guest(PROVD, "net0: name=eth0,hwaddr=BC:24:11:00:00:99", on="tank")
     lab.replicate(PROVD, 1)
     service = HaService(sid=f"ct:{PROVD}", node="pve3", state="started")
@@ -272,7 +271,7 @@ async def test_ha_for_a_replica_of_provd_itself_is_a_gap(lab):  # noqa: F811
 
 
 @pytest.mark.parametrize("home", ["pve1", "pve3"])
-async def test_more_replicas_are_advised_wherever_provd_runs(lab, home):  # noqa: F811
+async def test_more_replicas_are_advised_wherever_provd_runs(lab, home):
     lab.guest(NAS, on="tank")
     lab.replicate(NAS, 1)
     lab.guest(PROVD, "net0: name=eth0,hwaddr=BC:24:11:00:00:99", on="nas", node=home)
@@ -283,7 +282,7 @@ async def test_more_replicas_are_advised_wherever_provd_runs(lab, home):  # noqa
     assert effect.advice.startswith("Replicate it")
 
 
-async def test_a_new_daemon_has_neither_copies_nor_targets(parts):  # noqa: F811
+async def test_a_new_daemon_has_neither_copies_nor_targets(parts):
     own = await read_own_facts(parts.admin.self_backup.copies, Probe(Mock()), ["pve1"])
     assert own.makes_copies is False
     assert own.copies == ()

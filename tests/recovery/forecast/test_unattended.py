@@ -24,10 +24,9 @@ from provd.domain.recovery.forecast.result import (
 from provd.monitoring.infrastructure_guests.recorder import InfrastructureRecorder
 from recovery.forecast.duty_lab import DAY, HOUR, guest, volume
 from recovery.forecast.duty_lab import lab as lab
-from recovery.forecast.test_service import BACKUP, NOTHING, UNKNOWN, serve
-from web.conftest import parts as parts
-from web.conftest import shared_routes as shared_routes
+from recovery.forecast.served_forecasts import BACKUP, NOTHING, UNKNOWN, serve
 from web.page_lab import host_in
+from web.route_cache import shared_routes as shared_routes
 
 START = datetime(2026, 1, 1, tzinfo=UTC)
 READ_SERVERS = InfrastructureRecorder.read_now

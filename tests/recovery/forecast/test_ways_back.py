@@ -1,39 +1,13 @@
 """From what each guest would come back, and why a copy is missing."""
 
-from datetime import timedelta
-
 import pytest
 from attrs import evolve
 
 from provd.domain.guests.infrastructure_guests import InfrastructureRole, Service
 from provd.domain.recovery.forecast.gaps import gaps_of, risk_of
-from provd.store.database import open_store
-from recovery.forecast.scripted_cluster import SERVER, SERVES, ScriptedCluster, share
-
-DATA = "mp0: tank:vm-139-disk-1,mp=/data,size=1G"
-
-
-@pytest.fixture
-def lab(tmp_path):
-    with open_store(tmp_path / "provd.db") as store:
-        yield ScriptedCluster(tmp_path, store)
-
-
-def ways(forecast, vmid=100):
-    """For the system disk and for the machine: its way, and the origin of each volume with its hours."""
-
-    def said(volume):
-        return volume.origin + (
-            f":{(forecast.at - volume.data_at) // timedelta(hours=1)}" if volume.data_at else ""
-        )
-
-    assert not forecast.problem
-    guests = (guest for scenario in forecast.scenarios for guest in scenario.guests if guest.vmid == vmid)
-    return [" ".join([guest.way, *map(said, guest.volumes)]) for guest in guests]
-
-
-def gaps(forecast):
-    return [(gap.name, gap.subject, gap.severity, gap.guests) for gap in gaps_of([forecast])]
+from recovery.forecast.forecast_lab import DATA, gaps, ways
+from recovery.forecast.forecast_lab import lab as lab
+from recovery.forecast.scripted_cluster import SERVER, SERVES, share
 
 
 @pytest.mark.parametrize(

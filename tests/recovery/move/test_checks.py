@@ -5,9 +5,9 @@ from datetime import timedelta
 import pytest
 from attrs import evolve
 
-from cluster.final_backup.test_checks import CONSENT
-from cluster.ok_to_stop import test_data_locations
-from cluster.ok_to_stop.test_data_locations import disk, guest
+from cluster.final_backup.stop_requests import CONSENT
+from cluster.ok_to_stop.stop_facts import disk, guest
+from cluster.ok_to_stop.stop_facts import read as read
 from provd.domain.baremetal.hardware import Disk
 from provd.domain.disks.contents import LVM, Content
 from provd.domain.disks.kept import NewSystem
@@ -22,11 +22,10 @@ from provd.provisioning.preflight.install_facts import InstallFacts
 from provd.provisioning.preflight.run import run_checks
 from provd.recovery.move.checks import run_move_checks
 from provd.recovery.replace.checks import data_disks
-from provisioning.manual_install.test_checks import POOL, with_data_disk
-from provisioning.preflight.test_checks import GOOD, NOW, STATIC, lab, nodes, seen, with_facts
-from recovery.replace.test_checks import SYSTEM, dead
+from provisioning.manual_install.installed_systems import POOL, with_data_disk
+from provisioning.preflight.rebuild_facts import GOOD, NOW, STATIC, lab, nodes, seen, with_facts
+from recovery.replace.replacement_facts import SYSTEM, dead
 
-read = test_data_locations.read
 ALONE = with_facts(
     lab(1, nodes=nodes(3)[2:]),
     final_backup_plan=FinalBackupPlan(),

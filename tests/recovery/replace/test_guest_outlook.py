@@ -19,8 +19,8 @@ from provd.domain.guests.recovery_options import recovery_of
 from provd.domain.recovery.failback import OldVolume, RescuedGuest
 from provd.domain.recovery.forecast.expendable import Mark
 from provd.recovery.replace import guest_checks
-from provisioning.preflight.test_checks import GOOD
-from recovery.replace.test_checks import dead
+from provisioning.preflight.rebuild_facts import GOOD
+from recovery.replace.replacement_facts import dead
 
 ROUTER = GuestRole(role=InfrastructureRole.GATEWAY, vmid=101, address="10.0.0.1")
 KEEPER = GuestRole(role=InfrastructureRole.BACKUP_SERVER, vmid=139, storage="pbs")

@@ -13,7 +13,6 @@ from provd.domain.hosts import Mac
 from provd.host_os.profile.apply import HostProfiles
 from provd.recovery.replace import steps
 from provd.store import hosts
-from web.conftest import parts as parts
 
 BMC = Ipmi(address="192.0.2.9", username="admin")
 

@@ -19,8 +19,8 @@ from provd.proxmox.read import backups, guests
 from provd.proxmox.read.migrations import _container
 from provd.proxmox.read.probe import Probe
 from provd.recovery.rescue.decide import decide
-from recovery.failback.test_plan import HOME, given, rescued, stored
-from recovery.rescue.test_rescue_plan import LOCAL, ON_NAS, facts, guest, rows
+from recovery.failback.rescued_guests import HOME, given, rescued, stored
+from recovery.rescue.rescue_facts import LOCAL, ON_NAS, facts, guest, rows
 
 STICK = "lxc.mount.entry: /dev/ttyUSB0   dev/ttyUSB0   none bind,optional,create=file"
 TUNNEL = "lxc.mount.entry = /dev/net/tun dev/net/tun none bind,create=file"

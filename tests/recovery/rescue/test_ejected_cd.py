@@ -3,7 +3,7 @@
 from provd.domain.recovery.rescue import RescueRequest
 from provd.recovery.rescue.decide import decide
 from provd.web.recovery.rescue import rescue_view
-from recovery.rescue.test_rescue_plan import LOCAL, ON_NAS, facts, guest, rows
+from recovery.rescue.rescue_facts import LOCAL, ON_NAS, facts, guest, rows
 
 CD = "ide2: local:iso/a.iso,media=cdrom"
 

@@ -5,10 +5,10 @@ import random
 import pytest
 from attrs import evolve
 
-from cli.test_rescue import OFF, WHOLE, run
+from cli.rescue_command import OFF, WHOLE, run
 from provd.domain.recovery.rescue import GuestChoice, RescueRequest
 from provd.recovery.rescue.decide import decide
-from recovery.rescue.test_rescue_plan import ON_NAS, facts, guest, random_facts, rows
+from recovery.rescue.rescue_facts import ON_NAS, facts, guest, random_facts, rows
 
 CONSENT = GuestChoice(vmid=100, overcommit=True)
 

@@ -6,7 +6,7 @@ import pytest
 import trio
 from attrs import evolve
 
-from baremetal.pxe.ipxe.test_loaders import grub, program
+from baremetal.pxe.ipxe.loader_files import grub, program
 from debian_packages import files_of
 from provd.baremetal.pxe.shim_authorities import CA_2011, CA_2023
 from provd.domain.baremetal.boot_loaders import GRUB, SHIM

@@ -14,7 +14,7 @@ from provd.domain.baremetal.hardware import Disk, Hardware, Link
 from provd.domain.checks import Result
 from provd.domain.disks.selection import DiskSelection
 from provd.domain.errors import Reason
-from provd.domain.hosts import Discovery, Host, HostId, HostOptions, Mac, OperationId, StaticAddress
+from provd.domain.hosts import Discovery, HostId, HostOptions, Mac, OperationId, StaticAddress
 from provd.domain.lifecycle import Fact, State
 from provd.domain.operations import Kind, Operation, Outcome
 from provd.parts import Parts
@@ -30,6 +30,7 @@ from provd.web.hosts.host_status import StatusFacts, blocked_actions, status_lin
 from provd.web.json_views import rfc3339
 from provd.web.rendering import RECENT, duration, environment
 from web import node
+from web.hosts.host_samples import a_host
 from web.page_lab import EVIL, TYPES, Page, active, end, get, host_in, html, note, register, report_of
 
 # --- what is happening now --------------------------------------------------------------------------
@@ -47,21 +48,6 @@ def an_operation(number: int, kind: Kind, outcome: Outcome | None, detail: str =
         outcome=outcome,
         reason=Reason(detail),
         finished_at=begun + timedelta(minutes=9, seconds=3) if outcome is not None else None,
-    )
-
-
-def a_host(state: State, retry_until: datetime | None = None) -> Host:
-    at = datetime(2026, 3, 1, tzinfo=UTC)
-    return Host(
-        id=HostId(1),
-        mac=Mac("52:54:00:00:00:01"),
-        hostname="pve1",
-        server_type="compute",
-        options=HostOptions(),
-        state=state,
-        state_since=at,
-        registered_at=at,
-        retry_until=retry_until,
     )
 
 

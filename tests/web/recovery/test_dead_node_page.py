@@ -17,7 +17,7 @@ from provd.store.monitoring import node_readings
 from provd.store.recovery import forecast
 from provd.web.http import auth
 from provd.web.recovery.dead_node_rows import planned_rows
-from recovery.rescue.test_rescue_plan import ON_FILES, ON_NAS, facts, guest
+from recovery.rescue.rescue_facts import ON_FILES, ON_NAS, facts, guest
 from web.page_lab import EVIL, Page, get, host_in, html, report_of
 from web.recovery.made_up import AT, homelab
 from web.stored_cluster import open_cluster, see

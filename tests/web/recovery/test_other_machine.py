@@ -14,7 +14,7 @@ from provd.recovery.replace.facts import OtherMachine, ReplaceRequest
 from provd.store import hosts
 from provd.store.cluster import node_machines
 from provd.web.recovery.replace import _candidates
-from provisioning.preflight.test_checks import GOOD, OK, WARNING
+from provisioning.preflight.rebuild_facts import GOOD, OK, WARNING
 from web.page_lab import register, sighted
 
 OTHER = Mac("02:00:00:00:00:99")

@@ -4,6 +4,7 @@ import pytest
 from attrs import evolve
 
 from cli.advice import Text, commands_in, problem_of
+from host_os.config_backup.saved_node import cluster_node as cluster_node
 from provd.cli.recovery.runbook import print_recovery_sheet
 from provd.domain.recovery.forecast.result import NodeForecast, Severity
 from provd.domain.text.secrets import Secret
@@ -12,7 +13,7 @@ from provd.recovery.runbook.facts import RunbookNode
 from provd.recovery.runbook.sheet import recovery_sheet, without_credentials
 from provd.store.admin.self_backup import DestinationKind, Place, put_place
 from provd.store.recovery import forecast
-from provisioning.manual_install.test_sheet import FILES
+from provisioning.manual_install.sheet_files import FILES
 from web.page_lab import HASH, Page, get, html
 from web.recovery.made_up import AT, NAS, PROVD, cluster, homelab, node
 

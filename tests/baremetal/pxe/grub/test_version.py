@@ -2,7 +2,7 @@
 
 import pytest
 
-from baremetal.pxe.ipxe.test_loaders import grub, program
+from baremetal.pxe.ipxe.loader_files import grub, program
 from provd.baremetal.pxe.ipxe.loaders import load_loaders
 from provd.domain.baremetal.boot_loaders import GRUB, SHIM
 

@@ -1,6 +1,5 @@
 """The iPXE builds in a directory: identification, selection and warnings."""
 
-import struct
 from datetime import date
 from pathlib import Path
 
@@ -8,33 +7,12 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from provd.baremetal.pxe.ipxe.loaders import LARGEST_LOADER, MACHINES, IpxeVersion, identify, load_loaders
+from baremetal.pxe.ipxe.loader_files import DEBIAN_13, NUMBERS, program
+from provd.baremetal.pxe.ipxe.loaders import LARGEST_LOADER, IpxeVersion, identify, load_loaders
 from provd.domain.baremetal.architectures import Architecture
 from provd.domain.errors import ConfigError
 
 DEBIAN_12 = "1.0.0+git-20190125.36a4c85-5.1"
-DEBIAN_13 = "1.21.1+git20250501.dad20602+dfsg-1"
-NUMBERS = {architecture: number for number, architecture in MACHINES.items()}
-
-
-def program(
-    architecture: Architecture = Architecture.X64, version: str = DEBIAN_13, *, signed: bool = False
-) -> bytes:
-    """The head of a UEFI program, with a banner as iPXE has it."""
-    header = bytearray(512)
-    header[:2] = b"MZ"
-    struct.pack_into("<I", header, 0x3C, 0x80)
-    struct.pack_into("<4sH", header, 0x80, b"PE\0\0", NUMBERS[architecture])
-    struct.pack_into("<H", header, 0x98, 0x20B)
-    struct.pack_into("<I", header, 0x98 + 108, 16)
-    if signed:
-        struct.pack_into("<II", header, 0x98 + 144, 0x200, 64)
-    return bytes(header) + f"iPXE/%s\0{version}\0".encode()
-
-
-def grub(version: str = "2.12") -> bytes:
-    """The head of a UEFI program, with the SBAT entries of GRUB."""
-    return program() + f"sbat,1,SBAT Version,sbat,1,url\ngrub,4,FSF,grub,{version},url\n".encode()
 
 
 def fill(directory: Path, *names: str, version: str = DEBIAN_13) -> Path:

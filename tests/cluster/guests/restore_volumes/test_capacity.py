@@ -6,7 +6,7 @@ from types import SimpleNamespace
 import pytest
 from attrs import evolve
 
-from cluster.guests.restore_volumes.test_recipe import ARCHIVE, CONTAINER, opened
+from cluster.guests.restore_volumes.archives import ARCHIVE, CONTAINER, opened
 from provd.cluster.guests.restore_retry import RestoreFailed, restore_with_retries
 from provd.cluster.guests.restore_volumes.capacity import RestoreCandidate
 from provd.domain.errors import ClusterFailed

@@ -5,7 +5,8 @@ import shutil
 import pytest
 import trio
 
-from cluster.guests.restore_volumes.test_recipe import CONTAINER, opened
+from cluster.guests.restore_volumes.archives import CONTAINER, opened
+from cluster.guests.restore_volumes.stand_in_storage import PVESM, volumes
 from deploy.lab.cluster.backups import STUB_WITH_IDENTITY
 from fake_root import FakeRoot
 from provd.cluster.guests import restore as restoring
@@ -26,13 +27,6 @@ echo 'lock: create' >{CONFIG}; rm {RULES}; touch volumes/{ROOT} volumes/{SPARE}
 """
 END = f"printf 'onboot: 0\\nrootfs: {ROOT},size=9G\\nmp0: {SPARE},mp=/srv\\n' >>{CONFIG}\n"
 STUBS = ["lock: create\n", "memory: 128\n", STUB_WITH_IDENTITY, f"memory: 128\nunused0: {SURVIVOR}\n"]
-PVESM = """\
-case "$1" in
-    list) ls volumes | sed -n "/^$2:/p";;
-    free) rm "volumes/$2";;
-    status) echo "$3 lvmthin active 1000 990 10 99%";;
-esac
-"""
 
 
 @pytest.fixture
@@ -54,10 +48,6 @@ async def restore_root(node, guest=None, run=None, **more):
     return await restore(
         run or node.run, guest or found, backup, storages={"rootfs": "ssd"}, is_home=True, **more
     )
-
-
-def volumes(node):
-    return {path.name for path in (node.root / "volumes").iterdir()}
 
 
 def assert_unchanged(node):

@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from cluster.guests.restore_volumes.test_recipe import opened
-from cluster.guests.restore_volumes.test_script import PVESM, volumes
+from cluster.guests.restore_volumes.archives import opened
+from cluster.guests.restore_volumes.stand_in_storage import PVESM, volumes
 from fake_root import FakeRoot
 from provd.cluster.guests.restore import restore
 from provd.domain.errors import ClusterFailed
