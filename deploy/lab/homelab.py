@@ -26,11 +26,11 @@ from deploy.lab.cluster.cluster import Cluster
 from deploy.lab.cluster.state import Guest, HaResource, HaRule, Storage, Token
 from deploy.lab.hypervisor import Hypervisor
 from deploy.lab.installer_image import write_installer_iso, write_programs
-from deploy.lab.machine.existing_member import make_existing_node
+from deploy.lab.machine.cluster_node import ClusterNode
+from deploy.lab.machine.existing_node import make_existing_node
 from deploy.lab.machine.faults import Faults
 from deploy.lab.machine.hardware import Hardware, gpu_node, nuc
 from deploy.lab.machine.machine import Machine
-from deploy.lab.machine.member import ClusterNode
 from deploy.lab.machine.packages import KERNEL, TOOLS, offer_updates
 from deploy.lab.machines import MACHINES, LabMachine
 from deploy.lab.operator import Operator
@@ -240,7 +240,7 @@ def node_ip(number: int) -> str:
 
 def _trust(cluster: Cluster, directory: Path) -> dict[str, str]:
     """Create an API token and an SSH key for the cluster. Returns their configuration keys and paths."""
-    from deploy.lab.cluster import ssh_keys
+    from deploy.lab.cluster.node import ssh_keys
 
     secret = str(uuid.uuid4())
     with cluster.edit() as state:

@@ -11,10 +11,10 @@ import trio
 from attrs import define, field
 
 from deploy.lab.cluster.cluster import Cluster
-from deploy.lab.cluster.contents import size_of
+from deploy.lab.cluster.commands.virtual_machines import directory_of
 from deploy.lab.cluster.locked_file import read_file
 from deploy.lab.cluster.state import Guest
-from deploy.lab.cluster.virtual_machines import directory_of
+from deploy.lab.cluster.storage.contents import size_of
 from deploy.lab.machine.faults import Faults
 from deploy.lab.machine.hardware import Disk, Hardware, Nic, lease_of
 from deploy.lab.machine.machine import Machine

@@ -3,7 +3,7 @@
 import yaml
 
 from deploy.lab.homelab import Lab
-from deploy.lab.machine.firmware import DISK
+from deploy.lab.machine.boot.firmware import DISK
 
 
 def as_new_installation(lab: Lab) -> None:

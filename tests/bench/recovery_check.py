@@ -18,7 +18,7 @@ from attrs import evolve
 
 from deploy.lab.cluster.cluster import Cluster
 from deploy.lab.cluster.state import Storage
-from deploy.lab.machine.firmware import DISK
+from deploy.lab.machine.boot.firmware import DISK
 from deploy.lab.machine.machine import Phase
 from endtoend.cluster.connecting import connect
 from endtoend.recovery.dead_nodes import container, share

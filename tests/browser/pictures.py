@@ -62,7 +62,7 @@ def main() -> None:
         page.context.set_default_timeout(TIMEOUT * 1000)
         demo.enter(page, link)
         demo.wait_for_forecast(page)
-        walk(page, Path(sys.argv[1]) if sys.argv[1:] else demo.DEPLOY)
+        walk(page, Path(sys.argv[1]) if sys.argv[1:] else demo.DEPLOY / "docs/pictures")
 
 
 if __name__ == "__main__":

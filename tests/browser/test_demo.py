@@ -7,8 +7,8 @@ from playwright.sync_api import expect
 
 from browser import demo
 from browser.live import compare, open_tab
-from deploy.lab.cluster import contents
 from deploy.lab.cluster.cluster import Cluster
+from deploy.lab.cluster.storage import contents
 from timeouts import TIMEOUT
 
 

@@ -9,10 +9,11 @@ from pathlib import Path
 from attrs import evolve
 
 from cases.case_file import Case, Node
-from deploy.lab.cluster import backup_jobs, backups, contents, qdevice, transfers
-from deploy.lab.cluster.machine import Machine as Services
-from deploy.lab.cluster.servers import server
+from deploy.lab.cluster.commands import backup_jobs, backups, qdevice
+from deploy.lab.cluster.guests.infrastructure_guests import server
+from deploy.lab.cluster.node.machine import Machine as Services
 from deploy.lab.cluster.state import ClusterState, Guest, HaResource, HaRule, ReplicationJob, Storage
+from deploy.lab.cluster.storage import contents, transfers
 from deploy.lab.machine.data_disks import Kind, write_data
 from deploy.lab.machine.hardware import Disk
 from deploy.lab.machine.root_directory import write_file

@@ -7,7 +7,7 @@ from pathlib import Path
 import yaml
 from attrs import Factory, field, frozen
 
-from deploy.lab.cluster.network import ROUTED_SUBNET
+from deploy.lab.cluster.node.network import ROUTED_SUBNET
 
 SUBNETS = {"192.0.2.": "127.77.1.", "198.51.100.": "127.77.2.", "203.0.113.": ROUTED_SUBNET}
 """A case uses the subnets for documentation. Its nodes are 192.0.2.11 and up, and its router is 192.0.2.1."""

@@ -9,7 +9,7 @@ from cases.building import build_case, without_cds
 from cases.case_file import Case, read_case
 from cases.running_guests import running
 from cases.terminal import Terminal
-from deploy.lab.cluster import ha
+from deploy.lab.cluster.guests import ha
 from deploy.lab.cluster.state import ClusterState
 from homelabs.builder import Site
 from homelabs.data import places

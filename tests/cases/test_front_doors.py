@@ -9,7 +9,8 @@ from cases.case_file import read_case
 from cases.past_operations import kinds
 from cases.terminal import Terminal
 from cases.three_nodes import HOMELAB
-from deploy.lab.cluster import contents, shadow
+from deploy.lab.cluster.node import shadow
+from deploy.lab.cluster.storage import contents
 from deploy.lab.machine.packages import KERNEL, offer_updates
 from provd.domain.lifecycle import State
 

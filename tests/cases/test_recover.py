@@ -13,7 +13,8 @@ from cases.case_file import read_case
 from cases.past_operations import kinds
 from cases.running_guests import running
 from cases.terminal import Terminal
-from deploy.lab.cluster import contents, shadow
+from deploy.lab.cluster.node import shadow
+from deploy.lab.cluster.storage import contents
 from homelabs.judge import Judge, doubles
 from homelabs.owner import Owner
 from provd.domain.baremetal.power import PowerState

@@ -23,8 +23,9 @@ import provd
 from compat import snapshots
 from compat.declared import declared
 from compat.observed import observe
-from deploy.lab.cluster import contents, ha, transfers
+from deploy.lab.cluster.guests import ha
 from deploy.lab.cluster.state import Guest, HaResource, ReplicationJob, Storage
+from deploy.lab.cluster.storage import contents, transfers
 from deploy.lab.installer_image import write_installer_iso
 from deploy.lab.machine.machine import Phase
 from deploy.lab.machine.packages import KERNEL, offer_updates

@@ -3,8 +3,8 @@
 from functools import partial
 
 from compat.stopped_operations import finish, replayed, stopped
-from deploy.lab.cluster import contents
 from deploy.lab.cluster.programs import main as run_program
+from deploy.lab.cluster.storage import contents
 from endtoend.recovery.guest_tasks import guest
 from endtoend.recovery.rescued_guests import data
 from endtoend.updates.small_clusters import dry_run, running

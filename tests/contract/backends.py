@@ -11,13 +11,13 @@ import yaml
 from attrs import frozen
 
 from deploy.lab.cluster import Cluster, Storage
-from deploy.lab.cluster.https_server import serve_api
-from deploy.lab.machine import sshfs
-from deploy.lab.machine.existing_member import make_existing_node
+from deploy.lab.cluster.api.https_server import serve_api
+from deploy.lab.machine.existing_node import make_existing_node
 from deploy.lab.machine.installed_system import InstalledSystem
 from deploy.lab.machine.kernel_view import write_kernel_view, write_root_view
 from deploy.lab.machine.machine import Machine
 from deploy.lab.machine.root_directory import write_file
+from deploy.lab.machine.ssh import sshfs
 from provd.domain.text.secrets import Secret
 from provd.proxmox.api.client import ApiClient
 from provd.proxmox.api.logins import ApiLogins

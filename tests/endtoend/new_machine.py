@@ -2,7 +2,7 @@
 
 from attrs import evolve
 
-from deploy.lab.cluster import qdevice
+from deploy.lab.cluster.commands import qdevice
 from deploy.lab.machine.data_disks import Kind, write_data
 from deploy.lab.machine.hardware import Disk
 from deploy.lab.machine.machine import Machine

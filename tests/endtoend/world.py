@@ -32,9 +32,9 @@ from deploy.lab.database_writes import LONGEST_TIME_LIMIT, when
 from deploy.lab.homelab import CLUSTER_PASSWORD, Lab, free_port, node_ip, prepare, serve_files
 from deploy.lab.hypervisor import Hypervisor
 from deploy.lab.installer_image import installer_iso
-from deploy.lab.machine.existing_member import make_existing_node
+from deploy.lab.machine.cluster_node import ClusterNode
+from deploy.lab.machine.existing_node import make_existing_node
 from deploy.lab.machine.machine import Machine, Phase
-from deploy.lab.machine.member import ClusterNode
 from deploy.lab.runtime import SIMULATOR, true_time
 from endtoend.forked import ForkedProcess, start_provd
 from endtoend.live_image import import_live_image

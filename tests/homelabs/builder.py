@@ -10,15 +10,17 @@ from pathlib import Path
 import trio
 from attrs import define
 
-from deploy.lab.cluster import backup_jobs, ha, qdevice, versions
+from deploy.lab.cluster import versions
 from deploy.lab.cluster.cluster import Cluster
+from deploy.lab.cluster.commands import backup_jobs, qdevice
+from deploy.lab.cluster.guests import ha
+from deploy.lab.cluster.node.switch import SwitchPort
 from deploy.lab.cluster.releases import PROFILES
-from deploy.lab.cluster.switch import SwitchPort
 from deploy.lab.homelab import free_port
-from deploy.lab.machine.answer_keys import INSTALLERS
+from deploy.lab.machine.answer_file.answer_keys import INSTALLERS
+from deploy.lab.machine.boot.firmware import DISK
 from deploy.lab.machine.data_disks import Kind, write_data, write_file
-from deploy.lab.machine.existing_member import make_existing_node
-from deploy.lab.machine.firmware import DISK
+from deploy.lab.machine.existing_node import make_existing_node
 from deploy.lab.machine.hardware import gpu_node
 from deploy.lab.machine.machine import Machine, Phase
 from deploy.lab.runtime import true_time, wait_for_change

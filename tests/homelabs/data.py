@@ -4,8 +4,8 @@ import re
 from pathlib import Path
 from typing import NamedTuple
 
-from deploy.lab.cluster import contents, served_data
 from deploy.lab.cluster.state import ClusterState, Guest
+from deploy.lab.cluster.storage import contents, served_data
 
 
 class Mark(NamedTuple):

@@ -1,8 +1,9 @@
 """Gives a simulated cluster the storages and guests of a homelab, and the past in which its copies arose."""
 
-from deploy.lab.cluster import backup_jobs, backups, contents, transfers
-from deploy.lab.cluster.servers import server
+from deploy.lab.cluster.commands import backup_jobs, backups
+from deploy.lab.cluster.guests.infrastructure_guests import server
 from deploy.lab.cluster.state import ClusterState, Guest, HaResource, HaRule, ReplicationJob, Storage
+from deploy.lab.cluster.storage import contents, transfers
 from homelabs import data, generator
 from homelabs.generator import DAY, SERVED, Homelab
 

@@ -10,8 +10,10 @@ from random import Random
 import trio
 from attrs import evolve
 
-from deploy.lab.cluster import contents, ha, history, served_data
+from deploy.lab.cluster.corosync import history
+from deploy.lab.cluster.guests import ha
 from deploy.lab.cluster.programs import main as run_program
+from deploy.lab.cluster.storage import contents, served_data
 from deploy.lab.machine import outage
 from deploy.lab.machine.machine import Phase
 from deploy.lab.machine.packages import offer_updates

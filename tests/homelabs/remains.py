@@ -4,8 +4,8 @@ from collections.abc import Iterable
 
 from attrs import frozen
 
-from deploy.lab.cluster import served_data
 from deploy.lab.cluster.state import ClusterState, Storage
+from deploy.lab.cluster.storage import served_data
 from homelabs.data import Mark, mark_in, pool_of
 
 

@@ -6,8 +6,9 @@ from datetime import UTC, datetime
 import pytest
 from attrs import evolve
 
-from deploy.lab.cluster import contents, guest_files, ha, served_data
+from deploy.lab.cluster.guests import guest_files, ha
 from deploy.lab.cluster.state import ClusterNode, ClusterState
+from deploy.lab.cluster.storage import contents, served_data
 from homelabs.data import Mark, held_by
 from homelabs.furnishing import furnish
 from homelabs.generator import DAY, HOUR, Backup, Disk, Guest, Homelab

@@ -5,7 +5,7 @@ from contextlib import contextmanager
 
 from attrs import astuple
 
-from deploy.lab.cluster import contents
+from deploy.lab.cluster.storage import contents
 
 CLUSTER = 0
 """The subject of a change is the ID of a guest, or this."""

@@ -3,7 +3,7 @@
 import json
 from collections import defaultdict
 
-from deploy.lab.cluster import contents
+from deploy.lab.cluster.storage import contents
 from invariants.bind_mounts import BindMountRule
 
 

@@ -2,7 +2,7 @@
 
 from collections import Counter
 
-from deploy.lab.cluster import space, transfers
+from deploy.lab.cluster.storage import space, transfers
 
 
 class PoolRule:

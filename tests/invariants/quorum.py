@@ -2,7 +2,7 @@
 
 from math import inf
 
-from deploy.lab.cluster.history import WATCHDOG_SECONDS, watched_nodes
+from deploy.lab.cluster.corosync.history import WATCHDOG_SECONDS, watched_nodes
 
 UNFORESEEN_SECONDS = 5
 """provd cannot know of a failure that comes this shortly before its command."""

@@ -3,7 +3,7 @@
 import re
 from collections import Counter
 
-from deploy.lab.cluster import contents, transfers
+from deploy.lab.cluster.storage import contents, transfers
 
 _LISTED = """
     SELECT step || ' ' || message || ' ' || failure FROM leftovers

@@ -5,8 +5,10 @@ from contextlib import asynccontextmanager, closing
 
 import pytest
 
-from deploy.lab.cluster import Guest, contents, replication
+from deploy.lab.cluster import Guest
+from deploy.lab.cluster.commands import replication
 from deploy.lab.cluster.programs import main as run_program
+from deploy.lab.cluster.storage import contents
 from deploy.lab.machine.root_directory import write_file
 from deploy.lab.runtime import SIMULATOR
 from endtoend.world import open_world

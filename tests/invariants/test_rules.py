@@ -4,8 +4,8 @@ from pathlib import Path
 
 import pytest
 
-from deploy.lab.cluster import contents
 from deploy.lab.cluster.state import Guest, HaResource
+from deploy.lab.cluster.storage import contents
 from deploy.lab.machine.root_directory import write_file
 from endtoend.rebuild.failed_boots import hanging, node_of
 from endtoend.world import open_world

@@ -11,7 +11,7 @@ import trio
 from attrs import define
 
 from deploy.lab.cluster import Cluster, Machine, install_pve_tools, stop_daemons
-from deploy.lab.cluster.https_server import serve_api
+from deploy.lab.cluster.api.https_server import serve_api
 from endtoend.command import Ended
 from timeouts import TIMEOUT
 

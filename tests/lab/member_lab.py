@@ -7,9 +7,10 @@ from pathlib import Path
 import trio
 from attrs import define
 
-from deploy.lab.cluster import Cluster, ssh_keys
+from deploy.lab.cluster import Cluster
+from deploy.lab.cluster.node import ssh_keys
 from deploy.lab.homelab import free_port
-from deploy.lab.machine.member import ClusterNode
+from deploy.lab.machine.cluster_node import ClusterNode
 from endtoend.command import Ended
 from lab.cluster_lab import PASSWORD
 from timeouts import TIMEOUT

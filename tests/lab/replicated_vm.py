@@ -1,6 +1,7 @@
 """A cluster of three nodes with pools of 1000 GiB. HA runs VM 100 on pve1, and pve2 has its replica."""
 
-from deploy.lab.cluster import Cluster, Guest, HaResource, ReplicationJob, Storage, replication
+from deploy.lab.cluster import Cluster, Guest, HaResource, ReplicationJob, Storage
+from deploy.lab.cluster.commands import replication
 
 DISK = "tank:vm-100-disk-0"
 GIB = 1 << 30

@@ -16,9 +16,9 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from deploy.lab.cluster import ClusterState, Guest, HaResource, ReplicationJob, Token
-from deploy.lab.cluster.https_server import parameters_in, serve_api
-from deploy.lab.cluster.served_certificate import fingerprint_of
-from deploy.lab.cluster.tickets import ApiError
+from deploy.lab.cluster.api.https_server import parameters_in, serve_api
+from deploy.lab.cluster.node.served_certificate import fingerprint_of
+from deploy.lab.cluster.node.tickets import ApiError
 from lab.cluster_lab import NEWCOMER, NODE, PASSWORD, Lab, open_lab
 
 AUDITOR = "provd@pve!audit"

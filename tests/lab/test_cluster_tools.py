@@ -16,9 +16,9 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from deploy.lab.cluster import Cluster, Machine, install_pve_tools, stop_daemons
-from deploy.lab.cluster.guests import start_all
-from deploy.lab.cluster.machine import CALL_PROGRAM
-from deploy.lab.cluster.options import Usage, parse
+from deploy.lab.cluster.commands.guests import start_all
+from deploy.lab.cluster.commands.options import Usage, parse
+from deploy.lab.cluster.node.machine import CALL_PROGRAM
 from deploy.lab.cluster.program_server import program_server
 from deploy.lab.cluster.state import Guest, HaResource
 from lab.cluster_lab import NEWCOMER, NODE, PASSWORD, Lab, open_lab

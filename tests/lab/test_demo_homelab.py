@@ -6,9 +6,9 @@ import sys
 import pytest
 import trio
 
-from deploy.lab.cluster import contents
 from deploy.lab.cluster.cluster import Cluster
-from deploy.lab.cluster.machine import environment_of
+from deploy.lab.cluster.node.machine import environment_of
+from deploy.lab.cluster.storage import contents
 from deploy.lab.demo import guests
 from deploy.lab.demo.mailbox import Mailbox
 from deploy.lab.demo.steps import Step, Wish

@@ -12,8 +12,8 @@ import pytest
 
 from deploy.lab.demo import owner, requirements
 from deploy.lab.homelab import free_port, prepare
-from deploy.lab.machine import sshd
 from deploy.lab.machine.root_directory import write_file
+from deploy.lab.machine.ssh import sshd
 from deploy.lab.machines import ALL_NODES
 from deploy.lab.operator import wait_for_rebuilds
 from deploy.lab.progress import CannotStart

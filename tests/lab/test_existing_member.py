@@ -10,7 +10,7 @@ import trio
 from attrs import define
 
 from deploy.lab.cluster import Machine as PveRoot
-from deploy.lab.machine.existing_member import make_existing_node
+from deploy.lab.machine.existing_node import make_existing_node
 from deploy.lab.machine.machine import Machine, Phase
 from lab.cluster_lab import PASSWORD, Lab, eventually
 from lab.member_lab import ClusterNodes, open_nodes

@@ -2,8 +2,10 @@
 
 import pytest
 
-from deploy.lab.cluster import HaRule, contents, ha, ha_rounds, ha_shutdown
+from deploy.lab.cluster import HaRule
+from deploy.lab.cluster.guests import ha, ha_rounds, ha_shutdown
 from deploy.lab.cluster.programs import main as run_program
+from deploy.lab.cluster.storage import contents
 from lab.replicated_vm import DISK, replicated_cluster
 
 

@@ -15,7 +15,7 @@ import yaml
 from deploy.lab import homelab, operator
 from deploy.lab.cluster import Cluster
 from deploy.lab.homelab import Lab, free_port, prepare, serve_files
-from deploy.lab.machine.firmware import NETWORK, BootOrder
+from deploy.lab.machine.boot.firmware import NETWORK, BootOrder
 from deploy.lab.machine.machine import Phase
 from deploy.lab.machines import MACHINES
 from known_warnings import STRICT

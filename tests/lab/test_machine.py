@@ -13,14 +13,14 @@ from typing import Any
 import pytest
 import trio
 
+from deploy.lab.cluster.api.https_server import serve_api
 from deploy.lab.cluster.cluster import Cluster
-from deploy.lab.cluster.https_server import serve_api
 from deploy.lab.homelab import free_port
-from deploy.lab.machine import paramiko_server, sshd
 from deploy.lab.machine.errors import InstallerRefused
 from deploy.lab.machine.machine import Machine, Phase
 from deploy.lab.machine.requests import request
 from deploy.lab.machine.root_directory import make_host_keys
+from deploy.lab.machine.ssh import paramiko_server, sshd
 from lab.cluster_lab import Lab
 from lab.scripted_daemon import ANSWER, Reply, ScriptedDaemon, scripted_daemon
 from tiers import needs

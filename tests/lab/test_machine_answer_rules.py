@@ -11,12 +11,19 @@ import tomli_w
 from hypothesis import given
 from hypothesis import strategies as st
 
-from deploy.lab.machine.answer_keys import DISK_SETUP, FIRST_BOOT, GLOBAL, INSTALLERS, NETWORK, WEBHOOK
-from deploy.lab.machine.answer_rules import InstallOrder, check_answer, check_document
+from deploy.lab.machine.answer_file.answer_keys import (
+    DISK_SETUP,
+    FIRST_BOOT,
+    GLOBAL,
+    INSTALLERS,
+    NETWORK,
+    WEBHOOK,
+)
+from deploy.lab.machine.answer_file.answer_rules import InstallOrder, check_answer, check_document
+from deploy.lab.machine.answer_file.udev_filters import all_matches, compile_glob, first_match
 from deploy.lab.machine.errors import InstallerRefused
 from deploy.lab.machine.hardware import Disk, Hardware, Lease, gpu_node, nuc
 from deploy.lab.machine.installer import leaked_arguments
-from deploy.lab.machine.udev_filters import all_matches, compile_glob, first_match
 
 MAC = "02:00:00:00:00:01"
 IP = "127.77.0.11"

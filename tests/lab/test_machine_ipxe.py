@@ -4,7 +4,7 @@ import trio
 from hypothesis import given
 from hypothesis import strategies as st
 
-from deploy.lab.machine.ipxe import COMMANDS, Boots, BootsLocalDisk, FetchFailed, Run, run_script
+from deploy.lab.machine.boot.ipxe import COMMANDS, Boots, BootsLocalDisk, FetchFailed, Run, run_script
 
 BASE = "http://192.0.2.5/ipxe/02-00-00-00-00-01"
 FILES = {f"http://192.0.2.5/{name}": name.encode() for name in ("vmlinuz", "initrd.img", "proxmox.iso")} | {

@@ -42,7 +42,7 @@ async def test_seven_members(tmp_path: Path) -> None:
 async def test_authorized_keys(three: ClusterNodes, tmp_path: Path) -> None:
     """One file applies to all members. Unknown and removed keys are rejected."""
     outsider = tmp_path / "stranger"
-    from deploy.lab.cluster.ssh_keys import make_key
+    from deploy.lab.cluster.node.ssh_keys import make_key
 
     line = make_key(outsider, "stranger")
     assert (await three.ssh("pve2", "true", key=outsider)).status == 255

@@ -6,8 +6,8 @@ from math import inf
 import pytest
 import trio
 
+from deploy.lab.cluster.api.https_server import serve_api
 from deploy.lab.cluster.cluster import Cluster
-from deploy.lab.cluster.https_server import serve_api
 from provd.system.http_client import HTTPError, open_client
 
 

@@ -1,7 +1,9 @@
 """ZFS volumes take space in their pool."""
 
-from deploy.lab.cluster import Storage, contents, replication, space
+from deploy.lab.cluster import Storage
+from deploy.lab.cluster.commands import replication
 from deploy.lab.cluster.programs import main as run_program
+from deploy.lab.cluster.storage import contents, space
 from lab.replicated_vm import DISK, GIB, replicated_cluster
 
 

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 from attrs import evolve
 
-from deploy.lab.machine.answer_rules import check_answer
+from deploy.lab.machine.answer_file.answer_rules import check_answer
 from deploy.lab.machine.errors import InstallerRefused
 from deploy.lab.machine.hardware import lease_of
 from deploy.lab.machine.root_directory import FIRST_BOOT

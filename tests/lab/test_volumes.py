@@ -2,9 +2,10 @@
 
 from pathlib import Path
 
-from deploy.lab.cluster import Cluster, Storage, contents
+from deploy.lab.cluster import Cluster, Storage
+from deploy.lab.cluster.storage import contents
 from deploy.lab.machine.data_disks import Kind, write_data
-from deploy.lab.machine.existing_member import make_existing_node
+from deploy.lab.machine.existing_node import make_existing_node
 from deploy.lab.machine.hardware import gpu_node
 from deploy.lab.machine.machine import Machine
 

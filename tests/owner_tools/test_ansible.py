@@ -9,7 +9,7 @@ from pathlib import Path
 
 import trio
 
-from deploy.lab.cluster.ssh_keys import make_key
+from deploy.lab.cluster.node.ssh_keys import make_key
 from deploy.lab.machine.root_directory import write_file
 from endtoend.world import open_world
 from provd.admin.manual.pages import pages

@@ -12,9 +12,9 @@ import trio
 
 from deploy.lab.cluster.cluster import Cluster
 from deploy.lab.homelab import CLUSTER_IP, CLUSTER_PASSWORD, serve_files
+from deploy.lab.machine.cluster_node import ClusterNode
 from deploy.lab.machine.hardware import Nic
 from deploy.lab.machine.machine import Machine, Phase
-from deploy.lab.machine.member import ClusterNode
 from endtoend.inventory import Inventory
 
 PROVD = "http://192.168.1.100:8080"

@@ -9,7 +9,7 @@ from typing import Any
 import trio
 
 from deploy.lab.cluster import Cluster
-from deploy.lab.cluster.https_server import serve_api
+from deploy.lab.cluster.api.https_server import serve_api
 from deploy.lab.cluster.state import Token
 from provd.config.provisioning import ProxmoxSection
 from provd.domain.text.secrets import Secret

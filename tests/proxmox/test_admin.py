@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 import trio
 
-from deploy.lab.cluster import ssh_keys
+from deploy.lab.cluster.node import ssh_keys
 from deploy.lab.cluster.state import Guest, HaResource, HaRule
 from provd.domain.errors import ClusterFailed
 from provd.domain.hosts import HostOptions, Mac

@@ -7,7 +7,7 @@ from ssl import PEM_cert_to_DER_cert
 import httpx
 import trio
 
-from deploy.lab.cluster.served_certificate import fingerprint_of
+from deploy.lab.cluster.node.served_certificate import fingerprint_of
 from provd.system import http_client
 
 REQUEST_SECONDS = 0.004

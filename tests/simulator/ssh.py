@@ -9,8 +9,8 @@ from datetime import UTC, datetime
 
 import trio
 
-from deploy.lab.machine import sshd
 from deploy.lab.machine.processes import kill_tree
+from deploy.lab.machine.ssh import sshd
 from provd.domain.errors import SshFailed
 from provd.system.ssh_session import OUTPUT_LIMIT, Completed, HostKey, Session
 

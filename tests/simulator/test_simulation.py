@@ -11,7 +11,7 @@ import psutil
 import pytest
 import trio
 
-from deploy.lab.cluster.machine import environment_of
+from deploy.lab.cluster.node.machine import environment_of
 from provd.system import clock
 from simulator import lockstep
 from simulator.clock import START

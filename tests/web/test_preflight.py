@@ -11,7 +11,7 @@ import trio
 from attrs import define
 
 from deploy.lab.cluster import Cluster
-from deploy.lab.cluster.api_node import default_mac
+from deploy.lab.cluster.api.api_node import default_mac
 from deploy.lab.cluster.state import Guest
 from provd.config.provisioning import load_config
 from provd.domain.activity import Activity

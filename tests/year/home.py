@@ -12,7 +12,7 @@ import trio
 import yaml
 
 from deploy.lab import homelab
-from deploy.lab.machine.firmware import DISK
+from deploy.lab.machine.boot.firmware import DISK
 from deploy.lab.machine.machine import Phase
 from deploy.lab.machines import ALL_NODES
 from provd.host_os.config_backup import trees

@@ -3,10 +3,10 @@
 `https_server.py` is not imported here, so that `pvecm` starts quickly.
 """
 
-from deploy.lab.cluster.authorized_keys import first_boot_updatecerts
 from deploy.lab.cluster.cluster import Cluster
-from deploy.lab.cluster.history import Moment
-from deploy.lab.cluster.machine import Machine, MachineState, install_pve_tools, stop_daemons
+from deploy.lab.cluster.corosync.history import Moment
+from deploy.lab.cluster.node.authorized_keys import first_boot_updatecerts
+from deploy.lab.cluster.node.machine import Machine, MachineState, install_pve_tools, stop_daemons
 from deploy.lab.cluster.state import (
     ClusterNode,
     ClusterState,

@@ -13,24 +13,17 @@ from contextlib import contextmanager
 from functools import lru_cache
 from pathlib import Path
 
-from deploy.lab.cluster import (
-    contents,
-    guest_files,
-    ha,
-    history,
-    served_certificate,
-    served_data,
-    servers,
-    space,
-    volume_files,
-)
-from deploy.lab.cluster.history import Moment
+from deploy.lab.cluster.corosync import history
+from deploy.lab.cluster.corosync.history import Moment
+from deploy.lab.cluster.corosync.membership import corosync_conf
+from deploy.lab.cluster.guests import guest_files, ha, infrastructure_guests
 from deploy.lab.cluster.locked_file import exclusive, read_document, read_file, replace_file
-from deploy.lab.cluster.machine import Machine, install_pve_tools
-from deploy.lab.cluster.membership import corosync_conf
-from deploy.lab.cluster.network import management_address
+from deploy.lab.cluster.node import served_certificate
+from deploy.lab.cluster.node.machine import Machine, install_pve_tools
+from deploy.lab.cluster.node.network import management_address
+from deploy.lab.cluster.node.tasks import log_migrations
 from deploy.lab.cluster.state import ClusterNode, ClusterState
-from deploy.lab.cluster.tasks import log_migrations
+from deploy.lab.cluster.storage import contents, served_data, space, volume_files
 from deploy.lab.runtime import CAUSE, observer_of, true_time
 
 
@@ -60,7 +53,7 @@ class Cluster:
 
         With `api_port` 0 the first API server selects a free port for all members.
         """
-        from deploy.lab.cluster import certificates
+        from deploy.lab.cluster.node import certificates
 
         cluster = cls.create_empty(directory, name=name, api_port=api_port, profile=profile)
         certificates.create_authority(cluster.pve)
@@ -134,7 +127,7 @@ class Cluster:
             served_data.follow(state)
             volume_files.update(self.volumes, state)
             self._write_files(state)
-            servers.write_files(self.directory, state)
+            infrastructure_guests.write_files(self.directory, state)
             _move_guests(self.pve / "nodes", written, state)
             log_migrations(written, state)
             now = true_time()
@@ -157,7 +150,7 @@ class Cluster:
         `root` is an existing root directory; by default one is created in the cluster's directory. This does
         not start its API and SSH, see `machine.member`.
         """
-        from deploy.lab.cluster import certificates, ssh_keys
+        from deploy.lab.cluster.node import certificates, ssh_keys
 
         root = (root or self.directory / "members" / name).resolve()
         certificates.issue_leaf(self.pve, name, ip)
@@ -196,7 +189,7 @@ class Cluster:
 
     def renew_certificate(self, name: str, *, days: float) -> None:
         """Renew the certificate of `name` for this number of days. Its fingerprint changes."""
-        from deploy.lab.cluster import certificates
+        from deploy.lab.cluster.node import certificates
 
         with self.edit() as state:
             certificates.issue_leaf(self.pve, name, management_address(state.nodes[name]), days=days)
@@ -250,7 +243,7 @@ class Cluster:
                 for file in (marker, directory / "pveproxy-ssl.pem", directory / "pveproxy-ssl.key"):
                     file.unlink(missing_ok=True)
             else:
-                from deploy.lab.cluster import certificates
+                from deploy.lab.cluster.node import certificates
 
                 certificates.issue_foreign_leaf(self.pve, name, management_address(node))
                 os.close(os.open(marker, os.O_CREAT | os.O_WRONLY))

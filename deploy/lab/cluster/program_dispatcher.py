@@ -37,7 +37,8 @@ def serve(listener: socket.socket, lab: socket.socket) -> None:
     """Run programs until `lab` is closed at its other end."""
     # Imported here, so that the caller of `fork_program_server` does not wait for them.
     # Some programs import the first and the last when needed.
-    from deploy.lab.cluster import certificates, programs, ssh_keys  # noqa: F401
+    from deploy.lab.cluster import programs
+    from deploy.lab.cluster.node import ssh_keys  # noqa: F401
 
     gc.freeze()  # Otherwise the garbage collector makes each fork copy the imported modules.
     callers: list[socket.socket] = []

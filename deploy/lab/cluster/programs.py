@@ -4,18 +4,19 @@ import sys
 from collections.abc import Callable
 from pathlib import Path
 
-from deploy.lab.cluster import backup_jobs, backups, ceph, guests, pvecm, pvesh_api, volumes
-from deploy.lab.cluster.guest_command import Refused
-from deploy.lab.cluster.ha_manager import ha_manager
+from deploy.lab.cluster.api import pvesh_api
+from deploy.lab.cluster.commands import backup_jobs, backups, ceph, guests, pvecm, volumes
+from deploy.lab.cluster.commands.guest_command import Refused
+from deploy.lab.cluster.commands.ha_manager import ha_manager
+from deploy.lab.cluster.commands.pveum import pveum, ticket_script
+from deploy.lab.cluster.commands.replication import pvesr
+from deploy.lab.cluster.commands.systemctl import systemctl
+from deploy.lab.cluster.commands.zfs import zfs
+from deploy.lab.cluster.corosync.status import Partition, links, membership, quorum_information
 from deploy.lab.cluster.locked_file import replace_file
-from deploy.lab.cluster.machine import Machine
-from deploy.lab.cluster.network import getent, ifreload, ip
-from deploy.lab.cluster.pveum import pveum, ticket_script
-from deploy.lab.cluster.replication import pvesr
+from deploy.lab.cluster.node.machine import Machine
+from deploy.lab.cluster.node.network import getent, ifreload, ip
 from deploy.lab.cluster.services import cluster_of, meet_nodes, pmxcfs
-from deploy.lab.cluster.status import Partition, links, membership, quorum_information
-from deploy.lab.cluster.systemctl import systemctl
-from deploy.lab.cluster.zfs import zfs
 from deploy.lab.runtime import caused_by
 
 

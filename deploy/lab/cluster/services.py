@@ -14,11 +14,11 @@ from base64 import b32encode
 from pathlib import Path
 
 from deploy.lab.cluster.cluster import Cluster
-from deploy.lab.cluster.guest_files import path_of
+from deploy.lab.cluster.corosync.membership import Refused, config_version_of, delete_node
+from deploy.lab.cluster.guests.guest_files import path_of
 from deploy.lab.cluster.locked_file import exclusive, replace_file
-from deploy.lab.cluster.machine import CLUSTER_ID, Machine
-from deploy.lab.cluster.membership import Refused, config_version_of, delete_node
-from deploy.lab.cluster.network import reaches_nodes, resolve
+from deploy.lab.cluster.node.machine import CLUSTER_ID, Machine
+from deploy.lab.cluster.node.network import reaches_nodes, resolve
 from deploy.lab.cluster.state import ClusterNode, ClusterState
 from deploy.lab.runtime import true_time
 

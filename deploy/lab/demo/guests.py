@@ -5,9 +5,10 @@ pve3 has no container and no replica, so that its rebuild needs no further optio
 
 import time
 
-from deploy.lab.cluster import backup_jobs, backups, contents
 from deploy.lab.cluster.cluster import Cluster
+from deploy.lab.cluster.commands import backup_jobs, backups
 from deploy.lab.cluster.state import ClusterState, Guest, HaResource, ReplicationJob, Storage
+from deploy.lab.cluster.storage import contents
 from deploy.lab.demo.steps import MORTAL
 
 DISKS = {

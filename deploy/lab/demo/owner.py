@@ -9,9 +9,9 @@ import trio
 import yaml
 
 from deploy.lab.cluster.cluster import Cluster
+from deploy.lab.cluster.commands.systemctl import BOOTING
 from deploy.lab.cluster.locked_file import replace_file
-from deploy.lab.cluster.machine import Machine
-from deploy.lab.cluster.systemctl import BOOTING
+from deploy.lab.cluster.node.machine import Machine
 from deploy.lab.demo import guests
 from deploy.lab.demo.mailbox import Mailbox
 from deploy.lab.demo.steps import MORTAL, Wish

@@ -9,11 +9,11 @@ from tempfile import TemporaryDirectory
 import trio
 from attrs import astuple
 
-from deploy.lab.cluster import ssh_keys
+from deploy.lab.cluster.node import ssh_keys
 from deploy.lab.homelab import CLUSTER_IP, Lab, free_port
 from deploy.lab.machine.installed_system import InstalledSystem
 from deploy.lab.machine.root_directory import write_file
-from deploy.lab.machine.sshd import SshdFailed
+from deploy.lab.machine.ssh.sshd import SshdFailed
 from deploy.lab.progress import CannotStart, stage
 from provd.domain.errors import flatten_errors
 

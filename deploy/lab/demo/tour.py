@@ -8,8 +8,8 @@ import httpx
 import trio
 from attrs import define, evolve, fields_dict
 
-from deploy.lab.cluster import ha
 from deploy.lab.cluster.cluster import Cluster
+from deploy.lab.cluster.guests import ha
 from deploy.lab.demo import guests, owner
 from deploy.lab.demo.mailbox import STARTING, Mailbox
 from deploy.lab.demo.steps import MORTAL, Facts, Operation, Step, Wish, next_step

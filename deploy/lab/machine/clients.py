@@ -1,6 +1,6 @@
 """The programs of a machine that notice when a guest is off. See `cluster/servers.py`."""
 
-from deploy.lab.cluster.servers import SILENT
+from deploy.lab.cluster.guests.infrastructure_guests import SILENT
 from deploy.lab.cluster.versions import REPOSITORY
 from deploy.lab.machine.packages import OFFER
 

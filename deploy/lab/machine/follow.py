@@ -3,7 +3,7 @@
 import re
 from pathlib import Path
 
-from deploy.lab.cluster.machine import Machine
+from deploy.lab.cluster.node.machine import Machine
 from deploy.lab.machine.programs import LOG
 from deploy.lab.runtime import Place, SshServer, wait_for_change
 

@@ -16,15 +16,18 @@ from pathlib import Path
 import trio
 from attrs import frozen
 
-from deploy.lab.cluster import guests, network, services
-from deploy.lab.cluster.machine import Machine as PveRoot
-from deploy.lab.cluster.machine import environment_of, stop_daemons
-from deploy.lab.cluster.systemctl import BOOTING
-from deploy.lab.machine import kernels, paramiko_server, sshd
+from deploy.lab.cluster import services
+from deploy.lab.cluster.commands import guests
+from deploy.lab.cluster.commands.systemctl import BOOTING
+from deploy.lab.cluster.node import network
+from deploy.lab.cluster.node.machine import Machine as PveRoot
+from deploy.lab.cluster.node.machine import environment_of, stop_daemons
+from deploy.lab.machine import kernels
 from deploy.lab.machine.packages import boot_kernel, running_kernel
 from deploy.lab.machine.processes import kill_process_tree
 from deploy.lab.machine.programs import POWER
 from deploy.lab.machine.root_directory import FIRST_BOOT, FLAG
+from deploy.lab.machine.ssh import paramiko_server, sshd
 from deploy.lab.runtime import SIMULATOR, SshServer, caused_by
 
 TRIAL_UNIT = "etc/systemd/system/sysinit.target.wants/provd-boot-trial.service"

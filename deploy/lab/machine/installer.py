@@ -10,17 +10,17 @@ from typing import Any
 
 from attrs import frozen
 
-from deploy.lab.machine.answer_keys import INSTALLERS
-from deploy.lab.machine.answer_rules import (
+from deploy.lab.machine.answer_file.answer_keys import INSTALLERS
+from deploy.lab.machine.answer_file.answer_rules import (
     FirstBootOrder,
     InstallOrder,
     WebhookOrder,
     check_answer,
     check_document,
 )
+from deploy.lab.machine.boot.ipxe import Boots
 from deploy.lab.machine.errors import AnswerNotFetched, InstallerRefused
 from deploy.lab.machine.hardware import Hardware
-from deploy.lab.machine.ipxe import Boots
 from deploy.lab.machine.reports import system_information
 from deploy.lab.machine.requests import Reply, post_and_hang_up, request
 

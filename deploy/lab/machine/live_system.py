@@ -10,10 +10,10 @@ from uuid import uuid4
 import trio
 from attrs import frozen
 
+from deploy.lab.machine.boot.ipxe import Boots, Image
 from deploy.lab.machine.errors import InstallerRefused
 from deploy.lab.machine.faults import Faults
 from deploy.lab.machine.hardware import Disk, Hardware
-from deploy.lab.machine.ipxe import Boots, Image
 from deploy.lab.machine.reports import system_information
 from deploy.lab.machine.requests import request
 

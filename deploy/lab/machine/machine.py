@@ -17,30 +17,32 @@ from tempfile import TemporaryDirectory
 import trio
 from attrs import define, evolve, field
 
-from deploy.lab.cluster import shadow, switch, versions, volumes
+from deploy.lab.cluster import versions
+from deploy.lab.cluster.api.https_server import serve_api
 from deploy.lab.cluster.cluster import Cluster
-from deploy.lab.cluster.https_server import serve_api
-from deploy.lab.cluster.machine import CLUSTER_ID, install_pve_tools
-from deploy.lab.cluster.machine import Machine as PveRoot
-from deploy.lab.cluster.ssh_keys import make_host_keys
-from deploy.lab.cluster.systemctl import BOOTING
-from deploy.lab.machine import sshd
-from deploy.lab.machine.answer_rules import InstallOrder, check_document
+from deploy.lab.cluster.commands import volumes
+from deploy.lab.cluster.commands.systemctl import BOOTING
+from deploy.lab.cluster.node import shadow, switch
+from deploy.lab.cluster.node.machine import CLUSTER_ID, install_pve_tools
+from deploy.lab.cluster.node.machine import Machine as PveRoot
+from deploy.lab.cluster.node.ssh_keys import make_host_keys
+from deploy.lab.machine.answer_file.answer_rules import InstallOrder, check_document
+from deploy.lab.machine.boot.firmware import DISK, BootOrder, network_boot
+from deploy.lab.machine.boot.ipxe import Boots, Image
 from deploy.lab.machine.errors import AnswerNotFetched, InstallerRefused
 from deploy.lab.machine.faults import Faults
-from deploy.lab.machine.firmware import DISK, BootOrder, network_boot
 from deploy.lab.machine.follow import follow_settings
 from deploy.lab.machine.hardware import Disk, Hardware, Nic, hostile, in_boot, nuc
 from deploy.lab.machine.installed_system import InstalledSystem
 from deploy.lab.machine.installer import Installer, find_iso, find_token, leaked_arguments
-from deploy.lab.machine.ipxe import Boots, Image
 from deploy.lab.machine.kernel_view import write_kernel_view, write_root_view
 from deploy.lab.machine.live_system import LiveSystem, Refused, find_settings
 from deploy.lab.machine.old_systems import OldSystems
 from deploy.lab.machine.programs import install_programs
-from deploy.lab.machine.relay import Relay
 from deploy.lab.machine.reports import install_report
 from deploy.lab.machine.root_directory import build_root
+from deploy.lab.machine.ssh import sshd
+from deploy.lab.machine.ssh.relay import Relay
 from deploy.lab.runtime import SshServer, caused_by, observer_of
 
 

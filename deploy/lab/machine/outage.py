@@ -3,9 +3,9 @@
 import socket
 
 from deploy.lab.cluster import services
-from deploy.lab.cluster.machine import Machine as PveRoot
+from deploy.lab.cluster.node.machine import Machine as PveRoot
+from deploy.lab.machine.cluster_node import ClusterNode
 from deploy.lab.machine.machine import Machine
-from deploy.lab.machine.member import ClusterNode
 
 
 async def cut_off(node: Machine | ClusterNode) -> None:

@@ -9,8 +9,8 @@ from typing import Any
 
 from attrs import frozen
 
-from deploy.lab.machine.answer_keys import INSTALLERS
-from deploy.lab.machine.answer_rules import InstallOrder
+from deploy.lab.machine.answer_file.answer_keys import INSTALLERS
+from deploy.lab.machine.answer_file.answer_rules import InstallOrder
 from deploy.lab.machine.hardware import Hardware
 
 

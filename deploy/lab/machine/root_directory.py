@@ -9,7 +9,7 @@ from pathlib import Path
 import trio
 
 from deploy.lab.cluster.releases import Profile
-from deploy.lab.machine.answer_rules import InstallOrder
+from deploy.lab.machine.answer_file.answer_rules import InstallOrder
 
 HOST_KEY_KINDS = ("ecdsa", "ed25519", "rsa")
 FIRST_BOOT = "var/lib/proxmox-first-boot"

@@ -10,12 +10,12 @@ from pathlib import Path
 
 import trio
 
-from deploy.lab.machine.answer_rules import InstallOrder
+from deploy.lab.machine.answer_file.answer_rules import InstallOrder
 from deploy.lab.machine.errors import AnswerNotFetched, InstallerRefused
 from deploy.lab.machine.installer import Installer, leaked_arguments
-from deploy.lab.machine.relay import fetch_log, udev_file
 from deploy.lab.machine.reports import install_report
 from deploy.lab.machine.root_directory import make_host_keys
+from deploy.lab.machine.ssh.relay import fetch_log, udev_file
 from deploy.lab.vm_guest import disk
 from deploy.lab.vm_guest.hardware import see
 from deploy.lab.vm_guest.lease import NO_LEASE, Obtained, read_leases

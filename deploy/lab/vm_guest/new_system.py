@@ -6,7 +6,7 @@ import shutil
 import stat
 from pathlib import Path
 
-from deploy.lab.machine.answer_rules import InstallOrder
+from deploy.lab.machine.answer_file.answer_rules import InstallOrder
 from deploy.lab.machine.root_directory import build_root, write_file
 from deploy.lab.vm_guest.kernel_arguments import KERNEL_ARGUMENTS
 from deploy.lab.vm_guest.paths import FRESH

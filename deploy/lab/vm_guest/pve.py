@@ -11,10 +11,10 @@ from pathlib import Path
 
 import trio
 
-from deploy.lab.cluster.authorized_keys import first_boot_updatecerts
+from deploy.lab.cluster.api.https_server import serve_api
 from deploy.lab.cluster.cluster import Cluster
-from deploy.lab.cluster.https_server import serve_api
-from deploy.lab.cluster.machine import Machine, install_pve_tools
+from deploy.lab.cluster.node.authorized_keys import first_boot_updatecerts
+from deploy.lab.cluster.node.machine import Machine, install_pve_tools
 from deploy.lab.cluster.program_dispatcher import fork_program_server
 from deploy.lab.machine.programs import install_programs
 from deploy.lab.vm_guest.paths import BUSYBOX, FRESH, WHOLE

@@ -201,7 +201,7 @@ async def open_vm_lab(
             processes.started(lan.inside(lan.lan, dnsmasq(directory)), directory / "dnsmasq.log")
         )
         if clustered:
-            node = [sys.executable, "-m", "deploy.lab.vm_lab.member", str(cluster.directory)]
+            node = [sys.executable, "-m", "deploy.lab.vm_lab.first_node", str(cluster.directory)]
             await stack.enter_async_context(
                 processes.started(lan.inside(lan.lan, node), directory / "cluster.log")
             )

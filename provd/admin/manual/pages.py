@@ -12,7 +12,13 @@ from provd.domain.errors import ConfigError
 START = "README"
 CONTENTS = "contents"
 DOCS = "deploy/docs"
-ATTACHED = ("deploy/examples/*", "deploy/*.png", "deploy/*.json", "deploy/*.yaml", "deploy/contributing/*.md")
+ATTACHED = (
+    "deploy/examples/*",
+    "deploy/docs/pictures/*.png",
+    "deploy/*.json",
+    "deploy/*.yaml",
+    "deploy/contributing/*.md",
+)
 MERGED: dict[str, str] = {
     "absence": "alerts#checks",
     "benchmarks": "tested#for-contributors",

@@ -31,7 +31,7 @@ from provd.domain.text.secrets import Secret
 from provd.host_os.config_backup.saved_system import SystemFiles
 from provd.provisioning.manual_install.target import ManualLogin
 from provd.provisioning.preflight.facts import RebuildFacts
-from provd.recovery.replace.guest_outlook import GuestPrediction
+from provd.recovery.replace.guest_prediction import GuestPrediction
 
 
 @frozen(kw_only=True)

@@ -15,7 +15,7 @@ from provd.domain.updates.versions import may_lack_machine
 from provd.host_os.restore.apt.packages import installed
 from provd.host_os.restore.network import uses_open_vswitch
 from provd.recovery.replace.facts import ReplacementFacts
-from provd.recovery.replace.guest_outlook import GuestPrediction, has_its_disks
+from provd.recovery.replace.guest_prediction import GuestPrediction, has_its_disks
 
 MOST_NAMED = 20
 KEEP_DISK = "If the old system disk still works, keep it."

@@ -383,7 +383,7 @@ def test_warns_about_clock_differences(seconds: float, result: Result) -> None:
 
 async def test_compares_time_and_certificate_with_a_member(tmp_path: Path) -> None:
     """A valid fingerprint and a wrong clock; a wrong fingerprint; an unreachable member."""
-    from deploy.lab.cluster import certificates, served_certificate
+    from deploy.lab.cluster.node import certificates, served_certificate
 
     certificates.create_authority(tmp_path)
     certificates.issue_foreign_leaf(tmp_path, "pve1", "127.0.0.1")

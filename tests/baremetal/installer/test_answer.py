@@ -8,7 +8,7 @@ from attrs import evolve
 from hypothesis import given
 from hypothesis import strategies as st
 
-from deploy.lab.machine.answer_rules import InstallOrder, check_answer
+from deploy.lab.machine.answer_file.answer_rules import InstallOrder, check_answer
 from deploy.lab.machine.errors import InstallerRefused
 from deploy.lab.machine.hardware import Hardware, gpu_node, hostile, nuc
 from install_plan import HASH, PLAN

@@ -10,7 +10,7 @@ import tomli_w
 from hypothesis import given
 from hypothesis import strategies as st
 
-from deploy.lab.machine.answer_rules import check_answer
+from deploy.lab.machine.answer_file.answer_rules import check_answer
 from deploy.lab.machine.hardware import gpu_node
 from provd.baremetal.installer.answer_schema import validation_errors
 

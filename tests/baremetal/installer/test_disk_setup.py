@@ -9,7 +9,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from deploy.lab.machine import hardware as lab
-from deploy.lab.machine.answer_rules import check_answer
+from deploy.lab.machine.answer_file.answer_rules import check_answer
 from deploy.lab.machine.reports import install_report, system_information
 from install_plan import PLAN
 from provd.baremetal.installer.answer import build_answer

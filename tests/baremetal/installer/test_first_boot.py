@@ -27,7 +27,7 @@ from baremetal.installer.first_boot_node import (
 from baremetal.installer.first_boot_node import (
     node as node,
 )
-from deploy.lab.machine.sshd import find_sshd
+from deploy.lab.machine.ssh.sshd import find_sshd
 from provd.baremetal.installer.first_boot import TEMPLATE, build_first_boot_script, fill, key_options
 from provd.baremetal.installer.reports import parse_phone_home
 from provd.domain.errors import Invalid

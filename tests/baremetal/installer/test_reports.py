@@ -6,7 +6,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from deploy.lab.machine.answer_keys import INSTALLERS
+from deploy.lab.machine.answer_file.answer_keys import INSTALLERS
 from deploy.lab.machine.hardware import HOSTILE, gpu_node, hostile, nuc
 from deploy.lab.machine.reports import system_information
 from provd.baremetal.installer.reports import (

@@ -8,8 +8,10 @@ from playwright.sync_api import expect
 
 from browser.homelab import open_homelab
 from browser.pages import open_page
-from deploy.lab.cluster import contents, ha, replication
+from deploy.lab.cluster.commands import replication
+from deploy.lab.cluster.guests import ha
 from deploy.lab.cluster.state import Guest, HaResource, ReplicationJob, Storage
+from deploy.lab.cluster.storage import contents
 
 OLD, NEW = (f"nas:backup/vzdump-qemu-102-2026_01_0{day}-03_00_00.vma.zst" for day in (1, 2))
 MARKUP = "<b>'\"" + "w" * 60

@@ -5,7 +5,7 @@ from ipaddress import ip_address
 import pytest
 
 from deploy.lab.cluster.cluster import Cluster
-from deploy.lab.cluster.machine import install_pve_tools
+from deploy.lab.cluster.node.machine import install_pve_tools
 from fake_root import FakeRoot
 from provd.cluster.create.commands import create_command, parse_created
 from provd.system.keys import KeyPair

@@ -2,7 +2,7 @@
 
 import pytest
 
-from deploy.lab.cluster.backups import STUB_WITH_IDENTITY
+from deploy.lab.cluster.commands.backups import STUB_WITH_IDENTITY
 from fake_root import FakeRoot
 from provd.cluster.guests import move_config
 from provd.proxmox.read import guests

@@ -13,10 +13,11 @@ import trio
 from attrs import define
 from trio.testing import MockClock
 
-from deploy.lab.cluster import install_pve_tools, ssh_keys, stop_daemons
-from deploy.lab.cluster.history import watchdog_resets
-from deploy.lab.cluster.https_server import serve_api
-from deploy.lab.cluster.machine import Machine
+from deploy.lab.cluster import install_pve_tools, stop_daemons
+from deploy.lab.cluster.api.https_server import serve_api
+from deploy.lab.cluster.corosync.history import watchdog_resets
+from deploy.lab.cluster.node import ssh_keys
+from deploy.lab.cluster.node.machine import Machine
 from deploy.lab.cluster.state import HaResource
 from deploy.lab.machine.installed_system import InstalledSystem
 from lab.cluster_lab import put_guest

@@ -15,7 +15,7 @@ import trio
 from attrs import define, field, frozen
 
 from deploy.lab.cluster import services
-from deploy.lab.cluster.machine import Machine as PveRoot
+from deploy.lab.cluster.node.machine import Machine as PveRoot
 from deploy.lab.cluster.state import Guest
 from deploy.lab.machine.data_disks import Kind, write_data
 from deploy.lab.machine.hardware import Disk, gpu_node

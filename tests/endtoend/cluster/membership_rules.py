@@ -10,7 +10,7 @@ from collections import Counter
 from collections.abc import Sequence
 from itertools import pairwise
 
-from deploy.lab.cluster.history import ENTERED, OFFLINE, ONLINE, Moment
+from deploy.lab.cluster.corosync.history import ENTERED, OFFLINE, ONLINE, Moment
 from deploy.lab.machine.data_disks import is_in_use, read_data
 from endtoend.cluster.membership_plan import Play, turns
 

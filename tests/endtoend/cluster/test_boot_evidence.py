@@ -6,7 +6,7 @@ from functools import partial
 import pytest
 import trio
 
-from deploy.lab.machine.firmware import DISK
+from deploy.lab.machine.boot.firmware import DISK
 from deploy.lab.machine.hardware import Nic
 from endtoend.cluster.connecting import connect, hosts_of
 from endtoend.cluster.connecting import unconnected as unconnected

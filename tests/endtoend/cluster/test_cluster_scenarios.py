@@ -5,7 +5,7 @@ from pathlib import Path
 import trio
 
 from deploy.lab.cluster.locked_file import exclusive
-from deploy.lab.cluster.machine import Machine as PveRoot
+from deploy.lab.cluster.node.machine import Machine as PveRoot
 from deploy.lab.machine.machine import Phase
 from endtoend.cluster.clusters import cluster_with, never_below_quorum
 from endtoend.world import Json, World, open_world

@@ -1,6 +1,6 @@
 """Two nodes with a QDevice and replication."""
 
-from deploy.lab.cluster import qdevice
+from deploy.lab.cluster.commands import qdevice
 from deploy.lab.cluster.state import Guest, HaResource, ReplicationJob, Storage
 from endtoend.cluster.clusters import cluster_with, never_below_quorum
 from endtoend.cluster.rollouts import ROLLOUT, until

@@ -8,8 +8,8 @@ from contextlib import closing
 import pytest
 from attrs import evolve
 
+from deploy.lab.cluster.api.web_shell import HANGS_UP_ONCE
 from deploy.lab.cluster.state import Guest
-from deploy.lab.cluster.web_shell import HANGS_UP_ONCE
 from deploy.lab.homelab import CLUSTER_IP
 from deploy.lab.machine.data_disks import Kind, write_data
 from deploy.lab.machine.hardware import Disk

@@ -8,7 +8,7 @@ from itertools import count
 import pytest
 from attrs import define, field
 
-from deploy.lab.cluster import qdevice
+from deploy.lab.cluster.commands import qdevice
 from deploy.lab.cluster.state import Guest, HaResource, Task
 from deploy.lab.machine.packages import KERNEL, offer_updates
 from endtoend.cluster.clusters import cluster_with, never_below_quorum

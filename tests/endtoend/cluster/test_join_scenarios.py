@@ -3,7 +3,7 @@
 import pytest
 import trio
 
-from deploy.lab.cluster.history import WATCHDOG_SECONDS
+from deploy.lab.cluster.corosync.history import WATCHDOG_SECONDS
 from endtoend.cluster.joins import assert_nothing_lingers, started
 from endtoend.world import World
 from provd.cluster.quorum_guard import STABLE_SECONDS

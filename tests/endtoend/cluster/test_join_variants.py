@@ -6,7 +6,7 @@ import tarfile
 from pathlib import Path
 from typing import Any
 
-from deploy.lab.cluster.machine import Machine as PveRoot
+from deploy.lab.cluster.node.machine import Machine as PveRoot
 from deploy.lab.machine.machine import Machine
 from deploy.lab.machine.root_directory import write_file
 from endtoend.world import Json, World, open_world

@@ -5,7 +5,7 @@ from contextlib import closing
 
 import pytest
 
-from deploy.lab.cluster import contents
+from deploy.lab.cluster.storage import contents
 from endtoend.cluster.held_gate import HOLDS, hold_last_looks
 from endtoend.cluster.held_gate import hold as hold
 from endtoend.cluster.replacements import DISKS, held_replacement

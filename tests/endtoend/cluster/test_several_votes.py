@@ -5,8 +5,8 @@ from contextlib import asynccontextmanager
 import pytest
 import trio
 
-from deploy.lab.cluster.history import WATCHDOG_SECONDS
-from deploy.lab.cluster.membership import set_votes
+from deploy.lab.cluster.corosync.history import WATCHDOG_SECONDS
+from deploy.lab.cluster.corosync.membership import set_votes
 from endtoend.cluster.clusters import cluster_with
 from endtoend.steps.faults import install
 from endtoend.world import patch_daemons

@@ -6,9 +6,10 @@ from functools import partial
 import pytest
 import trio
 
-from deploy.lab.cluster import certificates, contents
-from deploy.lab.cluster.machine import Machine
+from deploy.lab.cluster.node import certificates
+from deploy.lab.cluster.node.machine import Machine
 from deploy.lab.cluster.programs import main as run_program
+from deploy.lab.cluster.storage import contents
 from deploy.lab.machine.packages import KERNEL, NEW_KERNEL, offer_updates, running_kernel
 from deploy.lab.machine.root_directory import write_file
 from endtoend.cluster.connecting import CONNECTION, connect, hosts_of

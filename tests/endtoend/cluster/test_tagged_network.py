@@ -2,7 +2,7 @@
 
 from attrs import evolve
 
-from deploy.lab.cluster.switch import SwitchPort
+from deploy.lab.cluster.node.switch import SwitchPort
 from deploy.lab.homelab import free_port
 from deploy.lab.machine.hardware import nuc
 from endtoend.cluster.connecting import connect, hosts_of

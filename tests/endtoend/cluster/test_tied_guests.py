@@ -4,9 +4,9 @@ from contextlib import asynccontextmanager
 
 import pytest
 
-from deploy.lab.cluster import contents
-from deploy.lab.cluster.servers import server
+from deploy.lab.cluster.guests.infrastructure_guests import server
 from deploy.lab.cluster.state import Guest, HaResource, Storage
+from deploy.lab.cluster.storage import contents
 from deploy.lab.machine import data_disks
 from deploy.lab.machine.root_directory import write_file
 from endtoend.long_waits import skipping_waits

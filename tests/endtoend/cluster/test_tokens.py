@@ -5,7 +5,7 @@ from functools import partial
 import pytest
 import trio
 
-from deploy.lab.cluster.pveum import ROLES
+from deploy.lab.cluster.commands.pveum import ROLES
 from deploy.lab.cluster.state import Token
 from deploy.lab.runtime import true_time
 from endtoend.cluster.connecting import CONNECTION, access_in, connect

@@ -10,7 +10,7 @@ from copy import deepcopy
 
 from attrs import evolve, frozen
 
-from deploy.lab.cluster import qdevice
+from deploy.lab.cluster.commands import qdevice
 from deploy.lab.cluster.state import Guest, HaResource, HaRule, ReplicationJob, Storage, Task
 from provd.cluster.ok_to_stop import ceph, guests, protected_volumes, quorum, replication, storage, tasks
 from provd.domain.cluster.cluster import Node

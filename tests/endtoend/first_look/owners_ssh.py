@@ -5,8 +5,8 @@ from pathlib import Path
 
 import trio
 
-from deploy.lab.cluster.machine import environment_of
-from deploy.lab.cluster.network import management_address
+from deploy.lab.cluster.node.machine import environment_of
+from deploy.lab.cluster.node.network import management_address
 from deploy.lab.machine.root_directory import write_file
 from provd.domain.errors import ProvdError, flatten_errors
 from provd.first_look import login

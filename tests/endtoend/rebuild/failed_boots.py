@@ -6,8 +6,8 @@ from functools import partial
 import trio
 from attrs import frozen
 
-from deploy.lab.cluster import contents
 from deploy.lab.cluster.state import Guest, HaResource, ReplicationJob
+from deploy.lab.cluster.storage import contents
 from deploy.lab.machine.faults import Faults
 from deploy.lab.machine.machine import Machine, Phase
 from endtoend.cluster.clusters import cluster_with

@@ -2,7 +2,7 @@
 
 import pytest
 
-from deploy.lab.machine.firmware import DISK, NETWORK
+from deploy.lab.machine.boot.firmware import DISK, NETWORK
 
 
 @pytest.mark.parametrize(("first", "no_live_driver"), [(NETWORK, False), (NETWORK, True), (DISK, False)])

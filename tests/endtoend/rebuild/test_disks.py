@@ -5,7 +5,7 @@ from functools import partial
 import pytest
 from attrs import evolve
 
-from deploy.lab.machine import answer_rules
+from deploy.lab.machine.answer_file import answer_rules
 from deploy.lab.machine.data_disks import Kind, read_data, write_data
 from deploy.lab.machine.hardware import in_boot
 from endtoend.command import provd

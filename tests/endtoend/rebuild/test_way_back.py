@@ -7,9 +7,9 @@ from functools import partial
 import pytest
 import trio
 
-from deploy.lab.cluster.machine import Machine as PveRoot
-from deploy.lab.cluster.machine import environment_of
-from deploy.lab.cluster.membership import delete_node
+from deploy.lab.cluster.corosync.membership import delete_node
+from deploy.lab.cluster.node.machine import Machine as PveRoot
+from deploy.lab.cluster.node.machine import environment_of
 from deploy.lab.cluster.state import Guest
 from deploy.lab.machine.faults import Faults
 from deploy.lab.machine.machine import Phase

@@ -4,7 +4,7 @@ import re
 
 import trio
 
-from deploy.lab.cluster import contents
+from deploy.lab.cluster.storage import contents
 from endtoend.command import provd
 from endtoend.updates.small_clusters import running
 from timeouts import TIMEOUT

@@ -6,9 +6,10 @@ from functools import partial
 
 import trio
 
-from deploy.lab.cluster import contents, ha, transfers
+from deploy.lab.cluster.guests import ha
 from deploy.lab.cluster.programs import main as run_program
 from deploy.lab.cluster.state import Guest, HaResource, ReplicationJob, Storage
+from deploy.lab.cluster.storage import contents, transfers
 from deploy.lab.machine.data_disks import Kind, write_data
 from deploy.lab.machine.hardware import gpu_node
 from deploy.lab.runtime import true_time, wait_for_change

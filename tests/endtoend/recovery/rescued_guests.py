@@ -1,8 +1,8 @@
 """Guests with the volumes and devices that a rescue leaves behind."""
 
-from deploy.lab.cluster import contents
-from deploy.lab.cluster.servers import server
+from deploy.lab.cluster.guests.infrastructure_guests import server
 from deploy.lab.cluster.state import Guest, ReplicationJob, Storage
+from deploy.lab.cluster.storage import contents
 from deploy.lab.runtime import true_time
 from endtoend.recovery.guest_tasks import guest
 

@@ -7,8 +7,10 @@ from unittest.mock import patch
 import pytest
 import trio
 
-from deploy.lab.cluster import contents, ha, ha_rounds, replication, space, transfers
+from deploy.lab.cluster.commands import replication
+from deploy.lab.cluster.guests import ha, ha_rounds
 from deploy.lab.cluster.state import Guest, HaResource, HaRule, ReplicationJob
+from deploy.lab.cluster.storage import contents, space, transfers
 from deploy.lab.runtime import true_time, wait_for_change
 from endtoend.recovery.faulty_programs import faulty
 from endtoend.recovery.replicated_lab import DISK, HOST, replicated

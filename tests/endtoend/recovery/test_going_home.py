@@ -8,8 +8,8 @@ from functools import partial
 
 import trio
 
-from deploy.lab.cluster import contents
 from deploy.lab.cluster.state import Guest, HaResource, Storage
+from deploy.lab.cluster.storage import contents
 from deploy.lab.machine.installed_system import InstalledSystem
 from endtoend.cluster.clusters import cluster_with
 from endtoend.command import provd

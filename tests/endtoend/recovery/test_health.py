@@ -9,7 +9,7 @@ from functools import partial
 import pytest
 import trio
 
-from deploy.lab.cluster import qdevice
+from deploy.lab.cluster.commands import qdevice
 from deploy.lab.cluster.state import Guest
 from deploy.lab.machine import packages
 from deploy.lab.machine.root_directory import write_file

@@ -1,7 +1,7 @@
 """The last checks before a return migrates a guest, and before a move switches a node off."""
 
-from deploy.lab.cluster import contents
 from deploy.lab.cluster.state import Guest
+from deploy.lab.cluster.storage import contents
 from endtoend.cluster.clusters import cluster_with
 from endtoend.recovery.dead_nodes import container, died_with, rescue, share
 from endtoend.recovery.faulty_programs import faulty

@@ -9,9 +9,9 @@ from unittest.mock import patch
 import pytest
 import trio
 
-from deploy.lab.cluster import contents
 from deploy.lab.cluster.programs import main as run_program
 from deploy.lab.cluster.state import Guest, HaResource
+from deploy.lab.cluster.storage import contents
 from deploy.lab.runtime import wait_for_change
 from endtoend.command import provd
 from endtoend.recovery.faulty_programs import faulty

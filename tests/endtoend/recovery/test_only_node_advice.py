@@ -4,9 +4,9 @@ import json
 import re
 from functools import partial
 
-from deploy.lab.cluster import contents
 from deploy.lab.cluster.state import HaResource
-from deploy.lab.machine.firmware import DISK, BootOrder
+from deploy.lab.cluster.storage import contents
+from deploy.lab.machine.boot.firmware import DISK, BootOrder
 from deploy.lab.machine.machine import Phase
 from deploy.lab.machine.root_directory import write_file
 from endtoend.cluster.connecting import CONNECTION, hosts_of

@@ -5,7 +5,7 @@ import json
 import trio
 
 from deploy.lab.cluster import versions
-from deploy.lab.cluster.servers import server
+from deploy.lab.cluster.guests.infrastructure_guests import server
 from deploy.lab.homelab import free_port
 from deploy.lab.machine.clients import FAILED_FETCHES
 from deploy.lab.machine.root_directory import write_file

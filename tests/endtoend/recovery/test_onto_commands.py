@@ -4,7 +4,7 @@ import json
 import re
 from functools import partial
 
-from deploy.lab.cluster.servers import server
+from deploy.lab.cluster.guests.infrastructure_guests import server
 from endtoend.cluster.clusters import cluster_with
 from endtoend.command import provd
 from endtoend.recovery.following_advice import until

@@ -9,8 +9,8 @@ import pytest
 import trio
 
 from container_script import CHECKOUT, REPLICATE, create_in_cluster, pvecm
-from deploy.lab.cluster import contents, transfers
 from deploy.lab.cluster.state import Guest, HaResource, ReplicationJob
+from deploy.lab.cluster.storage import contents, transfers
 from deploy.lab.runtime import true_time, wait_for_change
 from endtoend.recovery.faulty_programs import faulty
 from endtoend.recovery.provd_backups import lose_provd, turn_on, until

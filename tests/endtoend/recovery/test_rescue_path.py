@@ -6,8 +6,8 @@ from contextlib import closing
 
 import pytest
 
+from deploy.lab.cluster.guests.infrastructure_guests import server
 from deploy.lab.cluster.programs import main as run_program
-from deploy.lab.cluster.servers import server
 from deploy.lab.cluster.state import HaResource
 from deploy.lab.machine.root_directory import write_file
 from endtoend.cluster.clusters import cluster_with

@@ -5,8 +5,8 @@ import re
 import pytest
 import trio
 
-from deploy.lab.cluster import qdevice
-from deploy.lab.cluster.servers import server
+from deploy.lab.cluster.commands import qdevice
+from deploy.lab.cluster.guests.infrastructure_guests import server
 from deploy.lab.runtime import true_time
 from endtoend.cluster.clusters import cluster_with
 from endtoend.recovery.dead_nodes import container, died_with, rescue, share, unfinished_work

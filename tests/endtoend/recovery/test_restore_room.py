@@ -2,8 +2,9 @@
 
 import pytest
 
-from deploy.lab.cluster import backups, contents
+from deploy.lab.cluster.commands import backups
 from deploy.lab.cluster.state import Guest, Storage
+from deploy.lab.cluster.storage import contents
 from deploy.lab.runtime import true_time
 from endtoend.recovery.faulty_programs import faulty
 from endtoend.recovery.guest_tasks import guest, order, replace_steps

@@ -2,7 +2,7 @@
 
 import json
 
-from deploy.lab.cluster.servers import server
+from deploy.lab.cluster.guests.infrastructure_guests import server
 from deploy.lab.cluster.state import Storage
 from deploy.lab.runtime import true_time
 from endtoend.cluster.clusters import cluster_with

@@ -2,8 +2,9 @@
 
 from contextlib import asynccontextmanager
 
-from deploy.lab.cluster import qdevice, versions
-from deploy.lab.cluster.servers import server
+from deploy.lab.cluster import versions
+from deploy.lab.cluster.commands import qdevice
+from deploy.lab.cluster.guests.infrastructure_guests import server
 from deploy.lab.cluster.state import Guest, Storage
 from deploy.lab.machine.clients import FAILED_FETCHES
 from deploy.lab.machine.root_directory import write_file

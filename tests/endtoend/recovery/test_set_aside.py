@@ -4,9 +4,9 @@ import re
 import shlex
 from functools import partial
 
-from deploy.lab.cluster import contents
 from deploy.lab.cluster.programs import main as run_program
 from deploy.lab.cluster.state import HaResource, HaRule, Task
+from deploy.lab.cluster.storage import contents
 from deploy.lab.machine.data_disks import Kind, read_data, write_data
 from deploy.lab.machine.packages import KERNEL, offer_updates
 from endtoend.cluster.clusters import cluster_with

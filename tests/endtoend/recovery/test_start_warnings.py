@@ -6,8 +6,8 @@ from functools import partial
 import pytest
 import trio
 
-from deploy.lab.cluster import contents
 from deploy.lab.cluster.state import HaResource
+from deploy.lab.cluster.storage import contents
 from endtoend.command import provd
 from endtoend.recovery.replicated_lab import DISK, replicated
 from endtoend.world import patch_daemons

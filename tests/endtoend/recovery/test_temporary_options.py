@@ -7,7 +7,7 @@ from importlib.resources import files
 
 import pytest
 
-from deploy.lab.cluster.servers import server
+from deploy.lab.cluster.guests.infrastructure_guests import server
 from deploy.lab.cluster.state import Storage
 from endtoend.cluster.clusters import cluster_with
 from endtoend.recovery.dead_nodes import container, rescue, share, unfinished_work

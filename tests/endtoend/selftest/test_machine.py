@@ -3,7 +3,7 @@
 import pytest
 import trio
 
-from deploy.lab.cluster import ha
+from deploy.lab.cluster.guests import ha
 from deploy.lab.cluster.state import Guest
 from endtoend.cluster.connecting import connect
 from endtoend.selftest.bench import Bench

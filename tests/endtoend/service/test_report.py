@@ -11,7 +11,7 @@ from secrets import token_bytes, token_urlsafe
 import pytest
 
 from deploy.lab.homelab import free_port
-from deploy.lab.machine.relay import Relay
+from deploy.lab.machine.ssh.relay import Relay
 from endtoend.canary import Evidence
 from endtoend.command import provd
 from endtoend.inventory import TOKEN as INVENTORY_TOKEN

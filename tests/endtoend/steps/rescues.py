@@ -1,7 +1,8 @@
 """Scenarios in which each volume holds data that exists nowhere else."""
 
-from deploy.lab.cluster import backups, contents, transfers
+from deploy.lab.cluster.commands import backups
 from deploy.lab.cluster.state import Guest, ReplicationJob, Storage
+from deploy.lab.cluster.storage import contents, transfers
 from deploy.lab.runtime import true_time
 from endtoend.steps.scenarios import HOST, NAME, Scenario
 

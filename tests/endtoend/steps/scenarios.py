@@ -5,8 +5,10 @@ from contextlib import closing
 
 import trio
 
-from deploy.lab.cluster import ha, qdevice, versions
-from deploy.lab.cluster.machine import Machine as PveRoot
+from deploy.lab.cluster import versions
+from deploy.lab.cluster.commands import qdevice
+from deploy.lab.cluster.guests import ha
+from deploy.lab.cluster.node.machine import Machine as PveRoot
 from deploy.lab.cluster.state import Guest, HaResource, ReplicationJob, Storage
 from deploy.lab.homelab import free_port
 from deploy.lab.machine import data_disks, packages

@@ -1,7 +1,7 @@
 """Scenarios for a new node that the owner has installed, and for the only node of a cluster."""
 
-from deploy.lab.cluster import contents
-from deploy.lab.cluster.machine import Machine as PveRoot
+from deploy.lab.cluster.node.machine import Machine as PveRoot
+from deploy.lab.cluster.storage import contents
 from endtoend.recovery.lost_nodes import add_container
 from endtoend.steps.scenarios import HOST, NAME, Scenario
 from endtoend.updates.small_clusters import drop_first_node

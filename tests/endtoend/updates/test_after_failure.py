@@ -4,7 +4,7 @@ import pytest
 import trio
 
 from deploy.lab.cluster import services
-from deploy.lab.cluster.machine import Machine
+from deploy.lab.cluster.node.machine import Machine
 from deploy.lab.cluster.state import Guest, HaResource
 from deploy.lab.machine import packages
 from deploy.lab.machine.machine import Phase

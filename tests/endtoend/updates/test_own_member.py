@@ -7,7 +7,7 @@ import pytest
 import trio
 
 from deploy.lab.cluster.state import Guest
-from deploy.lab.machine.firmware import DISK
+from deploy.lab.machine.boot.firmware import DISK
 from deploy.lab.machine.machine import Phase
 from deploy.lab.machine.packages import KERNEL, NEW_KERNEL, offer_updates, running_kernel
 from endtoend.cluster.clusters import cluster_with

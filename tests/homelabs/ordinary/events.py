@@ -5,8 +5,10 @@ An event that the state does not allow changes nothing, so that a life can go on
 
 from itertools import count
 
-from deploy.lab.cluster import contents, ha, ha_rounds, ha_shutdown, migration, replication, transfers
+from deploy.lab.cluster.commands import replication
+from deploy.lab.cluster.guests import ha, ha_rounds, ha_shutdown, migration
 from deploy.lab.cluster.state import ReplicationJob
+from deploy.lab.cluster.storage import contents, transfers
 
 
 def write(state, now):

@@ -6,8 +6,9 @@ from random import Random
 
 from attrs import frozen
 
-from deploy.lab.cluster import contents, ha_shutdown
+from deploy.lab.cluster.guests import ha_shutdown
 from deploy.lab.cluster.state import ClusterNode, ClusterState, Guest, HaResource, HaRule, Storage
+from deploy.lab.cluster.storage import contents
 from homelabs.ordinary import events
 
 NODES = ("pve1", "pve2", "pve3")

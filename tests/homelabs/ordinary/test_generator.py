@@ -4,7 +4,7 @@ from copy import deepcopy
 
 import pytest
 
-from deploy.lab.cluster import ha_shutdown
+from deploy.lab.cluster.guests import ha_shutdown
 from homelabs.ordinary import events
 from homelabs.ordinary.generator import OrdinaryLife
 from homelabs.ordinary.outcome import differences

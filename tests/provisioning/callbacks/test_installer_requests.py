@@ -15,7 +15,7 @@ import trio
 import trio.testing
 from attrs import evolve
 
-from deploy.lab.machine.answer_rules import check_answer
+from deploy.lab.machine.answer_file.answer_rules import check_answer
 from deploy.lab.machine.hardware import gpu_node
 from deploy.lab.machine.reports import install_report, system_information
 from disk_trouble import locked

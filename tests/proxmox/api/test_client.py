@@ -15,7 +15,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from deploy.lab.cluster import Cluster
-from deploy.lab.cluster.https_server import serve_api
+from deploy.lab.cluster.api.https_server import serve_api
 from provd.domain.errors import ClusterFailed
 from provd.domain.text.secrets import Secret
 from provd.proxmox.api.client import (

@@ -5,7 +5,7 @@ import shutil
 import pytest
 
 from contract import backends
-from deploy.lab.cluster import web_shell
+from deploy.lab.cluster.api import web_shell
 from login_shells import LOGIN_SHELLS
 from provd.proxmox.api.root_shell import read_as_root, run_as_root
 from provd.proxmox.ssh.shell import shell

@@ -12,7 +12,8 @@ import trio
 from attrs import define, field
 from quart import Quart, Response
 
-from deploy.lab.cluster import Cluster, https_server
+from deploy.lab.cluster import Cluster
+from deploy.lab.cluster.api import https_server
 from deploy.lab.cluster.state import Account
 from provd.config.provisioning import load_config
 from provd.domain.activity import Event

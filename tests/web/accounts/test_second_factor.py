@@ -2,7 +2,7 @@
 
 import pytest
 
-from deploy.lab.cluster.api_access import RECOVERY_KEY, YUBICO_OTP
+from deploy.lab.cluster.api.api_access import RECOVERY_KEY, YUBICO_OTP
 from provd.domain.activity import Event
 from provd.proxmox.account_login import AccountLogin
 from provd.proxmox.api.client import Ticket

@@ -40,7 +40,10 @@ async def test_all_links_of_the_manual_work_without_the_internet(parts):
         page = Page(await html(parts, address))
         links |= {urljoin(address, link) for link in page.all("href") if not link.startswith("https://")}
         links |= set(page.all("src"))
-    assert {"/manual/files/deploy/dashboard-hosts.png", "/manual/add-machine#prepare-once"} <= links
+    assert {
+        "/manual/files/deploy/docs/pictures/dashboard-hosts.png",
+        "/manual/add-machine#prepare-once",
+    } <= links
     assert await broken(parts, {link for link in links if link.startswith("/manual")}) == []
     assert [
         link for link in links if (link.endswith(".md") and "/files/" not in link) or not link.startswith("/")

@@ -7,7 +7,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from deploy.lab.machine.ipxe import Boots, BootsLocalDisk, FetchFailed, run_script
+from deploy.lab.machine.boot.ipxe import Boots, BootsLocalDisk, FetchFailed, run_script
 from provd.baremetal.pxe.ipxe.loaders import IpxeVersion
 from provd.baremetal.pxe.ipxe.scripts import (
     InitrdForm,

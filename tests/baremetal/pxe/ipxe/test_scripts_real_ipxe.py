@@ -17,7 +17,7 @@ import pytest
 import trio
 from attrs import define, field
 
-from deploy.lab.machine.ipxe import BootsLocalDisk, FetchFailed, run_script
+from deploy.lab.machine.boot.ipxe import BootsLocalDisk, FetchFailed, run_script
 from provd.baremetal.pxe.ipxe import scripts
 from provd.baremetal.pxe.ipxe.loaders import IpxeVersion
 from provd.baremetal.pxe.ipxe.scripts import InitrdForm

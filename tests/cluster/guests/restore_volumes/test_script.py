@@ -7,7 +7,7 @@ import trio
 
 from cluster.guests.restore_volumes.archives import CONTAINER, opened
 from cluster.guests.restore_volumes.stand_in_storage import PVESM, volumes
-from deploy.lab.cluster.backups import STUB_WITH_IDENTITY
+from deploy.lab.cluster.commands.backups import STUB_WITH_IDENTITY
 from fake_root import FakeRoot
 from provd.cluster.guests import restore as restoring
 from provd.cluster.guests.restore import restore, settle

@@ -1,0 +1,1 @@
+"""The HTTPS API of a node. `routes.py` lists its routes."""

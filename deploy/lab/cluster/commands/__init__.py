@@ -1,0 +1,1 @@
+"""The commands of Proxmox VE, Ceph and ZFS. `programs.py` in the folder above maps their names."""

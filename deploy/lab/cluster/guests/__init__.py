@@ -1,0 +1,1 @@
+"""The configuration files of guests, their migration, HA, and the guests that serve others."""

@@ -1,0 +1,1 @@
+"""One machine with Proxmox VE: its files, certificates, keys, network, logins and tasks."""

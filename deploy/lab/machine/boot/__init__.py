@@ -1,0 +1,1 @@
+"""The firmware and iPXE of a simulated machine."""

@@ -1,0 +1,1 @@
+"""The SSH servers of a simulated machine."""
