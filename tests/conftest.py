@@ -11,18 +11,16 @@ from pathlib import Path
 import pytest
 from hypothesis import settings
 
-import core
-import known_warnings
-import tiers
+from package.web.page_lab import config_in
 from provd.baremetal.images import mirror
 from provd.config.provisioning import load_config
 from provd.parts import Parts
 from provd.store import database
 from provd.store.database import Db, Store, open_store
 from provd.wiring import open_parts
-from web.page_lab import config_in
+from support import core, known_warnings, tiers
 
-pytest_plugins = ["simulator.plugin"]
+pytest_plugins = ["support.simulator.plugin"]
 
 # The duration of an example depends on how busy the machine is.
 settings.register_profile("untimed", deadline=None, derandomize=True)
@@ -82,21 +80,21 @@ async def parts(tmp_path: Path) -> AsyncIterator[Parts]:
 
 GC_THRESHOLDS = gc.get_threshold()
 WORKERS = {
-    "firmware": 0,
-    "nodes": 0,
-    "service": 1,
-    "baremetal/live_system": 1,
-    "endtoend/cluster/test_gate.py": 1,
-    "endtoend/cluster/test_renewal.py": 1,
-    "browser": 2,
-    "year": 2,
-    "homelabs/test_seeds.py": 3,
-    "endtoend/steps": 3,
-    "endtoend/updates": 3,
-    "endtoend/service/test_database_trouble.py": 2,
-    "endtoend/cluster/test_unknown_is_not_safe.py": 2,
+    "components/firmware": 0,
+    "components/nodes": 0,
+    "components/service": 1,
+    "package/baremetal/live_system": 1,
+    "scenarios/ok_to_stop/test_gate.py": 1,
+    "scenarios/cluster/test_rollout.py": 1,
+    "components/browser": 2,
+    "scenarios/year": 2,
+    "scenarios/homelabs/test_seeds.py": 3,
+    "scenarios/steps": 3,
+    "scenarios/updates": 3,
+    "scenarios/service/test_database_trouble.py": 2,
+    "scenarios/ok_to_stop/test_unknown_is_not_safe.py": 2,
 }
-"""Long tests, and the worker that begins with them. All but the first share the other ones of `endtoend`."""
+"""Long tests, and the worker that begins with them. All but the first share the other scenarios."""
 
 
 @pytest.hookimpl(wrapper=True)
@@ -131,10 +129,10 @@ def _is_core_run(config: pytest.Config) -> bool:
 def pytest_configure(config: pytest.Config) -> None:
     # With the default of 700, a quarter of the collection's time goes to the garbage collector.
     gc.set_threshold(50_000, 20, 100)
-    config.addinivalue_line("markers", "core: see tests/core.py")
+    config.addinivalue_line("markers", "core: see tests/support/core.py")
     config.addinivalue_line("filterwarnings", known_warnings.FILTER)
     for tier in tiers.TIERS:
-        config.addinivalue_line("markers", f"{tier}: see tests/tiers.py")
+        config.addinivalue_line("markers", f"{tier}: see tests/support/tiers.py")
     # Servers such as nginx are not in the PATH of an ordinary user.
     os.environ["PATH"] += ":/usr/sbin:/sbin"
 
@@ -158,7 +156,7 @@ def pytest_collection_modifyitems(session: pytest.Session, items: list[pytest.It
         or session.config.getoption("lf", False)
     )
     if has_all and (renamed := _renamed_tests(items, session.config)):
-        message = f"tests/core.py or tiers.py names tests that do not exist: {', '.join(renamed)}"
+        message = f"tests/support/core.py or tiers.py names tests that do not exist: {', '.join(renamed)}"
         if hasattr(session.config, "workerinput"):  # pytest-xdist drops the errors of its workers.
             print(message, file=sys.__stderr__, flush=True)
         raise pytest.UsageError(message)
@@ -193,7 +191,7 @@ def _begin_with_long_tests(items: list[pytest.Item]) -> None:
         worker = next((worker for place, worker in WORKERS.items() if path.is_relative_to(place)), None)
         if worker is not None:
             parts[min(worker, workers - 1)].append(item)
-        elif path.is_relative_to("endtoend"):
+        elif path.is_relative_to("scenarios"):
             parts[scenarios.setdefault(item.path, 1 + len(scenarios) % (workers - 1))].append(item)
         else:
             short.append(item)

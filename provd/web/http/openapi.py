@@ -43,7 +43,7 @@ API_NAMES: Mapping[str, str] = {
 }
 """The released names of schemas and operations whose class or function has another name.
 
-Generated clients use these names, so they never change. `tests/compat` notices a missing entry.
+Generated clients use these names, so they never change. `tests/scenarios/compat` notices a missing entry.
 """
 
 SIMPLE: Mapping[Any, Schema] = {

@@ -2,7 +2,7 @@
 
 Hypercorn provides the protocol (h11 under ASGI). This module accepts connections, closes idle ones and limits
 the effects of errors. All code that depends on internals of Hypercorn 0.18 and quart-trio 0.12/0.13 is here,
-with the reason and a test in `tests/web/http/test_server.py`.
+with the reason and a test in `tests/package/web/http/test_server.py`.
 
 There are no lifespan events: the caller opens what requests need. So quart-trio's `app.nursery` is not set,
 on purpose: an error in it would end it without ending the server.

@@ -2,7 +2,7 @@
 
 The caller provides the settings and a function for downloads. Unknown commands and options fail, like in a
 build of iPXE without them. Menus use their timeout unless a choice is given. It behaves like Debian's iPXE of
-2019, 2025 and 2026, which `tests/baremetal/pxe/ipxe/test_scripts_real_ipxe.py` compares.
+2019, 2025 and 2026, which `tests/package/baremetal/pxe/ipxe/test_scripts_real_ipxe.py` compares.
 """
 
 import re

@@ -1,7 +1,0 @@
-"""The homelab that the manual's examples use."""
-
-from pathlib import Path
-
-from cases.case_file import read_case
-
-HOMELAB = read_case(Path(__file__).with_name("homelabs") / "three-nodes.yaml")

@@ -1,0 +1,31 @@
+"""The move of a running node, from its page."""
+
+from playwright.sync_api import expect
+
+from support.browser.homelab import open_homelab
+from support.browser.live import compare
+from support.browser.pages import choose, open_page
+
+
+def test_a_prepared_move_leads_to_a_replacement_without_questions(tmp_path, visit, screenshots):
+    with open_homelab(tmp_path / "lab", nodes=1, trusted=True) as lab:
+        lab.start()
+        machine = lab.world.node_machine(2)
+        host = lab.do(lab.world.register_node, machine)
+        lab.do(lab.world.power_on_node, machine)
+        lab.call("POST", "/api/cluster")
+        page = visit(lab)
+        open_page(page, f"/hosts/{host['id']}")
+        choose(page, "Move to new hardware…")
+        expect(page.locator("#move-go")).to_be_enabled()
+        expect(page.locator("#move-verdict")).to_have_attribute("data-verdict", "warning")
+        screenshots.observe(page, "move")
+        page.locator("#move-go").click()
+        expect(page.locator("#outcome")).to_contain_text("done")
+        compare(page)
+        open_page(page, f"/hosts/{host['id']}")
+        screenshots.observe(page, "move-prepared")
+        page.locator("#move-on").click()
+        expect(page.locator("#replace-off-implied")).to_be_checked()
+        expect(page.locator("#replace-off-implied")).to_be_disabled()
+        expect(page.locator("#replace-dialog [data-check=move]")).to_be_visible()

@@ -1,0 +1,87 @@
+"""The dialogs of a member with guests: safe defaults, and a gesture for each kind of loss."""
+
+from playwright.sync_api import expect
+
+from deploy.lab.cluster.state import Guest
+from support.browser.browser_errors import REMOVED
+from support.browser.homelab import open_homelab
+from support.browser.pages import choose, open_page, open_rebuild
+
+
+def is_valid(dialog):
+    return dialog.locator("form").evaluate("form => form.checkValidity()")
+
+
+def test_a_member_loses_nothing_by_default(tmp_path, visit, browser_errors):
+    browser_errors.announce("status of 422")
+    with open_homelab(tmp_path / "lab", nodes=2, trusted=True) as lab:
+        lab.start()
+        machine = lab.world.node_machine(3)
+        host = lab.do(lab.world.register_node, machine)
+        lab.do(lab.world.power_on_node, machine)
+        with lab.world.cluster.edit() as state:
+            state.guests += [Guest(vmid=100, node="pve3", name="files", type="lxc")]
+        page = visit(lab)
+        open_page(page, f"/hosts/{host['id']}")
+        dialog = page.get_by_role("dialog")
+        go = page.locator("#rebuild-go")
+
+        # A container must restart to move. Overriding that would give it up.
+        open_rebuild(page)
+        expect(dialog.get_by_label("Migrate its guests")).to_be_checked()
+        expect(dialog.get_by_label("Migrate its guests")).to_be_in_viewport()
+        expect(page.locator("#rebuild-plan")).to_contain_text("pve3 leaves the cluster")
+        expect(go).to_be_enabled()
+        dialog.get_by_label("may restart: CT 100 (files)").uncheck()
+        expect(page.locator("#verdict")).to_contain_text("Blocked")
+        expect(go).to_be_disabled()
+        dialog.get_by_label("may restart").check()
+        expect(go).to_be_enabled()
+        expect(page.locator("#rebuild-lost")).to_have_count(0)
+
+        dialog.get_by_label("Discard them").check()
+        expect(page.locator("#rebuild-lost")).to_be_visible()
+        dialog.get_by_label("To erase, type pve3").fill("pve3")
+        for box in page.locator("#rebuild-override input").all():
+            box.check()
+        assert not is_valid(dialog)
+        page.locator("#rebuild-lost").get_by_label("CT 100 (files)").check()
+        assert is_valid(dialog)
+        page.keyboard.press("Escape")
+        open_rebuild(page)
+        expect(page.locator("#rebuild-lost")).to_have_count(0)
+        expect(dialog.get_by_label("Migrate its guests")).to_be_checked()
+
+        # A guest that cannot move is given up alone.
+        with lab.world.cluster.edit() as state:
+            state.guests += [Guest(vmid=101, node="pve3", name="gpu", config={"hostpci0": "0000:01:00"})]
+        dialog.get_by_role("button", name="Check again").click()
+        expect(page.locator("#rebuild-lost label")).to_have_text(["VM 101 (gpu)"])
+        expect(page.locator("#rebuild-confirm")).to_have_attribute("data-given-up", "[101]")
+        page.keyboard.press("Escape")
+
+        choose(page, "Edit…")
+        dialog.get_by_label("Name", exact=True).fill("pve9")
+        dialog.get_by_role("button", name="Save").click()
+        expect(page.locator("#edit-hostname + [role=alert]")).to_contain_text("pve3")
+        dialog.get_by_label("Name", exact=True).fill("pve3")
+        dialog.get_by_label("Server type").select_option("gpu-node")
+        dialog.get_by_role("button", name="Save").click()
+        expect(dialog).to_be_hidden()
+        assert lab.call("GET", f"/api/hosts/{host['id']}")["server_type"] == "gpu-node"
+
+        with lab.world.cluster.edit() as state:
+            state.guests = [Guest(vmid=100, node="pve3", name="files")]
+        choose(page, "Remove…")
+        dialog.get_by_label("Also remove it from the cluster").check()
+        expect(page.locator("#removal")).to_contain_text("Its guests migrate to other nodes: VM 100 (files)")
+        assert not is_valid(dialog)
+        dialog.get_by_label("Also erase all its disks").check()
+        expect(dialog.get_by_label("To erase, type pve3")).to_be_visible()
+        page.keyboard.press("Escape")
+        choose(page, "Remove…")
+        browser_errors.tolerate(REMOVED)
+        dialog.get_by_role("button", name="Remove from provd").click()
+        page.wait_for_url(f"{lab.url}/")
+        assert lab.call("GET", "/api/operations")["operations"] == []
+        assert "pve3" in lab.world.cluster.read().nodes

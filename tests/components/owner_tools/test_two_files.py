@@ -1,0 +1,151 @@
+"""Follows the page "From two files to a node" with its own files and commands, against a real daemon.
+
+A network namespace lets provd use its default ports, so that the files need no other keys.
+"""
+
+import os
+import re
+import signal
+import sys
+from contextlib import asynccontextmanager
+from pathlib import Path
+
+import pytest
+import trio
+import yaml
+from attrs import define
+
+from components.owner_tools import two_files_lab
+from deploy.lab.cluster.cluster import Cluster
+from deploy.lab.homelab import CLUSTER_IP, CLUSTER_PASSWORD, ROOT_PASSWORD_HASH
+from deploy.lab.installer_image import write_programs
+from provd.admin.manual.pages import pages
+from support.namespaces import Namespace, appears, bridge, namespaces, needs_namespaces
+from support.tiers import needs
+from support.timeouts import TIMEOUT
+
+ROOT = Path(__file__).parents[3]
+PAGE = pages()["two-files"].text
+FILES = dict(re.findall(r"```yaml\n# (\S+)\n(.*?)```", PAGE, re.DOTALL))
+DEFINE, *PREPARE, INSTALL = re.findall(r"```sh\n(.*?)```", PAGE, re.DOTALL)
+START, FOLLOW = INSTALL.split("\n", 1)
+PRELUDE = f"""set -eo pipefail
+docker() {{ shift 4; {sys.executable} -m "$@"; }}
+"""
+
+
+def test_the_files_have_only_the_basic_keys():
+    sections = yaml.safe_load(FILES["provisioning.yaml"])
+    assert {name: list(keys) for name, keys in sections.items()} == {
+        "server": ["public_url"],
+        "pxe": ["enabled", "interface", "subnet"],
+        "proxmox": ["existing_node", "join_fingerprint"],
+        "credentials": ["root_password_hash"],
+        "infrastructure": ["base_url", "server_type_map"],
+    }
+    [server_type] = yaml.safe_load(FILES["server-types.yaml"])["server_types"].values()
+    assert list(server_type) == ["display_name", "boot_disk", "management_nic", "gpu", "hostname_prefix"]
+
+
+@define
+class Owner:
+    directory: Path
+    network: Namespace
+    environment: dict
+    lab: trio.Process
+    daemon: trio.Process | None = None
+
+    async def type(self, commands, answer=""):
+        """Return the output. The variables and functions stay for the next commands."""
+        script = f"{PRELUDE}touch shell; . ./shell\n{commands}\n"
+        script += "{ declare -p provd TOKEN host operation; declare -f; } >shell 2>/dev/null || true"
+        with trio.fail_after(TIMEOUT):
+            done = await trio.run_process(
+                self.network.command("bash", "-c", script),
+                stdin=f"{answer}\n".encode(),
+                capture_stdout=True,
+                cwd=self.directory,
+                env=self.environment,
+            )
+        print(done.stdout.decode())
+        return done.stdout.decode()
+
+    def reset_machine(self):
+        self.lab.send_signal(signal.SIGUSR1)
+
+    async def logged(self, pattern):
+        return await appears(self.daemon, self.directory / "provd.log", pattern)
+
+    def erased_disks(self):
+        return [counter.stem for counter in self.directory.glob("machine/disks/*.wipes")]
+
+
+def write_files(directory):
+    own_values = {
+        "192.168.1.11": CLUSTER_IP,
+        "192.168.1.20": "127.0.0.1",
+        "FINGERPRINT": Cluster.open(directory / "cluster").fingerprint("pve1"),
+        "HASH": ROOT_PASSWORD_HASH,
+    }
+    for name, text in FILES.items():
+        (directory / name).write_text(re.sub("|".join(own_values), lambda found: own_values[found[0]], text))
+
+
+@asynccontextmanager
+async def installing(directory, cards):
+    """Yield an owner who has followed the page until the machine boots."""
+    write_programs(directory / "programs")
+    environment = {
+        "PATH": f"{directory}/programs:{os.environ['PATH']}",
+        "PYTHONPATH": f"{ROOT}:{ROOT}/tests",
+        "PROVD_CONFIG": f"{directory}/provisioning.yaml",
+        "STATE_DIRECTORY": f"{directory}/state",
+        "RUNTIME_DIRECTORY": f"{directory}/run",
+    }
+    lab_command = (sys.executable, "-um", two_files_lab.__name__, str(directory), *cards)
+    serve = (sys.executable, "-m", "provd", "serve")
+    with namespaces("home") as (network,):
+        bridge(network, "eno1", "192.168.1.100/24")
+        async with network.process(*lab_command, log=directory / "lab.log", env=environment) as lab:
+            await appears(lab, directory / "lab.log", "the lab runs")
+            write_files(directory)
+            owner = Owner(directory, network, environment, lab)
+            async with network.process(*serve, log=directory / "provd.log", env=environment) as owner.daemon:
+                await owner.logged("sign-in")
+                mirror = f"http://127.0.0.1:{two_files_lab.MIRROR_PORT}/iso"
+                await owner.type(f"{DEFINE}$provd settings set proxmox.iso_mirror {mirror}")
+                await owner.logged("(?s)applying the changed settings.*listening on")
+                await owner.type("".join([*PREPARE, START]), CLUSTER_PASSWORD)
+                owner.reset_machine()
+                yield owner
+
+
+@needs_namespaces
+@needs("jq", "sshd")
+@pytest.mark.parametrize(
+    "cards", [["enp2s0"], ["enp2s0f1np1", "enp2s0f0np0", "enp87s0", "enp88s0"]], ids=lambda cards: cards[0]
+)
+async def test_the_page_leads_to_a_node_in_cluster_and_inventory(tmp_path, cards):
+    async with installing(tmp_path, cards) as owner:
+        printed = await owner.type(FOLLOW)
+        assert printed.splitlines()[-1] == "pve-ms1 is ready"
+        assert Cluster.open(tmp_path / "cluster").read().nodes["pve-ms1"].online
+        await owner.logged("pve-ms1 is in the inventory")
+
+
+@needs_namespaces
+@needs("jq", "sshd")
+async def test_a_machine_that_boots_from_another_card_is_installed_after_the_advice(tmp_path):
+    cards = ["enp87s0", "enp2s0f0np0", "enp2s0f1np1", "enp88s0"]
+    async with installing(tmp_path, cards) as owner:
+        refusal = await owner.logged("was rejected: .*")
+        assert "remove this optional key" in refusal
+        assert [card for card in cards if card not in refusal] == []
+        assert owner.erased_disks() == []
+
+        await owner.type("sed -i /management_nic/d server-types.yaml")
+        await owner.logged("reloaded server-types.yaml")
+        owner.reset_machine()
+        printed = await owner.type(FOLLOW)
+        assert printed.splitlines()[-1] == "pve-ms1 is ready"
+        assert owner.erased_disks() == ["nvme0n1"]

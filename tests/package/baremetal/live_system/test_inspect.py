@@ -1,0 +1,109 @@
+"""The live system's inspection, with busybox and blkid. It only reads the files that serve as disks."""
+
+import shutil
+import subprocess
+from contextlib import ExitStack
+
+import pytest
+
+from package.baremetal.live_system.loop_disks import SIZE, Machine
+from package.baremetal.live_system.loop_disks import pytestmark as pytestmark
+from provd.baremetal.installer.reports import parse_live_info
+from provd.baremetal.live_system.system import find_program, libraries
+from provd.domain.disks.contents import CEPH, LUKS, LVM, Content
+from provd.domain.disks.pool_member import PoolMember
+from support.timeouts import TIMEOUT
+from support.zfs_label import vdev, zfs_label
+
+
+@pytest.fixture
+def machine(tmp_path):
+    with ExitStack() as stack:
+        machine = Machine(tmp_path, stack)
+        blkid = find_program("blkid")
+        shutil.copy(blkid, machine.root / "bin/blkid")
+        for library in libraries(blkid):
+            (copy := machine.root / library.relative_to("/")).parent.mkdir(parents=True, exist_ok=True)
+            shutil.copy(library, copy)
+        yield machine
+
+
+def inspect(machine, sleep=":", field="contents"):
+    script = f"""
+        sleep() {{ {sleep}; }}; load_drivers() {{ :; }}
+        . /inspect.sh; wait_for_disks; describe_machine
+    """
+    command = [find_program("chroot"), machine.root, "/bin/sh", "-c", script]
+    output = subprocess.check_output(command, env={"PATH": "/bin"}, timeout=TIMEOUT)
+    return {disk.device: getattr(disk.disk, field) for disk in parse_live_info(output).disks}
+
+
+def add(machine, name, start=b"", end=b""):
+    file = machine.add_disk(name, writable=False)
+    file.write_bytes(start.ljust(SIZE - len(end), b"\0") + end)
+    return file
+
+
+def test_only_a_disk_that_was_read_and_has_nothing_is_blank(machine):
+    add(machine, "sda")
+    subprocess.run([find_program("mke2fs"), "-text4", "-qFL", 'my "photos"', add(machine, "sdb")], check=True)
+    add(machine, "sdc", b"LUKS\xba\xbe\0\1")
+    add(machine, "sdd", end=b"metadata of a controller")
+    add(machine, "sde")
+    (machine.root / "dev/sde").unlink()
+    assert inspect(machine) == {
+        "/dev/sda": (),
+        "/dev/sdb": (Content("ext4", "my photos"),),
+        "/dev/sdc": (Content(LUKS),),
+        "/dev/sdd": (Content("unknown"),),
+        "/dev/sde": (Content("unknown"),),
+    }
+
+
+def test_names_a_volume_group_by_its_newest_metadata(machine):
+    machine.add_program("blkid", "echo TYPE=LVM2_member")
+    version = b'\0%b {\nid = "x"\nseqno = %d\n\nphysical_volumes {\n}\n}\n'
+    add(machine, "sda", version % (b"data", 10) + version % (b"pve", 9))
+    add(machine, "sdb", version % (b"ceph-67f6a633", 2))
+    assert inspect(machine) == {"/dev/sda": (Content(LVM, "data"),), "/dev/sdb": (CEPH,)}
+
+
+def test_ignores_the_metadata_of_a_removed_volume_group(machine):
+    machine.add_program("blkid", "echo TYPE=LVM2_member")
+    version = b'\0%b {\nid = "%b"\nseqno = %d\n}\ncreation_time = %d\t# a date\n'
+    add(machine, "sda", version % (b"pve", b"new", 3, 2000) + version % (b"gone", b"old", 9, 1000))
+    assert inspect(machine) == {"/dev/sda": (Content(LVM, "pve"),)}
+
+
+def test_waits_for_a_disk_whose_controller_still_starts(machine):
+    add(machine, "nvme0n1")
+    (machine.root / "sys/block/nvme0n1").rename(machine.root / "tmp/late")
+    (machine.root / "sys/class/nvme/nvme0").mkdir(parents=True)
+    (machine.root / "sys/class/nvme/nvme0/state").write_text("connecting\n")
+    appear = "mv /tmp/late /sys/block/nvme0n1; echo live >/sys/class/nvme/nvme0/state"
+    assert inspect(machine, f"[ $((clock += 1)) != 20 ] || {{ {appear}; }}") == {"/dev/nvme0n1": ()}
+
+
+def test_reads_how_many_disks_an_old_root_pool_needs(machine):
+    machine.add_program("blkid", "echo TYPE=zfs_member; echo LABEL=rpool")
+    add(machine, "sda", zfs_label(vdev("raidz", 5, nparity=2)))
+    add(machine, "sdb", zfs_label(vdev("mirror", 3)))
+    add(machine, "sdc", zfs_label({"type": "disk"}))
+    add(machine, "sdd", zfs_label(vdev("mirror", 2), txg=0))
+    add(machine, "sde", b"damaged")
+    pool = (f"{7:016x}", f"{8:016x}", 1)
+    assert list(inspect(machine, field="root_pool").values()) == [
+        (PoolMember(*pool, needed=3),),
+        (PoolMember(*pool),),
+        (PoolMember(*pool),),
+        (PoolMember(detached=True),),
+        (PoolMember(),),
+    ]
+
+
+def test_loads_the_driver_of_a_device_without_the_file_modalias(machine):
+    (machine.root / "sys/devices/mmc0:0001").mkdir(parents=True)
+    (machine.root / "sys/devices/mmc0:0001/uevent").write_text("MMC_TYPE=MMC\nMODALIAS=mmc:block\n")
+    script = ". /functions.sh; xargs() { cat; }; load_drivers"
+    command = [find_program("chroot"), machine.root, "/bin/sh", "-c", script]
+    assert b"mmc:block" in subprocess.check_output(command, env={"PATH": "/bin"}, timeout=TIMEOUT).split()

@@ -1,0 +1,78 @@
+"""A replacement restores no older backup than its plan has shown."""
+
+from datetime import UTC, datetime, timedelta
+from unittest.mock import AsyncMock
+
+import pytest
+from attrs import evolve
+
+from package.cluster.dead_node.dead_node_lab import SAVED, VM
+from package.cluster.dead_node.dead_node_lab import lab as lab
+from package.operations.step_lab import context_on
+from package.provisioning.preflight.rebuild_facts import cluster
+from provd.cluster.guests.backup_age import require_planned_age, warn_of_unread_storages
+from provd.domain.errors import ClusterFailed
+from provd.domain.guests.condition import Backup, GuestCondition
+from provd.domain.guests.guest_orders import finding_of
+from provd.domain.operations import Kind
+from provd.domain.recovery.replace import GuestRestore, Replacement, ShownBackup
+from provd.store.database import now
+from provd.store.recovery import replace
+
+SHOWN = datetime(2026, 1, 1, tzinfo=UTC)
+
+
+def backup(volume, hours):
+    return Backup(volume, SHOWN + timedelta(hours=hours), frozenset())
+
+
+def guest(vmid, **seen):
+    return GuestCondition(vmid=vmid, kind="qemu", node="pve1", volumes=(), **seen)
+
+
+async def test_an_old_backup_that_no_plan_has_shown_waits_for_a_storage_that_is_away(parts):
+    context = await context_on(parts, None)
+    plan = Replacement(server_type="node", restores=(GuestRestore(vmid=100),))
+    await parts.store.write(lambda db: replace.put(db, context.operation.id, plan))
+    old, fresh = (Backup("nas:a", now() - timedelta(hours=hours), frozenset()) for hours in (900, 9))
+    unsure = guest(100, backup=old, unsearched=["usb"])
+    with pytest.raises(ClusterFailed, match=r"newer data than nas:a.*provd host guests pve1"):
+        require_planned_age(context, unsure, old)
+    require_planned_age(context, evolve(unsure, unsearched=()), old)
+    require_planned_age(context, evolve(unsure, backup=fresh), fresh)
+    require_planned_age(context, evolve(unsure, is_backup_chosen=True), old)
+
+
+async def test_only_the_owner_can_order_an_older_backup(parts):
+    context = await context_on(parts, None)
+    restore = GuestRestore(vmid=100, shown=ShownBackup("nas:shown", int(SHOWN.timestamp())))
+    plan = Replacement(server_type="node", restores=(restore,))
+    await parts.store.write(lambda db: replace.put(db, context.operation.id, plan))
+    with pytest.raises(ClusterFailed, match=r"nas:shown.*usb:old.*provd host guests pve1"):
+        require_planned_age(context, guest(100), backup("usb:old", -2))
+    require_planned_age(context, guest(100), backup("usb:new", 2))
+    require_planned_age(context, guest(100), backup("nas:shown", -2))
+    require_planned_age(context, guest(101), backup("usb:old", -2))
+    ordered = evolve(context, operation=evolve(context.operation, kind=Kind.RESCUE))
+    require_planned_age(ordered, guest(100), backup("usb:old", -2))
+
+
+@pytest.mark.parametrize(
+    ("hours", "seen", "warnings"),
+    [(900, {}, 1), (9, {}, 0), (900, {"unsearched": ()}, 0), (900, {"is_backup_chosen": True}, 0)],
+)
+async def test_only_an_old_backup_that_provd_has_picked_gets_a_warning(hours, seen, warnings):
+    context = AsyncMock()
+    found = Backup("nas:a", now() - timedelta(hours=hours), frozenset())
+    await warn_of_unread_storages(context, guest(100, backup=found, **{"unsearched": ["pve2"]} | seen))
+    assert context.report.await_count == warnings
+
+
+async def test_the_list_of_guests_offers_the_backup_within_reach(lab):
+    lab.view = evolve(lab.view, cluster=cluster(3))
+    lab.storages["silent"] = lab.storages["nas"]
+    lab.has("local-lvm")
+    older = lab.backup(30, SAVED)
+    found = await lab.recovery(VM)
+    assert found.backup.volume == older
+    assert "restore" in finding_of(found).actions

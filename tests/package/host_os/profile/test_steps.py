@@ -1,0 +1,204 @@
+"""The scripts that set up a host, run by a shell in a directory with the files of Proxmox VE 9."""
+
+import re
+import shutil
+import subprocess
+from pathlib import Path
+
+import pytest
+from attrs import evolve
+
+from provd.domain.errors import ProfileFailed
+from provd.domain.provisioning.profile import Acme, Profile, ProfileStorage, Repositories, StorageContent
+from provd.host_os.profile.steps import steps_of
+from provd.system.ssh import Completed
+from support.fake_root import FakeRoot
+
+KEYRING = "Signed-By: /usr/share/keyrings/proxmox-archive-keyring.gpg\n"
+ADDRESS = "Types: deb\nURIs: https://enterprise.proxmox.com/debian"
+PVE = f"{ADDRESS}/pve\nSuites: trixie\nComponents: pve-enterprise\n"
+CEPH = f"{ADDRESS}/ceph-squid\nSuites: trixie\nComponents: enterprise\n"
+DEBIAN = "Types: deb\nURIs: http://deb.debian.org/debian/\nSuites: trixie\nComponents: main\n"
+SOURCES = "etc/apt/sources.list.d"
+FREE = {
+    "http://download.proxmox.com/debian/pve/dists/trixie/pve-no-subscription",
+    "http://download.proxmox.com/debian/ceph-squid/dists/trixie/no-subscription",
+}
+ENTERPRISE = {
+    "https://enterprise.proxmox.com/debian/pve/dists/trixie/pve-enterprise",
+    "https://enterprise.proxmox.com/debian/ceph-squid/dists/trixie/enterprise",
+}
+
+
+@pytest.fixture
+def host(tmp_path: Path) -> FakeRoot:
+    host = FakeRoot(tmp_path)
+    for name, text in {"pve-enterprise": PVE, "ceph": CEPH, "debian": DEBIAN}.items():
+        host.put(f"{SOURCES}/{name}.sources", text + KEYRING)
+    host.put("proc/cmdline", "BOOT_IMAGE=/boot/vmlinuz root=/dev/mapper/pve-root ro quiet\n")
+    host.put("etc/kernel/cmdline", "root=ZFS=rpool/ROOT/pve-1 boot=zfs quiet\n")
+    for program in ("apt-get", "update-grub", "proxmox-boot-tool", "systemctl", "zpool"):
+        host.program(program)
+    return host
+
+
+async def apply(host: FakeRoot, profile: Profile) -> list[str]:
+    """What each step changed. Taken again, it changes nothing."""
+
+    async def run(command: str, stdin: bytes = b"") -> Completed:
+        done = await host.run(command, stdin)
+        assert done.exit_status or not done.stderr
+        return done
+
+    changes = []
+    for step in steps_of(profile):
+        if change := await step.take(run):
+            changes.append(change)
+        files = host.files("run/calls")
+        assert await step.take(run) == ""
+        assert host.files("run/calls") == files
+    return changes
+
+
+def repositories(host: FakeRoot) -> set[str]:
+    """Those of Proxmox from which the real apt would load its lists."""
+    parts = ["-o", f"Dir::Etc::sourceparts={host.root / SOURCES}", "-o", "Dir::Etc::sourcelist=/dev/null"]
+    shown = subprocess.run(
+        ["apt-get", "update", "--print-uris", *parts], capture_output=True, text=True, check=True
+    )
+    assert not shown.stderr
+    return set(re.findall(r"^'(\S+proxmox\S+)/binary-\S+/Packages", shown.stdout, re.MULTILINE))
+
+
+@pytest.mark.skipif(shutil.which("apt-get") is None, reason="needs apt")
+async def test_repositories_without_and_with_a_subscription(host: FakeRoot) -> None:
+    """Each repository of Proxmox has its counterpart, and the way back leaves the files as they were."""
+    assert repositories(host) == ENTERPRISE
+    before = host.files("run/calls")
+    await apply(host, Profile(repositories=Repositories.NO_SUBSCRIPTION))
+    assert repositories(host) == FREE
+    await apply(host, Profile(repositories=Repositories.ENTERPRISE))
+    assert {name: text.strip() for name, text in host.files("run/calls").items()} == {
+        name: text.strip() for name, text in before.items()
+    }
+
+
+LINES = {
+    "pve-enterprise": "https://enterprise.proxmox.com/debian/pve bookworm pve-enterprise\n",
+    "ceph": "https://enterprise.proxmox.com/debian/ceph-squid bookworm enterprise\n",
+}
+
+
+@pytest.mark.skipif(shutil.which("apt-get") is None, reason="needs apt")
+@pytest.mark.parametrize("options", ["", "[arch=amd64 signed-by=/etc/apt/keyrings/pve.gpg] "])
+async def test_repositories_of_release_8(host: FakeRoot, options: str) -> None:
+    host.put("etc/os-release", "VERSION_CODENAME=bookworm\n")
+    for name, line in LINES.items():
+        (host.root / SOURCES / f"{name}.sources").unlink()
+        host.put(f"{SOURCES}/{name}.list", f"deb {options}{line}")
+    host.put(f"{SOURCES}/off.list", "# deb " + LINES["ceph"].replace("squid", "quincy"))
+    before = host.files("run/calls")
+    await apply(host, Profile(repositories=Repositories.NO_SUBSCRIPTION))
+    assert repositories(host) == {source.replace("trixie", "bookworm") for source in FREE}
+    free = host.read(f"{SOURCES}/provd-no-subscription.sources")
+    assert ("Signed-By: /etc/apt/keyrings/pve.gpg\n" in free) == bool(options)
+    await apply(host, Profile(repositories=Repositories.ENTERPRISE))
+    assert host.files("run/calls") == before
+
+
+@pytest.mark.skipif(shutil.which("apt-get") is None, reason="needs apt")
+async def test_repositories_from_before_an_upgrade_stay_off(host: FakeRoot) -> None:
+    host.put("etc/os-release", "VERSION_CODENAME=trixie\n")
+    for name, line in LINES.items():
+        host.put(f"{SOURCES}/{name}.list", f"#deb {line}")
+    for wanted, expected in ((Repositories.NO_SUBSCRIPTION, FREE), (Repositories.ENTERPRISE, ENTERPRISE)):
+        await apply(host, Profile(repositories=wanted))
+        assert repositories(host) == expected
+
+
+async def test_kernel_arguments_replace_those_of_the_last_profile(host: FakeRoot) -> None:
+    """Others stay. provd restarts the host as long as the kernel runs without them."""
+    await apply(host, Profile(kernel_arguments=("iommu=pt", "pcie_aspm=off")))
+    await apply(host, Profile(kernel_arguments=("pcie_aspm=off", "nosmt")))
+    assert host.read("etc/kernel/cmdline") == "root=ZFS=rpool/ROOT/pve-1 boot=zfs quiet pcie_aspm=off nosmt\n"
+    grub = f'. "{host.root}/etc/default/grub.d/provd-profile.cfg"; echo "$GRUB_CMDLINE_LINUX_DEFAULT"'
+    shown = await host.run(f"GRUB_CMDLINE_LINUX_DEFAULT=quiet; {grub}")
+    assert shown.stdout == "quiet pcie_aspm=off nosmt\n"
+    assert "run/provd-restart-wanted" in host.files()
+
+
+async def test_a_removed_kernel_argument_does_not_stay_in_the_installers_file(host: FakeRoot) -> None:
+    path = "etc/default/grub.d/installer.cfg"
+    host.put(path, 'GRUB_CMDLINE_LINUX="$GRUB_CMDLINE_LINUX intel_iommu=off nomodeset iommu=off"\n')
+    await apply(host, Profile(kernel_arguments=("iommu=off",)))
+    await apply(host, Profile(kernel_arguments=("nosmt",)))
+    assert host.read(path) == 'GRUB_CMDLINE_LINUX="$GRUB_CMDLINE_LINUX intel_iommu=off nomodeset"\n'
+
+
+async def test_time_servers_dns_and_keys(host: FakeRoot) -> None:
+    """They replace the defaults, and leave the lines of others."""
+    host.put("etc/chrony/chrony.conf", "pool 2.debian.pool.ntp.org iburst\nsourcedir /etc/chrony/sources.d\n")
+    host.put("etc/resolv.conf", "search lab.example\nnameserver 192.0.2.1\n")
+    host.put("root/.ssh/authorized_keys2", "restrict ssh-ed25519 AAAA provd-operation-1\n")
+    profile = Profile(
+        ntp=("ntp.lab.example",), dns=(), ssh_keys=("ssh-ed25519 BBBB me", "ssh-ed25519 CCCC you")
+    )
+    assert await apply(host, profile) == ["ntp.lab.example", "2 in /root/.ssh/authorized_keys2"]
+    assert host.read("etc/chrony/chrony.conf").startswith("# pool 2.debian")
+    assert host.read("etc/chrony/sources.d/provd.sources") == "server ntp.lab.example iburst\n"
+    assert "systemctl restart chrony" in host.calls()
+    assert host.read("etc/resolv.conf") == "search lab.example\nnameserver 192.0.2.1\n"
+    keys = host.read("root/.ssh/authorized_keys2").splitlines()
+    assert keys[0] == "restrict ssh-ed25519 AAAA provd-operation-1"
+    assert keys[2:4] == ["ssh-ed25519 BBBB me", "ssh-ed25519 CCCC you"]
+
+
+async def test_devices_for_guests(host: FakeRoot) -> None:
+    """vfio-pci takes them before the drivers of the host, after a restart."""
+    host.program("update-initramfs")
+    for folder in ("modprobe.d", "modules-load.d"):
+        (host.root / "etc" / folder).mkdir()
+    assert await apply(host, Profile(pci_passthrough=("10de:2684", "10de:22ba"))) == ["10de:2684,10de:22ba"]
+    options = host.read("etc/modprobe.d/provd-passthrough.conf").splitlines()
+    assert options[0] == "options vfio-pci ids=10de:2684,10de:22ba"
+    assert "softdep nvidia pre: vfio-pci" in options
+    assert "run/provd-restart-wanted" in host.files()
+
+
+PVESM = """
+config="$PROVD_ROOT/etc/pve/storage.cfg"
+case "$1" in
+    add) printf '%s: %s\\n\\tnodes %s\\n\\n' "$2" "$3" "$5" >>"$config";;
+    set) sed -i "s/nodes pve1$/nodes $4/" "$config";;
+esac
+"""
+
+
+async def test_storage_on_what_exists(host: FakeRoot) -> None:
+    """Defines it, or adds the host to its nodes. Nothing is created on a disk."""
+    host.program("hostname", "echo pve3\n")
+    host.program("pvesm", PVESM)
+    host.program("zfs", '[ "$2" = tank ]\n')
+    (host.root / "mnt/backup").mkdir(parents=True)
+    host.put("etc/pve/storage.cfg", "zfspool: tank\n\tnodes pve1\n\ndir: local\n\tpath /var/lib/vz\n\n")
+    tank = ProfileStorage(id="tank", pool="tank", content=(StorageContent.IMAGES, StorageContent.ROOTDIR))
+    backup = ProfileStorage(id="backup", path="/mnt/backup", content=(StorageContent.BACKUP,))
+    assert await apply(host, Profile(storage=(tank, backup))) == ["tank", "/mnt/backup"]
+    assert "pvesm set tank --nodes pve1,pve3" in host.calls()
+    assert "pvesm add dir backup --nodes pve3 --path /mnt/backup --content backup" in host.calls()
+    for missing in (evolve(tank, pool="gone"), evolve(backup, path="/mnt/gone")):
+        with pytest.raises(ProfileFailed):
+            await apply(host, Profile(storage=(missing,)))
+    assert host.read("etc/pve/storage.cfg").count(":") == 3
+
+
+async def test_a_certificate_for_the_name_of_the_host(host: FakeRoot) -> None:
+    """Ordered once."""
+    host.program("hostname", "echo pve3.lab.example\n")
+    host.program("pvenode", '[ "$1" != acme ] || : >"$PROVD_ROOT/etc/pve/local/pveproxy-ssl.pem"\n')
+    (host.root / "etc/pve/local").mkdir(parents=True)
+    assert await apply(host, Profile(acme=Acme(plugin="cloudflare"))) == ["pve3.lab.example"]
+    assert [call for call in host.calls() if call.startswith("pvenode")] == [
+        "pvenode config set --acme account=default --acmedomain0 domain=pve3.lab.example,plugin=cloudflare",
+        "pvenode acme cert order",
+    ]

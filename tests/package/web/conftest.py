@@ -1,0 +1,1 @@
+from package.web.route_cache import shared_routes as shared_routes

@@ -1,0 +1,103 @@
+"""Runs the commands of the tutorials and how-tos, and compares what they print.
+
+In a block `console`, `…` stands for any text. Numbers and spaces may differ. Each line that ends in a prompt
+has the answer that is typed.
+"""
+
+import re
+from contextlib import chdir
+
+import pytest
+
+from deploy.lab.machine.packages import KERNEL, offer_updates
+from provd.admin.manual.pages import chapters, pages
+from scenarios.cases.building import build_case
+from scenarios.cases.terminal import Terminal
+from scenarios.cases.three_nodes import HOMELAB
+
+RUNS = (
+    ("getting-started",),
+    (
+        "cluster",
+        "install",
+        "notifications",
+        "forecast",
+        "backups",
+        "saved-files",
+        "profile",
+        "power",
+        "your-tools",
+        "troubleshooting",
+    ),
+    ("add-machine",),
+    ("rebuild",),
+    ("updates",),
+    ("dead-node",),
+)
+"""The pages that share a homelab."""
+PROMPT = re.compile(r"(?m)(?:\]|root@pam):(?: (.*))?$")
+
+
+def commands_of(page):
+    for block in re.findall(r"```console\n(.*?)```", pages()[page].text, re.DOTALL):
+        for part in re.split(r"(?m)^\$ provd ", block.replace("192.168.1.", "127.77.1."))[1:]:
+            yield part.partition("\n")[::2]
+
+
+def simplified(text):
+    return re.sub(r"\d+", "0", " ".join(text.split()))
+
+
+def first_missing(shown, printed):
+    """Return the first part of the manual's output that was not printed in its order, or None."""
+    rest = simplified(printed)
+    for part in filter(None, map(simplified, re.split(r"…|\n", shown))):
+        _, found, rest = rest.partition(part)
+        if not found:
+            return part
+    return None
+
+
+async def prepare(terminal, page):
+    site = terminal.site
+    if page == "getting-started":
+        site.world.hypervisor()
+    elif page == "updates":
+        for machine in site.machines.values():
+            offer_updates(machine.root, KERNEL)
+    elif page == "add-machine":
+        site.world.nursery.start_soon(terminal.boot_when_asked, terminal.prepare_new_machine(()))
+    elif page == "dead-node":
+        await site.kill()
+        site.world.nursery.start_soon(terminal.boot_when_asked, site.machines["pve3"])
+
+
+def test_each_tutorial_and_how_to_has_commands_that_run():
+    """`owner_tools/test_two_files.py` runs those of its page."""
+    teaching = {page.name for title in ("Tutorials", "How-tos") for page in chapters()[title]}
+    assert {page for run in RUNS for page in run if any(commands_of(page))} == teaching - {"two-files"}
+
+
+@pytest.mark.parametrize("run", RUNS, ids=lambda run: run[0])
+async def test_the_commands_print_what_the_manual_shows(tmp_path, run):
+    async with build_case(tmp_path / "lab", HOMELAB) as site:
+        terminal = Terminal(site)
+        differences = []
+        if run[0] != "getting-started":
+            await terminal.connect()
+        for page in run:
+            await prepare(terminal, page)
+            for line, shown in commands_of(page):
+                answers = [
+                    site.world.password if "root@pam" in prompt[0] else prompt[1] or ""
+                    for prompt in PROMPT.finditer(shown)
+                ]
+                with chdir(tmp_path):
+                    status, printed = await terminal.converse(line, *answers)
+                if line.startswith("cluster connect"):  # The lab does not do that by itself.
+                    await terminal.back_up_configurations()
+                statuses = (0,) if "--wait" in line and "Error:" not in shown else (0, 1, 3)
+                is_expected = ("Error:" in printed) == ("Error:" in shown) and status in statuses
+                if missing := first_missing(shown, printed) or (not is_expected and f"status {status}"):
+                    differences.append((page, line, missing))
+        assert differences == []

@@ -1,0 +1,27 @@
+"""What operations cost the cluster. `tests/benchmarks/costs.py` prints the present counts."""
+
+import pytest
+
+from scenarios.cluster.costs import WORKS, Costs, counted_programs, measure
+
+MEASURED = {
+    "update": Costs(logins=19, requests=198, programs=1236),
+    "rebuild": Costs(logins=35, requests=192, programs=1200),
+    "rescue": Costs(logins=5, requests=122, programs=580),
+    "forecast": Costs(logins=4, requests=41, programs=172),
+}
+
+
+@pytest.mark.parametrize("work", WORKS)
+async def test_no_count_grows_by_a_quarter(simulation, tmp_path, work):
+    simulation.seed = 1  # That of `MEASURED`. The seed decides which commands overlap and need two logins.
+    costs = await measure(work, tmp_path)
+    for count, measured in zip(costs, MEASURED[work], strict=True):
+        assert 0 < count < 1.25 * measured, costs
+
+
+async def test_each_program_counts_once(simulation, world, tmp_path):
+    server = simulation.ssh_servers[world.nodes["pve1"].root]
+    with counted_programs(simulation, tmp_path / "programs") as count_programs:
+        await simulation.execute(server, "(echo a) | /bin/cat; exec /bin/true", b"")
+    assert count_programs() == len(["sh", "cat", "true"])

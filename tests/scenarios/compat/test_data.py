@@ -1,0 +1,134 @@
+"""Everything that a release has stored is there after an update."""
+
+import io
+import tarfile
+from datetime import timedelta
+from unittest.mock import ANY
+
+import httpx
+import pytest
+
+from provd.config.provisioning import load_config
+from provd.config.server_types import load_server_types
+from provd.domain.lifecycle import ALL_STATES
+from provd.store.database import open_store
+from provd.store.run_marker import RunMarker
+from scenarios.compat.observed import IMAGE
+from scenarios.compat.snapshots import FIRST, RELEASES, load, write_database, write_state
+from scenarios.compat.stopped_operations import stopped
+from support.daemon.command import provd
+
+each_release = pytest.mark.parametrize("release", RELEASES, ids=lambda release: release.name)
+
+COMPUTED = {"expected", "expected_by", "attention", "usual", "memory_needed_mib"}
+"""These fields are not stored."""
+
+
+def assert_contains(now, before, path=""):
+    if isinstance(before, dict):
+        if path.endswith(".health") and (before["status"], before["pools_checked_at"]) == ("well", None):
+            before = before | {"status": "unknown", "message": ANY}  # 0.6.0 called unread pools well.
+        for key in before.keys() - COMPUTED:
+            assert_contains(now[key], before[key], f"{path}.{key}")
+    elif isinstance(before, list):
+        older = now[-len(before) :] if path.endswith(".activity") else now
+        for item, other in zip(older, before, strict=True):
+            assert_contains(item, other, f"{path}[]")
+    else:
+        assert now == before, path
+
+
+@each_release
+async def test_all_data_is_there(world, release):
+    snapshot = load(release / "data.yaml")
+    write_state(world, release, snapshot)
+    await world.start()
+    for path, before in snapshot["lists"].items():
+        assert_contains(await world.call("GET", f"/api/{path}"), before, path)
+
+    access = snapshot["access"]
+    async with httpx.AsyncClient(base_url=world.lab.public_url, trust_env=False) as client:
+        for headers, status in (
+            ({"Authorization": f"Bearer {access['valid']}"}, 200),
+            ({"Authorization": f"Bearer {access['revoked']}"}, 401),
+            ({"Cookie": access["cookie"]}, 200),
+        ):
+            assert (await client.get("/api/hosts", headers=headers)).status_code == status
+        assert (await client.post("/sign-in", data={"token": access["link"]})).status_code == 303
+    for page in ("/", "/hosts/1", "/hosts/3", "/ops/1", "/ops/2", "/ops/3", "/images"):
+        assert (await world.client.get(page)).status_code == 200, page
+    verified = await provd("image", "verify", IMAGE, config=world.lab.configuration)
+    assert verified.status == 0, verified.err
+
+
+@pytest.mark.parametrize(
+    "release", [release for release in RELEASES if release.name != FIRST], ids=lambda release: release.name
+)
+async def test_a_backup_is_restored(world, release, tmp_path):
+    snapshot = load(release / "backup.yaml")
+    backup = tmp_path / "backup.db"
+    write_database(backup, release, snapshot["rows"])
+    restored = await provd("restore", str(backup), "--yes", config=world.lab.configuration)
+    assert restored.status == 0, restored.err
+    await world.start()
+    before = load(release / "data.yaml")["lists"]["hosts"]["hosts"]
+    kept = [
+        {key: host[key] for key in ("hostname", "mac", "state", "options", "protected")} for host in before
+    ]
+    assert_contains((await world.call("GET", "/api/hosts"))["hosts"], kept)
+    running, *ended = (await world.call("GET", "/api/operations"))["operations"]
+    assert "restored" in running["paused"]
+    assert [operation["outcome"] for operation in ended] == ["cancelled", "done"]
+
+
+@pytest.mark.parametrize(
+    "release",
+    [release for release in RELEASES if (release / "recovery.copy").exists()],
+    ids=lambda release: release.name,
+)
+async def test_provd_is_recovered_from_a_copy(world, release, tmp_path):
+    before = load(release / "recovery.yaml")
+    key = tmp_path / "key"
+    key.write_text(before["key"])
+    await world.start()
+    words = ("recovery", "restore", "--key-file", str(key), "--file", str(release / "recovery.copy"))
+    restored = await provd(*words, config=world.lab.configuration)
+    assert restored.status == 0, restored.err
+    kept = [{key: host[key] for key in ("hostname", "mac", "options")} for host in before["hosts"]]
+    assert_contains((await world.call("GET", "/api/hosts"))["hosts"], kept)
+    settings = {
+        setting["key"]: setting["value"] for setting in (await world.call("GET", "/api/settings"))["settings"]
+    }
+    assert settings["install.country"] == "de"
+    [inspection] = (await world.call("GET", "/api/operations"))["operations"]
+    assert inspection["kind"] == "inspection"
+    assert inspection["paused"]
+
+
+@stopped("saved-files")
+async def test_saved_settings_and_archives_open_whole(world, file):
+    snapshot = load(file)
+    write_state(world, file.parents[1], snapshot)
+    await world.start()
+    listed = await world.call("GET", "/api/hosts/1/files/sources")
+    assert_contains(listed, snapshot["sources"])
+    assert {source["kind"] for source in listed["sources"]} == {"archive", "snapshot"}
+    for source in listed["sources"]:
+        download = await world.client.get(f"/api/hosts/1/files/download?source={source['name']}")
+        with tarfile.open(fileobj=io.BytesIO(download.raise_for_status().content)) as archive:
+            for path, text in snapshot["files"][source["kind"]].items():
+                assert archive.extractfile(path).read().decode() == text
+
+
+@each_release
+def test_the_example_files_are_valid(release):
+    assert load_config(release / "examples/provisioning.yaml", {}).server.public_url
+    assert load_server_types(release / "examples/server-types.yaml")
+
+
+def test_an_old_copy_of_the_first_release_continues_nothing(tmp_path):
+    release = RELEASES[0]
+    snapshot = load(release / "stopped/rebuild-joining.yaml", age=timedelta(days=2))
+    write_database(tmp_path / "provd.db", release, snapshot["rows"])
+    with open_store(tmp_path / "provd.db") as store:
+        assert RunMarker(tmp_path, store).doubt().paused == ALL_STATES

@@ -1,0 +1,110 @@
+"""Guests that a release has rescued or backed up come back with their data after an update."""
+
+from functools import partial
+
+from deploy.lab.cluster.programs import main as run_program
+from deploy.lab.cluster.storage import contents
+from scenarios.compat.stopped_operations import finish, replayed, stopped
+from scenarios.recovery.guest_tasks import guest
+from scenarios.recovery.rescued_guests import data
+from scenarios.updates.small_clusters import dry_run, running
+
+RETURN = "/api/hosts/1/return"
+ROOT = "fast:vm-102-disk-0"
+DISK = "pool:vm-103-disk-0"
+
+
+async def assert_done(world, operation):
+    assert (await world.until_over(operation))["outcome"] == "done", await world.messages(operation)
+
+
+async def assert_returned(world):
+    """The guests run at home with their devices, and their old volumes are intact and protected."""
+    assert data(world, 102) == {"rootfs": f"data of {ROOT}", "mp0": "newer"}
+    assert data(world, 103) == {"scsi0": f"data of {DISK}"}
+    assert "usb0" in guest(world, 103).config
+    assert running(world) == {102, 103, 104}
+    plan = await world.call("POST", f"{RETURN}?dry_run=true", {})
+    state = world.cluster.read()
+    old_data = {volume["vmid"]: contents.read(state, "pve3", volume["volume"]) for volume in plan["volumes"]}
+    assert plan["guests"] == []
+    assert old_data == {102: "newer", 103: "newer"}
+    assert [(job.target, job.disable) for job in state.replication] == [("pve2", False)]
+    _, checks = await dry_run(world, "/api/hosts/1/rebuild")
+    assert checks["set aside"]["result"] == "blocked"
+    assert checks["set aside"]["overridable"] is False
+
+
+@stopped("rescue", "rescued")
+async def test_rescued_guests_run_and_can_return(tmp_path, file):
+    async with replayed(tmp_path, file) as (world, replay):
+        machine = world.node_machine(3)
+        await replay.update()
+        await assert_done(world, {"id": 1})
+        assert running(world) == {102, 103, 104}
+        assert {guest(world, 102).node, guest(world, 103).node} <= {"pve1", "pve2"}
+        await world.power_on_node(machine)
+        await assert_done(world, await world.call("POST", RETURN, {}, expect=202))
+        await assert_returned(world)
+
+
+@stopped("homecoming-started", "homecoming-migrated")
+async def test_a_return_of_guests_ends(tmp_path, file):
+    async with replayed(tmp_path, file) as (world, replay):
+        await replay.run_node()
+        await replay.update()
+        await assert_done(world, {"id": 2})
+        await assert_returned(world)
+
+
+@stopped("old-volumes")
+async def test_an_old_volume_stays_protected_and_can_be_used(tmp_path, file):
+    async with replayed(tmp_path, file) as (world, replay):
+        await replay.run_node()
+        await replay.update()
+        await assert_returned(world)
+        await assert_done(world, await world.call("POST", RETURN, {"use_old": [DISK]}, expect=202))
+        assert data(world, 103) == {"scsi0": "newer", "unused0": f"data of {DISK}"}
+
+
+@stopped("jobs-removed", "jobs-without-room")
+async def test_a_removed_replication_job_comes_back_and_spares_the_old_volume(tmp_path, file):
+    async with replayed(tmp_path, file) as (world, replay):
+        machine = world.node_machine(3)
+        await replay.update()
+        unfinished = partial(world.call, "GET", "/api/hosts/1/leftovers")
+        assert world.cluster.read().replication == []
+        assert "100-0" in str(await unfinished())
+        with world.cluster.edit() as state:
+            contents.storage_of(state, "tank").free.clear()
+        await world.power_on_node(machine)
+        await world.when(unfinished, lambda found: not found["leftovers"])
+
+        assert run_program(world.cluster.machine_root("pve1"), "pvesr", "schedule-now", "100-0") == 0
+        [old_volume] = (await world.call("POST", f"{RETURN}?dry_run=true", {}))["volumes"]
+        state = world.cluster.read()
+        assert [(job.target, job.disable) for job in state.replication] == [("pve3", False)]
+        assert contents.read(state, "pve3", "tank:vm-100-disk-0") == "after the failover"
+        assert contents.read(state, "pve3", old_volume["volume"]) == "before the failover"
+
+
+@stopped("move-started", "move-waiting")
+async def test_a_node_moves_to_another_machine_with_its_guests(tmp_path, file):
+    async with replayed(tmp_path, file) as (world, replay):
+        old = replay.machine = world.node_machine(3)
+        if file.stem == "move-started":
+            await replay.boot()
+        await replay.update()
+        await assert_done(world, {"id": 1})
+        assert not world.node_states()["pve3"]
+        with world.cluster.edit() as state:
+            contents.erase(state, "pve3", ["fast"])
+        new = world.machine(4)
+        body = {"mac": new.mac, "serial": new.serial, "cards": {"enp2s0": new.mac}}
+        replacement = await world.call("POST", "/api/hosts/1/replace", body, expect=202)
+        await world.until({"id": 1}, "pxe_ready")
+        world.power_on(new)
+        await finish(replay, replacement)
+        assert data(world, 102) == {"scsi0": "last write"}
+        assert guest(world, 100).node == "pve3"
+        assert old.wipes() == 0

@@ -1,0 +1,62 @@
+"""A rebuild boots the live system first, and goes on without it where it cannot run."""
+
+import re
+
+import pytest
+
+from deploy.lab.machine.machine import Machine, Phase
+from provd.domain.activity import Event
+from provd.domain.lifecycle import State
+from support.daemon.world import World
+
+
+async def install(world: World, machine: Machine) -> list[str]:
+    """Returns the events until the installer is done."""
+    await world.start()
+    operation = await world.rebuild(await world.register(machine, options={"cluster": "none"}))
+    world.power_on(machine)
+    await world.reported(operation, Event.HOST_INSTALL_REPORTED)
+    assert machine.wipes() == 1
+    return await world.events(operation)
+
+
+@pytest.mark.parametrize("no_driver", [False, True])
+async def test_only_a_stuck_live_system_leads_to_a_direct_boot(world: World, no_driver: bool) -> None:
+    machine = world.machine()
+    machine.faults.no_live_driver = no_driver
+    events = await install(world, machine)
+    assert Event.BOOT_LIVE_SYSTEM in events
+    assert (Event.BOOT_DIRECT in events) is no_driver
+
+
+async def test_an_installer_from_another_server_boots_directly(world: World) -> None:
+    world.use_installer_url()
+    assert Event.BOOT_LIVE_SYSTEM not in await install(world, world.machine())
+
+
+@pytest.mark.parametrize("loader", ["ipxe", "grub"])
+async def test_live_system_and_direct_boot_take_turns(world: World, loader: str) -> None:
+    """A request for the script alone changes nothing."""
+    await world.start()
+    host = await world.register(world.machine())
+    await world.rebuild(host)
+    [base] = re.findall(r"set base (\S+)", (await world.request_script(host["mac"])).text)
+    for download, live_is_next in (("vmlinuz", True), ("live.img", False), ("proxmox.iso", True)):
+        (await world.client.get(f"{base}/{download}")).raise_for_status()
+        script = await world.client.get(f"/{loader}/{host['mac']}")
+        assert ("live.img" in script.text) is live_is_next
+    for name in ("live.img", "initrd.img", "installer.img"):
+        start = await world.client.get(f"{base}/{name}", headers={"Range": "bytes=0-3"})
+        assert start.headers["Cache-Control"] == "no-store"
+
+
+async def test_a_cancelled_rebuild_does_not_start_the_installer(world: World) -> None:
+    await world.start()
+    machine = world.machine()
+    host = await world.register(machine)
+    operation = await world.rebuild(host)
+    world.power_on(machine)
+    await world.hold_at(machine, host, State.PXE_BOOTED)
+    await world.call("POST", f"/api/operations/{operation['id']}/cancel")
+    await machine.wait_phase(Phase.OFF)
+    assert machine.wipes() == 0

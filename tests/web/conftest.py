@@ -1,1 +1,0 @@
-from web.route_cache import shared_routes as shared_routes
